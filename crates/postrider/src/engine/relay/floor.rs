@@ -9,8 +9,8 @@
 //! * when one of those has ended, its marks are searched for from that number up to the floor, in
 //!   pieces, and in a tenth of the time at most;
 //! * the hint runs ahead of the floor to the largest number claimed. It may skip an event that
-//!   commits late, so it is dropped for a full look soon after: within ten times what the last full
-//!   look took, at least 20 ms and at most 10 s. Under a steady load each pass finds something, so
+//!   commits late, so it is dropped for a full look soon after: within ten times what a full look
+//!   costs, at least 20 ms and at most 10 s. Under a steady load each pass finds something, so
 //!   nothing else ends the hint: an event that commits late waits for this look;
 //! * whatever is known, the whole table is read now and then ([`walk`]): the floor is wrong when
 //!   the sequence went back, as after a restore, and has overtaken the floor since.
@@ -54,6 +54,8 @@ const MARKS_MAX: i64 = 10_000;
 /// The bounds of the time between two full looks.
 const FULL_LOOK_MIN: Duration = Duration::from_millis(20);
 const FULL_LOOK_MAX: Duration = Duration::from_secs(10);
+/// The most that a claim spends on skipping one deleted mark.
+const SKIP_COST: Duration = Duration::from_micros(1);
 /// How often what is known is kept for the next relay, at most.
 const KEEP_EVERY: Duration = Duration::from_secs(5);
 
@@ -146,10 +148,9 @@ impl Floor {
         if let Some(late) = self.late {
             return Claim { above: late.above, most: batch_max.min(late.left), is_late: true };
         }
-        if self.hint.is_some() && self.last_full_look.elapsed() >= self.full_look_due() {
-            self.hint = None;
-        }
         let floor = self.known.as_ref().map_or(0, |known| known.floor);
+        let since = self.last_full_look.elapsed();
+        self.hint = self.hint.filter(|hint| since < self.full_look_due(hint - floor));
         let above = self.hint.map_or(floor, |hint| hint.max(floor));
         Claim { above, most: batch_max, is_late: false }
     }
@@ -318,8 +319,13 @@ impl Floor {
         Ok(took)
     }
 
-    fn full_look_due(&self) -> Duration {
-        (self.full_look_took * 10).clamp(FULL_LOOK_MIN, FULL_LOOK_MAX)
+    /// The time between two full looks, which skip `marks` more than a claim from the hint.
+    ///
+    /// Only the skipping counts as their cost. On a busy server every pass is slow, and events that
+    /// commit late must not wait ten times as long for that.
+    fn full_look_due(&self, marks: i64) -> Duration {
+        let skipping = SKIP_COST * u32::try_from(marks.max(0)).unwrap_or(u32::MAX);
+        (self.full_look_took.min(skipping) * 10).clamp(FULL_LOOK_MIN, FULL_LOOK_MAX)
     }
 }
 
@@ -342,10 +348,18 @@ mod tests {
         assert_eq!(floor.claim(200), claim(7));
         tokio::time::advance(FULL_LOOK_MIN).await;
         assert_eq!(floor.claim(200), claim(0));
-        floor.passed(claim(0), &fanned(1, Some(9)), Duration::from_secs(60));
+        floor.passed(claim(0), &fanned(1, Some(9_000_000)), Duration::from_secs(60));
         tokio::time::advance(FULL_LOOK_MAX - Duration::from_millis(1)).await;
-        assert_eq!(floor.claim(200), claim(9), "a slow full look is not repeated at once");
+        assert_eq!(floor.claim(200), claim(9_000_000), "a slow full look is not repeated at once");
         tokio::time::advance(Duration::from_millis(1)).await;
+        assert_eq!(floor.claim(200), claim(0));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_slow_pass_over_few_marks_does_not_delay_the_next_full_look() {
+        let mut floor = Floor::default();
+        floor.passed(claim(0), &fanned(30, Some(900)), Duration::from_millis(15));
+        tokio::time::advance(FULL_LOOK_MIN).await;
         assert_eq!(floor.claim(200), claim(0));
     }
 
