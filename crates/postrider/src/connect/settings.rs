@@ -5,6 +5,7 @@
 //! database's. Invariants: `settings.sql` is the only list, for every kind of connection; a
 //! connection that others use after us, as behind a pooler, is as it was after each transaction.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
@@ -24,10 +25,14 @@ pub(crate) struct Settings {
     each: String,
     /// Begins a transaction on a connection that others use after us.
     opening: String,
+    /// Begins such a transaction where it has to say that it writes.
+    opening_to_write: String,
     /// The isolation that the role would have without us.
     isolation: IsolationLevel,
     /// Whether a transaction has to say that it writes.
-    is_read_only: bool,
+    is_read_only: AtomicBool,
+    /// Whether the server has refused a write since `is_read_only` was read.
+    is_stale: AtomicBool,
 }
 
 impl Settings {
@@ -39,20 +44,35 @@ impl Settings {
             _ => None,
         });
         let text = |column: &str| row.and_then(|row| row.get(column)).unwrap_or_default();
-        let is_read_only = text("read_only") == "t";
-        let access = if is_read_only { ", read write" } else { "" };
         let each = text("each").to_owned();
         Ok(Self {
             own: text("own").to_owned(),
-            opening: format!("{}{access};\n{each}", BEGIN.trim_end()),
+            opening: format!("{};\n{each}", BEGIN.trim_end()),
+            opening_to_write: format!("{}, read write;\n{each}", BEGIN.trim_end()),
             each,
             isolation: match text("isolation") {
                 "serializable" => IsolationLevel::Serializable,
                 "repeatable read" => IsolationLevel::RepeatableRead,
                 _ => IsolationLevel::ReadCommitted,
             },
-            is_read_only,
+            is_read_only: AtomicBool::new(text("read_only") == "t"),
+            is_stale: AtomicBool::new(false),
         })
+    }
+
+    /// Notes that the server refused a write: read-only may have become a default.
+    pub(crate) fn mark_stale(&self) {
+        self.is_stale.store(true, Ordering::Relaxed);
+    }
+
+    /// Asks again whether read-only is a default, if a write was refused since the last time.
+    pub(crate) async fn refresh(&self, client: &Client) -> Result<(), Error> {
+        // Behind a pooler an older server process may answer, which lacks the new default: so its
+        // "no" undoes nothing, and the next refusal asks again.
+        if self.is_stale.swap(false, Ordering::Relaxed) && Self::ask(client).await?.is_read_only() {
+            self.is_read_only.store(true, Ordering::Relaxed);
+        }
+        Ok(())
     }
 
     /// Sets up a connection of our own.
@@ -67,13 +87,13 @@ impl Settings {
 
     /// Begins such a transaction, in one message with its settings.
     pub(crate) fn opening(&self) -> &str {
-        &self.opening
+        if self.is_read_only() { &self.opening_to_write } else { &self.opening }
     }
 
     /// Begins a transaction on a connection that somebody else has set up, and that stays as it is.
     pub(crate) async fn begin<'a>(&self, client: &'a mut Client) -> Result<Transaction<'a>, Error> {
         let mut builder = client.build_transaction().isolation_level(IsolationLevel::ReadCommitted);
-        if self.is_read_only {
+        if self.is_read_only() {
             builder = builder.read_only(false);
         }
         let transaction = builder.start().await?;
@@ -88,7 +108,7 @@ impl Settings {
 
     /// Whether a transaction on a connection that others use after us has to say that it writes.
     pub(crate) fn is_read_only(&self) -> bool {
-        self.is_read_only
+        self.is_read_only.load(Ordering::Relaxed)
     }
 }
 

@@ -84,6 +84,12 @@ impl TransactionError {
         self.0.source = Some(source.into());
         self
     }
+
+    /// The SQLSTATE, if the server reported one.
+    #[cfg(feature = "engine")]
+    pub(crate) fn code(&self) -> Option<&str> {
+        self.0.sqlstate.as_deref()
+    }
 }
 
 impl fmt::Debug for TransactionError {

@@ -78,7 +78,7 @@ impl Link {
             if !self.line.is_shared {
                 return database.set_up(client).await;
             }
-            database.settings(client).await.map(|_| ())
+            database.settings(client).await?.refresh(client).await
         });
         told.await.inspect_err(|_| self.line.is_broken.store(true, Ordering::Relaxed))
     }
@@ -185,7 +185,19 @@ impl Line {
         if error.is_of_the_server() {
             self.is_broken.store(true, Ordering::Relaxed);
         }
-        if error.sqlstate() == Some(READ_ONLY) || error.is_of_prepared() {
+        if error.is_of_prepared() {
+            self.home.give_up();
+        }
+        self.check_writable(error.sqlstate());
+    }
+
+    /// Gives up all connections when a write failed with the `sqlstate` of a read-only server. New
+    /// ones find the primary, or override a default that has changed.
+    fn check_writable(&self, sqlstate: Option<&str>) {
+        if sqlstate == Some(READ_ONLY) && self.guard.may_write() {
+            if let Some(settings) = self.shared() {
+                settings.mark_stale();
+            }
             self.home.give_up();
         }
     }
@@ -263,7 +275,7 @@ impl crate::Transaction for Link {
             }
         };
         self.line.open.fetch_sub(1, Ordering::Relaxed);
-        called
+        called.inspect_err(|error| self.line.check_writable(error.code()))
     }
 }
 
@@ -278,7 +290,7 @@ impl crate::Transaction for LinkTransaction<'_> {
         let mut inner: &tokio_postgres::Transaction<'_> = &self.inner;
         let called = crate::Transaction::call(&mut inner, sql, params).await;
         self.line.open.fetch_sub(1, Ordering::Relaxed);
-        called
+        called.inspect_err(|error| self.line.check_writable(error.code()))
     }
 }
 

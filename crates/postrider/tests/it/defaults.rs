@@ -8,9 +8,9 @@ use postrider::admin::{self, Admin, Limits};
 use postrider::{
     Database, Engine, HandlerError, Kind, NewEvent, NewJob, Schema, Subscription, migrate,
 };
-use postrider_testkit::{Pooler, TestDatabase};
+use postrider_testkit::{Pooler, TestDatabase, wait_until};
 
-use crate::fixture::{Fixture, event_type};
+use crate::fixture::{Fixture, PATIENCE, event_type};
 use crate::health::wait_well;
 use crate::support::{Seen, eager};
 
@@ -140,6 +140,31 @@ async fn no_default_of_the_database_matters_through_a_pooler() {
         let url = pooler.url_through(&fixture.db.url());
         everything_works_under(defaults, &url, &mut fixture).await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_engine_behind_a_pooler_goes_on_when_read_only_becomes_a_default() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a.b"]).await;
+    let mut pooler = Pooler::start(&fixture.db.url(), 3, 0).await;
+    let database = Database::new(&pooler.url_through(&fixture.db.url())).unwrap();
+    let seen = Seen::default();
+    let admin = Admin::connect(&database, &Schema::default()).await.unwrap();
+    admin.now().await.unwrap();
+    let database = Database::new(&pooler.url_through(&fixture.db.url())).unwrap();
+    let engine = Engine::builder(database).poll_interval(Duration::from_millis(100));
+    let engine = engine.subscribe(eager("s", &["a.b"], 3), seen.handler()).start().await.unwrap();
+    set(&fixture, &["default_transaction_read_only = on"]).await;
+    // Only new server processes have the default.
+    pooler.restart().await;
+    wait_until("an event is recorded", PATIENCE, async || {
+        let event = NewEvent::new("a.b", "x").unwrap();
+        admin.record(&[event]).await.map_err(|error| error.to_string())
+    })
+    .await;
+    fixture.wait_finished().await;
+    engine.shutdown().await;
+    assert_eq!(seen.subjects("s"), ["x"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
