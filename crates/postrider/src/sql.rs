@@ -212,6 +212,7 @@ statements! {
     queues_share: ["queues_share"] (UUID, TEXT_ARRAY, INT4_ARRAY, INT8, TEXT);
     record_key_forget: ["record_key_forget"] (INT8, INT8);
     registration_put: ["registration_put"] (UUID, INT4, TEXT_ARRAY);
+    registration_sinks: ["registration_sinks"] (UUID, INT4_ARRAY, TEXT_ARRAY);
     route_clear: ["route_clear"] (TEXT_ARRAY, INT4_ARRAY);
     route_insert: ["route_insert"] (TEXT_ARRAY, INT4_ARRAY);
     role_statements: ["privileges", "role_statements"] (TEXT, TEXT);

@@ -46,8 +46,7 @@ with clients as materialized (
     select count(*)::integer as sessions, sum(v.places)::integer as places from living v
     where v.queue = a.name) l
 ), waiting as materialized (
-  -- What goes to brokers may be served by any session.
-  select s.id, s.queue, s.sink not in ('handler', 'webhook', 'pull') as is_anybodys
+  select s.id, s.queue
   from {schema}.subscription s
   where s.queue = any(array(select c.name from counted c where c.left_over > 0 and not c.is_paused))
     and s.paused_at is null and s.deleted_at is null and case when s.lane_by is null then exists (
@@ -80,19 +79,15 @@ with clients as materialized (
   from living l
   where l.queue = any(array(select c.name from counted c where c.left_over > 0))
 ), service as materialized (
-  -- Who handles the same is one service. Of one that handles nothing that is known here, such as what was
-  -- in this queue when it started, something may always wait.
+  -- Who handles the same is one service. A session without registrations in this queue may always have
+  -- work: its subscriptions have moved to another queue, or it is of a release that registers no sinks.
   select v.queue, v.handles, v.has_work,
     (row_number() over (partition by v.queue, v.has_work order by v.handles)
       + floor(extract(epoch from now() + $4 * interval '1 microsecond') / 30)::bigint)
       % count(*) over (partition by v.queue, v.has_work) as turn
   from (
-    -- Who handles nothing may serve sinks.
-    select d.queue, d.handles, exists (
-      select from waiting w where w.queue = d.queue and (w.is_anybodys or w.id = any(d.handles)))
-      or d.handles = '{}' and not exists (
-        select from {schema}.subscription s where s.queue = d.queue and s.deleted_at is null
-          and s.sink not in ('handler', 'webhook', 'pull')) as has_work
+    select d.queue, d.handles, d.handles = '{}' or exists (
+      select from waiting w where w.queue = d.queue and w.id = any(d.handles)) as has_work
     from (select distinct s.queue, s.handles from serving s) d) v
 ), ranked as materialized (
   select v.queue, v.session_id, row_number() over (partition by v.queue

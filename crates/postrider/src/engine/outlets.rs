@@ -101,6 +101,12 @@ impl Outlets {
         Ok(())
     }
 
+    /// The subscriptions that have an outlet; `None` in a process that serves no kind of sink.
+    pub(crate) fn subscriptions(&self) -> Option<Vec<i32>> {
+        let ids = self.kinds.iter().flat_map(|kind| kind.outlets.keys().copied());
+        (!self.kinds.is_empty()).then(|| ids.collect())
+    }
+
     /// The outlet of a subscription.
     pub(crate) fn find(&self, subscription: i32) -> Option<&Outlet> {
         self.kinds.iter().find_map(|kind| kind.outlets.get(&subscription))

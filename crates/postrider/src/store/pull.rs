@@ -155,7 +155,7 @@ impl Store {
         most: usize,
     ) -> Result<usize, Error> {
         let (names, wanted) = ([Arc::clone(queue)], [i32::try_from(most).unwrap_or(i32::MAX)]);
-        let shares = self.queue_shares(session, &names, &wanted).await?;
+        let shares = self.queue_shares(session, &names, &wanted, None).await?;
         // It may have no limit any more.
         Ok(shares.get(&**queue).map_or(most, |share| share.places))
     }

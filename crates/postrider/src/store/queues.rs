@@ -33,17 +33,24 @@ pub(crate) struct StoredQueue {
 impl Store {
     /// Takes a session's shares of `queues`, of each of which `taken` jobs run in it. Returns what
     /// it may have from now on of those that have a limit or are paused. For the session of a pull,
-    /// `taken` is how many it wants.
+    /// `taken` is how many it wants. `sinks` are the subscriptions whose sinks the session has
+    /// open, if it serves any kind of sink.
     pub(crate) async fn queue_shares(
         &self,
         session: Uuid,
         queues: &[Arc<str>],
         taken: &[i32],
+        sinks: Option<&[i32]>,
     ) -> Result<HashMap<String, Share>, Error> {
         let names: Vec<&str> = queues.iter().map(|name| &**name).collect();
         let asked = self.query(&self.statements.queues_known, &[&names]).await?;
         if asked.is_empty() {
             return Ok(HashMap::new());
+        }
+        if let Some(sinks) = sinks {
+            let limited: Vec<&str> =
+                asked.iter().map(|row| row.try_get("name")).collect::<Result<_, _>>()?;
+            self.query(&self.statements.registration_sinks, &[&session, &sinks, &limited]).await?;
         }
         let (lock, share) = (&self.statements.queues_lock, &self.statements.queues_share);
         let params: &[Param<'_>] =

@@ -248,6 +248,7 @@ const NOT_HOT: &[&str] = &[
     "periodic_resume",
     "periodic_run",
     "registration_put",
+    "registration_sinks",
     "request_key_find",
     "request_key_forget",
     "request_key_keep",

@@ -164,15 +164,55 @@ impl Sink for Slow {
     }
 }
 
+fn slow_sink(gate: Gate) -> SinkType {
+    let open = move |_: &Settings| Ok(Arc::new(Slow(gate.clone())) as Arc<dyn Sink>);
+    SinkType::new(SinkKind::Mqtt, "Is slow.", Vec::new(), 10, open)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_process_without_a_sink_gets_no_turn_for_the_jobs_of_that_sink() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a.b", "a.c"]).await;
+    fixture.sql("update postrider.event_type set exposure = 'external'").await;
+    let gate = Gate::closed();
+    let sink = slow_sink(gate.clone());
+    let admin = fixture.admin().await.with_sinks([sink.clone()]);
+    admin.limit_queue("default", Some(1)).await.unwrap();
+    let outgoing = eager("out", &["a.b"], 3).sink(SinkKind::Mqtt, Settings::default());
+    admin.create_subscription(&outgoing).await.unwrap();
+    let sender = fixture.engine().sink(sink).start().await.unwrap();
+    fixture.record_many("a.b", "x", 500).await;
+    gate.wait_for(1).await;
+    let idle = fixture.engine().subscribe(eager("idle", &["a.c"], 3), async |_| ());
+    let idle = idle.start().await.unwrap();
+    fixture.wait_count("select count(*) from postrider.queue_share", 2).await;
+    // Each round is another half minute, in which the turn would change. Were it the idle
+    // process's, its share would show before the sink went on.
+    let of_idle = "select count(*) from postrider.queue_share h
+        join postrider.registration r using (session_id) where r.globs <> '{}' and h.places > 0";
+    for round in 1..=4 {
+        [&sender, &idle].iter().for_each(|engine| engine.advance_clock(Duration::from_secs(30)));
+        wait_until("the sink goes on", PATIENCE, async || {
+            gate.let_pass(1);
+            [&sender, &idle].iter().for_each(|engine| engine.advance_clock(Duration::ZERO));
+            assert_eq!(fixture.count(of_idle).await, 0, "in round {round}");
+            let done = fixture.count("select count(*) from postrider.job_history").await;
+            (done >= round * 3).then_some(()).ok_or(format!("{done} are delivered"))
+        })
+        .await;
+    }
+    gate.open();
+    sender.shutdown().await;
+    idle.shutdown().await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn handlers_sinks_and_clients_that_pull_share_the_limit_of_their_queue() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     fixture.sql("update postrider.event_type set exposure = 'external'").await;
     let gate = Gate::closed();
-    let behind = gate.clone();
-    let open = move |_: &Settings| Ok(Arc::new(Slow(behind.clone())) as Arc<dyn Sink>);
-    let sink = SinkType::new(SinkKind::Mqtt, "Is slow.", Vec::new(), 10, open);
+    let sink = slow_sink(gate.clone());
     let admin = fixture.admin().await.with_sinks([sink.clone()]);
     admin.limit_queue("default", Some(2)).await.unwrap();
     for (name, kind) in

@@ -64,7 +64,9 @@ impl Worker {
         // What is said to be in use must not grow meanwhile.
         let taken = queues.iter().map(|places| i32::try_from(places.freeze()).unwrap_or(i32::MAX));
         let taken: Vec<i32> = taken.collect();
-        let shares = self.store.queue_shares(self.session, &names, &taken).await?;
+        let sinks = self.outlets.subscriptions();
+        let shares =
+            self.store.queue_shares(self.session, &names, &taken, sinks.as_deref()).await?;
         let mut is_settled = true;
         for ((name, places), taken) in names.iter().zip(queues).zip(taken) {
             let share = shares.get(&**name).copied();
