@@ -48,6 +48,10 @@ fn arguments() -> Vec<&'static str> {
         "--disable-background-networking",
         "--disable-component-update",
         "--disable-sync",
+        // Saves processor time: no renderers for the toolbar, or for pages that are not shown.
+        "--disable-features=BackForwardCache,RenderDocument,SpareRendererForSitePerProcess,\
+         WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI,WebUIReloadButton,\
+         PreloadTopChromeWebUI",
         "--window-size=1280,900",
     ];
     if nix::unistd::geteuid().is_root() {
