@@ -3,6 +3,8 @@
 //! How it fails: as every command. Invariants: what is printed is the document alone, so it can go
 //! into a file; a description may have the marks of Markdown, but neither HTML nor links.
 
+mod draft7;
+
 use std::process::ExitCode;
 
 use postrider::admin::TypeInfo;
@@ -48,6 +50,7 @@ pub(in crate::cli) async fn run(args: &Args, context: &Context) -> Result<ExitCo
 /// A channel, a message and an operation for each type.
 fn asyncapi(title: &str, types: &[TypeInfo]) -> Value {
     let (mut channels, mut operations, mut messages) = (Map::new(), Map::new(), Map::new());
+    let mut schemas = Map::new();
     for info in types {
         let name = &info.name;
         let message = json!({"$ref": format!("#/components/messages/{name}")});
@@ -69,7 +72,7 @@ fn asyncapi(title: &str, types: &[TypeInfo]) -> Value {
             message["description"] = info.description.as_str().into();
         }
         if let Some(schema) = &info.schema {
-            message["payload"] = schema.clone();
+            message["payload"] = draft7::translate(name, schema, &mut schemas);
         }
         messages.insert(name.clone(), message);
     }
@@ -81,7 +84,7 @@ fn asyncapi(title: &str, types: &[TypeInfo]) -> Value {
         "defaultContentType": "application/json",
         "channels": channels,
         "operations": operations,
-        "components": {"messages": messages},
+        "components": {"messages": messages, "schemas": schemas},
     })
 }
 
