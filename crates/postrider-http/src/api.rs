@@ -24,6 +24,7 @@ mod tokens;
 mod types;
 
 use axum::Router;
+use axum::http::Extensions;
 use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
 use serde::Deserialize;
@@ -31,7 +32,7 @@ use utoipa::IntoParams;
 use utoipa::openapi::OpenApi;
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::Web;
+use crate::{BasePath, Web};
 
 pub(crate) use document::text as document;
 
@@ -78,6 +79,8 @@ fn routes() -> (Router<Web>, OpenApi) {
 /// The routes, and the document at an address of its own.
 pub(crate) fn router() -> Router<Web> {
     let text = document();
-    let serve = get(async move || ([(CONTENT_TYPE, "application/json")], text));
+    let serve = get(async move |request: Extensions| {
+        ([(CONTENT_TYPE, "application/json")], document::with_server(text, &BasePath::of(&request)))
+    });
     routes().0.route("/v1/openapi.json", serve)
 }

@@ -11,18 +11,14 @@ use std::time::{Duration, Instant};
 
 use axum::extract::{FromRequestParts, OriginalUri};
 use axum::http::StatusCode;
-use axum::http::header::{AUTHORIZATION, COOKIE, FORWARDED, HOST};
+use axum::http::header::{AUTHORIZATION, FORWARDED, HOST};
 use axum::http::request::Parts;
 use postrider::Uuid;
 use postrider::admin::{Admin, Holder, RequestKey, Role, TOKEN_LOCAL, Via};
 use postrider::webhook::Endpoints;
 
 use super::keys::Purpose;
-use super::{Given, PortalLink, Problem, Sight, Web};
-
-/// The cookie of a session. The prefix makes browsers take it only from this host over a way that
-/// cannot be listened to.
-pub(super) const COOKIE_NAME: &str = "__Host-postrider";
+use super::{Given, PortalLink, Problem, Sight, Web, cookie};
 
 /// Who is let in without a token, while there is none.
 const LOCAL: &str = "local";
@@ -251,7 +247,7 @@ impl<R: Demand> FromRequestParts<Web> for As<R> {
                 web.admin().on_behalf_of(if has_token { actor(name) } else { name }, caller.via)
             }
         };
-        let form_proof = web.form_proof(&parts.headers);
+        let form_proof = web.form_proof(parts);
         let Caller { name, role, pass, .. } = caller;
         let web = web.clone();
         Ok(Self { admin, web, name, role, pass, form_proof, demand: PhantomData })
@@ -298,7 +294,7 @@ async fn identify(parts: &Parts, web: &Web) -> Result<Caller, Problem> {
         return Ok(Caller::of(holder, via, |id| Pass::Token(id, hash)));
     }
     // A cookie comes with every request of a browser, whoever caused it: the API does not take it.
-    if let Some(session) = cookie(parts).filter(|_| !is_api) {
+    if let Some(session) = cookie::session(parts).filter(|_| !is_api) {
         let hash = web.keys().hash(Purpose::Session, session);
         if let Some(holder) = web.admin().holder_of_session(&hash).await? {
             return Ok(Caller::of(holder, via, |id| Pass::Session(id, hash)));
@@ -365,7 +361,7 @@ fn check_local(parts: &Parts) -> Result<(), Problem> {
 }
 
 /// Whether a `Host` header names the loopback device, by address or as `localhost`.
-fn names_this_machine(host: &str) -> bool {
+pub(super) fn names_this_machine(host: &str) -> bool {
     let name = match host.rsplit_once(':') {
         Some((name, port)) if port.bytes().all(|digit| digit.is_ascii_digit()) => name,
         _ => host,
@@ -375,20 +371,9 @@ fn names_this_machine(host: &str) -> bool {
         || address.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback())
 }
 
-/// The session that the request carries.
-pub(super) fn cookie(parts: &Parts) -> Option<&str> {
-    cookie_in(&parts.headers)
-}
-
-pub(super) fn cookie_in(headers: &axum::http::HeaderMap) -> Option<&str> {
-    let given = headers.get_all(COOKIE).into_iter().filter_map(|value| value.to_str().ok());
-    let mut pairs = given.flat_map(|text| text.split(';')).filter_map(|pair| pair.split_once('='));
-    pairs.find(|(name, _)| name.trim() == COOKIE_NAME).map(|(_, value)| value.trim())
-}
-
 /// The session that a form belongs to: that of the cookie, or that of this machine.
-pub(super) fn form_session(headers: &axum::http::HeaderMap) -> &str {
-    cookie_in(headers).unwrap_or(LOCAL)
+pub(super) fn form_session(request: &Parts) -> &str {
+    cookie::session(request).unwrap_or(LOCAL)
 }
 
 #[cfg(test)]

@@ -7,8 +7,10 @@
 //! without knowing them, see [`Pages`].
 
 mod api;
+mod base_path;
 mod caller;
 mod color;
+mod cookie;
 mod guest;
 mod health;
 mod input;
@@ -16,6 +18,7 @@ mod keys;
 mod limits;
 mod listen;
 mod metrics;
+mod mount;
 mod new_job;
 mod once;
 mod origin;
@@ -33,6 +36,7 @@ use axum::response::Response;
 use axum::{Router, middleware};
 use tower_http::catch_panic::CatchPanicLayer;
 
+pub use base_path::BasePath;
 pub use caller::{Administrator, As, Demand, Operator, Viewer};
 pub use color::Color;
 pub use guest::{Guest, PortalLink};
@@ -69,23 +73,18 @@ fn router(web: &Web, pages: Pages) -> Router {
         .merge(session::router())
         .layer(middleware::from_fn_with_state(web.clone(), origin::check_form))
         .layer(middleware::from_fn_with_state(pages, session::show_problems));
-    Router::new()
+    let routes = Router::new()
         .merge(api::router())
         .merge(panel)
         .merge((pages.portal)(web))
         .merge(metrics::router())
         .merge(health::router())
-        .fallback(nothing_here)
-        .method_not_allowed_fallback(not_this_way)
+        .method_not_allowed_fallback(not_this_way);
+    mount::router(routes, web)
         .layer(middleware::from_fn(origin::check))
         .layer(middleware::from_fn(limits::apply))
         .layer(CatchPanicLayer::custom(limits::panicked))
         .layer(middleware::from_fn(limits::set_headers))
-        .with_state(web.clone())
-}
-
-async fn nothing_here() -> Problem {
-    Problem::not_found("there is nothing at this address")
 }
 
 async fn not_this_way() -> Problem {

@@ -64,7 +64,7 @@ pub(super) async fn check_form(State(web): State<Web>, request: Request, next: N
         None if is_form => field().map(|(_, proof)| proof.into_owned()),
         None => None,
     };
-    let session = form_session(&parts.headers);
+    let session = form_session(&parts);
     if proof.is_some_and(|proof| web.keys().is_form_proof(session, &proof)) {
         return next.run(Request::from_parts(parts, Body::from(body))).await;
     }

@@ -7,27 +7,34 @@
 use std::time::Duration;
 
 use axum::extract::{Request, State};
-use axum::http::header::{ACCEPT, LOCATION, SET_COOKIE};
+use axum::http::header::{ACCEPT, LOCATION, ORIGIN, SET_COOKIE};
+use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use axum::routing::post;
+use axum::routing::{get, post};
 use axum::{Form, Router};
 use postrider::admin::Via;
 use serde::Deserialize;
 
-use super::caller::{COOKIE_NAME, actor, cookie_in, holder_of};
+use super::base_path::is_dot_segment;
+use super::caller::{actor, holder_of};
 use super::keys::{self, Purpose};
-use super::{Pages, Problem, Web};
+use super::{Pages, Problem, Query, Web, cookie};
 
 /// How long a session lasts: a working day.
 const LIFETIME: Duration = Duration::from_secs(12 * 3600);
 
 /// The page on which people sign in.
 const SIGN_IN: &str = "/sign-in";
+/// Where a browser shows that it has kept the cookie.
+const COOKIE_CHECK: &str = "/sign-in/check";
 
 pub(super) fn router() -> Router<Web> {
-    Router::new().route(SIGN_IN, post(sign_in)).route("/sign-out", post(sign_out))
+    Router::new()
+        .route(SIGN_IN, post(sign_in))
+        .route(COOKIE_CHECK, get(check_cookie))
+        .route("/sign-out", post(sign_out))
 }
 
 /// What the form for signing in has.
@@ -41,7 +48,7 @@ struct SignIn {
 
 async fn sign_in(
     State(web): State<Web>,
-    parts: axum::http::request::Parts,
+    parts: Parts,
     Form(form): Form<SignIn>,
 ) -> Result<Response, Problem> {
     let holder = holder_of(form.token.trim(), &parts, &web).await?;
@@ -51,28 +58,57 @@ async fn sign_in(
     if admin.sign_in(&hash, &holder, LIFETIME).await?.is_none() {
         return Err(Problem::unauthorized("the token was revoked just now"));
     }
-    let cookie = format!(
-        "{COOKIE_NAME}={session}; Path=/; Secure; HttpOnly; SameSite=Lax; Max-Age={}",
-        LIFETIME.as_secs()
-    );
-    Ok(go(&own_path(&form.next), Some(cookie)))
+    let next = own_path(&form.next);
+    let is_browser = wants_page(&parts.headers) && parts.headers.contains_key(ORIGIN);
+    let location = if is_browser { with_next(COOKIE_CHECK, &next) } else { next };
+    Ok(go(&location, &cookie::set(&parts, &session, LIFETIME)))
 }
 
-async fn sign_out(State(web): State<Web>, headers: HeaderMap) -> Result<Response, Problem> {
-    if let Some(session) = cookie_in(&headers) {
+/// The page to open after signing in.
+#[derive(Deserialize)]
+struct Destination {
+    #[serde(default)]
+    next: String,
+}
+
+/// Explains a dropped cookie, which would otherwise just bring the form back.
+async fn check_cookie(
+    Query(Destination { next }): Query<Destination>,
+    parts: Parts,
+) -> Result<Response, Problem> {
+    if cookie::session(&parts).is_some() {
+        return Ok(go(&own_path(&next), &[]));
+    }
+    Err(Problem::forbidden("your browser did not send the session cookie back").hint(
+        "open the panel over HTTPS or at http://localhost, allow cookies for this site, and sign \
+         in again",
+    ))
+}
+
+async fn sign_out(State(web): State<Web>, parts: Parts) -> Result<Response, Problem> {
+    if let Some(session) = cookie::session(&parts) {
         let hash = web.keys().hash(Purpose::Session, session);
         web.admin().sign_out(&hash).await?;
     }
-    let cookie = format!("{COOKIE_NAME}=; Path=/; Secure; HttpOnly; SameSite=Lax; Max-Age=0");
-    Ok(go(SIGN_IN, Some(cookie)))
+    Ok(go(SIGN_IN, &cookie::set(&parts, "", Duration::ZERO)))
 }
 
-fn go(path: &str, cookie: Option<String>) -> Response {
+fn go(path: &str, cookies: &[String]) -> Response {
     let mut response = (StatusCode::SEE_OTHER, [(LOCATION, path.to_owned())]).into_response();
-    if let Some(cookie) = cookie.and_then(|cookie| cookie.parse().ok()) {
-        response.headers_mut().insert(SET_COOKIE, cookie);
+    for cookie in cookies.iter().filter_map(|cookie| cookie.parse().ok()) {
+        response.headers_mut().append(SET_COOKIE, cookie);
     }
     response
+}
+
+fn with_next(path: &str, next: &str) -> String {
+    let next: String = form_urlencoded::byte_serialize(next.as_bytes()).collect();
+    format!("{path}?next={next}")
+}
+
+fn wants_page(headers: &HeaderMap) -> bool {
+    let accept = headers.get(ACCEPT).and_then(|kinds| kinds.to_str().ok());
+    accept.is_some_and(|kinds| kinds.contains("text/html"))
 }
 
 /// The path if it leads to a page of ours, else the first page: nobody is sent elsewhere.
@@ -80,7 +116,7 @@ fn own_path(path: &str) -> String {
     let is_own = path.starts_with('/')
         && !path.starts_with("//")
         && !path.contains(['\\', '\r', '\n', '\t'])
-        && path.parse::<Uri>().is_ok();
+        && path.parse::<Uri>().is_ok_and(|uri| !uri.path().split('/').any(is_dot_segment));
     if is_own { path.to_owned() } else { "/".to_owned() }
 }
 
@@ -90,16 +126,14 @@ pub(super) async fn show_problems(
     request: Request,
     next: Next,
 ) -> Response {
-    let accept = request.headers().get(ACCEPT).and_then(|kinds| kinds.to_str().ok());
-    let wants_page = accept.is_some_and(|kinds| kinds.contains("text/html"));
+    let wants_page = wants_page(request.headers());
     let (path, is_safe) = (request.uri().to_string(), request.method().is_safe());
     let response = next.run(request).await;
     let Some(problem) = response.extensions().get::<Problem>().filter(|_| wants_page) else {
         return response;
     };
     if problem.status() == StatusCode::UNAUTHORIZED && is_safe {
-        let next: String = form_urlencoded::byte_serialize(path.as_bytes()).collect();
-        return go(&format!("{SIGN_IN}?next={next}"), None);
+        return go(&with_next(SIGN_IN, &path), &[]);
     }
     (pages.problem)(problem)
 }
@@ -111,9 +145,15 @@ mod tests {
     #[test]
     fn nobody_is_sent_to_another_site_after_signing_in() {
         assert_eq!(own_path("/jobs?state=discarded"), "/jobs?state=discarded");
-        for odd in
-            ["", "https://evil.example", "//evil.example", "/\\evil.example", "/\t/evil", "x"]
-        {
+        for odd in [
+            "",
+            "https://evil.example",
+            "//evil.example",
+            "/\\evil.example",
+            "/\t/evil",
+            "x",
+            "/../shop",
+        ] {
             assert_eq!(own_path(odd), "/", "{odd:?}");
         }
     }

@@ -5,11 +5,13 @@
 
 use std::str::FromStr;
 
-use super::{Color, Redaction};
+use super::{BasePath, Color, Listen, Redaction};
 
 /// What can change while the server runs.
 #[derive(Debug, Clone, Default)]
 pub struct Settings {
+    /// The path under which a proxy publishes the panel and the API.
+    pub base_path: BasePath,
     /// How the portal of tenants looks.
     pub portal: Portal,
     /// What only admins see of payloads.
@@ -46,6 +48,25 @@ impl WebAddress {
     /// The text, which needs no escaping.
     pub fn as_str(&self) -> &str {
         &self.0
+    }
+
+    /// The address at which this machine reaches a server that listens at `listen`.
+    pub fn local(listen: Option<&Listen>, base_path: &BasePath) -> Self {
+        let address = match listen {
+            Some(Listen::At(at)) => match at.rsplit_once(':') {
+                Some(("0.0.0.0", port)) => format!("http://127.0.0.1:{port}").parse().ok(),
+                Some(("[::]", port)) => format!("http://[::1]:{port}").parse().ok(),
+                _ => format!("http://{at}").parse().ok(),
+            },
+            Some(Listen::Off) | None => None,
+        };
+        let Self(origin) = address.unwrap_or_default();
+        Self(format!("{origin}{base_path}"))
+    }
+
+    /// The path of the address, or the root if it cannot be a base path.
+    pub(crate) fn base_path(&self) -> BasePath {
+        self.0.splitn(4, '/').nth(3).and_then(|path| path.parse().ok()).unwrap_or_default()
     }
 }
 
@@ -90,6 +111,19 @@ impl FromStr for Origin {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_local_address_has_the_port_of_the_listener_and_no_wildcard() {
+        for (listen, expected) in [
+            ("0.0.0.0:9000", "http://127.0.0.1:9000/ops"),
+            ("[::]:9000", "http://[::1]:9000/ops"),
+            ("10.0.0.5:9000", "http://10.0.0.5:9000/ops"),
+            ("off", "http://127.0.0.1:8340/ops"),
+        ] {
+            let address = WebAddress::local(listen.parse().ok().as_ref(), &"ops".parse().unwrap());
+            assert_eq!(address.as_str(), expected);
+        }
+    }
 
     #[test]
     fn a_site_is_no_page_and_nothing_that_would_change_a_header() {

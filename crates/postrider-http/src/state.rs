@@ -6,7 +6,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
 
-use axum::http::HeaderMap;
+use axum::http::request::Parts;
 use postrider::admin::Admin;
 use postrider::webhook::Webhooks;
 use postrider::{Error, Observer};
@@ -102,9 +102,9 @@ impl Web {
         self.0.keys.hash(Purpose::Token, token)
     }
 
-    /// What a form must carry in its field `csrf` to be taken from whoever sent these headers.
-    pub fn form_proof(&self, headers: &HeaderMap) -> String {
-        self.0.keys.form_proof(form_session(headers))
+    /// What a form must carry in its field `csrf` to be taken from whoever sent this request.
+    pub fn form_proof(&self, request: &Parts) -> String {
+        self.0.keys.form_proof(form_session(request))
     }
 
     /// Whether the server was told to stop: long answers end then.

@@ -9,11 +9,12 @@ use axum::Form;
 use axum::response::{Html, Response};
 use maud::{Markup, html};
 use postrider::admin::{Alert, AlertCause, AlertLimits};
-use postrider_http::{Administrator, As, Problem, Query, Viewer};
+use postrider_http::{Administrator, As, Problem, Viewer};
 use time::OffsetDateTime;
 
 use super::frame::{Frame, Place};
 use super::parts::{Table, address, time};
+use super::query::PageQuery;
 use super::{Did, done};
 
 /// Where something can be done about an alert.
@@ -55,7 +56,7 @@ pub(super) fn item(alert: &Alert, now: OffsetDateTime) -> Markup {
 
 pub(super) async fn page(
     caller: As<Viewer>,
-    Query(did): Query<Did>,
+    PageQuery(did): PageQuery<Did>,
 ) -> Result<Html<String>, Problem> {
     let alerts = caller.admin().alerts(true).await?;
     let limits = caller.admin().alert_limits().await?;

@@ -5,12 +5,13 @@
 use axum::response::Html;
 use maud::{Markup, html};
 use postrider::admin::{AuditEntry, AuditFilter, Page};
-use postrider_http::{As, Problem, Query, Viewer};
+use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
 
 use super::frame::{Frame, Place};
 use super::jobs::given;
 use super::parts::{Table, address, field, none, pager, time};
+use super::query::PageQuery;
 use super::words;
 
 /// What the address asks for.
@@ -32,7 +33,7 @@ impl Asked {
 
 pub(super) async fn page(
     caller: As<Viewer>,
-    Query(asked): Query<Asked>,
+    PageQuery(asked): PageQuery<Asked>,
 ) -> Result<Html<String>, Problem> {
     let filter = AuditFilter {
         actor: given(&asked.actor),

@@ -11,12 +11,13 @@ use axum::Form;
 use axum::response::Html;
 use maud::{Markup, html};
 use postrider::admin::{BulkAction, JobSelection, JobView};
-use postrider_http::{As, Operator, Problem, Query, Stint, Viewer, for_a_while};
+use postrider_http::{As, Operator, Problem, Stint, Viewer, for_a_while};
 use serde::Deserialize;
 
 use super::frame::{Frame, Place};
 use super::jobs::{Asked, given};
 use super::parts::{address, facts};
+use super::query::PageQuery;
 use super::words;
 
 /// How long the count may take.
@@ -124,7 +125,7 @@ pub(super) fn ways(asked: &Asked) -> Markup {
 
 pub(super) async fn preview(
     caller: As<Viewer>,
-    Query(meant): Query<Meant>,
+    PageQuery(meant): PageQuery<Meant>,
 ) -> Result<Html<String>, Problem> {
     caller.check_search(Some(&meant.error))?;
     let selection = meant.selection()?;

@@ -18,12 +18,13 @@ use axum::routing::{get, post};
 use maud::{Markup, html};
 use postrider::admin::{JobDetail, Page};
 use postrider::webhook::{Endpoint, Endpoints};
-use postrider_http::{As, Demand, Operator, Problem, Query, Sight, Viewer, Web};
+use postrider_http::{As, Demand, Operator, Problem, Sight, Viewer, Web};
 use serde::Deserialize;
 use time::OffsetDateTime;
 
 use super::frame::{Frame, Place};
 use super::parts::{Table, address, field, none, pager, state, time};
+use super::query::PageQuery;
 use super::{portal, words};
 
 /// So many endpoints are on a page.
@@ -189,7 +190,10 @@ struct Asked {
     did: Option<String>,
 }
 
-async fn page<K: Keeper>(keeper: K, Query(asked): Query<Asked>) -> Result<Html<String>, Problem> {
+async fn page<K: Keeper>(
+    keeper: K,
+    PageQuery(asked): PageQuery<Asked>,
+) -> Result<Html<String>, Problem> {
     let desk = keeper.desk().await?.after(asked.did.as_deref());
     let tenant = if desk.sees_tenants() { asked.tenant.trim() } else { "" };
     let endpoints = match tenant {

@@ -8,10 +8,11 @@ use maud::{Markup, html};
 use postrider::admin::{EventDetail, EventJob, EventRef, EventState, Requeued, Skipped};
 use postrider::webhook::FANOUT;
 use postrider::{Event, Payload};
-use postrider_http::{As, Operator, Path, Problem, Query, Viewer};
+use postrider_http::{As, Operator, Path, Problem, Viewer};
 
 use super::frame::{Frame, Place};
 use super::parts::{Look, Table, address, button, facts, state, time, time_or_none};
+use super::query::PageQuery;
 use super::{Did, done, subscriptions, words};
 
 /// So much of a payload is shown: a page stays small, and the rest is in the API.
@@ -25,7 +26,7 @@ fn missing(event: EventRef) -> Problem {
 pub(super) async fn page(
     caller: As<Viewer>,
     Path(event): Path<String>,
-    Query(did): Query<Did>,
+    PageQuery(did): PageQuery<Did>,
 ) -> Result<Html<String>, Problem> {
     let event: EventRef = event.parse()?;
     let found = caller.admin().event(event).await?.ok_or_else(|| missing(event))?;
@@ -120,6 +121,7 @@ fn of_job(job: &EventJob) -> Markup {
 pub(super) async fn endpoints(
     caller: As<Viewer>,
     Path(seq): Path<i64>,
+    _: PageQuery<Did>,
 ) -> Result<Html<String>, Problem> {
     let found = caller.endpoints().receivers(EventRef::Seq(seq)).await?;
     let mut table = Table::new(&["Endpoint", "State"]);

@@ -7,11 +7,12 @@ use axum::response::Html;
 use maud::{Markup, html};
 use postrider::admin::{EventFilter, EventState, EventSummary, Page};
 use postrider::{Glob, Invalid};
-use postrider_http::{As, Problem, Query, Viewer};
+use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
 
 use super::frame::{Frame, Place};
 use super::parts::{Table, address, field, looked, none, pager, state, time};
+use super::query::PageQuery;
 use super::words;
 
 /// What the address asks for.
@@ -64,7 +65,7 @@ impl Asked {
 
 pub(super) async fn page(
     caller: As<Viewer>,
-    Query(asked): Query<Asked>,
+    PageQuery(asked): PageQuery<Asked>,
 ) -> Result<Html<String>, Problem> {
     let mut found = caller.admin().events(&asked.filter()?).await?;
     caller.sight().events(&mut found.items);

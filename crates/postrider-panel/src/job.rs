@@ -6,12 +6,13 @@ use axum::response::{Html, Response};
 use maud::{Markup, html};
 use postrider::admin::{Cancelled, JobAttempt, JobDetail, JobView, Retried};
 use postrider::webhook::DELIVERY;
-use postrider_http::{As, Operator, Path, Problem, Query, Viewer};
+use postrider_http::{As, Operator, Path, Problem, Viewer};
 
 use super::event::{json, payload};
 use super::frame::{Frame, Place};
 use super::jobs::when;
 use super::parts::{Look, Table, address, button, facts, state, time_or_none};
+use super::query::PageQuery;
 use super::{Did, done, subscriptions, words};
 
 /// So many attempts are shown, the newest.
@@ -29,7 +30,7 @@ fn missing(id: i64) -> Problem {
 pub(super) async fn page(
     caller: As<Viewer>,
     Path(id): Path<i64>,
-    Query(did): Query<Did>,
+    PageQuery(did): PageQuery<Did>,
 ) -> Result<Html<String>, Problem> {
     let job = caller.admin().job(id).await?.ok_or_else(|| missing(id))?;
     let job = caller.sight().job(job);

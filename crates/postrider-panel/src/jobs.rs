@@ -7,12 +7,13 @@ use axum::response::Html;
 use maud::{Markup, html};
 use postrider::Invalid;
 use postrider::admin::{JobFilter, JobSummary, JobView, Page};
-use postrider_http::{As, Problem, Query, Viewer};
+use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
 use time::OffsetDateTime;
 
 use super::frame::{Frame, Place};
 use super::parts::{Table, address, field, looked, none, pager, state, time};
+use super::query::PageQuery;
 use super::{bulk, words};
 
 /// What the address asks for.
@@ -67,7 +68,7 @@ impl Asked {
 
 pub(super) async fn page(
     caller: As<Viewer>,
-    Query(asked): Query<Asked>,
+    PageQuery(asked): PageQuery<Asked>,
 ) -> Result<Html<String>, Problem> {
     let mut found = caller.admin().jobs(&asked.filter()?).await?;
     caller.sight().jobs(caller.admin(), &mut found.items).await?;

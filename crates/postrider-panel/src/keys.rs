@@ -6,11 +6,12 @@ use axum::Form;
 use axum::response::{Html, Response};
 use maud::{Markup, html};
 use postrider::admin::{Held, HeldKey, KeyRef, Release};
-use postrider_http::{As, Operator, Problem, Query, Viewer};
+use postrider_http::{As, Operator, Problem, Viewer};
 use serde::Deserialize;
 
 use super::frame::{Frame, Place};
 use super::parts::{Table, none, state, time};
+use super::query::PageQuery;
 use super::{Did, done, subscriptions, words};
 
 /// So many are shown, those first that are held longest. Each has a form for every way to go on,
@@ -19,7 +20,7 @@ const SHOWN: usize = 40;
 
 pub(super) async fn page(
     caller: As<Viewer>,
-    Query(did): Query<Did>,
+    PageQuery(did): PageQuery<Did>,
 ) -> Result<Html<String>, Problem> {
     let mut held = caller.admin().held_keys(None).await?;
     caller.sight().keys(caller.admin(), &mut held).await?;

@@ -3,6 +3,8 @@
 //! How it fails: problems are shown as pages. Invariants: each handler names the role that its
 //! caller must have; every page can be read and every button pressed without a script; nothing is
 //! counted beyond an end.
+//!
+//! Write links and redirects from the root (`/jobs`): the server adds the base path of a proxy.
 
 mod alerts;
 mod assets;
@@ -21,13 +23,14 @@ mod overview;
 mod parts;
 mod periodic;
 mod portal;
+mod query;
 mod sinks;
 mod subscriptions;
 mod words;
 
 use axum::Router;
 use axum::extract::State;
-use axum::http::HeaderMap;
+use axum::http::request::Parts;
 use axum::response::{Html, IntoResponse as _, Response};
 use axum::routing::{get, post};
 use maud::html;
@@ -96,13 +99,13 @@ struct Next {
 async fn sign_in(
     State(web): State<Web>,
     Query(Next { next }): Query<Next>,
-    headers: HeaderMap,
+    request: Parts,
 ) -> Html<String> {
     let body = html! {
         h1 { "Sign in" }
         p .soft { "With a token that was made by " code { "postrider tokens create" } "." }
         form method="post" action="/sign-in" {
-            input type="hidden" name="csrf" value=(web.form_proof(&headers));
+            input type="hidden" name="csrf" value=(web.form_proof(&request));
             input type="hidden" name="next" value=(next);
             label { "Token"
                 input type="password" name="token" autocomplete="current-password"

@@ -10,12 +10,13 @@ use maud::{Markup, html};
 use postrider::admin::{
     Alert, Overview, Process, ProcessState, Rate, SubscriptionInfo, VacuumHolder,
 };
-use postrider_http::{As, Problem, Query, Viewer};
+use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
 
 use super::chart::{Chart, Line};
 use super::frame::{Frame, Place};
 use super::parts::{Table, address, none, state};
+use super::query::PageQuery;
 use super::{alerts, subscriptions, words};
 
 /// So many alerts are shown here; all of them have a page of their own.
@@ -69,7 +70,7 @@ struct Shown {
 
 pub(super) async fn page(
     caller: As<Viewer>,
-    Query(asked): Query<Asked>,
+    PageQuery(asked): PageQuery<Asked>,
 ) -> Result<Html<String>, Problem> {
     let admin = caller.admin();
     let (span, step) = asked.span.times();

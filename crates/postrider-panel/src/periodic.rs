@@ -5,15 +5,16 @@
 use axum::response::{Html, Response};
 use maud::{Markup, html};
 use postrider::admin::{PeriodicInfo, PeriodicRun};
-use postrider_http::{As, Operator, Path, Problem, Query, Viewer};
+use postrider_http::{As, Operator, Path, Problem, Viewer};
 
 use super::frame::{Frame, Place};
 use super::parts::{Look, Table, button, none, segment, state, time, time_or_none};
+use super::query::PageQuery;
 use super::{Did, done, subscriptions, words};
 
 pub(super) async fn page(
     caller: As<Viewer>,
-    Query(did): Query<Did>,
+    PageQuery(did): PageQuery<Did>,
 ) -> Result<Html<String>, Problem> {
     let all = caller.admin().periodic_jobs().await?;
     let all: Vec<_> = all.into_iter().map(|info| caller.sight().periodic(info)).collect();

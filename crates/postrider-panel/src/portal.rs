@@ -4,18 +4,19 @@
 //! are those of the panel, reached through the handle of one tenant; other sites show them only
 //! where the operator allows it.
 
-use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use axum::http::{HeaderValue, StatusCode};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{Html, IntoResponse as _, Response};
 use axum::routing::get;
+use axum::{Extension, Router};
 use maud::{Markup, html};
 use postrider_http::{Color, Framed, Guest, Origin, Portal, Problem, Sight, Web, WebAddress};
 use time::OffsetDateTime;
 
 use super::endpoints::{self, Desk, Keeper};
+use super::query::IgnoreUnknown;
 use super::{assets, done, frame, words};
 
 /// What stands in place of a name.
@@ -93,6 +94,8 @@ pub(super) fn router(web: &Web) -> Router<Web> {
     Router::new()
         .nest("/portal/{pass}/endpoints", endpoints::pages::<Guest, Guest>())
         .layer(from_fn_with_state(web.clone(), frame_pages))
+        // Applications that embed the portal add parameters of their own to its link.
+        .layer(Extension(IgnoreUnknown))
         .route(STYLE, get(style))
 }
 

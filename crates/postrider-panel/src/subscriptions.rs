@@ -7,10 +7,11 @@ use axum::response::{Html, Response};
 use maud::{Markup, html};
 use postrider::admin::{Role, SubscriptionInfo};
 use postrider::{Glob, SinkType, Source};
-use postrider_http::{As, Operator, Path, Problem, Query, Viewer};
+use postrider_http::{As, Operator, Path, Problem, Viewer};
 
 use super::frame::{Frame, Place};
 use super::parts::{Look, Table, address, button, facts, none, segment, state, time_or_none};
+use super::query::PageQuery;
 use super::{Did, done, words};
 
 /// Where a subscription is.
@@ -18,7 +19,7 @@ pub(super) fn path(name: &str) -> String {
     format!("/subscriptions/{}", segment(name))
 }
 
-pub(super) async fn page(caller: As<Viewer>) -> Result<Html<String>, Problem> {
+pub(super) async fn page(caller: As<Viewer>, _: PageQuery<Did>) -> Result<Html<String>, Problem> {
     let all = caller.admin().subscriptions_at_a_glance().await?;
     let frame = Frame::of(&caller).await?;
     let sinks: &[SinkType] = if caller.may(Role::Admin) { caller.admin().sinks() } else { &[] };
@@ -78,7 +79,7 @@ fn list(all: &[&SubscriptionInfo], caption: &str) -> Markup {
 pub(super) async fn one(
     caller: As<Viewer>,
     Path(name): Path<String>,
-    Query(did): Query<Did>,
+    PageQuery(did): PageQuery<Did>,
 ) -> Result<Html<String>, Problem> {
     let all = caller.admin().subscriptions_at_a_glance().await?;
     let info = all.into_iter().find(|info| info.declared.name == name);

@@ -5,6 +5,7 @@
 //! task of the engine ended by itself, which is a bug. Invariant: SIGTERM
 //! and SIGINT end it in order, with exit code 0; a second one ends it at once.
 
+use std::net::SocketAddr;
 use std::process::ExitCode;
 
 use postrider::admin::Admin;
@@ -193,7 +194,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
             }
         }
     }
-    let web = serving.http.as_ref().map(Server::web);
+    let web = serving.http.as_ref().map(|http| (http.web(), http.address));
     tokio::spawn(reload(context.config.clone(), web));
     ready(context, None, "relay and maintenance run; stop with Ctrl-C", &serving)?;
     serving.run(signals).await?;
@@ -201,7 +202,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
 }
 
 /// Reads what can change while the process runs at each SIGHUP.
-async fn reload(config: Config, web: Option<Web>) {
+async fn reload(config: Config, web: Option<(Web, SocketAddr)>) {
     let Ok(mut hangups) = signal(SignalKind::hangup()) else { return };
     while hangups.recv().await.is_some() {
         match read_again(&config, web.as_ref()) {
@@ -215,11 +216,11 @@ async fn reload(config: Config, web: Option<Web>) {
 
 /// Takes what can change from the file as it is now. Flags and environment are stronger, as at the
 /// start. Nothing changes when a part of it cannot be.
-fn read_again(config: &Config, web: Option<&Web>) -> Result<(), Failure> {
+fn read_again(config: &Config, web: Option<&(Web, SocketAddr)>) -> Result<(), Failure> {
     let (global, args) = super::server_again(&config.again()?)?;
     logs::change(&global)?;
-    if let Some(web) = web {
-        web.set(args.web.settings());
+    if let Some((web, address)) = web {
+        web.set(args.web.settings(*address));
     }
     Ok(())
 }
@@ -256,7 +257,7 @@ pub(super) async fn start(
     let database = context.database()?.pool_size(HTTP_POOL_SIZE);
     let admin = Admin::connect(&database, &context.schema).await?;
     let admin = admin.with_sinks(postrider_sinks::all()).with_master_keys(keys);
-    let (observer, settings) = (engine.observer(), web.settings());
+    let (observer, settings) = (engine.observer(), web.settings(listener.local_addr()?));
     let http = Server::start(listener, admin, webhooks, observer, settings, context.pages).await?;
     Ok(Serving { engine, others, http: Some(http) })
 }

@@ -4,8 +4,12 @@
 //! How it fails: exit code 2 for a value that cannot be. Invariant: what the HTTP server takes from
 //! here can change while it runs.
 
+use std::net::SocketAddr;
+
 use postrider::webhook::Webhooks;
-use postrider_http::{Color, Origin, Portal, Redaction, Rule, Settings, WebAddress};
+use postrider_http::{
+    BasePath, Color, Listen, Origin, Portal, Redaction, Rule, Settings, WebAddress,
+};
 
 use super::fail::Failure;
 
@@ -33,7 +37,7 @@ pub(super) struct WebArgs {
     #[arg(value_delimiter = ',')]
     portal_frames: Vec<Origin>,
     #[command(flatten)]
-    pub(super) portal: PortalArgs,
+    addresses: AddressArgs,
     /// A webhook that is told of each alert, at an address that webhooks may go to.
     #[arg(long, env = "POSTRIDER_ALERT_WEBHOOK", hide_env_values = true, value_name = "URL")]
     alert_webhook: Option<String>,
@@ -43,21 +47,42 @@ pub(super) struct WebArgs {
     alert_webhook_secret: Option<String>,
 }
 
-/// Where the portal is.
+const PORTAL_ADDRESS_HELP: &str = "\
+The URL at which tenants reach this server, with its path if it has one. Portal links begin with \
+it. The default follows --listen and --base-path; without them it is:
+
+[default: http://127.0.0.1:8340]";
+
+/// The public addresses of the server.
 #[derive(Debug, Clone, clap::Args)]
-pub(super) struct PortalArgs {
-    /// Where tenants reach this server: links to the portal begin so.
+pub(super) struct AddressArgs {
+    /// The URL at which tenants reach this server. The default follows --listen and --base-path.
     #[arg(long, env = "POSTRIDER_PORTAL_ADDRESS", hide_env_values = true, value_name = "ADDRESS")]
-    #[arg(default_value = "http://127.0.0.1:8340")]
-    pub(super) portal_address: WebAddress,
+    #[arg(long_help = PORTAL_ADDRESS_HELP)]
+    portal_address: Option<WebAddress>,
+    /// The path under which a proxy publishes the panel and the API, such as /ops/postrider.
+    #[arg(long, env = "POSTRIDER_BASE_PATH", hide_env_values = true, value_name = "PATH")]
+    base_path: Option<BasePath>,
+}
+
+impl AddressArgs {
+    /// The start of portal links for a server that listens at `listen`.
+    pub(super) fn portal(&self, listen: Option<&Listen>) -> WebAddress {
+        self.portal_address.clone().unwrap_or_else(|| WebAddress::local(listen, &self.base_path()))
+    }
+
+    fn base_path(&self) -> BasePath {
+        self.base_path.clone().unwrap_or_default()
+    }
 }
 
 impl WebArgs {
-    /// The settings of the HTTP server.
-    pub(super) fn settings(&self) -> Settings {
+    /// The settings of an HTTP server that is bound to `address`.
+    pub(super) fn settings(&self, address: SocketAddr) -> Settings {
         Settings {
+            base_path: self.addresses.base_path(),
             portal: Portal {
-                address: self.portal.portal_address.clone(),
+                address: self.addresses.portal(Some(&Listen::At(address.to_string()))),
                 name: self.portal_name.clone(),
                 home: self.portal_home.clone(),
                 accent: self.portal_accent,

@@ -9,7 +9,7 @@ use utoipa::openapi::path::Operation;
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme};
 use utoipa::openapi::{Content, OpenApi, PathItem, Ref, RefOr, ResponseBuilder};
 
-use crate::Told;
+use crate::{BasePath, Told};
 
 /// What the document says about the API as a whole.
 #[derive(utoipa::OpenApi)]
@@ -57,6 +57,14 @@ pub(crate) fn text() -> String {
     let mut text = serde_json::to_string_pretty(&document).expect(WHOLE);
     text.push('\n');
     text
+}
+
+/// Names the base path as the server of the document. Without `servers`, clients use the root.
+pub(super) fn with_server(text: String, base: &BasePath) -> String {
+    if base.is_root() {
+        return text;
+    }
+    text.replacen('{', &format!("{{\n  \"servers\": [{{ \"url\": \"{base}\" }}],"), 1)
 }
 
 /// Why writing the document does not fail.

@@ -9,10 +9,11 @@ use axum::Form;
 use axum::response::Html;
 use maud::{Markup, html};
 use postrider::webhook::{Recovered, Recovering, Recovery};
-use postrider_http::{Path, Problem, Query};
+use postrider_http::{Path, Problem};
 use serde::Deserialize;
 
 use super::{Desk, Id, Keeper};
+use crate::query::PageQuery;
 use crate::words;
 
 /// How long the count may take.
@@ -75,7 +76,7 @@ impl Meant {
 pub(super) async fn preview<K: Keeper>(
     keeper: K,
     Path(Id { id }): Path<Id>,
-    Query(meant): Query<Meant>,
+    PageQuery(meant): PageQuery<Meant>,
 ) -> Result<Html<String>, Problem> {
     let desk = keeper.desk().await?;
     let recovery = meant.recovery(&desk, true, COUNT_FOR);

@@ -9,12 +9,13 @@ use axum::response::{Html, Response};
 use maud::{Markup, html};
 use postrider::admin::{JobAttempt, JobDetail, JobView, Retried};
 use postrider::webhook::Recalled;
-use postrider_http::{Path, Problem, Query};
+use postrider_http::{Path, Problem};
 use serde::Deserialize;
 
 use super::{Desk, Keeper};
 use crate::event::payload;
 use crate::parts::{Look, button, facts, state, time, time_or_none};
+use crate::query::PageQuery;
 use crate::{Did, done, words};
 
 /// So many attempts are shown, the newest: a schedule has 18.
@@ -46,7 +47,7 @@ pub(super) struct Report {
 pub(super) async fn page<K: Keeper>(
     keeper: K,
     Path(ids): Path<Ids>,
-    Query(did): Query<Did>,
+    PageQuery(did): PageQuery<Did>,
 ) -> Result<Html<String>, Problem> {
     let desk = keeper.desk().await?.after(did.word());
     let job = read(&desk, ids).await?;

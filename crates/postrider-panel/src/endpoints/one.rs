@@ -5,11 +5,12 @@
 use axum::response::Html;
 use maud::{Markup, html};
 use postrider::webhook::{Endpoint, EndpointState};
-use postrider_http::{Path, Problem, Query};
+use postrider_http::{Path, Problem};
 use serde::Deserialize;
 
 use super::{Desk, Id, Keeper, log};
 use crate::parts::{Look, button, facts, state, time, time_or_none};
+use crate::query::PageQuery;
 use crate::words;
 
 /// After so many days without a success an endpoint is disabled.
@@ -27,7 +28,7 @@ pub(super) struct Asked {
 pub(super) async fn page<K: Keeper>(
     keeper: K,
     Path(Id { id }): Path<Id>,
-    Query(asked): Query<Asked>,
+    PageQuery(asked): PageQuery<Asked>,
 ) -> Result<Html<String>, Problem> {
     let desk = keeper.desk().await?.after(asked.did.as_deref());
     let endpoint = desk.endpoints.get(id).await?;

@@ -6,6 +6,7 @@ mod administration;
 mod alerts;
 mod answers;
 mod api;
+mod base_path;
 mod browser;
 mod cases_b34;
 mod database_roles;

@@ -8,7 +8,7 @@ use crate::http::Served;
 use crate::program::PATIENCE;
 
 /// A discarded, a waiting and a running job; a poisoned and a failing event; a schedule.
-const FILL: &str = r#"
+pub(crate) const FILL: &str = r#"
     insert into postrider.event_type (type) values ('order.placed');
     insert into postrider.subscription (name, globs, declared_globs, backoff,
       created_routing_version)
@@ -321,4 +321,16 @@ async fn what_nobody_would_run_has_no_button_to_run_it() {
         served.program.ok(&["subscriptions", "delete", name]).await;
     }
     assert_eq!(buttons().await, (false, false));
+}
+
+#[tokio::test]
+async fn every_page_refuses_an_unknown_filter() {
+    let served = Served::start().await;
+    let more = ["/endpoints", "/endpoints/1", "/endpoints/1/again", "/events/1/endpoints"];
+    for path in PAGES.into_iter().chain(more).filter(|path| *path != "/sign-in") {
+        let separator = if path.contains('?') { '&' } else { '?' };
+        let response = served.get(&format!("{path}{separator}kind=k"), "").await;
+        assert_eq!(response.status(), 400, "{path}");
+        assert!(response.text().await.unwrap().contains("no filter `kind`"), "{path}");
+    }
 }

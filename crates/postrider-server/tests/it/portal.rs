@@ -16,7 +16,7 @@ async fn link(served: &Served, tenant: &str) -> String {
         told(served.post("/v1/portal/links", "", &json!({ "tenant": tenant })).await).await;
     assert_eq!(status, StatusCode::CREATED, "{link}");
     let url = link["url"].as_str().unwrap().to_owned();
-    url.strip_prefix("http://127.0.0.1:8340").unwrap().to_owned()
+    url.strip_prefix(&served.url).unwrap().to_owned()
 }
 
 /// An endpoint of a tenant with a delivery: their ids.
@@ -51,7 +51,7 @@ async fn a_link_opens_the_endpoints_of_its_tenant_and_nothing_of_another_by_any_
         let answer = request.form(&form).send().await.unwrap();
         (answer.status(), answer.text().await.unwrap())
     };
-    for query in ["", "?tenant=evil", "?tenant="] {
+    for query in ["", "?tenant=evil", "?tenant=", "?lang=de"] {
         let (status, list) = call(Method::GET, query).await;
         assert_eq!(status, StatusCode::OK, "{list}");
         assert!(list.contains(">acme<") && !list.contains("evil"), "{query}: {list}");

@@ -6,13 +6,13 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use postrider_http::{Keys, PortalLink};
+use postrider_http::{Keys, Listen, PortalLink};
 
 use crate::cli::context::Context;
 use crate::cli::fail::Failure;
 use crate::cli::output::time;
 use crate::cli::subscriptions::parse_span;
-use crate::cli::web::PortalArgs;
+use crate::cli::web::AddressArgs;
 
 const AFTER_HELP: &str = "\
 Whoever has the link makes, changes and tests the endpoints of the tenant, and sees
@@ -34,14 +34,17 @@ pub(super) struct Args {
     #[arg(long, value_name = "SPAN", default_value = "1d", value_parser = parse_span)]
     lifetime: Duration,
     #[command(flatten)]
-    portal: PortalArgs,
+    addresses: AddressArgs,
+    /// Where the server listens, HOST:PORT. The link leads there unless --portal-address is set.
+    #[arg(long, env = "POSTRIDER_LISTEN", hide_env_values = true, value_name = "ADDRESS")]
+    listen: Option<Listen>,
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let admin = context.admin().await?;
     let keys = Keys::new(admin.access_key().await?);
-    let address = args.portal.portal_address.as_str();
-    let link = PortalLink::new(&admin, &keys, address, &args.tenant, args.lifetime).await;
+    let address = args.addresses.portal(args.listen.as_ref());
+    let link = PortalLink::new(&admin, &keys, address.as_str(), &args.tenant, args.lifetime).await;
     let link = link.map_err(|problem| Failure::usage(problem.detail()))?;
     if !context.output.json {
         eprintln!("good until {}:", time(link.expires_at));

@@ -1,0 +1,108 @@
+//! The session cookie: its name and attributes for each way of reaching the panel.
+//!
+//! Invariants: scripts cannot read the cookie, and browsers never send it unencrypted over a
+//! network.
+
+use std::time::Duration;
+
+use axum::http::header::{COOKIE, HOST, ORIGIN};
+use axum::http::request::Parts;
+
+use super::BasePath;
+use super::caller::names_this_machine;
+
+/// A copy without `Secure` for `http://localhost`, where Safari drops secure cookies.
+const LOOPBACK_NAME: &str = "postrider-localhost";
+
+/// The name and path of the secure cookie. `__Host-` requires `Path=/`, which under a base path
+/// would send the session to every other application on the host.
+fn scope(request: &Parts) -> (&'static str, String) {
+    match BasePath::of(&request.extensions) {
+        base if base.is_root() => ("__Host-postrider", "/".to_owned()),
+        base => ("__Secure-postrider", base.to_string()),
+    }
+}
+
+fn header<'a>(request: &'a Parts, name: &str) -> &'a str {
+    request.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
+}
+
+/// The `Set-Cookie` values that store a session. A lifetime of zero deletes the cookies.
+pub(super) fn set(request: &Parts, session: &str, lifetime: Duration) -> Vec<String> {
+    let (name, path) = scope(request);
+    let attributes = format!("HttpOnly; SameSite=Lax; Max-Age={}", lifetime.as_secs());
+    let mut cookies = vec![format!("{name}={session}; Path={path}; Secure; {attributes}")];
+    // `Origin` is the browser's own view. `Host` may be the loopback address behind a public proxy.
+    if header(request, ORIGIN.as_str()).strip_prefix("http://").is_some_and(names_this_machine) {
+        cookies.push(format!("{LOOPBACK_NAME}={session}; Path={path}; {attributes}"));
+    }
+    cookies
+}
+
+/// The session that a request carries.
+pub(super) fn session(request: &Parts) -> Option<&str> {
+    // On other hosts, anybody on the network could plant a cookie that is not secure.
+    let is_loopback = names_this_machine(header(request, HOST.as_str()))
+        && header(request, "x-forwarded-proto") != "https";
+    find(request, scope(request).0).or_else(|| find(request, LOOPBACK_NAME).filter(|_| is_loopback))
+}
+
+/// Works on bytes, because other applications on the host may set cookies that are not ASCII.
+fn find<'a>(request: &'a Parts, name: &str) -> Option<&'a str> {
+    let headers = request.headers.get_all(COOKIE).into_iter();
+    headers
+        .flat_map(|header| header.as_bytes().split(|byte| *byte == b';'))
+        .filter_map(|pair| str::from_utf8(pair).ok()?.split_once('='))
+        .find_map(|(found, value)| (found.trim() == name).then(|| value.trim()))
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::http::Request;
+
+    use super::*;
+
+    fn request(base: &str, headers: &[(&str, &str)]) -> Parts {
+        let mut request = Request::builder().extension(base.parse::<BasePath>().unwrap());
+        for (name, value) in headers {
+            request = request.header(*name, *value);
+        }
+        request.body(()).unwrap().into_parts().0
+    }
+
+    #[test]
+    fn only_a_browser_on_plain_loopback_gets_a_cookie_without_secure() {
+        for (origin, expected) in [
+            ("http://localhost:8340", true),
+            ("http://127.0.0.1", true),
+            ("http://[::1]:8340", true),
+            ("https://localhost", false),
+            ("https://panel.example", false),
+            ("http://panel.example", false),
+            ("http://localhost.example", false),
+            ("null", false),
+            ("", false),
+        ] {
+            let request = request("", &[("host", "127.0.0.1:8340"), ("origin", origin)]);
+            let cookies = set(&request, "s", Duration::ZERO);
+            assert!(cookies[0].starts_with("__Host-postrider=s; Path=/; Secure; HttpOnly"));
+            let has_plain = cookies.iter().any(|cookie| !cookie.contains("; Secure"));
+            assert_eq!(has_plain, expected, "{origin}");
+        }
+    }
+
+    #[test]
+    fn a_cookie_is_read_only_where_it_would_be_set() {
+        let all = "postrider-localhost=a; city=Köln; __Secure-postrider=b; __Host-postrider=c";
+        for (base, host, scheme, cookies, expected) in [
+            ("", "localhost", "", all, Some("c")),
+            ("/ops", "localhost", "", all, Some("b")),
+            ("", "localhost:8340", "", "postrider-localhost=a", Some("a")),
+            ("", "localhost:8340", "https", "postrider-localhost=a", None),
+            ("", "panel.example", "", "postrider-localhost=a; __Secure-postrider=b", None),
+        ] {
+            let headers = [("host", host), ("x-forwarded-proto", scheme), ("cookie", cookies)];
+            assert_eq!(session(&request(base, &headers)), expected, "{base} {headers:?}");
+        }
+    }
+}

@@ -1,0 +1,172 @@
+//! Serves all routes under a [`BasePath`], whether or not the proxy strips it from requests.
+//!
+//! Handlers write links and redirects as if the server were at the root. This module adds the base
+//! path to every response, so a new page cannot forget it.
+//!
+//! Invariants: a path that matches a route as it is always reaches that route. Only configured
+//! paths are stripped: a request header must not get a client past the path rules of a proxy.
+
+use axum::Router;
+use axum::body::{Body, to_bytes};
+use axum::extract::{Request, State};
+use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE, LOCATION};
+use axum::http::{HeaderMap, Uri};
+use axum::middleware::{Next, from_fn_with_state};
+use axum::response::{IntoResponse as _, Response};
+use tower::ServiceExt as _;
+
+use super::caller::Peer;
+use super::{BasePath, Problem, Settings, Web};
+
+const PORTAL: &str = "/portal/";
+const ASSETS: &str = "/assets/";
+
+/// The HTML attributes that hold a URL.
+const URL_ATTRIBUTES: [&str; 4] = ["href", "src", "action", "formaction"];
+
+/// Makes `routes` available both at the root and under the configured base paths.
+pub(super) fn router(routes: Router<Web>, web: &Web) -> Router {
+    let routes: Router =
+        routes.layer(from_fn_with_state(web.clone(), add_base_path)).with_state(web.clone());
+    let (stripped, web) = (routes.clone().fallback(async || not_found()), web.clone());
+    routes.fallback(move |request: Request| route_stripped(stripped, web, request))
+}
+
+fn not_found() -> Problem {
+    Problem::not_found("there is nothing at this address")
+}
+
+/// Routes a request again, without its base path.
+async fn route_stripped(routes: Router, web: Web, mut request: Request) -> Response {
+    let Some((base, uri)) = split(&web.settings(), request.uri()) else {
+        return not_found().into_response();
+    };
+    *request.uri_mut() = uri;
+    // The other extensions describe the first, failed match.
+    if let Some(peer) = std::mem::take(request.extensions_mut()).remove::<Peer>() {
+        request.extensions_mut().insert(peer);
+    }
+    request.extensions_mut().insert(base);
+    routes.oneshot(request).await.into_response()
+}
+
+/// Splits a URI into a configured base path and the rest. The portal's path opens only the portal.
+fn split(settings: &Settings, uri: &Uri) -> Option<(BasePath, Uri)> {
+    let target = uri.path_and_query()?.as_str();
+    let portal = settings.portal.address.base_path();
+    let (base, rest) = match portal.strip(target) {
+        Some(rest) if rest.starts_with(PORTAL) || rest.starts_with(ASSETS) => (portal, rest),
+        _ => (settings.base_path.clone(), settings.base_path.strip(target)?),
+    };
+    Some((base, rest.parse().ok()?))
+}
+
+/// The base path of a request that arrived without it.
+fn implied_base_path(settings: &Settings, path: &str, headers: &HeaderMap) -> BasePath {
+    let configured = match path.starts_with(PORTAL) {
+        true => settings.portal.address.base_path(),
+        false => settings.base_path.clone(),
+    };
+    if configured.is_root() { forwarded_prefix(headers).unwrap_or_default() } else { configured }
+}
+
+/// The path that proxies say they have stripped. Each proxy of a chain appends its own part.
+fn forwarded_prefix(headers: &HeaderMap) -> Option<BasePath> {
+    let mut path = String::new();
+    for value in headers.get_all("x-forwarded-prefix") {
+        path.extend(value.to_str().ok()?.split(',').map(|part| part.trim().trim_end_matches('/')));
+    }
+    path.parse().ok()
+}
+
+/// Adds the base path to the redirect and the links of a response.
+async fn add_base_path(State(web): State<Web>, mut request: Request, next: Next) -> Response {
+    let base = match request.extensions().get::<BasePath>() {
+        Some(stripped) => stripped.clone(),
+        None => implied_base_path(&web.settings(), request.uri().path(), request.headers()),
+    };
+    if base.is_root() {
+        return next.run(request).await;
+    }
+    request.extensions_mut().insert(base.clone());
+    let (mut parts, body) = next.run(request).await.into_parts();
+    if let Some(path) = parts.headers.get(LOCATION).map(|location| location.as_bytes().to_vec())
+        && path.starts_with(b"/")
+        && let Ok(location) = [base.to_string().into_bytes(), path].concat().try_into()
+    {
+        parts.headers.insert(LOCATION, location);
+    }
+    let content_type = parts.headers.get(CONTENT_TYPE);
+    if !content_type.is_some_and(|value| value.as_bytes().starts_with(b"text/html")) {
+        return Response::from_parts(parts, body);
+    }
+    // Pages are rendered in memory, so this reads nothing new.
+    let Ok(page) = to_bytes(body, usize::MAX).await else {
+        return Problem::bug("a rendered page could not be read").into_response();
+    };
+    parts.headers.remove(CONTENT_LENGTH);
+    Response::from_parts(parts, Body::from(prefix_links(&String::from_utf8_lossy(&page), &base)))
+}
+
+/// Templates escape every `"` in content, so `="/` can only be the start of an attribute value.
+fn prefix_links(page: &str, base: &BasePath) -> String {
+    URL_ATTRIBUTES.iter().fold(page.to_owned(), |page, name| {
+        page.replace(&format!(" {name}=\"/"), &format!(" {name}=\"{base}/"))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn settings(base_path: &str, portal_path: &str) -> Settings {
+        let mut settings = Settings { base_path: base_path.parse().unwrap(), ..Default::default() };
+        settings.portal.address = format!("https://shop.example{portal_path}").parse().unwrap();
+        settings
+    }
+
+    #[test]
+    fn links_get_the_base_path_and_content_stays_as_it_is() {
+        let base = "/ops".parse().unwrap();
+        assert_eq!(
+            prefix_links(r#"<a href="/"><form action="/jobs"><script src="/a.js">"#, &base),
+            r#"<a href="/ops/"><form action="/ops/jobs"><script src="/ops/a.js">"#
+        );
+        let content = r##"<a href="#main"><a href="https://a.example/"> href=&quot;/a
+            <input value="/jobs" title=" href=">/"##;
+        assert_eq!(prefix_links(content, &base), content);
+    }
+
+    #[test]
+    fn the_path_of_the_portal_opens_neither_the_panel_nor_the_api() {
+        for (target, expected) in [
+            ("/ops/v1/me?a=b", Some("/ops /v1/me?a=b")),
+            ("/hooks/portal/style.css", Some("/hooks /portal/style.css")),
+            ("/hooks/assets/a", Some("/hooks /assets/a")),
+            ("/hooks/v1/me", None),
+            ("/hooks/", None),
+        ] {
+            let found = split(&settings("/ops", "/hooks"), &target.parse().unwrap());
+            let found = found.map(|(base, rest)| format!("{base} {rest}"));
+            assert_eq!(found.as_deref(), expected, "{target}");
+        }
+    }
+
+    #[test]
+    fn the_forwarded_prefix_counts_only_when_no_path_is_configured() {
+        for (base, portal, path, header, expected) in [
+            ("/ops", "/hooks", "/jobs", "/a", "/ops"),
+            ("/ops", "/hooks", "/portal/x", "/a", "/hooks"),
+            ("/ops", "", "/portal/x", "", ""),
+            ("", "/hooks", "/jobs", "", ""),
+            ("", "", "/jobs", "/a/, /b", "/a/b"),
+            ("", "", "/jobs", "//a.example", ""),
+            ("", "", "/jobs", "/\"><b>", ""),
+        ] {
+            let mut headers = HeaderMap::new();
+            headers.insert("x-forwarded-prefix", header.parse().unwrap());
+            let found = implied_base_path(&settings(base, portal), path, &headers);
+            assert_eq!(found.to_string(), expected, "{base} {portal} {path} {header}");
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! The query string of a page.
+//!
+//! An unknown filter is refused with status 400: ignoring it would show more rows than the reader
+//! believes, and offer bulk actions on them.
+
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use postrider_http::{Problem, Query, Web};
+use serde::de::{self, DeserializeOwned, Visitor};
+
+use super::words;
+
+/// The outcome of the previous action, which a redirect may add to any page.
+const OUTCOME: &str = "did";
+
+/// The prefixes of parameters that mail programs, chats and cache busters append to links.
+const TRACKING: [&str; 6] = ["utm_", "mc_", "fbclid", "gclid", "msclkid", "_"];
+
+/// The parameters of a page, which are the fields of the struct `T`.
+pub(super) struct PageQuery<T>(pub(super) T);
+
+/// Marks a request whose unknown parameters are ignored.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct IgnoreUnknown;
+
+impl<T: DeserializeOwned> FromRequestParts<Web> for PageQuery<T> {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, web: &Web) -> Result<Self, Problem> {
+        if parts.extensions.get::<IgnoreUnknown>().is_none() {
+            check::<T>(parts.uri.query().unwrap_or_default())?;
+        }
+        Query::from_request_parts(parts, web).await.map(|Query(query)| Self(query))
+    }
+}
+
+fn check<T: DeserializeOwned>(query: &str) -> Result<(), Problem> {
+    let mut known = Vec::new();
+    // This always fails, after it has noted the names.
+    let _ = T::deserialize(FieldNames(&mut known));
+    known.retain(|name| *name != OUTCOME);
+    let is_accepted = |name: &str| {
+        name == OUTCOME
+            || known.contains(&name)
+            || TRACKING.iter().any(|prefix| name.starts_with(prefix))
+    };
+    let mut names = form_urlencoded::parse(query.as_bytes()).map(|(name, _)| name);
+    let Some(name) = names.find(|name| !is_accepted(name)) else { return Ok(()) };
+    let hint = match known.is_empty() {
+        true => "remove it from the address; this page has no filters".to_owned(),
+        false => format!("remove it from the address, or use one of: {}", known.join(", ")),
+    };
+    let detail = format!("this page has no filter `{}`", words::short(&name, 40));
+    Err(Problem::invalid("query", detail).hint(hint))
+}
+
+/// Collects the field names of a struct. `deny_unknown_fields` would not do, since the same structs
+/// also read forms and the portal's links.
+struct FieldNames<'a>(&'a mut Vec<&'static str>);
+
+impl<'de> de::Deserializer<'de> for FieldNames<'_> {
+    type Error = de::value::Error;
+
+    fn deserialize_struct<V: Visitor<'de>>(
+        self,
+        _: &'static str,
+        fields: &'static [&'static str],
+        visitor: V,
+    ) -> Result<V::Value, Self::Error> {
+        self.0.extend(fields);
+        self.deserialize_any(visitor)
+    }
+
+    fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Result<V::Value, Self::Error> {
+        Err(de::Error::custom("only field names are read"))
+    }
+
+    serde::forward_to_deserialize_any! {
+        bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf option unit
+        unit_struct newtype_struct seq tuple tuple_struct map enum identifier ignored_any
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Did, events};
+
+    #[test]
+    fn an_unknown_filter_is_refused_with_the_known_ones() {
+        let problem = check::<events::Asked>("state=owed&since=today").unwrap_err();
+        assert_eq!(problem.detail(), "this page has no filter `since`");
+        assert!(problem.hinted().unwrap().ends_with("type, subject, tenant, state, before"));
+        assert!(check::<Did>("a=b").unwrap_err().hinted().unwrap().ends_with("no filters"));
+    }
+
+    #[test]
+    fn tracking_parameters_are_not_filters() {
+        for query in ["", "type=a&did=paused&", "utm_source=mail&fbclid=1&_=17"] {
+            assert!(check::<events::Asked>(query).is_ok(), "{query}");
+        }
+    }
+}
