@@ -117,7 +117,9 @@ pub(super) async fn tools(missing: &[&Need]) -> anyhow::Result<()> {
     }
     if !from_npm.is_empty() {
         let install = ["install", "--silent", "--no-fund", "--no-audit", "--prefix", TOOLS];
-        run_command(command("npm", &[&install[..], &from_npm].concat())).await?;
+        // No tool needs its install scripts, and some of those send usage statistics.
+        let options = ["--ignore-scripts", "--save-exact"];
+        run_command(command("npm", &[&install[..], &options, &from_npm].concat())).await?;
     }
     Ok(())
 }

@@ -215,6 +215,27 @@ pub(super) const NEEDS: &[Need] = &[
         source: PyPi { package: "schemathesis==4.32.5", programs: &[] },
     },
     Need {
+        name: "openapi-spec-validator",
+        purpose: "validates the OpenAPI document; its jsonschema checks exported schemas",
+        of: Packages(&[SERVER]),
+        is_there: || Path::new(TOOLS).join("bin/openapi-spec-validator").is_file(),
+        source: PyPi { package: "openapi-spec-validator==0.9.0", programs: &[] },
+    },
+    Need {
+        name: "prometheus-client",
+        purpose: "validates the metrics with the reference parser of OpenMetrics",
+        of: Packages(&[SERVER]),
+        is_there: || runs(PYTHON, &["-c", "import prometheus_client"]),
+        source: PyPi { package: "prometheus-client==0.27.0", programs: &[] },
+    },
+    Need {
+        name: "@asyncapi/parser",
+        purpose: "validates the AsyncAPI export",
+        of: Packages(&[SERVER]),
+        is_there: || Path::new(TOOLS).join("node_modules/@asyncapi/parser").is_dir(),
+        source: Npm("@asyncapi/parser@3.6.6"),
+    },
+    Need {
         name: "xz",
         purpose: "unpacks the programs of old releases",
         of: Packages(&[RELEASED]),

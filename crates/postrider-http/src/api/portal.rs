@@ -19,7 +19,7 @@ use crate::{As, Body, Operator, PortalLink, Problem, Web};
 const LIFETIMES_S: RangeInclusive<u64> = 60..=604_800;
 
 pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(create))
+    OpenApiRouter::new().routes(routes!(create_portal_link))
 }
 
 /// A link to make.
@@ -45,7 +45,7 @@ fn day() -> u64 {
 /// Where parts of payloads are for admins alone, only they make links: a portal shows them.
 #[utoipa::path(post, path = "/portal/links", tag = "endpoints", request_body = NewLink,
     responses((status = 201, description = "The link.", body = PortalLink)))]
-async fn create(
+async fn create_portal_link(
     caller: As<Operator>,
     Body(new): Body<NewLink>,
 ) -> Result<(StatusCode, Json<PortalLink>), Problem> {

@@ -33,6 +33,7 @@ mod repeated;
 mod roles;
 mod serve;
 mod sql;
+mod standards;
 mod tail;
 mod telemetry;
 mod up;
