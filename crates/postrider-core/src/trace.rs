@@ -29,22 +29,24 @@ impl TraceContext {
     /// The header that carries it.
     pub const HEADER: &'static str = "traceparent";
 
-    /// Reads the header, if it names a trace in the version that is known.
+    /// Reads the header, if it names a trace. A later version is read like version 00.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
-        let mut parts = text.split('-');
+        let mut parts = text.trim_ascii().split('-');
         let (version, trace, span, flags) =
             (parts.next()?, parts.next()?, parts.next()?, parts.next()?);
         let is_hex = |part: &str, digits: usize| {
             part.len() == digits && part.bytes().all(|c| matches!(c, b'0'..=b'9' | b'a'..=b'f'))
         };
-        let fits = version == "00" && is_hex(trace, 32) && is_hex(span, 16) && is_hex(flags, 2);
-        if !fits || parts.next().is_some() {
+        let fits = is_hex(version, 2) && is_hex(trace, 32) && is_hex(span, 16) && is_hex(flags, 2);
+        if !fits || version == "ff" || version == "00" && parts.next().is_some() {
             return None;
         }
         let trace_id = u128::from_str_radix(trace, 16).ok().filter(|id| *id != 0)?;
         let span_id = u64::from_str_radix(span, 16).ok().filter(|id| *id != 0)?;
-        Some(Self { trace_id, span_id, flags: u8::from_str_radix(flags, 16).ok()? })
+        // The header is passed on as version 00, so flags of a later version must not be.
+        let known_flags = if version == "00" { u8::MAX } else { 1 };
+        Some(Self { trace_id, span_id, flags: u8::from_str_radix(flags, 16).ok()? & known_flags })
     }
 
     /// What of a `tracestate` is passed on: whole entries, at most 512 bytes together, as the
@@ -130,7 +132,7 @@ mod tests {
             "",
             "00-1-2-01",
             &good[1..],
-            &good.replace("00-", "01-"),
+            &good.replace("00-", "ff-"),
             &good.to_uppercase(),
             &format!("{good}-"),
             &good.replace("b7ad6b7169203331", "0000000000000000"),
@@ -138,5 +140,15 @@ mod tests {
         ] {
             assert_eq!(TraceContext::parse(odd), None, "{odd}");
         }
+    }
+
+    #[test]
+    fn a_later_version_is_read_as_far_as_it_is_known() {
+        let ids = "0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331";
+        for later in [format!("01-{ids}-01"), format!("cc-{ids}-09-more-fields")] {
+            let parsed = TraceContext::parse(&later).expect(&later);
+            assert_eq!(parsed.to_string(), format!("00-{ids}-01"));
+        }
+        assert_eq!(TraceContext::parse(&format!("cc-{ids}-01.more")), None);
     }
 }

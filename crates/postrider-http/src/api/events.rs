@@ -149,7 +149,7 @@ async fn record(
         return Err(Problem::invalid("wait", format!("wait: at most {WAIT_MAX_S} seconds")));
     }
     new.id = new.id.or(caller.event_ids(&given, 1).await?.pop());
-    let event = new.event(trace(&headers))?;
+    let event = new.event(trace(&headers).as_deref())?;
     // Only who may see subscriptions is told that there is none. To a producer it is one that does
     // not get the event.
     if let Some(name) = &wait.handled_by
@@ -213,14 +213,14 @@ async fn record_many(
     }
     let trace = trace(&headers);
     let events: Result<Vec<NewEvent>, Problem> =
-        new.into_iter().map(|new| new.event(trace)).collect();
+        new.into_iter().map(|new| new.event(trace.as_deref())).collect();
     Ok((StatusCode::CREATED, Json(caller.admin().record(&events?).await?)))
 }
 
 /// The caller's trace, if it names one that can be kept.
-fn trace(headers: &HeaderMap) -> Option<&str> {
+fn trace(headers: &HeaderMap) -> Option<String> {
     let given = headers.get(TRACE).and_then(|value| value.to_str().ok());
-    given.filter(|text| text.len() == 55 && text.starts_with("00-"))
+    given.and_then(postrider::TraceContext::parse).map(|trace| trace.to_string())
 }
 
 /// Which events to list.
