@@ -32,21 +32,16 @@ const SPECIAL_V4: [Range4; 16] = [
     ([240, 0, 0, 0], 4),      // reserved, broadcast
 ];
 
-/// IPv6 ranges that are not public. The first holds every form that begins with zeros: unspecified,
-/// loopback, IPv4 within IPv6.
-const SPECIAL_V6: [Range6; 12] = [
-    ([0, 0, 0, 0, 0, 0, 0, 0], 8),
-    ([0x64, 0xff9b, 1, 0, 0, 0, 0, 0], 48), // translation within a site
-    ([0x100, 0, 0, 0, 0, 0, 0, 0], 64),     // discard
-    ([0x2001, 0, 0, 0, 0, 0, 0, 0], 23),    // Teredo, ORCHID, benchmarks
+/// The only IPv6 range that IANA allocates public addresses from.
+const GLOBAL_UNICAST: Range6 = ([0x2000, 0, 0, 0, 0, 0, 0, 0], 3);
+
+/// The parts of that range that are not public.
+const SPECIAL_V6: [Range6; 5] = [
+    ([0x2001, 0, 0, 0, 0, 0, 0, 0], 23), // Teredo, ORCHID, benchmarks
     ([0x2001, 0xdb8, 0, 0, 0, 0, 0, 0], 32), // documentation
-    ([0x2002, 0, 0, 0, 0, 0, 0, 0], 16),    // 6to4, which holds an IPv4 address
-    ([0x3fff, 0, 0, 0, 0, 0, 0, 0], 20),    // documentation
-    ([0x5f00, 0, 0, 0, 0, 0, 0, 0], 16),    // segment routing
-    ([0xfc00, 0, 0, 0, 0, 0, 0, 0], 7),     // private
-    ([0xfe80, 0, 0, 0, 0, 0, 0, 0], 10),    // link-local
-    ([0xfec0, 0, 0, 0, 0, 0, 0, 0], 10),    // site-local
-    ([0xff00, 0, 0, 0, 0, 0, 0, 0], 8),     // multicast
+    ([0x2002, 0, 0, 0, 0, 0, 0, 0], 16), // 6to4, which holds an IPv4 address
+    ([0x3ffe, 0, 0, 0, 0, 0, 0, 0], 16), // the former 6bone
+    ([0x3fff, 0, 0, 0, 0, 0, 0, 0], 20), // documentation
 ];
 
 /// Where clouds answer with the credentials of a machine. No setting opens these.
@@ -56,7 +51,8 @@ const METADATA_V4: [Range4; 4] = [
     ([100, 100, 100, 200], 32),
     ([192, 0, 0, 192], 32),
 ];
-const METADATA_V6: [Range6; 3] = [
+const METADATA_V6: [Range6; 4] = [
+    ([0xfd00, 0x42, 0, 0, 0, 0, 0, 0x42], 128),
     ([0xfd00, 0xec2, 0, 0, 0, 0, 0, 0], 32),
     ([0xfd20, 0xce, 0, 0, 0, 0, 0, 0], 32),
     ([0xfe80, 0, 0, 0, 0, 0, 0, 0], 10),
@@ -94,7 +90,7 @@ pub(crate) fn translated(address: IpAddr) -> IpAddr {
 pub(crate) fn is_public(address: IpAddr) -> bool {
     match translated(address) {
         IpAddr::V4(v4) => !within_v4(v4, &SPECIAL_V4),
-        IpAddr::V6(v6) => !within_v6(v6, &SPECIAL_V6),
+        IpAddr::V6(v6) => within_v6(v6, &[GLOBAL_UNICAST]) && !within_v6(v6, &SPECIAL_V6),
     }
 }
 
@@ -103,7 +99,7 @@ pub(crate) fn is_metadata(address: IpAddr) -> bool {
     match translated(address) {
         IpAddr::V4(v4) => within_v4(v4, &METADATA_V4),
         // A public address may end with the same digits by chance.
-        IpAddr::V6(v6) if within_v6(v6, &SPECIAL_V6) => {
+        IpAddr::V6(v6) if !is_public(address) => {
             within_v6(v6, &METADATA_V6)
                 || hidden_v4(v6).into_iter().any(|v4| within_v4(v4, &METADATA_V4))
         }
@@ -190,6 +186,12 @@ mod tests {
             "64:ff9b::a00:1",
             "64:ff9b:1::7f00:1",
             "100::1",
+            "100:0:0:1::1",
+            "200::1",
+            "1fff:ffff::1",
+            "3ffe::1",
+            "4000::1",
+            "e000::1",
             "2001::1",
             "2001:1ff::1",
             "2001:db8::1",
@@ -230,12 +232,19 @@ mod tests {
             "2001::5601:5601",
             "fd00:ec2::254",
             "fd20:ce::254",
+            "fd00:42::42",
         ] {
             assert!(is_metadata(address.parse().expect(address)), "{address}");
         }
-        for address in
-            ["127.0.0.1", "10.0.0.1", "::1", "fd12::1", "8.8.8.8", "2606:a9fe::a9fe:a9fe"]
-        {
+        for address in [
+            "127.0.0.1",
+            "10.0.0.1",
+            "::1",
+            "fd12::1",
+            "fd00:42::43",
+            "8.8.8.8",
+            "2606:a9fe::a9fe:a9fe",
+        ] {
             assert!(!is_metadata(address.parse().expect(address)), "{address}");
         }
     }
