@@ -143,7 +143,7 @@ statements! {
     endpoint_secret_put: ["endpoint_secret_put"] (INT8, INT8, TEXT, BYTEA, TEXT, INT8, INT8);
     endpoint_types_put: ["endpoint_types_put"] (TEXT_ARRAY, TEXT_ARRAY);
     endpoint_warn: ["endpoint_warn"] (INT8, INT2);
-    endpoint_well: ["endpoint_well"] (INT8);
+    endpoint_well: ["endpoint_well"] (INT8, INT4, INT8);
     event_day_drop: ["event_day_drop"] (DATE, INT4);
     event_kept_forget: ["event_kept_forget"] (INT8_ARRAY, TIMESTAMPTZ_ARRAY);
     event_kept_look: ["event_kept_look"] (INT8, INT8);

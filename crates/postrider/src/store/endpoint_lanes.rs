@@ -106,7 +106,8 @@ impl Store {
 
     /// Notes that an endpoint works again: what waits for it goes on at once.
     pub(crate) async fn endpoint_is_well(&self, kind: i32, id: i64) -> Result<(), Error> {
-        self.free_endpoint(kind, &self.statements.endpoint_well, &[&id]).await
+        let params: &[Param<'_>] = &[&id, &kind, &self.clock.shift()];
+        self.free_endpoint(kind, &self.statements.endpoint_well, params).await
     }
 
     /// Enables an endpoint, if there is one.

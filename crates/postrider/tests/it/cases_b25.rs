@@ -76,3 +76,34 @@ async fn b25_an_answer_that_asks_for_nothing_shortens_no_wait_that_another_asked
     let left = stage.fixture.count(left).await;
     assert!(left > 60, "the endpoint is left alone for {left} s more");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn b25_retry_after_holds_the_whole_endpoint_even_if_an_earlier_request_succeeds() {
+    let stage = Stage::new().await;
+    let gate = Gate::closed();
+    let passes = gate.clone();
+    let receiver = Receiver::with(move |nth, _| {
+        let gate = passes.clone();
+        async move {
+            if nth > 0 {
+                return with_headers(429, "retry-after: 3600\r\n");
+            }
+            gate.pass().await;
+            with_headers(200, "")
+        }
+    })
+    .await;
+    stage.endpoint_with(&receiver, |settings| settings.running_max = 2).await;
+    let failed_once = "update postrider.endpoint
+        set failing_since = now(), last_failure_at = now(), last_error = 'x', failures = 1";
+    stage.fixture.sql(failed_once).await;
+    let engine = stage.engine().await;
+    stage.fixture.record_many("a.b", "x", 3).await;
+    let held = "select count(*) from postrider.lane where held_until > now() + interval '50 min'";
+    stage.fixture.wait_count(held, 1).await;
+    gate.open();
+    let delivered = "select count(*) from postrider.job_history where key is not null";
+    stage.fixture.wait_count(delivered, 1).await;
+    engine.shutdown().await;
+    assert_eq!((stage.fixture.count(held).await, receiver.seen().len()), (1, 2));
+}

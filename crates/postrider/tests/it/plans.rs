@@ -77,7 +77,7 @@ const CASES: &[Case] = &[
     ),
     ("endpoint_read", "'{1,2}', 0", &[]),
     ("endpoint_failed", "1, 'x', 0", &[]),
-    ("endpoint_well", "1", &[]),
+    ("endpoint_well", "1, 1, 0", &[]),
     ("lease_release", "'{1,2,3}'", &["job_pkey"]),
     ("unreached_since", "'{1,2,3}', 0", &["job_pkey"]),
     ("rescue_look", "120000000", &[]),
