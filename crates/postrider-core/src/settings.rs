@@ -41,7 +41,9 @@ pub fn is_secret(name: &str) -> bool {
 /// Whether the value of a setting holds a secret: by its name, or since it is a URL with a login.
 #[must_use]
 pub fn holds_secret(name: &str, value: &str) -> bool {
-    !value.is_empty() && (is_secret(name) || !logins(value).is_empty())
+    // `localhost/team` in `amqp://localhost/team@shop` is no login.
+    let is_login = |login: &&str| login.contains(':') || !login.contains('/');
+    !value.is_empty() && (is_secret(name) || logins(name, value).iter().any(is_login))
 }
 
 impl Settings {
@@ -85,7 +87,7 @@ impl Settings {
             |name, value: &str| is_secret(name) && !value.is_empty() || value.starts_with(SEALED);
         self.iter().map(move |(name, value)| match is_hidden(name, value) {
             true => (name, HIDDEN.to_owned()),
-            false => (name, hide(value, &logins(value))),
+            false => (name, hide(value, &logins(name, value))),
         })
     }
 
@@ -102,7 +104,7 @@ impl Settings {
         let mut secrets: Vec<&str> = Vec::new();
         for (name, value) in self.iter() {
             secrets.extend(is_secret(name).then_some(value));
-            for login in logins(value) {
+            for login in logins(name, value) {
                 secrets.push(login);
                 secrets.extend(login.split_once(':').map(|(_, password)| password));
             }
@@ -114,12 +116,16 @@ impl Settings {
 }
 
 /// The user and password of each URL in a text, such as `app:secret`.
-fn logins(text: &str) -> Vec<&str> {
+fn logins<'a>(name: &str, text: &'a str) -> Vec<&'a str> {
     let after_scheme = text.match_indices("://").map(|(at, mark)| &text[at + mark.len()..]);
     after_scheme
         .filter_map(|rest| {
-            let end = rest.find(['/', '?', '#', ',', ' ']).unwrap_or(rest.len());
-            rest[..end].rfind('@').map(|at| &rest[..at])
+            let end = match name {
+                // A broker's password may contain unescaped delimiters: only the next URL ends it.
+                "url" => rest.find("://").and_then(|next| rest[..next].rfind(',')),
+                _ => rest.find(['/', '?', '#', ',', ' ']),
+            };
+            rest[..end.unwrap_or(rest.len())].rfind('@').map(|at| &rest[..at])
         })
         .collect()
 }
@@ -224,5 +230,16 @@ mod tests {
         assert_eq!(read, Settings::from([("a", "x"), ("b", "12"), ("c", "true")]));
         assert_eq!((read.number("b"), read.flag("c"), read.text("d")), (12, true, ""));
         assert!(serde_json::from_str::<Settings>(r#"{"a":["x"]}"#).is_err());
+    }
+
+    #[test]
+    fn a_password_with_unescaped_delimiters_is_hidden_and_sealed() {
+        for password in ["a b", "1/b", "a@b/c", "a?b", "a#b", "a,b", "a://b"] {
+            let url = format!("nats://app:{password}@one, nats://two");
+            assert!(holds_secret("url", &url), "{url}");
+            let shown = format!("{:?}", Settings::from([("url", url)]));
+            assert_eq!(shown, r#"{"url": "nats://***@one, nats://two"}"#);
+        }
+        assert!(!holds_secret("source", "https://example.com:8443/@shop"));
     }
 }

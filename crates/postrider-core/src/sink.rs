@@ -150,6 +150,10 @@ impl SinkType {
         let mut complete = Settings::default();
         for setting in &self.settings {
             let value = given.text(setting.name);
+            let value = match setting.kind {
+                SettingKind::Text | SettingKind::Secret | SettingKind::Template => value,
+                _ => value.trim(),
+            };
             if value.starts_with(SEALED) {
                 let problem = "is sealed under a master key that this process does not have";
                 return Err(Invalid::new(setting.name, problem));
@@ -211,10 +215,17 @@ impl Setting {
                     let after = |scheme: &&str| url.strip_prefix(*scheme)?.strip_prefix("://");
                     schemes.iter().find_map(after).is_some_and(|rest| !rest.is_empty())
                 };
-                match value.split(',').all(|url| fits(url.trim())) {
-                    true => return Ok(()),
-                    false => format!("is no URL that begins with {}://", schemes.join(":// or ")),
+                if value.split(',').all(|url| fits(url.trim())) {
+                    return Ok(());
                 }
+                let advice = if value.starts_with(['"', '\'']) {
+                    "; remove the quotes"
+                } else if fits(value) {
+                    "; a comma starts the next URL, so write a comma in a password as %2C"
+                } else {
+                    ""
+                };
+                format!("is no URL that begins with {}://{advice}", schemes.join(":// or "))
             }
             SettingKind::Number(least, most) => match value.parse::<u64>() {
                 Ok(number) if (least..=most).contains(&number) => return Ok(()),
@@ -266,6 +277,8 @@ mod tests {
             let given: Settings = given.iter().copied().collect();
             nowhere().open(&given).err().expect("refused").to_string()
         };
+        assert!(nowhere().open(&Settings::from([url, ("size", " 3\n")])).is_ok());
+        assert!(refused(&[("url", "'nats://a'")]).contains("remove the quotes"));
         assert!(refused(&[]).contains("url: is missing"));
         assert!(refused(&[("url", "http://a")]).contains("nats:// or tls://"));
         assert!(refused(&[("url", "nats://")]).contains("is no URL"));
