@@ -183,8 +183,10 @@ pub fn main(pages: Pages) -> ExitCode {
         command => command,
     };
     let delivers = matches!(command, Command::Serve(_) | Command::Up(_) | Command::Tail(_));
-    let collector = cli.global.otlp_endpoint.as_deref().filter(|_| delivers);
-    if let Err(failure) = logs::start(&cli.global, collector) {
+    let is_flag = matches.value_source("otlp_endpoint") == Some(ValueSource::CommandLine);
+    let collector = telemetry::Variables::from_environment()
+        .traces_url(cli.global.otlp_endpoint.as_deref(), is_flag);
+    if let Err(failure) = logs::start(&cli.global, collector.as_deref().filter(|_| delivers)) {
         return failure.tell();
     }
     let context = Context::new(cli.global, config, pages);

@@ -5,6 +5,8 @@
 //! or subject is in them.
 
 mod collector;
+mod tls;
+mod variables;
 
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime};
@@ -24,6 +26,7 @@ use tracing_subscriber::layer::{Context, Layer};
 use tracing_subscriber::registry::LookupSpan;
 
 use collector::Collector;
+pub(crate) use variables::Variables;
 
 /// The target of the spans that are sent.
 const TARGET: &str = "postrider::trace";
@@ -46,17 +49,20 @@ pub(crate) fn flush() {
 }
 
 impl Spans {
-    /// Sends to the collector at `endpoint`, such as `http://localhost:4318`.
-    pub(crate) fn to(endpoint: &str) -> Result<Self, String> {
+    /// Posts spans to `url`, such as `http://localhost:4318/v1/traces`.
+    pub(crate) fn to(url: &str) -> Result<Self, String> {
+        collector::check_url(url)?;
+        let variables = Variables::from_environment();
         let exporter = SpanExporter::builder()
             .with_http()
-            .with_http_client(Collector::new())
+            .with_http_client(Collector::new(&variables)?)
             .with_protocol(Protocol::HttpBinary)
-            .with_endpoint(format!("{}/v1/traces", endpoint.trim_end_matches('/')))
+            .with_endpoint(url)
             .build()
-            .map_err(|error| format!("traces cannot be sent to {endpoint}: {error}"))?;
+            .map_err(|error| format!("traces cannot be sent: {error}"))?;
         let mut processor = BatchSpanProcessor::builder(exporter).build();
-        processor.set_resource(&Resource::builder().with_service_name("postrider").build());
+        let service = variables.service_name().to_owned();
+        processor.set_resource(&Resource::builder().with_service_name(service).build());
         let processor = Arc::new(processor);
         let _ = PROCESSOR.set(Arc::clone(&processor));
         Ok(Self(processor))

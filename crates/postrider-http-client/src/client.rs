@@ -3,6 +3,7 @@
 //! How it fails: [`Failure`]. Invariants: a request is written at most once; it never follows a
 //! redirect and knows no proxy; a call is over at its deadline.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -17,7 +18,9 @@ use hyper_util::rt::{TokioExecutor, TokioTimer};
 use rustls::pki_types::CertificateDer;
 
 use crate::connect::Connector;
-use crate::{Answer, Failure, FailureKind, Guard, Resolve, SystemResolver, Target};
+use crate::{
+    Answer, CertificateFileError, Failure, FailureKind, Guard, Resolve, SystemResolver, Target,
+};
 
 /// How long an unused connection is kept: shorter than the five seconds after which common servers
 /// close it, since a request that meets the close is lost.
@@ -57,10 +60,25 @@ impl std::fmt::Debug for Client {
 }
 
 impl Client {
-    /// A client that asks the system for names and trusts the roots of Mozilla.
+    /// A client that asks the system for names and trusts Mozilla's roots and the system's
+    /// store, which `SSL_CERT_FILE` and `SSL_CERT_DIR` can name.
     #[must_use]
     pub fn new(guard: Guard) -> Self {
         Self::with(guard, Arc::new(SystemResolver), &[])
+    }
+
+    /// Like [`Client::new`], and also trusts the certificates in a PEM or DER file: private
+    /// authorities, or the self-signed certificates of receivers.
+    ///
+    /// # Errors
+    /// [`CertificateFileError`] if the file is unreadable, damaged or without a certificate.
+    pub fn with_ca_file(
+        guard: Guard,
+        path: impl AsRef<Path>,
+    ) -> Result<Self, CertificateFileError> {
+        let certificates = postrider_tls::read_certificates(path.as_ref())?;
+        let trusted: Vec<_> = certificates.iter().map(|der| der.to_vec()).collect();
+        Ok(Self::with(guard, Arc::new(SystemResolver), &trusted))
     }
 
     /// The same with another resolver, and with certificates (DER) of further authorities that are
@@ -69,7 +87,8 @@ impl Client {
     pub fn with(guard: Guard, resolver: Arc<dyn Resolve>, trusted: &[Vec<u8>]) -> Self {
         let (guard, open) = (Arc::new(guard), Arc::new(AtomicUsize::new(0)));
         let connector = Connector { guard: Arc::clone(&guard), resolver, open: Arc::clone(&open) };
-        let connector = HttpsConnector::from((connector, tls(trusted)));
+        let trusted = trusted.iter().cloned().map(CertificateDer::from).collect();
+        let connector = HttpsConnector::from((connector, postrider_tls::client_config(trusted)));
         let inner = legacy::Client::builder(TokioExecutor::new())
             .pool_timer(TokioTimer::new())
             .pool_idle_timeout(IDLE)
@@ -122,16 +141,4 @@ impl Client {
             Err(Failure::new(kind, format!("no {what} within {} ms", deadline.as_millis())))
         })
     }
-}
-
-/// TLS 1.2 and 1.3 with verified certificates, HTTP/1.1 alone.
-fn tls(trusted: &[Vec<u8>]) -> rustls::ClientConfig {
-    let mut roots = rustls::RootCertStore::empty();
-    roots.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
-    roots.add_parsable_certificates(trusted.iter().map(|der| CertificateDer::from(der.as_slice())));
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let config = rustls::ClientConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()
-        .expect("the provider has the suites of TLS 1.2 and 1.3");
-    config.with_root_certificates(roots).with_no_client_auth()
 }

@@ -11,6 +11,9 @@ use crate::Refused;
 /// What is said of every address that may not be called.
 pub(crate) const BLOCKED: &str = "the URL leads to an address that may not be called";
 
+const UNTRUSTED_ADVICE: &str = "; the receiver must send its whole certificate chain, and a \
+    private authority must be in the sender's --webhook-ca-file";
+
 /// What went wrong with a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum FailureKind {
@@ -65,7 +68,9 @@ impl Failure {
                 return failure.clone();
             }
             if let Some(tls) = tls_error(error) {
-                return Self::new(FailureKind::Tls, format!("TLS failed: {tls}"));
+                let is_untrusted = *tls == rustls::CertificateError::UnknownIssuer.into();
+                let advice = if is_untrusted { UNTRUSTED_ADVICE } else { "" };
+                return Self::new(FailureKind::Tls, format!("TLS failed: {tls}{advice}"));
             }
             last = error;
             cause = error.source();

@@ -27,4 +27,5 @@ pub use connect::{Resolve, Resolving, SystemResolver};
 pub use failure::{Failure, FailureKind};
 pub use guard::Guard;
 pub use http::{HeaderMap, HeaderName, HeaderValue, Method};
+pub use postrider_tls::CertificateFileError;
 pub use target::{Refused, Target, URL_BYTES_MAX};

@@ -6,7 +6,7 @@
 //! neither doubles records nor puts them out of order.
 
 mod records;
-mod server;
+pub(crate) mod server;
 mod sink;
 mod topic;
 
@@ -15,6 +15,7 @@ use std::sync::Arc;
 use postrider_core::cloudevents::{FORMAT_SETTING, SOURCE_SETTING};
 use postrider_core::{Setting, SettingKind, SinkKind, SinkType};
 
+use crate::certificates::CA_FILE;
 use sink::Kafka;
 
 /// The most records that wait for their acknowledgements together.
@@ -49,11 +50,6 @@ const RECORD_BYTES_MAX: Setting = Setting::with_default(
     "1000000",
     "The longest record in bytes; a longer one is discarded. The broker and the topic have limits \
      of their own.",
-);
-const CA_FILE: Setting = Setting::optional(
-    "ca_file",
-    SettingKind::Text,
-    "A file with the certificates to trust instead of the system's, on the machine that sends.",
 );
 
 /// The sink for Apache Kafka.

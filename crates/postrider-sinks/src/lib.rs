@@ -21,6 +21,14 @@
     feature = "rabbitmq",
     feature = "redis"
 ))]
+mod broker_url;
+#[cfg(any(
+    feature = "kafka",
+    feature = "mqtt",
+    feature = "nats",
+    feature = "rabbitmq",
+    feature = "redis"
+))]
 mod certificates;
 #[cfg(feature = "kafka")]
 mod kafka;

@@ -4,7 +4,7 @@
 //! brokers close the connection over it. Invariants: only a PUBACK counts; a message that has none
 //! when the connection is lost is one to try again, by the engine and not by the client.
 
-mod link;
+pub(crate) mod link;
 mod sink;
 mod topic;
 
@@ -13,6 +13,7 @@ use std::sync::Arc;
 use postrider_core::cloudevents::{FORMAT_SETTING, SOURCE_SETTING};
 use postrider_core::{Setting, SettingKind, SinkKind, SinkType};
 
+use crate::certificates::CA_FILE;
 use sink::Mqtt;
 
 /// The most messages that are handed over together.
@@ -30,11 +31,6 @@ const SUBSCRIBER_NEEDED: Setting = Setting::with_default(
     SettingKind::Flag,
     "false",
     "Whether an event that the broker took for nobody, since no one subscribed, is tried again.",
-);
-const CA_FILE: Setting = Setting::optional(
-    "ca_file",
-    SettingKind::Text,
-    "A file with more certificates to trust than Mozilla's, on the machine that sends.",
 );
 
 /// The sink for MQTT 5.

@@ -5,7 +5,7 @@
 //! stream counts; a repeated publish has the same `Nats-Msg-Id`, and that of another subscription
 //! has another, so a stream keeps one copy for each subscription within its window.
 
-mod server;
+pub(crate) mod server;
 mod sink;
 mod subject;
 
@@ -14,6 +14,7 @@ use std::sync::Arc;
 use postrider_core::cloudevents::{FORMAT_SETTING, SOURCE_SETTING};
 use postrider_core::{Setting, SettingKind, SinkKind, SinkType};
 
+use crate::certificates::CA_FILE;
 use sink::Nats;
 
 /// The most messages that wait for their acknowledgements together.
@@ -33,11 +34,6 @@ const CREDENTIALS: Setting = Setting::optional(
     "credentials",
     SettingKind::Secret,
     "The content of a credentials file, where the server wants one.",
-);
-const CA_FILE: Setting = Setting::optional(
-    "ca_file",
-    SettingKind::Text,
-    "A file with the certificates to trust instead of the system's, on the machine that sends.",
 );
 
 /// The sink for NATS JetStream.

@@ -7,7 +7,7 @@
 //! is sent again.
 
 mod confirms;
-mod line;
+pub(crate) mod line;
 mod sink;
 
 use std::sync::Arc;
@@ -15,6 +15,7 @@ use std::sync::Arc;
 use postrider_core::cloudevents::{FORMAT_SETTING, SOURCE_SETTING};
 use postrider_core::{Setting, SettingKind, SinkKind, SinkType};
 
+use crate::certificates::CA_FILE;
 use sink::RabbitMq;
 
 /// The most messages that wait for their confirms together.
@@ -42,11 +43,6 @@ const MESSAGE_BYTES_MAX: Setting = Setting::with_default(
     "16777216",
     "The longest message that the server takes, its `max_message_size`. A longer one is discarded \
      before it is sent.",
-);
-const CA_FILE: Setting = Setting::optional(
-    "ca_file",
-    SettingKind::Text,
-    "A file with the certificates to trust instead of Mozilla's, on the machine that sends.",
 );
 
 /// The sink for RabbitMQ.

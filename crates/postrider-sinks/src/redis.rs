@@ -5,6 +5,7 @@
 //! trimmed that nobody asked to trim; an entry counts when the server has answered with its id.
 
 mod groups;
+pub(crate) mod server;
 mod sink;
 
 use std::sync::Arc;
@@ -12,6 +13,7 @@ use std::sync::Arc;
 use postrider_core::cloudevents::{FORMAT_SETTING, SOURCE_SETTING};
 use postrider_core::{Setting, SettingKind, SinkKind, SinkType};
 
+use crate::certificates::CA_FILE;
 use sink::Redis;
 
 /// The most entries of one pipeline.
@@ -32,11 +34,6 @@ const LENGTH_MAX: Setting = Setting::with_default(
     SettingKind::Number(0, 1_000_000_000_000),
     "0",
     "About how many entries a stream keeps. Older ones go, read or not; 0 keeps all.",
-);
-const CA_FILE: Setting = Setting::optional(
-    "ca_file",
-    SettingKind::Text,
-    "A file with the certificates to trust instead of Mozilla's, on the machine that sends.",
 );
 
 /// The sink for Redis Streams.

@@ -23,7 +23,7 @@ mod verdict;
 use std::time::Duration;
 
 pub use endpoint::{BodyFormat, Endpoint, EndpointSettings, EndpointState, Signing};
-pub use postrider_http_client::{Client, Guard};
+pub use postrider_http_client::{CertificateFileError, Client, Guard};
 
 pub(crate) use change::Headers;
 pub(crate) use consent::{Consent, allowed_rate};
@@ -48,8 +48,9 @@ pub const QUEUE: &str = "webhook";
 /// That limit unless told otherwise. A slow endpoint takes a quarter of it at most.
 pub(crate) const PLACES_DEFAULT: usize = 200;
 
-/// How long a request may take, answer included, unless told otherwise.
-const DEADLINE: Duration = Duration::from_secs(10);
+/// How long a request may take, answer included, by default. Standard Webhooks recommends 15 to
+/// 30 seconds; the lower end lets a request finish within the 20 seconds of a shutdown.
+const DEADLINE: Duration = Duration::from_secs(15);
 
 /// How this instance sends webhooks.
 ///
@@ -96,7 +97,7 @@ impl Webhooks {
     }
 
     /// Sets how long a request may take, answer included: 10 milliseconds to 30 seconds. Defaults
-    /// to 10 seconds.
+    /// to 15 seconds.
     #[must_use]
     pub fn deadline(mut self, deadline: Duration) -> Self {
         self.deadline = deadline.clamp(Duration::from_millis(10), Duration::from_secs(30));

@@ -8,12 +8,13 @@ use serde_json::Value;
 
 /// For each crate, what it may depend on within the workspace. A crate that is not listed may
 /// depend on all others.
-const ALLOWED: [(&str, &[&str]); 11] = [
+const ALLOWED: [(&str, &[&str]); 12] = [
     ("postrider-core", &[]),
     ("postrider", &["postrider-core", "postrider-http-client", "postrider-webhook"]),
-    ("postrider-sinks", &["postrider-core"]),
+    ("postrider-sinks", &["postrider-core", "postrider-tls"]),
+    ("postrider-tls", &[]),
     ("postrider-webhook", &[]),
-    ("postrider-http-client", &[]),
+    ("postrider-http-client", &["postrider-tls"]),
     ("postrider-embedded", &[]),
     ("postrider-http", &["postrider"]),
     ("postrider-panel", &["postrider", "postrider-http"]),
@@ -25,6 +26,7 @@ const ALLOWED: [(&str, &[&str]); 11] = [
             "postrider-http",
             "postrider-http-client",
             "postrider-sinks",
+            "postrider-tls",
             "postrider-webhook",
         ],
     ),

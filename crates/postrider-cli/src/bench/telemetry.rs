@@ -137,7 +137,8 @@ impl Switch {
     /// Installs the export for this process, switched off.
     async fn install(collector: String) -> Result<Self, BenchError> {
         // Its client has a runtime of its own, which must not start on a thread of this one.
-        let spans = tokio::task::spawn_blocking(move || Spans::to(&collector)).await;
+        let url = format!("{collector}/v1/traces");
+        let spans = tokio::task::spawn_blocking(move || Spans::to(&url)).await;
         let spans = spans.map_err(BenchError::from_display)?.map_err(BenchError::new)?;
         let (filter, switch) = reload::Layer::<Targets, Registry>::new(Targets::new());
         let subscriber = tracing_subscriber::registry().with(spans.with_filter(filter));

@@ -13,7 +13,7 @@ use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
 
 use super::context::Global;
 use super::fail::Failure;
-use crate::telemetry::Spans;
+use crate::telemetry::{Spans, Variables};
 
 /// The way to the filter in force.
 static FILTER: OnceLock<reload::Handle<EnvFilter, Registry>> = OnceLock::new();
@@ -38,9 +38,14 @@ pub(super) fn start(global: &Global, collector: Option<&str>) -> Result<(), Fail
         Format::Text => lines.boxed(),
         Format::Json => lines.json().flatten_event(true).boxed(),
     };
-    let spans = collector.filter(|endpoint| !endpoint.is_empty()).map(Spans::to).transpose();
+    let spans = collector.map(Spans::to).transpose();
     let spans = spans.map_err(Failure::usage)?.map(Spans::layer);
     tracing_subscriber::registry().with(lines.with_filter(filter)).with(spans).init();
+    if collector.is_some() {
+        for warning in Variables::from_environment().warnings() {
+            tracing::warn!(target: "postrider::telemetry", "{warning}");
+        }
+    }
     Ok(())
 }
 

@@ -4,11 +4,13 @@
 //! key on the command line or in the environment is never printed.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use postrider::webhook::{Client, Guard, MasterKeys, Webhooks};
 
 use super::config::Config;
 use super::fail::Failure;
+use super::subscriptions::parse_span;
 
 /// How to send webhooks.
 #[derive(Debug, Clone, clap::Args)]
@@ -29,6 +31,14 @@ pub(super) struct WebhookArgs {
     /// Refuse endpoints without TLS.
     #[arg(long, global = true, env = "POSTRIDER_WEBHOOK_HTTPS_ONLY")]
     webhook_https_only: bool,
+    /// A file with certificates to trust besides the usual authorities: private authorities, or
+    /// the self-signed certificates of receivers.
+    #[arg(long, global = true, env = "POSTRIDER_WEBHOOK_CA_FILE", value_name = "FILE")]
+    webhook_ca_file: Option<PathBuf>,
+    /// How long a receiver may take to answer, from 1s to 30s.
+    #[arg(long, global = true, env = "POSTRIDER_WEBHOOK_TIMEOUT", value_name = "SPAN")]
+    #[arg(default_value = "15s", value_parser = parse_timeout)]
+    webhook_timeout: Duration,
     /// Ask new receivers whether they agree, under this name, as CloudEvents describe it.
     #[arg(long, global = true, env = "POSTRIDER_WEBHOOK_ORIGIN", value_name = "NAME")]
     #[arg(value_parser = parse_origin)]
@@ -47,6 +57,12 @@ fn parse_origin(name: &str) -> Result<String, &'static str> {
     }
 }
 
+fn parse_timeout(text: &str) -> Result<Duration, &'static str> {
+    let allowed = Duration::from_secs(1)..=Duration::from_secs(30);
+    let timeout = parse_span(text).ok().filter(|timeout| allowed.contains(timeout));
+    timeout.ok_or("expected a time span from 1s to 30s, with its unit")
+}
+
 impl WebhookArgs {
     /// What they come to.
     pub(super) fn webhooks(&self) -> Result<Webhooks, Failure> {
@@ -57,7 +73,12 @@ impl WebhookArgs {
         if self.webhook_https_only {
             guard = guard.https_only();
         }
-        let webhooks = Webhooks::new(self.keys()?, Client::new(guard));
+        let client = match &self.webhook_ca_file {
+            Some(path) => Client::with_ca_file(guard, path)
+                .map_err(|error| Failure::usage(format!("webhook_ca_file: {error}")))?,
+            None => Client::new(guard),
+        };
+        let webhooks = Webhooks::new(self.keys()?, client).deadline(self.webhook_timeout);
         let webhooks = webhooks.source(&self.webhook_source)?;
         let Some(origin) = self.webhook_origin.as_deref().filter(|origin| !origin.is_empty())
         else {

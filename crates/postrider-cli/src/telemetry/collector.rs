@@ -2,20 +2,19 @@
 //!
 //! It blocks, which suits the thread that sends spans: no runtime is there. How it fails: with what
 //! the connection or TLS says; the exporter tries again within the same time. Proxies of the
-//! environment are used, and whom the system trusts is trusted.
+//! environment are used.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use async_trait::async_trait;
 use opentelemetry_http::{Bytes, HttpClient, HttpError, Request, Response};
-use ureq::tls::{RootCerts, TlsConfig};
+use ureq::http::Uri;
+use ureq::unversioned::resolver::DefaultResolver;
+use ureq::unversioned::transport::{ConnectProxyConnector, Connector as _, TcpConnector};
 
-/// The variables by which people set how long a collector may take, in milliseconds, the stronger
-/// first; and what holds without them.
-const TIMEOUT_VARIABLES: [&str; 2] =
-    ["OTEL_EXPORTER_OTLP_TRACES_TIMEOUT", "OTEL_EXPORTER_OTLP_TIMEOUT"];
-const TIMEOUT: Duration = Duration::from_secs(10);
+use super::Variables;
+use super::tls::TlsConnector;
+
 /// How much of an answer is read. It says at most which spans were refused.
 const ANSWER_BYTES_MAX: u64 = 1024 * 1024;
 
@@ -24,16 +23,21 @@ const ANSWER_BYTES_MAX: u64 = 1024 * 1024;
 pub(super) struct Collector(ureq::Agent);
 
 impl Collector {
-    pub(super) fn new() -> Self {
-        let tls = TlsConfig::builder()
-            .root_certs(RootCerts::PlatformVerifier)
-            .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    pub(super) fn new(variables: &Variables) -> Result<Self, String> {
+        let trusted = match variables.option("CERTIFICATE") {
+            Some((name, path)) => postrider_tls::read_certificates(path.as_ref())
+                .map_err(|error| format!("{name}: {error}"))?,
+            None => Vec::new(),
+        };
+        let connector =
+            ().chain(ConnectProxyConnector::default())
+                .chain(TcpConnector::default())
+                .chain(TlsConnector(Arc::new(postrider_tls::client_config(trusted))));
         let config = ureq::Agent::config_builder()
-            .tls_config(tls.build())
-            .timeout_global(Some(timeout(|name| std::env::var(name).ok())))
+            .timeout_global(Some(variables.timeout()))
             // The exporter judges statuses: some are worth another try.
             .http_status_as_error(false);
-        Self(config.build().into())
+        Ok(Self(ureq::Agent::with_parts(config.build(), connector, DefaultResolver::default())))
     }
 }
 
@@ -47,9 +51,19 @@ impl HttpClient for Collector {
     }
 }
 
-fn timeout(variable: impl Fn(&str) -> Option<String>) -> Duration {
-    let set = TIMEOUT_VARIABLES.into_iter().find_map(|name| variable(name)?.parse().ok());
-    set.map_or(TIMEOUT, Duration::from_millis)
+/// Refuses a malformed URL without quoting it, since it may contain a password.
+pub(super) fn check_url(url: &str) -> Result<(), &'static str> {
+    // After an unescaped `/` in a password, a part of the login would be taken for the host.
+    let is_valid = url.parse::<Uri>().is_ok_and(|uri| {
+        let authority = uri.authority().map_or("", |authority| authority.as_str());
+        let has_split_login =
+            authority.contains(':') && authority.matches('@').count() < url.matches('@').count();
+        uri.scheme().is_some() && !has_split_login
+    });
+    is_valid.then_some(()).ok_or(
+        "the OTLP endpoint is not a URL such as http://localhost:4318; credentials belong in \
+         OTEL_EXPORTER_OTLP_HEADERS",
+    )
 }
 
 #[cfg(test)]
@@ -57,14 +71,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_variable_for_traces_is_stronger_than_the_one_for_all() {
-        let set = |name: &str| Some(if name.contains("TRACES") { "250" } else { "900" }.to_owned());
-        assert_eq!(timeout(set), Duration::from_millis(250));
-        assert_eq!(
-            timeout(|name| set(name).filter(|value| value == "900")),
-            Duration::from_millis(900)
-        );
-        assert_eq!(timeout(|_| Some("soon".to_owned())), TIMEOUT);
-        assert_eq!(timeout(|_| None), TIMEOUT);
+    fn a_url_without_a_scheme_or_with_a_split_login_is_refused() {
+        assert_eq!(check_url("https://app:secret@collector:4318/v1/traces"), Ok(()));
+        for url in ["collector:4318", "http://app:x@secret/9@collector", "http://a b"] {
+            assert!(check_url(url).is_err(), "{url}");
+        }
     }
 }

@@ -43,7 +43,7 @@ pub(super) async fn test<K: Keeper>(
             (state(if sent.delivered { "delivered" } else { "failing" }))
         }
         p .lead { @if sent.delivered { "The endpoint takes signed webhooks." }
-            @else { "Only an answer from 200 to 299 within ten seconds counts as taken." } }
+            @else { "Only an answer from 200 to 299 within the time limit counts as taken." } }
         @if let Some(report) = &report { section { (exchange(report)) } }
         a .button href=(desk.at(id, "")) { "Back to the endpoint" }
     };

@@ -223,7 +223,7 @@ fn once(desk: &Desk, typed: &Typed) -> Markup {
             select name="signing" {
                 option value="hmac" { "a secret that both sides know (HMAC-SHA256)" }
                 option value="ed25519" selected[typed.signing == "ed25519"] {
-                    "a key of which the receiver has the public half (ed25519)" }
+                    "a key pair (ed25519), which the official libraries cannot verify" }
             }
         }
     }

@@ -36,6 +36,7 @@ mod sql;
 mod standards;
 mod tail;
 mod telemetry;
+mod trust;
 mod up;
 mod verify;
 mod watch;

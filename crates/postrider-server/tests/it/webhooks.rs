@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::program::{Ended, Program, Running, end};
 
-const KEY: &str = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
+pub(crate) const KEY: &str = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
 
 /// A database with an external type, and one endpoint that wants everything.
 struct Stage {
@@ -178,4 +178,15 @@ async fn a_delivery_that_was_given_up_is_listed_shown_and_sent_again() {
     stage.run(&["deliveries", "show", "4711"]).await.code(1).complains("error: ");
     serve.signal(Signal::SIGTERM);
     assert_eq!(serve.exit_code().await, 0);
+}
+
+#[tokio::test]
+async fn the_timeout_can_be_set_within_its_limits() {
+    let stage = Stage::new().await;
+    let _receiver = stage.listen(&["--delay", "1m"]).await;
+    let test = |timeout| ["endpoints", "test", &stage.id, "--json", "--webhook-timeout", timeout];
+    stage.run(&test("1s")).await.code(1).says("within 1000 ms");
+    for timeout in ["0s", "31s", "15"] {
+        stage.run(&test(timeout)).await.code(2).complains("from 1s to 30s");
+    }
 }

@@ -13,6 +13,9 @@ use rdkafka::error::{KafkaError, RDKafkaErrorCode};
 use rdkafka::producer::{DeliveryResult, ProducerContext, ThreadedProducer};
 use tokio::sync::mpsc::UnboundedSender;
 
+use crate::broker_url::CHECK_LOGIN;
+use crate::certificates::with_advice;
+
 /// What became of a record, by the index of its event.
 pub(super) type Reported = (usize, Result<(), RDKafkaErrorCode>);
 
@@ -41,8 +44,15 @@ impl Ear {
 }
 
 impl ClientContext for Ear {
-    fn error(&self, _: KafkaError, reason: &str) {
-        self.note(reason);
+    fn error(&self, error: KafkaError, reason: &str) {
+        match error.rdkafka_error_code() {
+            // This summary follows each failure, and would hide its cause.
+            Some(RDKafkaErrorCode::AllBrokersDown) if !self.trouble().is_empty() => {}
+            Some(RDKafkaErrorCode::Authentication) => self.note(&format!(
+                "Kafka refused the login ({reason}); {CHECK_LOGIN}, and `mechanism`"
+            )),
+            _ => self.note(&with_advice(reason)),
+        }
     }
 }
 
@@ -86,5 +96,18 @@ impl Drop for Line {
         let producer = self.0.take();
         // Without a thread it is ended right here.
         let _ = std::thread::Builder::new().spawn(move || drop(producer));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refused_login_is_not_hidden_by_the_summary_that_follows() {
+        let ear = Ear::default();
+        ear.error(KafkaError::Global(RDKafkaErrorCode::Authentication), "SASL error");
+        ear.error(KafkaError::Global(RDKafkaErrorCode::AllBrokersDown), "1/1 brokers are down");
+        assert!(ear.trouble().contains("refused the login (SASL error)"), "{}", ear.trouble());
     }
 }

@@ -4,35 +4,24 @@
 //! does not know; errors never repeat the password. Invariant: the client gives up before the time
 //! of an attempt is over, which by default is 30 seconds.
 
-use percent_encoding::percent_decode_str;
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use postrider_core::{Invalid, Settings};
+use postrider_tls::SystemStore;
 use rdkafka::ClientConfig;
-use url::Url;
 
-use crate::certificates;
+use crate::broker_url::BrokerUrl;
+use crate::certificates::CaFile;
 
 /// How long a record may take until it is acknowledged, and a broker to answer a question.
-pub(super) const ANSWER_MS_MAX: u64 = 10_000;
+const ANSWER_MS_MAX: u64 = 10_000;
 /// After this long a topic that is not there is said to be missing: a new one needs a moment until
 /// every broker knows it.
 const NEW_TOPIC_MS_MAX: u64 = 3_000;
 
 /// What the client is to do, by the settings of a subscription.
 pub(super) fn config(settings: &Settings) -> Result<ClientConfig, Invalid> {
-    let brokers = settings.text("url").split(',').map(parse).collect::<Result<Vec<_>, _>>()?;
-    let first = brokers.first().ok_or_else(wrong)?;
-    let is_alike = |url: &Url| {
-        (url.scheme(), url.username(), url.password())
-            == (first.scheme(), first.username(), first.password())
-    };
-    // A client has one way in for all brokers of a cluster. Who leaves it out means the same one.
-    if !brokers.iter().all(|url| is_alike(url) || url.username().is_empty()) {
-        return Err(Invalid::new("url", "names brokers with different users or schemes"));
-    }
-    let places: Vec<String> = brokers.iter().map(place).collect();
-    let mut config = ClientConfig::new();
+    let mut config = connection_config(settings)?;
     config
-        .set("bootstrap.servers", places.join(","))
         .set("client.id", "postrider")
         // It stands for `acks=all` and for an order that holds when the client sends again.
         .set("enable.idempotence", "true")
@@ -47,54 +36,60 @@ pub(super) fn config(settings: &Settings) -> Result<ClientConfig, Invalid> {
         .set("partitioner", "murmur2_random")
         .set("compression.type", settings.text("compression"))
         .set("message.max.bytes", settings.text("record_bytes_max"));
-    let is_secure = first.scheme() == "kafkas";
-    let user = decoded(first.username())?;
-    let protocol = match (user.is_empty(), is_secure) {
-        (true, false) => "plaintext",
-        (true, true) => "ssl",
-        (false, false) => "sasl_plaintext",
-        (false, true) => "sasl_ssl",
+    Ok(config)
+}
+
+/// The brokers, the login and the trusted certificates.
+pub(crate) fn connection_config(settings: &Settings) -> Result<ClientConfig, Invalid> {
+    let brokers = settings.text("url").split(',').map(parse).collect::<Result<Vec<_>, _>>()?;
+    let first = brokers.first().ok_or_else(|| Invalid::new("url", "names no broker"))?;
+    let is_alike = |broker: &BrokerUrl| {
+        broker.url.scheme() == first.url.scheme() && broker.login == first.login
     };
-    config.set("security.protocol", protocol);
-    if !user.is_empty() {
+    // A client has one login for all brokers of a cluster, so later URLs may leave it out.
+    if !brokers.iter().all(|broker| is_alike(broker) || broker.login.is_none()) {
+        return Err(Invalid::new("url", "names brokers with different users or schemes"));
+    }
+    let uses_tls = first.url.scheme() == "kafkas";
+    let protocol = match (&first.login, uses_tls) {
+        (None, false) => "plaintext",
+        (None, true) => "ssl",
+        (Some(_), false) => "sasl_plaintext",
+        (Some(_), true) => "sasl_ssl",
+    };
+    let places: Vec<String> = brokers.iter().map(place).collect();
+    let mut config = ClientConfig::new();
+    config.set("bootstrap.servers", places.join(",")).set("security.protocol", protocol);
+    if let Some((user, password)) = &first.login {
         config
             .set("sasl.mechanism", settings.text("mechanism"))
             .set("sasl.username", user)
-            .set("sasl.password", decoded(first.password().unwrap_or_default())?);
+            .set("sasl.password", password);
     }
-    match settings.text("ca_file") {
-        "" => {}
-        file => {
-            if is_secure {
-                certificates::read(file)?;
-            }
-            config.set("ssl.ca.location", file);
-        }
+    let additional = CaFile::of(settings, uses_tls)?.read()?;
+    if !additional.is_empty() {
+        // The option replaces the system's store, so the store is made a part of it.
+        let trusted = additional.iter().chain(&SystemStore::get().certificates);
+        config.set("ssl.ca.pem", trusted.map(|der| pem(der)).collect::<String>());
     }
     Ok(config)
 }
 
-/// An error of the parser would repeat the text, which may hold a password.
-fn wrong() -> Invalid {
-    Invalid::new("url", "is no address such as kafka://user:password@host:9092")
-}
-
-fn parse(url: &str) -> Result<Url, Invalid> {
-    let url = Url::parse(url.trim()).map_err(|_| wrong())?;
-    let has_host = url.host_str().is_some_and(|host| !host.is_empty());
-    match has_host && matches!(url.path(), "" | "/") {
-        true => Ok(url),
-        false => Err(wrong()),
+fn parse(url: &str) -> Result<BrokerUrl, Invalid> {
+    let broker = BrokerUrl::parse(url)?;
+    match broker.url.path() {
+        "" | "/" => Ok(broker),
+        _ => Err(Invalid::new("url", "has a path; the topic belongs in `topic`")),
     }
 }
 
-fn place(url: &Url) -> String {
+fn place(BrokerUrl { url, .. }: &BrokerUrl) -> String {
     format!("{}:{}", url.host_str().unwrap_or_default(), url.port().unwrap_or(9092))
 }
 
-fn decoded(text: &str) -> Result<String, Invalid> {
-    let text = percent_decode_str(text).decode_utf8().map_err(|_| wrong())?;
-    Ok(text.into_owned())
+fn pem(der: &[u8]) -> String {
+    let lines: Vec<String> = der.chunks(48).map(|line| BASE64_STANDARD.encode(line)).collect();
+    format!("-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----\n", lines.join("\n"))
 }
 
 #[cfg(test)]

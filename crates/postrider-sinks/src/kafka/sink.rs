@@ -12,8 +12,7 @@ use postrider_core::cloudevents::Envelope;
 use postrider_core::{
     Answers, BoxFuture, HandlerError, Invalid, Outcome, Outgoing, Settings, Sink, Template,
 };
-use rdkafka::ClientConfig;
-use rdkafka::error::{KafkaError, RDKafkaErrorCode};
+use rdkafka::error::RDKafkaErrorCode;
 use rdkafka::message::{Header, OwnedHeaders};
 use rdkafka::producer::{BaseRecord, Producer as _};
 use tokio::sync::mpsc;
@@ -21,9 +20,13 @@ use tokio::sync::mpsc;
 use super::records::{Line, Report};
 use super::{server, topic};
 
+/// How long a check waits. The client reports a refused login or certificate only after this time,
+/// so it is shorter than the ten seconds after which administration gives a check up.
+const CHECK_MAX: Duration = Duration::from_secs(8);
+
 /// A topic of Kafka that takes events.
 pub(super) struct Kafka {
-    config: ClientConfig,
+    settings: Settings,
     topic: Template,
     envelope: Envelope,
     line: Mutex<Option<Arc<Line>>>,
@@ -58,9 +61,9 @@ impl Kafka {
     pub(super) fn open(settings: &Settings) -> Result<Self, Invalid> {
         let template = Template::parse("topic", settings.text("topic"))?;
         topic::check(&template.sample()).map_err(|wrong| Invalid::new("topic", wrong))?;
-        let config = server::config(settings)?;
+        server::config(settings)?;
         Ok(Self {
-            config,
+            settings: settings.clone(),
             topic: template,
             envelope: Envelope::of(settings)?,
             line: Mutex::new(None),
@@ -68,12 +71,12 @@ impl Kafka {
     }
 
     /// The client, made when there is none.
-    fn line(&self) -> Result<Arc<Line>, KafkaError> {
+    fn line(&self) -> Result<Arc<Line>, HandlerError> {
         let mut held = self.line.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(line) = &*held {
             return Ok(Arc::clone(line));
         }
-        let line = Arc::new(Line::open(&self.config)?);
+        let line = Arc::new(Line::open(&server::config(&self.settings)?)?);
         *held = Some(Arc::clone(&line));
         Ok(line)
     }
@@ -194,8 +197,7 @@ impl Sink for Kafka {
 
 /// Asks a broker for what it knows. It blocks.
 fn look(line: &Line, topic: Option<&str>) -> Result<String, HandlerError> {
-    let wait = Duration::from_millis(server::ANSWER_MS_MAX);
-    let found = line.client().fetch_metadata(topic, wait).map_err(|error| {
+    let found = line.client().fetch_metadata(topic, CHECK_MAX).map_err(|error| {
         HandlerError::retry(format!("{error}; {}", line.client().context().trouble()))
     })?;
     let cluster = format!("Kafka with {} brokers", found.brokers().len());

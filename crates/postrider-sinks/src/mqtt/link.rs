@@ -9,13 +9,14 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use postrider_core::{HandlerError, Invalid, Settings};
-use rumqttc::v5::mqttbytes::v5::{Packet, PubAckReason, Publish};
-use rumqttc::v5::{AsyncClient, Event, EventLoop, MqttOptions};
+use rumqttc::v5::mqttbytes::v5::{ConnectReturnCode, Packet, PubAckReason, Publish};
+use rumqttc::v5::{AsyncClient, ConnectionError, Event, EventLoop, MqttOptions};
 use rumqttc::{Outgoing, TlsConfiguration, Transport};
 use tokio::time::timeout;
 use uuid::Uuid;
 
-use crate::certificates;
+use crate::broker_url::{BrokerUrl, CHECK_LOGIN};
+use crate::certificates::{CaFile, with_advice};
 
 /// How long the broker may be silent while an acknowledgement is missing.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
@@ -27,66 +28,47 @@ const KEEP_ALIVE: Duration = Duration::from_secs(90);
 const PACKET_BYTES_MAX: usize = 268_435_455;
 
 /// Where the broker is, and how to be let in.
-pub(super) struct Address {
-    host: String,
-    port: u16,
-    login: Option<(String, String)>,
-    transport: Transport,
+pub(crate) struct Address {
+    broker: BrokerUrl,
+    uses_tls: bool,
+    ca_file: CaFile,
 }
 
 impl Address {
-    pub(super) fn of(settings: &Settings) -> Result<Self, Invalid> {
-        // An error of the parser would repeat the text, which may hold a password.
-        let wrong = || Invalid::new("url", "is no address such as mqtt://user:password@host:1883");
-        let url = url::Url::parse(settings.text("url")).map_err(|_| wrong())?;
-        let is_plain = url.scheme() == "mqtt";
-        let decoded = |text: &str| {
-            let text = percent_encoding::percent_decode_str(text).decode_utf8();
-            text.map(std::borrow::Cow::into_owned).map_err(|_| wrong())
-        };
-        let login = match url.username() {
-            "" => None,
-            user => Some((decoded(user)?, decoded(url.password().unwrap_or_default())?)),
-        };
-        let host = url.host_str().filter(|host| !host.is_empty()).ok_or_else(wrong)?;
-        if !matches!(url.path(), "" | "/") {
-            return Err(wrong());
+    pub(crate) fn of(settings: &Settings) -> Result<Self, Invalid> {
+        let broker = BrokerUrl::parse(settings.text("url"))?;
+        if !matches!(broker.url.path(), "" | "/") {
+            return Err(Invalid::new("url", "has a path; the topic belongs in `topic`"));
         }
-        Ok(Self {
-            host: host.to_owned(),
-            port: url.port().unwrap_or(if is_plain { 1883 } else { 8883 }),
-            login,
-            transport: match is_plain {
-                true => Transport::Tcp,
-                false => Transport::Tls(tls(settings.text("ca_file"))?),
-            },
-        })
+        let uses_tls = broker.url.scheme() == "mqtts";
+        Ok(Self { broker, uses_tls, ca_file: CaFile::of(settings, uses_tls)? })
     }
 
-    fn options(&self) -> MqttOptions {
+    pub(crate) fn options(&self) -> Result<MqttOptions, Invalid> {
         // Brokers end the older of two connections with one name.
         let name = format!("postrider-{}", Uuid::new_v4().simple());
-        let mut options = MqttOptions::new(name, &self.host, self.port);
-        options.set_keep_alive(KEEP_ALIVE).set_transport(self.transport.clone());
-        if let Some((user, password)) = &self.login {
+        let port = self.broker.url.port().unwrap_or(if self.uses_tls { 8883 } else { 1883 });
+        let mut options = MqttOptions::new(name, self.broker.host(), port);
+        options.set_keep_alive(KEEP_ALIVE);
+        if self.uses_tls {
+            let config = postrider_tls::client_config(self.ca_file.read()?);
+            options.set_transport(Transport::Tls(TlsConfiguration::Rustls(Arc::new(config))));
+        }
+        if let Some((user, password)) = &self.broker.login {
             options.set_credentials(user, password);
         }
-        options
+        Ok(options)
     }
 }
 
-fn tls(ca_file: &str) -> Result<TlsConfiguration, Invalid> {
-    let mut roots = rustls::RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
-    if !ca_file.is_empty() {
-        roots.add_parsable_certificates(certificates::read(ca_file)?);
+/// Why connecting failed, with the remedy where it is known.
+fn describe(error: &ConnectionError) -> String {
+    match error {
+        ConnectionError::ConnectionRefused(
+            code @ (ConnectReturnCode::BadUserNamePassword | ConnectReturnCode::NotAuthorized),
+        ) => format!("the broker refused the login ({code:?}); {CHECK_LOGIN}"),
+        _ => with_advice(error),
     }
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
-    let config = rustls::ClientConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()
-        .expect("ring has the default versions")
-        .with_root_certificates(roots)
-        .with_no_client_auth();
-    Ok(TlsConfiguration::Rustls(Arc::new(config)))
 }
 
 /// A connection that was accepted.
@@ -101,11 +83,11 @@ pub(super) struct Link {
 impl Link {
     /// Connects; `capacity` is how many messages can be handed over at once.
     pub(super) async fn connect(address: &Address, capacity: usize) -> Result<Self, HandlerError> {
-        let (client, mut events) = AsyncClient::new(address.options(), capacity);
+        let (client, mut events) = AsyncClient::new(address.options()?, capacity);
         let accepted = match timeout(ANSWER_MAX, events.poll()).await {
             Ok(Ok(Event::Incoming(Packet::ConnAck(accepted)))) => accepted,
             Ok(Ok(event)) => return Err(format!("the broker began with {event:?}").into()),
-            Ok(Err(error)) => return Err(error.into()),
+            Ok(Err(error)) => return Err(describe(&error).into()),
             Err(_) => return Err("the broker does not answer".into()),
         };
         let limit = accepted.properties.and_then(|properties| properties.max_packet_size);

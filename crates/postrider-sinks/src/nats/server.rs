@@ -7,11 +7,12 @@
 use std::time::Duration;
 
 use async_nats::jetstream::context::{Context, ContextBuilder};
-use async_nats::{ConnectOptions, ServerAddr};
-use percent_encoding::percent_decode_str;
+use async_nats::{ConnectErrorKind, ConnectOptions, ServerAddr};
 use postrider_core::{HandlerError, Invalid, Settings};
+use postrider_tls::SystemStore;
 
-use crate::certificates;
+use crate::broker_url::{BrokerUrl, CHECK_LOGIN};
+use crate::certificates::{CaFile, with_advice};
 
 /// How long a stream may take to acknowledge a message, and a server to answer a question.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
@@ -29,33 +30,35 @@ enum Login {
 }
 
 /// The servers of one NATS.
-pub(super) struct Server {
+pub(crate) struct Server {
     addresses: Vec<ServerAddr>,
     login: Login,
-    ca_file: String,
+    ca_file: CaFile,
 }
 
 impl Server {
-    pub(super) fn of(settings: &Settings) -> Result<Self, Invalid> {
-        // The error of the parser would repeat the text, which may hold a password.
-        let wrong = || Invalid::new("url", "holds an address that is none");
-        let address = |text: &str| text.trim().parse::<ServerAddr>().map_err(|_| wrong());
-        let addresses =
-            settings.text("url").split(',').map(address).collect::<Result<Vec<_>, _>>()?;
-        let credentials = settings.text("credentials");
-        let login = match addresses.iter().find(|address| address.has_user_pass()) {
-            _ if !credentials.is_empty() => Login::Credentials(credentials.to_owned()),
-            None => Login::Nobody,
+    pub(crate) fn of(settings: &Settings) -> Result<Self, Invalid> {
+        let (mut addresses, mut login) = (Vec::new(), None);
+        for text in settings.text("url").split(',') {
+            let broker = BrokerUrl::parse(text)?;
             // All servers of a cluster know the same users.
-            Some(address) => login(address).ok_or_else(wrong)?,
-        };
-        let ca_file = settings.text("ca_file").to_owned();
-        // Whatever the URL says, the server may ask for TLS.
-        if !ca_file.is_empty() {
-            certificates::read(&ca_file)?;
+            login = login.or(broker.login);
+            let address = ServerAddr::from_url(broker.url);
+            addresses.push(address.map_err(|error| Invalid::new("url", error.to_string()))?);
         }
+        let credentials = settings.text("credentials").trim();
+        let login = match login {
+            // The parser needs the last line break, which `$(cat FILE)` removes.
+            _ if !credentials.is_empty() => Login::Credentials(format!("{credentials}\n")),
+            None => Login::Nobody,
+            Some((token, empty) | (empty, token)) if empty.is_empty() => Login::Token(token),
+            Some((user, password)) => Login::User(user, password),
+        };
+        // Whatever the URL says, the server may ask for TLS.
+        let ca_file = CaFile::of(settings, true)?;
         let server = Self { addresses, login, ca_file };
-        server.options().map_err(|_| Invalid::new("credentials", "are no credentials of NATS"))?;
+        let problem = "must be the content of a .creds file, with a user JWT and an NKey seed";
+        server.options().map_err(|_| Invalid::new("credentials", problem))?;
         Ok(server)
     }
 
@@ -72,31 +75,46 @@ impl Server {
             let doubled = 2_u32.saturating_pow(u32::try_from(attempt).unwrap_or(u32::MAX).min(9));
             (Duration::from_millis(10) * doubled).min(RECONNECT_MAX)
         };
-        let options = options
+        Ok(options
             .name("postrider")
             .request_timeout(Some(ANSWER_MAX))
-            .reconnect_delay_callback(wait);
-        Ok(match self.ca_file.as_str() {
-            "" => options,
-            file => options.add_root_certificates(file.into()),
-        })
+            .reconnect_delay_callback(wait))
+    }
+
+    fn with_tls(&self, options: ConnectOptions) -> Result<ConnectOptions, Invalid> {
+        // Given our configuration, the client still reads the system's store, and fails if a part
+        // of the store is unreadable. Given only a file, it does not.
+        if let Some(path) = &self.ca_file.0
+            && SystemStore::get().has_errors
+        {
+            return Ok(options.add_root_certificates(path.clone()));
+        }
+        let options = options.tls_client_config(postrider_tls::client_config(self.ca_file.read()?));
+        let is_required =
+            self.ca_file.0.is_some() || self.addresses.iter().any(ServerAddr::tls_required);
+        Ok(if is_required { options.require_tls(true) } else { options.tls_optional() })
     }
 
     /// Makes a new connection.
-    pub(super) async fn connect(&self) -> Result<Context, HandlerError> {
-        let client = self.options()?.connect(self.addresses.as_slice()).await?;
+    pub(crate) async fn connect(&self) -> Result<Context, HandlerError> {
+        let options = self.with_tls(self.options()?)?;
+        let connected = options.connect(self.addresses.as_slice()).await;
+        let client = connected.map_err(|error| match error.kind() {
+            ConnectErrorKind::AuthorizationViolation | ConnectErrorKind::Authentication => {
+                let advice = match self.login {
+                    Login::Nobody | Login::User(..) => CHECK_LOGIN,
+                    Login::Token(_) => "check the token in `url`",
+                    Login::Credentials(_) => "check `credentials`",
+                };
+                format!("NATS refused the login ({error}); {advice}")
+            }
+            ConnectErrorKind::Tls if self.ca_file.0.is_none() && SystemStore::get().has_errors => {
+                format!("{error}; correct or unset SSL_CERT_FILE and SSL_CERT_DIR")
+            }
+            _ => with_advice(error),
+        })?;
         Ok(ContextBuilder::new().timeout(ANSWER_MAX).build(client))
     }
-}
-
-/// The login in a URL: a user alone is a token. Nothing when it is no text.
-fn login(address: &ServerAddr) -> Option<Login> {
-    let decoded = |text: &str| Some(percent_decode_str(text).decode_utf8().ok()?.into_owned());
-    let user = decoded(address.username().unwrap_or_default())?;
-    Some(match address.password() {
-        None => Login::Token(user),
-        Some(password) => Login::User(user, decoded(password)?),
-    })
 }
 
 #[cfg(test)]
@@ -108,6 +126,7 @@ mod tests {
         let user = |name: &str, password: &str| Login::User(name.to_owned(), password.to_owned());
         for (url, expected) in [
             ("nats://a", Login::Nobody),
+            ("nats://:s3cret@a", Login::Token("s3cret".to_owned())),
             ("nats://app:p%40ss%2F@a", user("app", "p@ss/")),
             ("nats://a, nats://app:s3cret@b", user("app", "s3cret")),
             ("nats://s3cret%2B@a", Login::Token("s3cret+".to_owned())),

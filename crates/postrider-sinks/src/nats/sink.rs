@@ -5,9 +5,13 @@
 //! id. Invariants: nothing is handed to a client that has no connection, since it would keep it for
 //! later; an acknowledgement for a copy that was there before is told as such.
 
+use std::time::Duration;
+
 use async_nats::HeaderMap;
 use async_nats::connection::State;
-use async_nats::jetstream::context::{Context, PublishError, PublishErrorKind};
+use async_nats::jetstream::context::{
+    Context, GetStreamByNameErrorKind, PublishError, PublishErrorKind,
+};
 use async_nats::jetstream::message::PublishMessage;
 use async_nats::jetstream::publish::PublishAck;
 use futures_util::StreamExt as _;
@@ -27,6 +31,8 @@ const TOO_LARGE_FOR_STREAM: u64 = 10_054;
 const ACCOUNT_FULL: u64 = 10_002;
 /// The status of JetStream for what it cannot do at the moment, whatever the message.
 const UNAVAILABLE: usize = 503;
+/// How long the server may take to say whether a subject has a stream.
+const LOOKUP_MAX: Duration = Duration::from_secs(2);
 
 /// A subject of JetStream that takes events.
 pub(super) struct Nats {
@@ -52,14 +58,14 @@ impl Nats {
         })
     }
 
-    /// The connection, made when there is none yet.
+    /// The connection, made anew when it is lost: the client reconnects too, but neither reports
+    /// why it fails nor reads `ca_file` again.
     async fn context(&self) -> Result<Context, HandlerError> {
         let mut held = self.context.lock().await;
-        if let Some(context) = &*held {
-            return match context.client().connection_state() {
-                State::Connected => Ok(context.clone()),
-                _ => Err("the connection to NATS is lost and not made again yet".into()),
-            };
+        if let Some(context) = &*held
+            && context.client().connection_state() == State::Connected
+        {
+            return Ok(context.clone());
         }
         let context = self.server.connect().await?;
         *held = Some(context.clone());
@@ -145,6 +151,7 @@ impl Sink for Nats {
                         Ok(had) if had.duplicate && self.is_plain => {
                             self.apart(context, had, outgoing).await
                         }
+                        Err(error) => Err(explain_timeout(context, &subject, error).await),
                         answer => answer,
                     };
                     note(answers, index, &subject, answer)
@@ -174,6 +181,20 @@ impl Sink for Nats {
             })?;
             Ok(format!("{server}: the stream `{stream}` takes `{subject}`"))
         })
+    }
+}
+
+/// The server reports a missing stream only if nobody listens on the subject. With a plain
+/// subscriber there, the publish times out instead.
+async fn explain_timeout(context: &Context, subject: &str, error: PublishError) -> PublishError {
+    if error.kind() != PublishErrorKind::TimedOut {
+        return error;
+    }
+    match tokio::time::timeout(LOOKUP_MAX, context.stream_by_subject(subject)).await {
+        Ok(Err(lookup)) if lookup.kind() == GetStreamByNameErrorKind::NotFound => {
+            PublishErrorKind::StreamNotFound.into()
+        }
+        _ => error,
     }
 }
 

@@ -5,29 +5,28 @@
 //! for it, and this one cannot: it is silent then. Invariant: a line that has ended is never used
 //! again.
 
-use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use amqprs::channel::{Channel, ConfirmSelectArguments};
 use amqprs::connection::{Connection, OpenConnectionArguments};
 use amqprs::error::Error;
 use amqprs::tls::TlsAdaptor;
-use percent_encoding::percent_decode_str;
-use postrider_core::{HandlerError, Invalid};
-use rustls::RootCertStore;
-use url::Url;
+use postrider_core::{HandlerError, Invalid, Settings};
 
 use super::confirms::{Confirms, Ear};
-use crate::certificates;
+use crate::broker_url::{BrokerUrl, CHECK_LOGIN, decode};
+use crate::certificates::{CaFile, with_advice};
 
 /// How long connecting may take, and waiting for a confirm.
 pub(super) const ANSWER_MAX: Duration = Duration::from_secs(10);
 
 /// Where RabbitMQ is, and who we are there.
-#[derive(Debug)]
-pub(super) struct Server {
-    url: Url,
-    ca_file: String,
+pub(crate) struct Server {
+    broker: BrokerUrl,
+    virtual_host: String,
+    uses_tls: bool,
+    ca_file: CaFile,
 }
 
 /// An open connection with its channel.
@@ -47,49 +46,32 @@ pub(super) async fn open_channel(connection: &Connection) -> Result<(Channel, Co
 }
 
 impl Server {
-    pub(super) fn parse(url: &str, ca_file: &str) -> Result<Self, Invalid> {
-        // The error of the parser says nothing of the place, and the text may hold a password.
-        let url = Url::parse(url).ok().filter(Url::has_host);
-        let url = url.ok_or_else(|| Invalid::new("url", "is no URL such as amqp://host:5672"))?;
-        let server = Self { url, ca_file: ca_file.to_owned() };
-        server.check_certificates()?;
-        Ok(server)
-    }
-
-    /// Refuses a file with a certificate that cannot be read, over which the client would panic.
-    fn check_certificates(&self) -> Result<(), Invalid> {
-        if !self.is_secure() || self.ca_file.is_empty() {
-            return Ok(());
+    pub(crate) fn of(settings: &Settings) -> Result<Self, Invalid> {
+        let broker = BrokerUrl::parse(settings.text("url"))?;
+        let virtual_host = match broker.url.path().trim_start_matches('/') {
+            "" => "/".to_owned(),
+            path => decode(path)?,
+        };
+        if virtual_host.len() > usize::from(u8::MAX) {
+            return Err(Invalid::new("url", "has a virtual host of more than 255 bytes"));
         }
-        for certificate in certificates::read(&self.ca_file)? {
-            RootCertStore::empty().add(certificate).map_err(|error| {
-                let file = &self.ca_file;
-                Invalid::new("ca_file", format!("a certificate in {file} cannot be used: {error}"))
-            })?;
-        }
-        Ok(())
+        let uses_tls = broker.url.scheme() == "amqps";
+        Ok(Self { broker, virtual_host, uses_tls, ca_file: CaFile::of(settings, uses_tls)? })
     }
 
     /// `host:port`, for people.
     pub(super) fn place(&self) -> String {
-        format!("{}:{}", self.url.host_str().unwrap_or_default(), self.port())
-    }
-
-    fn is_secure(&self) -> bool {
-        self.url.scheme() == "amqps"
+        format!("{}:{}", self.broker.url.host_str().unwrap_or_default(), self.port())
     }
 
     fn port(&self) -> u16 {
-        self.url.port().unwrap_or(if self.is_secure() { 5671 } else { 5672 })
+        self.broker.url.port().unwrap_or(if self.uses_tls { 5671 } else { 5672 })
     }
 
     /// Connects, and opens a channel that confirms.
     pub(super) async fn connect(&self) -> Result<Line, HandlerError> {
         let connecting = async {
-            let connection = Connection::open(&self.arguments()?).await.map_err(|error| {
-                // The server hangs up on a wrong login without a word.
-                format!("no connection to RabbitMQ at {}, or no login: {error}", self.place())
-            })?;
+            let connection = self.open().await?;
             let (channel, confirms) = open_channel(&connection).await?;
             Ok(Line { connection, channel, confirms })
         };
@@ -99,25 +81,43 @@ impl Server {
         }
     }
 
-    fn arguments(&self) -> Result<OpenConnectionArguments, HandlerError> {
-        let decoded = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
-        let host = self.url.host_str().unwrap_or_default();
-        let (user, password) = match self.url.username() {
-            "" => ("guest".to_owned(), "guest".to_owned()),
-            user => (decoded(user), decoded(self.url.password().unwrap_or_default())),
+    /// Connects and logs in.
+    pub(crate) async fn open(&self) -> Result<Connection, HandlerError> {
+        let arguments = self.arguments()?;
+        Connection::open(&arguments).await.map_err(|error| self.describe(&error).into())
+    }
+
+    /// RabbitMQ answers a wrong login by closing the socket, unless the client announces the
+    /// capability `authentication_failure_close`, which amqprs does not.
+    fn describe(&self, error: &Error) -> String {
+        const CLOSED: [&str; 3] = ["reset by peer", "peer shutdown", "peer closed"];
+        let place = self.place();
+        match error {
+            Error::NetworkError(text) if CLOSED.iter().any(|words| text.contains(words)) => {
+                format!(
+                    "RabbitMQ at {place} closed the connection, so it probably refused the login; \
+                     {CHECK_LOGIN} ({text})"
+                )
+            }
+            Error::ConnectionOpenError(text) if text.contains("NOT_ALLOWED") => format!(
+                "RabbitMQ at {place} refused the virtual host in `url`; check that it exists and \
+                 that the user has permissions there ({text})"
+            ),
+            _ => format!("no connection to RabbitMQ at {place}: {}", with_advice(error)),
+        }
+    }
+
+    fn arguments(&self) -> Result<OpenConnectionArguments, Invalid> {
+        let host = self.broker.url.host_str().unwrap_or_default();
+        let (user, password) = match &self.broker.login {
+            Some((user, password)) => (user.as_str(), password.as_str()),
+            None => ("guest", "guest"),
         };
-        let mut arguments = OpenConnectionArguments::new(host, self.port(), &user, &password);
-        arguments.connection_name("postrider").heartbeat(10);
-        // The path is the name of the virtual host; nothing is the usual one, `/`.
-        let path = self.url.path().trim_start_matches('/');
-        arguments.virtual_host(&if path.is_empty() { "/".to_owned() } else { decoded(path) });
-        if self.is_secure() {
-            // It fails when the program has chosen one already, which is as good.
-            let _ = rustls::crypto::ring::default_provider().install_default();
-            // The file may have changed since it was set.
-            self.check_certificates()?;
-            let file = (!self.ca_file.is_empty()).then(|| Path::new(&self.ca_file));
-            arguments.tls_adaptor(TlsAdaptor::without_client_auth(file, host.to_owned())?);
+        let mut arguments = OpenConnectionArguments::new(host, self.port(), user, password);
+        arguments.connection_name("postrider").heartbeat(10).virtual_host(&self.virtual_host);
+        if self.uses_tls {
+            let config = Arc::new(postrider_tls::client_config(self.ca_file.read()?));
+            arguments.tls_adaptor(TlsAdaptor::new(config.into(), self.broker.host().to_owned()));
         }
         Ok(arguments.finish())
     }

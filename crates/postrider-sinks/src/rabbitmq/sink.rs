@@ -78,7 +78,7 @@ impl RabbitMq {
             check_name(text).map_err(|wrong| Invalid::new(name, wrong))?;
         }
         Ok(Self {
-            server: Server::parse(settings.text("url"), settings.text("ca_file"))?,
+            server: Server::of(settings)?,
             exchange,
             routing_key,
             envelope: Envelope::of(settings)?,

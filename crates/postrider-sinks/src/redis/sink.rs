@@ -4,22 +4,16 @@
 //! were added without an answer are added once more. A server that is away, or takes entries from
 //! nobody, is an outage. Invariant: a connection that has failed is not used again.
 
-use std::time::Duration;
-
 use postrider_core::cloudevents::Envelope;
 use postrider_core::{
     Answers, BoxFuture, Escape, HandlerError, Invalid, Outcome, Outgoing, Settings, Sink, Template,
 };
-use redis::aio::MultiplexedConnection;
-use redis::{AsyncConnectionConfig, Client, Cmd, RedisError, RedisResult};
-use redis::{TlsCertificates, cmd, pipe};
+use redis::{Cmd, RedisError, RedisResult, cmd, pipe};
 use tokio::sync::Mutex;
 
 use super::groups;
-use crate::certificates;
+use super::server::{Connection, Server, describe};
 
-/// How long the server may take to answer a batch, and to let us in.
-const ANSWER_MAX: Duration = Duration::from_secs(10);
 /// The longest value that a server takes, unless it says otherwise: its default.
 const VALUE_BYTES_MAX: usize = 512 * 1024 * 1024;
 /// Values are parts of a key: what separates parts, or chooses a node of a cluster, is escaped.
@@ -28,7 +22,7 @@ const ESCAPE: Escape =
 
 /// A stream of Redis that takes events.
 pub(super) struct Redis {
-    client: Client,
+    server: Server,
     stream: Template,
     length_max: u64,
     envelope: Envelope,
@@ -37,14 +31,14 @@ pub(super) struct Redis {
 
 #[derive(Clone)]
 struct Link {
-    connection: MultiplexedConnection,
+    connection: Connection,
     value_bytes_max: usize,
 }
 
 impl Redis {
     pub(super) fn open(settings: &Settings) -> Result<Self, Invalid> {
         Ok(Self {
-            client: client(settings)?,
+            server: Server::of(settings)?,
             stream: Template::parse("stream", settings.text("stream"))?,
             length_max: settings.number("length_max"),
             envelope: Envelope::of(settings)?,
@@ -53,19 +47,23 @@ impl Redis {
     }
 
     /// The connection, made when there is none.
-    async fn link(&self) -> Result<Link, RedisError> {
+    async fn link(&self) -> Result<Link, HandlerError> {
         let mut held = self.link.lock().await;
         if let Some(link) = &*held {
             return Ok(link.clone());
         }
-        let config = AsyncConnectionConfig::new()
-            .set_connection_timeout(Some(ANSWER_MAX))
-            .set_response_timeout(Some(ANSWER_MAX));
-        let mut connection =
-            self.client.get_multiplexed_async_connection_with_config(&config).await?;
+        let mut connection = self.server.connect().await?;
         // A server that does not tell has the default, or refuses what is too long by itself.
-        let limit: RedisResult<Vec<String>> =
-            cmd("CONFIG").arg("GET").arg("proto-max-bulk-len").query_async(&mut connection).await;
+        let limit: RedisResult<Vec<String>> = cmd("CONFIG")
+            .arg("GET")
+            .arg("proto-max-bulk-len")
+            .query_async(&mut connection.commands)
+            .await;
+        if let Err(error) = &limit
+            && error.code() == Some("NOAUTH")
+        {
+            return Err(describe(error).into());
+        }
         let limit = limit.ok().and_then(|answer| answer.get(1)?.parse().ok());
         let link = Link { connection, value_bytes_max: limit.unwrap_or(VALUE_BYTES_MAX) };
         *held = Some(link.clone());
@@ -99,27 +97,6 @@ impl Redis {
     }
 }
 
-fn client(settings: &Settings) -> Result<Client, Invalid> {
-    // The error of the parser would repeat the text, which may hold a password.
-    let wrong = |_| Invalid::new("url", "is no address of one server of Redis");
-    let url = settings.text("url");
-    if !url.starts_with("rediss://") {
-        return Client::open(url).map_err(wrong);
-    }
-    // The client takes the process's choice and fails without one; one that was made before stays.
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    let root_cert = match settings.text("ca_file") {
-        "" => None,
-        path => {
-            certificates::read(path)?;
-            Some(std::fs::read(path).map_err(|error| {
-                Invalid::new("ca_file", format!("the file {path} cannot be read: {error}"))
-            })?)
-        }
-    };
-    Client::build_with_tls(url, TlsCertificates { client_tls: None, root_cert }).map_err(wrong)
-}
-
 impl Sink for Redis {
     fn deliver<'a>(&'a self, batch: &'a [Outgoing], answers: &'a Answers) -> BoxFuture<'a, ()> {
         Box::pin(async move {
@@ -138,7 +115,7 @@ impl Sink for Redis {
                 return;
             }
             let ids: RedisResult<Vec<RedisResult<String>>> =
-                pipeline.ignore_errors().query_async(&mut link.connection).await;
+                pipeline.ignore_errors().query_async(&mut link.connection.commands).await;
             let ids = match ids {
                 Ok(ids) => ids,
                 Err(error) => {
@@ -166,8 +143,8 @@ impl Sink for Redis {
         Box::pin(async move {
             let mut link = self.link().await?;
             let found = match self.stream.fixed() {
-                Some(stream) => groups::look(&mut link.connection, stream).await,
-                None => cmd("PING").query_async(&mut link.connection).await,
+                Some(stream) => groups::look(&mut link.connection.commands, stream).await,
+                None => cmd("PING").query_async(&mut link.connection.commands).await,
             };
             if found.is_err() {
                 self.forget_link().await;

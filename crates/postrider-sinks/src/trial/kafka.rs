@@ -5,6 +5,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use crate::kafka::server;
 use postrider_core::{BoxFuture, HandlerError, Settings, Uuid};
 use rdkafka::admin::{AdminClient, AdminOptions, NewTopic, TopicReplication};
 use rdkafka::client::DefaultClientContext;
@@ -32,8 +33,8 @@ struct Reader {
 
 impl Topic {
     pub(super) async fn make(url: &str, name: &str) -> Result<Self, HandlerError> {
-        let mut config = ClientConfig::new();
-        config.set("bootstrap.servers", url.trim_start_matches("kafka://"));
+        let settings = Settings::from([("url", url), ("mechanism", "PLAIN")]);
+        let mut config = server::connection_config(&settings)?;
         // The client wants one, though it is not used.
         config.set("group.id", name).set("enable.partition.eof", "true");
         let admin: AdminClient<DefaultClientContext> = config.create()?;

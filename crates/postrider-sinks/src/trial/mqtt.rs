@@ -5,10 +5,11 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
+use crate::mqtt::link::Address;
 use postrider_core::{BoxFuture, HandlerError, Settings, Uuid};
 use rumqttc::v5::mqttbytes::QoS;
 use rumqttc::v5::mqttbytes::v5::{Packet, Publish};
-use rumqttc::v5::{AsyncClient, Event, MqttOptions};
+use rumqttc::v5::{AsyncClient, Event};
 
 use super::{Trial, id};
 
@@ -24,9 +25,7 @@ pub(super) struct Subscriber {
 
 impl Subscriber {
     pub(super) async fn make(url: &str, name: &str) -> Result<Self, HandlerError> {
-        let place = url::Url::parse(url)?;
-        let (host, port) = (place.host_str().unwrap_or_default(), place.port().unwrap_or(1883));
-        let mut options = MqttOptions::new(format!("{name}-listener"), host, port);
+        let mut options = Address::of(&Settings::from([("url", url)]))?.options()?;
         options.set_receive_maximum(Some(UNDER_WAY));
         let (client, mut events) = AsyncClient::new(options, 10);
         client.subscribe(format!("{name}/#"), QoS::AtLeastOnce).await?;

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use crate::nats::server::Server;
 use async_nats::jetstream::{self, stream};
 use futures_util::{StreamExt as _, TryStreamExt as _};
 use postrider_core::{BoxFuture, HandlerError, Settings, Uuid};
@@ -26,7 +27,7 @@ pub(super) struct Stream {
 
 impl Stream {
     pub(super) async fn make(url: &str, name: &str) -> Result<Self, HandlerError> {
-        let context = jetstream::new(async_nats::connect(url).await?);
+        let context = Server::of(&Settings::from([("url", url)]))?.connect().await?;
         let config = stream::Config {
             name: name.to_owned(),
             subjects: vec![format!("{name}.>")],

@@ -2,9 +2,10 @@
 //!
 //! How it fails: with the server's error. Invariant: the queue goes an hour after its last use.
 
+use crate::rabbitmq::line::Server;
 use amqprs::callbacks::DefaultChannelCallback;
 use amqprs::channel::{BasicGetArguments, Channel, QueueDeclareArguments};
-use amqprs::connection::{Connection, OpenConnectionArguments};
+use amqprs::connection::Connection;
 use amqprs::{FieldTable, FieldValue};
 use postrider_core::{BoxFuture, HandlerError, Settings, Uuid};
 
@@ -22,14 +23,7 @@ pub(super) struct Queue {
 
 impl Queue {
     pub(super) async fn make(url: &str, name: &str) -> Result<Self, HandlerError> {
-        let place = url::Url::parse(url)?;
-        let (host, port) = (place.host_str().unwrap_or_default(), place.port().unwrap_or(5672));
-        let (user, password) = match place.username() {
-            "" => ("guest", "guest"),
-            user => (user, place.password().unwrap_or_default()),
-        };
-        let arguments = OpenConnectionArguments::new(host, port, user, password);
-        let connection = Connection::open(&arguments).await?;
+        let connection = Server::of(&Settings::from([("url", url)]))?.open().await?;
         let channel = connection.open_channel(None).await?;
         channel.register_callback(DefaultChannelCallback).await?;
         let mut expiry = FieldTable::new();

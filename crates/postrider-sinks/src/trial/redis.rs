@@ -2,9 +2,9 @@
 //!
 //! How it fails: with the server's error. Invariant: what was read is deleted.
 
+use crate::redis::server::{Connection, Server};
 use postrider_core::{BoxFuture, HandlerError, Settings, Uuid};
 use redis::AsyncTypedCommands as _;
-use redis::aio::MultiplexedConnection;
 use redis::streams::StreamRangeReply;
 
 use super::{Trial, id};
@@ -15,12 +15,12 @@ const READ_MAX: usize = 1000;
 pub(super) struct Stream {
     url: String,
     name: String,
-    connection: MultiplexedConnection,
+    connection: Connection,
 }
 
 impl Stream {
     pub(super) async fn make(url: &str, name: &str) -> Result<Self, HandlerError> {
-        let connection = redis::Client::open(url)?.get_multiplexed_async_connection().await?;
+        let connection = Server::of(&Settings::from([("url", url)]))?.connect().await?;
         Ok(Self { url: url.to_owned(), name: name.to_owned(), connection })
     }
 }
@@ -32,7 +32,7 @@ impl Trial for Stream {
 
     fn arrived(&self) -> BoxFuture<'_, Result<Vec<Uuid>, HandlerError>> {
         Box::pin(async move {
-            let (mut connection, mut ids) = (self.connection.clone(), Vec::new());
+            let (mut connection, mut ids) = (self.connection.commands.clone(), Vec::new());
             loop {
                 let entries: StreamRangeReply =
                     connection.xrange_count(&self.name, "-", "+", READ_MAX).await?;

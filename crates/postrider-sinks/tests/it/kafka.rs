@@ -227,7 +227,7 @@ async fn a_topic_to_which_we_may_not_write_uses_up_no_attempt() {
 #[tokio::test(flavor = "multi_thread")]
 async fn certificates_that_are_gone_use_up_no_attempt() {
     let file = std::env::temp_dir().join(unique("certificates"));
-    let certificate = "-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n";
+    let certificate = rcgen::generate_simple_self_signed(["a".to_owned()]).unwrap().cert.pem();
     std::fs::write(&file, certificate).unwrap();
     let url = format!("kafkas://127.0.0.1:{}", free_port());
     let settings = [("url", url.as_str()), ("topic", "a"), ("ca_file", file.to_str().unwrap())];

@@ -12,6 +12,7 @@ mod cases_b29;
 mod cases_b30;
 mod cluster;
 mod conformance;
+mod connecting;
 mod engine;
 mod kafka;
 mod mqtt;

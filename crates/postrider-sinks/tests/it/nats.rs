@@ -201,3 +201,20 @@ async fn headers_that_a_stream_would_obey_are_left_out() {
     assert_eq!(received[1].headers["x-nats-region"], "eu");
     assert!(!received[1].headers.contains_key("Nats-Rollup"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_plain_subscriber_sees_the_content_type_and_does_not_hide_a_missing_stream() {
+    let nats = Nats::new().await;
+    let (client, subject) = (nats.context.client(), unique("plain"));
+    let mut subscriber = client.subscribe(subject.clone()).await.unwrap();
+    // After a round trip the server has the subscription.
+    nats.context.get_stream(&nats.name).await.unwrap();
+    let mut settings = nats.settings(&nats.address());
+    settings.set("subject", &subject);
+    let outcomes = deliver(&*nats.sink().open(&settings).unwrap(), &numbered(1)).await;
+    assert_eq!(outcomes, [format!("retry: no stream takes the subject `{subject}`")]);
+    let headers = subscriber.next().await.unwrap().headers.unwrap();
+    for name in ["ce-datacontenttype", "content-type"] {
+        assert_eq!(headers.get(name).unwrap().as_str(), "application/json");
+    }
+}

@@ -159,5 +159,6 @@ async fn a_virtual_host_that_is_not_there_is_an_attempt_that_failed() {
     let sink = rabbitmq.sink().open(&settings).unwrap();
     let outcomes = deliver(&*sink, &numbered(3)).await;
     assert!(outcomes.iter().all(|outcome| outcome.starts_with("retry: ")), "{outcomes:?}");
-    assert!(sink.check().await.is_err());
+    let error = sink.check().await.unwrap_err().to_string();
+    assert!(error.contains("refused the virtual host"), "{error}");
 }

@@ -65,6 +65,11 @@ impl Server {
         format!("127.0.0.1:{}", self.port)
     }
 
+    /// The path of a file in its directory.
+    pub(crate) fn file(&self, name: &str) -> String {
+        self.directory.join(name).display().to_string()
+    }
+
     /// Has RabbitMQ do what its own program for that can ask for.
     pub(crate) fn control(&self, words: &[&str]) {
         let mut command = Command::new(program_of_rabbitmq("rabbitmqctl"));
@@ -108,7 +113,7 @@ pub(crate) fn nats_with_little_room(directory: &Path, port: u16) -> Command {
     nats_with(directory, port, &more)
 }
 
-fn nats_with(directory: &Path, port: u16, more: &str) -> Command {
+pub(crate) fn nats_with(directory: &Path, port: u16, more: &str) -> Command {
     let configuration = format!(
         "listen: 127.0.0.1:{port}\nmax_payload: 65536\njetstream: {{ store_dir: {:?} }}\n{more}",
         directory.join("data")

@@ -70,7 +70,8 @@ pub(super) struct CreateArgs {
     /// Its owner: it gets the events of this tenant.
     #[arg(long, default_value = "")]
     tenant: String,
-    /// Sign with ed25519: the receiver gets a public key instead of a secret.
+    /// Sign with ed25519: the receiver gets a public key instead of a secret. The official
+    /// Standard Webhooks libraries cannot verify these signatures.
     #[arg(long)]
     ed25519: bool,
     #[command(flatten)]

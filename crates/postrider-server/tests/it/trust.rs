@@ -1,0 +1,122 @@
+//! Receivers and collectors with certificates that no public authority signed.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use axum::Router;
+use axum::body::Bytes;
+use axum::routing::post;
+use nix::sys::signal::Signal;
+use rustls::ServerConfig;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::mpsc;
+use tokio_rustls::TlsAcceptor;
+use tokio_rustls::server::TlsStream;
+
+use crate::program::{PATIENCE, Program, Running, end};
+use crate::webhooks::KEY;
+
+struct TlsListener(TcpListener, TlsAcceptor);
+
+impl axum::serve::Listener for TlsListener {
+    type Io = TlsStream<TcpStream>;
+    type Addr = SocketAddr;
+
+    async fn accept(&mut self) -> (Self::Io, SocketAddr) {
+        loop {
+            let (socket, peer) = self.0.accept().await.unwrap();
+            if let Ok(stream) = self.1.accept(socket).await {
+                return (stream, peer);
+            }
+        }
+    }
+
+    fn local_addr(&self) -> std::io::Result<SocketAddr> {
+        self.0.local_addr()
+    }
+}
+
+/// An HTTPS server whose self-signed certificate is `ca.pem` in `directory`.
+struct Server {
+    url: String,
+    directory: PathBuf,
+    bodies: mpsc::UnboundedReceiver<Bytes>,
+}
+
+impl Server {
+    async fn start() -> Self {
+        let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
+        let directory = std::env::temp_dir().join(format!("trust-{}", uuid::Uuid::new_v4()));
+        std::fs::create_dir(&directory).unwrap();
+        std::fs::write(directory.join("ca.pem"), made.cert.pem()).unwrap();
+        let key = made.signing_key.serialize_der().try_into().unwrap();
+        let config =
+            ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+                .with_safe_default_protocol_versions()
+                .unwrap()
+                .with_no_client_auth()
+                .with_single_cert(vec![made.cert.der().clone()], key)
+                .unwrap();
+        let socket = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("https://{}/in", socket.local_addr().unwrap());
+        let (sender, bodies) = mpsc::unbounded_channel();
+        let router =
+            Router::new().route("/in", post(async move |body: Bytes| sender.send(body).unwrap()));
+        let listener = TlsListener(socket, Arc::new(config).into());
+        tokio::spawn(async move { axum::serve(listener, router).await });
+        Self { url, directory, bodies }
+    }
+}
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        let _ = std::fs::remove_dir_all(&self.directory);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_receiver_is_trusted_through_the_setting_or_the_variables_of_openssl() {
+    let (program, receiver) = (Program::migrated().await, Server::start().await);
+    program.ok(&["types", "declare", "order.placed", "--external"]).await;
+    let command = |arguments: &[&str]| {
+        let mut command = program.command(arguments);
+        command.env("POSTRIDER_MASTER_KEY", KEY).env("POSTRIDER_WEBHOOK_ALLOW", "127.0.0.1");
+        command
+    };
+    let create = command(&["endpoints", "create", &receiver.url, "--type", "**", "--json"]);
+    let id = end(create).await.code(0).json()["id"].to_string();
+    let test = |variable: &str, file: &str| {
+        let mut test = command(&["endpoints", "test", &id, "--json"]);
+        test.env(variable, receiver.directory.join(file));
+        end(test)
+    };
+    test("POSTRIDER_WEBHOOK_CA_FILE", "ca.pem").await.code(0);
+    test("SSL_CERT_FILE", "ca.pem").await.code(0);
+    test("SSL_CERT_DIR", "").await.code(0);
+    test("SSL_CERT_FILE", "gone").await.code(1).says("--webhook-ca-file").complains("gone");
+    test("POSTRIDER_WEBHOOK_CA_FILE", "gone").await.code(2).complains("gone cannot be read");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn spans_reach_a_private_collector_from_a_system_without_certificates() {
+    let (program, mut collector) = (Program::migrated().await, Server::start().await);
+    program.ok(&["types", "declare", "order.placed"]).await;
+    let mut command = program.command(&["tail", "--subscription", "mail", "--type", "order.*"]);
+    command
+        .env("SSL_CERT_FILE", "/dev/null")
+        .env_remove("SSL_CERT_DIR")
+        .env("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", &collector.url)
+        .env("OTEL_EXPORTER_OTLP_CERTIFICATE", collector.directory.join("ca.pem"))
+        .env("OTEL_SERVICE_NAME", "outbox-eu");
+    let mut tail = Running::spawn(command);
+    let subscriptions = "select count(*) from postrider.subscription";
+    program.wait_for_count("the subscription exists", subscriptions, 1).await;
+    let header = "traceparent=01-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01-later";
+    program.ok(&["record", "order.placed", "o:1", "--header", header]).await;
+    tail.wait_for("o:1").await;
+    tail.signal(Signal::SIGTERM);
+    assert_eq!(tail.exit_code().await, 0);
+    let body = tokio::time::timeout(PATIENCE, collector.bodies.recv()).await.unwrap().unwrap();
+    assert!(String::from_utf8_lossy(&body).contains("outbox-eu"));
+}

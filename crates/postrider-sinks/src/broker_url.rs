@@ -1,0 +1,91 @@
+//! Parses the URL of a broker, in the same way for every sink.
+//!
+//! An unescaped `/`, `?` or `#` in a password makes URL parsers take a part of the login for the
+//! host. Such a URL is refused before anything is looked up. Errors never quote the URL.
+
+use percent_encoding::percent_decode_str;
+use postrider_core::Invalid;
+use postrider_core::settings::is_secret;
+use url::Url;
+
+/// The advice for a login that the broker refused.
+pub(crate) const CHECK_LOGIN: &str = "check the user name and password in `url`";
+const ESCAPES: &str =
+    "in a login or a path, write @ as %40, / as %2F, ? as %3F, # as %23 and % as %25";
+
+/// A checked URL. It has no `Debug`, which would print the password.
+pub(crate) struct BrokerUrl {
+    /// The URL without its login.
+    pub(crate) url: Url,
+    /// The decoded user name and password. One of the two may be empty.
+    pub(crate) login: Option<(String, String)>,
+}
+
+impl BrokerUrl {
+    pub(crate) fn parse(text: &str) -> Result<Self, Invalid> {
+        let invalid = |problem: &str| Invalid::new("url", problem);
+        if text.split(',').skip(1).any(|next| next.contains("://")) {
+            return Err(invalid("names several servers, but this sink takes one"));
+        }
+        let mut url = Url::parse(text.trim())
+            .map_err(|error| invalid(&format!("is not a valid URL ({error}); {ESCAPES}")))?;
+        if url.host_str().is_none_or(str::is_empty) {
+            return Err(invalid("has no host"));
+        }
+        if url.query_pairs().any(|(name, _)| is_secret(&name.to_lowercase())) {
+            return Err(invalid("has a login among its parameters; write user:password@host"));
+        }
+        if has_split_login(&url) {
+            return Err(invalid(&format!("has an @ after the host; {ESCAPES}")));
+        }
+        let (user, password) = (decode(url.username())?, decode(url.password().unwrap_or(""))?);
+        let login = (!user.is_empty() || !password.is_empty()).then_some((user, password));
+        url.set_password(None).and(url.set_username("")).map_err(|()| invalid("has no host"))?;
+        Ok(Self { url, login })
+    }
+
+    /// The host name, or the address without the brackets of IPv6.
+    #[cfg(any(feature = "mqtt", feature = "rabbitmq", feature = "redis"))]
+    pub(crate) fn host(&self) -> &str {
+        self.url.host_str().unwrap_or_default().trim_matches(['[', ']'])
+    }
+}
+
+/// Decodes the percent-escapes in a part of a URL.
+pub(crate) fn decode(part: &str) -> Result<String, Invalid> {
+    let decoded = percent_decode_str(part).decode_utf8().map(Into::into);
+    decoded.map_err(|_| Invalid::new("url", format!("has an escape that is not UTF-8; {ESCAPES}")))
+}
+
+/// Whether an `@` after the host suggests that the real host follows it.
+fn has_split_login(url: &Url) -> bool {
+    let Some((_, tail)) = url[url::Position::BeforePath..].rsplit_once('@') else { return false };
+    // AMQP allows `@` in a virtual host. That reading wins if only the first candidate looks like
+    // a server.
+    let host = url.host_str().unwrap_or_default();
+    let is_server = host == "localhost"
+        || url.password().is_some() && (url.port().is_some() || host.contains('.'));
+    let is_virtual_host = url.scheme().starts_with("amqp") && url.path().contains('@');
+    !(is_virtual_host && is_server && !tail.contains([':', '/']))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_login_is_decoded_and_taken_out_of_the_url() {
+        for (text, url, login) in [
+            (" mqtt://b\r\n", "mqtt://b", None),
+            ("mqtt://a%40x:p%2F%25@b:1", "mqtt://b:1", Some(("a@x", "p/%"))),
+            ("mqtt://a:p@s s:+@[::1]", "mqtt://[::1]", Some(("a", "p@s s:+"))),
+            ("redis://:p@b/2", "redis://b/2", Some(("", "p"))),
+            ("nats://token@b", "nats://b", Some(("token", ""))),
+            ("amqp://a:p@b:5672/team@shop", "amqp://b:5672/team@shop", Some(("a", "p"))),
+        ] {
+            let parsed = BrokerUrl::parse(text).expect(text);
+            assert_eq!(parsed.url.as_str(), url);
+            assert_eq!(parsed.login, login.map(|(user, password)| (user.into(), password.into())));
+        }
+    }
+}

@@ -1,0 +1,112 @@
+//! Connects to Redis. The socket is opened here because the client takes no TLS configuration.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use postrider_core::{HandlerError, Invalid, Settings};
+use redis::aio::MultiplexedConnection;
+use redis::{
+    AsyncConnectionConfig, ErrorKind, IntoConnectionInfo as _, RedisConnectionInfo, RedisError,
+};
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::TcpStream;
+use tokio::task::JoinSet;
+use tokio_rustls::TlsConnector;
+
+use crate::broker_url::{BrokerUrl, CHECK_LOGIN};
+use crate::certificates::{CaFile, with_advice};
+
+/// How long the server may take to accept a connection, and to answer a batch.
+const ANSWER_MAX: Duration = Duration::from_secs(10);
+
+/// The address of a server, with the login and the database.
+pub(crate) struct Server {
+    host: String,
+    port: u16,
+    uses_tls: bool,
+    ca_file: CaFile,
+    session: RedisConnectionInfo,
+}
+
+/// An open connection, which closes when its last clone is dropped.
+#[derive(Clone)]
+pub(crate) struct Connection {
+    pub(crate) commands: MultiplexedConnection,
+    _driver: Arc<JoinSet<()>>,
+}
+
+impl Server {
+    pub(crate) fn of(settings: &Settings) -> Result<Self, Invalid> {
+        let broker = BrokerUrl::parse(settings.text("url"))?;
+        let uses_tls = broker.url.scheme() == "rediss";
+        if uses_tls && broker.url.fragment().is_some() {
+            let problem = "cannot turn verification off; name the certificate in `ca_file`";
+            return Err(Invalid::new("url", problem));
+        }
+        let info = broker.url.as_str().into_connection_info().map_err(|error| {
+            Invalid::new("url", format!("is not a URL such as redis://host:6379/0: {error}"))
+        })?;
+        let mut session = info.redis_settings().clone();
+        if let Some((user, password)) = &broker.login {
+            if !user.is_empty() {
+                session = session.set_username(user);
+            }
+            if !password.is_empty() {
+                session = session.set_password(password);
+            }
+        }
+        let (host, port) = (broker.host().to_owned(), broker.url.port().unwrap_or(6379));
+        Ok(Self { host, port, uses_tls, ca_file: CaFile::of(settings, uses_tls)?, session })
+    }
+
+    pub(crate) async fn connect(&self) -> Result<Connection, HandlerError> {
+        let problem = match tokio::time::timeout(ANSWER_MAX, Box::pin(self.open())).await {
+            Ok(Ok(connection)) => return Ok(connection),
+            Ok(Err(error)) => with_advice(error),
+            Err(_) => "timed out".to_owned(),
+        };
+        Err(format!("no connection to Redis at {}:{}: {problem}", self.host, self.port).into())
+    }
+
+    async fn open(&self) -> Result<Connection, HandlerError> {
+        // All addresses at once, so that an unreachable one does not hide the others.
+        let addresses = tokio::net::lookup_host((self.host.as_str(), self.port)).await?;
+        let attempts: Vec<_> = addresses.map(TcpStream::connect).map(Box::pin).collect();
+        if attempts.is_empty() {
+            return Err("the host has no address".into());
+        }
+        let (socket, _) = futures_util::future::select_ok(attempts).await?;
+        socket.set_nodelay(true)?;
+        if !self.uses_tls {
+            return self.log_in(socket).await;
+        }
+        let tls = TlsConnector::from(Arc::new(postrider_tls::client_config(self.ca_file.read()?)));
+        let name = self.host.clone().try_into()?;
+        self.log_in(Box::new(tls.connect(name, socket).await?)).await
+    }
+
+    async fn log_in(
+        &self,
+        stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    ) -> Result<Connection, HandlerError> {
+        let config = AsyncConnectionConfig::new().set_response_timeout(Some(ANSWER_MAX));
+        let opened = MultiplexedConnection::new_with_config(&self.session, stream, config).await;
+        let (commands, driver) = opened.map_err(|error| describe(&error))?;
+        let mut tasks = JoinSet::new();
+        tasks.spawn(driver);
+        Ok(Connection { commands, _driver: Arc::new(tasks) })
+    }
+}
+
+/// The text of an error, with the remedy if it is about the login.
+pub(super) fn describe(error: &RedisError) -> String {
+    if error.kind() == ErrorKind::AuthenticationFailed
+        || matches!(error.code(), Some("NOAUTH" | "WRONGPASS"))
+    {
+        return format!(
+            "Redis refused the login ({error}); {CHECK_LOGIN} (without a user name: \
+             redis://:password@host)"
+        );
+    }
+    error.to_string()
+}
