@@ -16,6 +16,7 @@ pub mod cloudevents;
 mod event;
 mod event_type;
 mod glob;
+pub mod input;
 mod invalid;
 mod job;
 mod json;
