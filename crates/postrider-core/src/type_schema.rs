@@ -4,11 +4,12 @@
 //! when, the data break it; strict mode makes a predicate over something absent unknown, which is
 //! not true. So all of a schema is one predicate, and checking costs `record` one call.
 //!
-//! How it fails: [`Invalid`] that names the place, for a keyword that is not known or that cannot
+//! How it fails: [`Invalid`] that names the place, for a keyword that is misspelled or that cannot
 //! be checked. Invariant: a schema is checked as a whole, or refused when it is declared.
 
 mod compile;
 mod format;
+mod keywords;
 mod path;
 
 use serde::{Deserialize, Serialize};
@@ -51,7 +52,7 @@ impl std::str::FromStr for Check {
     fn from_str(word: &str) -> Result<Self, Invalid> {
         let all = [Self::Off, Self::Warn, Self::Enforce];
         all.into_iter()
-            .find(|check| check.as_str() == word)
+            .find(|check| check.as_str().eq_ignore_ascii_case(word))
             .ok_or_else(|| Invalid::new("check", format!("`{word}` is none of off, warn, enforce")))
     }
 }
@@ -60,7 +61,8 @@ impl std::str::FromStr for Check {
 ///
 /// Known are the keywords of JSON Schema 2020-12 but `unevaluatedProperties`, `unevaluatedItems`,
 /// `maxContains`, anchors and dynamic references, and a `$ref` that contains itself or leads
-/// elsewhere. Annotations are kept and not checked.
+/// elsewhere. Annotations, also those of other tools, are kept and not checked. OpenAPI's
+/// `nullable: true` allows null.
 ///
 /// ```
 /// use postrider_core::TypeSchema;
@@ -125,6 +127,7 @@ impl TypeSchema {
         if has_large_exponents(&text) {
             return Err(Invalid::new("schema", "the exponents of its numbers make it too long"));
         }
+        crate::json::check_json("schema", &text)?;
         let rules = compile::compile(&schema)?;
         if rules.iter().map(|rule| rule.path.len()).sum::<usize>() > BYTES_MAX {
             return Err(Invalid::new("schema", "is too involved to be checked while recording"));
@@ -159,6 +162,7 @@ mod tests {
     #[test]
     fn what_cannot_be_checked_is_refused_with_its_place() {
         for (schema, says) in [
+            (json!({"title": "\0"}), "NUL"),
             (json!(3), "is no object"),
             (json!({"properties": {"a": {"maxContains": 1}}}), "/properties/a: `maxContains`"),
             (json!({"unevaluatedProperties": false}), "`additionalProperties` beside"),

@@ -12,7 +12,7 @@ use serde_json::{Map, Value};
 
 use super::format::{self, Known};
 use super::path::{any, holds, is, quoted};
-use super::{Measured, Rule};
+use super::{Measured, Rule, keywords};
 use crate::Invalid;
 
 /// How deep schemas may be within each other.
@@ -22,35 +22,6 @@ const DEPTH_MAX: usize = 32;
 const WORK_MAX: usize = 4 * 1024 * 1024;
 /// The least that a part of a schema costs.
 const WORK_MIN: usize = 64;
-/// Keywords that say something to people and tools.
-const ANNOTATIONS: &[&str] = &[
-    "$schema",
-    "$vocabulary",
-    "$id",
-    "$comment",
-    "$defs",
-    "definitions",
-    "title",
-    "description",
-    "default",
-    "examples",
-    "deprecated",
-    "readOnly",
-    "writeOnly",
-    "contentEncoding",
-    "contentMediaType",
-    "contentSchema",
-];
-
-/// Keywords that no JSON path can check, and what to write instead.
-const REFUSED: &[(&str, &str)] = &[
-    ("unevaluatedProperties", "`additionalProperties` beside `properties` is"),
-    ("unevaluatedItems", "`items` beside `prefixItems` is"),
-    ("additionalItems", "`items` beside `prefixItems` is"),
-    ("$anchor", "`$ref` by a path such as #/$defs/name is"),
-    ("$dynamicRef", "`$ref` is, where nothing contains itself"),
-    ("$dynamicAnchor", "`$ref` is, where nothing contains itself"),
-];
 
 /// Where a schema applies.
 #[derive(Clone)]
@@ -79,7 +50,15 @@ pub(super) fn compile(schema: &Value) -> Result<Vec<Rule>, Invalid> {
         depth: 0,
         references: Vec::new(),
     };
-    Compiler { root: schema, rules: Vec::new(), work: &Cell::new(0) }.whole(schema, &root)
+    let compiler = Compiler { root: schema, rules: Vec::new(), work: &Cell::new(0) };
+    let rules = compiler.whole(schema, &root)?;
+    let mut names = schema.as_object().into_iter().flat_map(Map::keys);
+    match names.find(|name| !keywords::is_known(name)) {
+        Some(name) if rules.is_empty() => Err(root.refused(format!(
+            "`{name}` is not a keyword and the schema checks nothing; is this a JSON Schema?"
+        ))),
+        _ => Ok(rules),
+    }
 }
 
 struct Compiler<'a> {
@@ -189,8 +168,22 @@ impl Compiler<'_> {
             Value::Object(keywords) => keywords,
             _ => return Err(place.refused("is no object, true or false")),
         };
+        let first = self.rules.len();
         for (keyword, value) in keywords {
             self.keyword(keyword, value, keywords, place)?;
+        }
+        match keywords.get("nullable") {
+            Some(Value::Bool(true)) => self.allow_null(first, place),
+            _ => Ok(()),
+        }
+    }
+
+    /// Exempts null from the rules from `first` on. Rules that measure never apply to null.
+    fn allow_null(&mut self, first: usize, place: &Place) -> Result<(), Invalid> {
+        let guard = format!("{}.type() != \"null\"", place.at);
+        self.did(guard.len().saturating_mul(self.rules.len() - first), place)?;
+        for rule in self.rules[first..].iter_mut().filter(|rule| rule.length.is_none()) {
+            rule.path = format!("{guard} && ({})", rule.path);
         }
         Ok(())
     }
@@ -210,6 +203,13 @@ impl Compiler<'_> {
             "items" | "prefixItems" | "contains" => self.items(keyword, value, all, place),
             "additionalProperties" | "patternProperties" | "propertyNames" => {
                 self.other_fields(keyword, value, all, place)
+            }
+            // In OpenAPI 3.0 and draft 4 these are switches beside `minimum` and `maximum`.
+            "exclusiveMinimum" | "exclusiveMaximum" if *value == false => Ok(()),
+            "exclusiveMinimum" | "exclusiveMaximum" if *value == true => {
+                let bound = if keyword == "exclusiveMinimum" { "minimum" } else { "maximum" };
+                let missing = || place.refused(format!("`{keyword}: true` needs `{bound}`"));
+                self.number(keyword, all.get(bound).ok_or_else(missing)?, place)
             }
             "minimum" | "maximum" | "exclusiveMinimum" | "exclusiveMaximum" | "multipleOf" => {
                 self.number(keyword, value, place)
@@ -231,12 +231,10 @@ impl Compiler<'_> {
             // Only `if` makes these count.
             "then" | "else" => Ok(()),
             "$ref" => self.reference(value, place),
-            _ if ANNOTATIONS.contains(&keyword) => Ok(()),
-            _ => {
-                let other = REFUSED.iter().find(|(name, _)| *name == keyword);
-                let other = other.map_or("leave it out", |(_, other)| other);
-                Err(place.refused(format!("`{keyword}` is not checked by Postrider, {other}")))
+            "nullable" if !value.is_boolean() => {
+                Err(place.refused("`nullable` must be true or false"))
             }
+            _ => keywords::check_annotation(keyword, value).map_err(|error| place.refused(error)),
         }
     }
 

@@ -10,6 +10,13 @@ const CASES: &str = r##"
 {"type": "object"} | [{}] | [[], null, 1]
 {"type": ["integer", "null"]} | [1, 1.0, null] | [1.5, "1"]
 {"enum": ["a", 1, null]} | ["a", 1, null] | ["b", 2, true, {}]
+{"type": "string", "enum": ["a", "bb"], "maxLength": 1, "nullable": true} | ["a", null] | [1, "bb"]
+{"type": "string", "nullable": false, "example": 1} | ["a"] | [null]
+{"items": {"properties": {"a": {"nullable": true, "allOf": [{"type": "object"}]}}}}
+  | [[{}, {"a": null}, {"a": {}}]]
+  | [[{"a": 1}]]
+{"not": {"type": "string", "nullable": true}} | [1] | ["a", null]
+{"minimum": 0, "exclusiveMinimum": true, "maximum": 1, "exclusiveMaximum": false} | [1] | [0, 2]
 {"const": true} | [true] | [false, "true"]
 {"required": ["a \"b"]} | [{"a \"b": null}, []] | [{}, {"b": 1}]
 {"properties": {"a": {"properties": {"b": {"type": "string"}}}}}
