@@ -3,6 +3,7 @@
 //! How it fails: [`crate::Invalid`] for an expression or time zone that cannot be read. Invariant:
 //! a checked declaration has a schedule that can be computed.
 
+mod dialect;
 pub(crate) mod schedule;
 
 use postrider_core::{Invalid, NewJob, Priority, has_large_exponents};
@@ -43,7 +44,7 @@ impl std::str::FromStr for CatchUp {
     fn from_str(word: &str) -> Result<Self, Invalid> {
         let all = [Self::Skip, Self::Once, Self::All];
         all.into_iter()
-            .find(|catch_up| catch_up.as_str() == word)
+            .find(|catch_up| catch_up.as_str().eq_ignore_ascii_case(word))
             .ok_or_else(|| Invalid::new("catch_up", format!("`{word}` is none of skip, once, all")))
     }
 }
@@ -51,7 +52,8 @@ impl std::str::FromStr for CatchUp {
 /// A job that is enqueued again and again.
 ///
 /// The expression has five fields (minute, hour, day of month, month, day of week), or six with
-/// seconds first, or is `@hourly`, `@daily`, `@weekly`, `@monthly`, `@yearly`. Where clocks change:
+/// seconds first, or is `@hourly`, `@daily` (or `@midnight`), `@weekly`, `@monthly`, `@yearly`.
+/// Weekday 1 is Monday. If both day fields are restricted, either may match. Where clocks change:
 /// a schedule with one minute and one hour fires once on each of its local days, at the end of the
 /// gap when its time is skipped, and at the first of the two when it is repeated. Any other fires
 /// whenever the local clock shows a time of it, so a quarter-hourly one keeps its spacing.
@@ -102,7 +104,7 @@ impl Periodic {
         let periodic = Self {
             name: name.into(),
             kind: job.kind,
-            cron: cron.into(),
+            cron: dialect::canonical(&cron.into()).to_owned(),
             time_zone: "UTC".to_owned(),
             arguments: job.arguments,
             priority: None,
@@ -153,6 +155,12 @@ impl Periodic {
     pub fn version(mut self, version: i32) -> Self {
         self.version = version;
         self
+    }
+
+    /// Explains the parts of the expression that Quartz or other schedulers read differently.
+    #[must_use]
+    pub fn warnings(&self) -> Vec<String> {
+        dialect::warnings(&self.cron)
     }
 
     /// Checks every field.

@@ -94,8 +94,16 @@ async fn next_tick(store: &Store, new: &Periodic) -> Result<OffsetDateTime, Erro
     })
 }
 
-/// Declares one; its kind must be declared.
+/// Declares a periodic job of an engine, whose warnings can only go to the log.
 pub(crate) async fn declare(store: &Store, new: &Periodic) -> Result<PeriodicDeclared, Error> {
+    for warning in new.warnings() {
+        tracing::warn!(periodic = new.name, "{warning}");
+    }
+    put(store, new).await
+}
+
+/// Stores a declaration; its kind must be declared.
+async fn put(store: &Store, new: &Periodic) -> Result<PeriodicDeclared, Error> {
     let next = next_tick(store, new).await?;
     let put = store.put_periodic(new, Some(next)).await?;
     Ok(match put.stood_at {
@@ -120,7 +128,7 @@ impl Admin {
     /// [`ErrorKind::TooLarge`] for arguments over the limit of a job's,
     /// [`ErrorKind::UndeclaredKind`] when its kind is not declared.
     pub async fn declare_periodic(&self, new: &Periodic) -> Result<PeriodicDeclared, Error> {
-        declare(&self.acting_on_periodic("periodic.declare", &new.name), new).await
+        put(&self.acting_on_periodic("periodic.declare", &new.name), new).await
     }
 
     /// Checks a declaration without its kind, and changes nothing.
@@ -129,6 +137,17 @@ impl Admin {
     /// [`ErrorKind::Invalid`] for what cannot be read or has no tick to come.
     pub async fn check_periodic(&self, new: &Periodic) -> Result<(), Error> {
         next_tick(&self.store, new).await.map(|_| ())
+    }
+
+    /// The next three ticks of a declaration by the database's clock, in its time zone. There are
+    /// fewer if the schedule ends. Nothing is changed.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Invalid`] for an expression or time zone that cannot be read.
+    pub async fn next_ticks(&self, periodic: &Periodic) -> Result<Vec<OffsetDateTime>, Error> {
+        let schedule = Schedule::parse(&periodic.cron, &periodic.time_zone)?;
+        let now = self.store.now().await?;
+        Ok(schedule.upcoming(now).take(3).collect())
     }
 
     /// The periodic jobs, by name.

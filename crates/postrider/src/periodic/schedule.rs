@@ -10,9 +10,9 @@ use croner::parser::CronParser;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 use postrider_core::Invalid;
-use time::{Duration, OffsetDateTime};
+use time::{Duration, OffsetDateTime, UtcOffset};
 
-use super::CatchUp;
+use super::{CatchUp, dialect};
 
 /// A tick that is later than this was missed.
 const LATE: Duration = Duration::minutes(1);
@@ -43,7 +43,8 @@ impl Schedule {
         if cron.len() > 255 {
             return Err(Invalid::new("cron", "is over 255 bytes long"));
         }
-        let parsed = CronParser::new().parse(cron).map_err(|error| {
+        let parsed = CronParser::new().parse(dialect::canonical(cron)).map_err(|error| {
+            let error = dialect::advice(cron).map_or_else(|| error.to_string(), str::to_owned);
             Invalid::new(
                 "cron",
                 format!("`{cron}` is no cron expression such as `30 2 * * *`: {error}"),
@@ -60,6 +61,16 @@ impl Schedule {
     pub(crate) fn next_after(&self, at: OffsetDateTime) -> Option<OffsetDateTime> {
         let next = self.cron.find_next_occurrence(&self.local(at)?, false).ok()?;
         OffsetDateTime::from_unix_timestamp_nanos(next.timestamp().as_nanosecond()).ok()
+    }
+
+    /// The ticks after `at`, each with the offset that the time zone has then.
+    pub(crate) fn upcoming(&self, at: OffsetDateTime) -> impl Iterator<Item = OffsetDateTime> {
+        std::iter::successors(self.next_after(at), |tick| self.next_after(*tick)).map_while(
+            |tick| {
+                let seconds = self.local(tick)?.offset().seconds();
+                tick.checked_to_offset(UtcOffset::from_whole_seconds(seconds).ok()?)
+            },
+        )
     }
 
     /// Which ticks get a job at `now`, of a schedule whose next tick was to be `due`, and the tick

@@ -1,0 +1,93 @@
+//! Cron expressions that other schedulers read differently.
+//!
+//! An ambiguous expression gets a warning and keeps its meaning: Spring writes Quartz's syntax with
+//! cron's weekday numbers, and services declare their stored schedules again at every start.
+
+/// Replaces `@midnight` by its synonym, which the parser and earlier releases know.
+pub(super) fn canonical(cron: &str) -> &str {
+    if cron.trim().eq_ignore_ascii_case("@midnight") { "@daily" } else { cron }
+}
+
+/// Advice for an expression that cannot be parsed, if it is in a known dialect.
+pub(super) fn advice(cron: &str) -> Option<&'static str> {
+    let fields: Vec<&str> = cron.split_whitespace().collect();
+    match fields[..] {
+        [first, ..] if first.starts_with('@') => {
+            Some("the names are @hourly, @daily, @midnight, @weekly, @monthly, @yearly, @annually")
+        }
+        [first, ..] if first.contains("TZ=") => Some("give the time zone as a setting of its own"),
+        [_, _, "?", _, _, _] | [_, _, _, _, "?", _] => Some(
+            "six fields start with seconds here, but end with the year in AWS EventBridge; leave \
+             the year out and write weekdays as names",
+        ),
+        _ => None,
+    }
+}
+
+/// How a valid expression is read, wherever another scheduler would read it differently.
+pub(super) fn warnings(cron: &str) -> Vec<String> {
+    let fields: Vec<&str> = cron.split_whitespace().collect();
+    let ([_, _, day, _, weekday] | [_, _, _, day, _, weekday, ..]) = fields[..] else {
+        return Vec::new();
+    };
+    let mut warnings = Vec::new();
+    // A number after `#` or `/` is a count, not a weekday.
+    let mut weekdays = weekday.split(',').filter_map(|item| item.split(['#', '/']).next());
+    let has_numbers = weekdays.any(|days| days.contains(|c: char| c.is_ascii_digit()));
+    if has_numbers && (day == "?" || fields.len() == 7) {
+        warnings.push(format!(
+            "the day of week `{weekday}` is read as in cron, where 1 is Monday and 0 and 7 are \
+             Sunday; in Quartz 1 is Sunday and 7 is Saturday. Write names such as MON or SAT"
+        ));
+    }
+    let is_restricted = |field| !matches!(field, "*" | "?");
+    if is_restricted(day) && is_restricted(weekday) && !weekday.starts_with('+') {
+        warnings.push(format!(
+            "the schedule ticks when either the day of month `{day}` or the day of week \
+             `{weekday}` matches. To require both, write `+{weekday}`"
+        ));
+    }
+    warnings
+}
+
+#[cfg(test)]
+mod tests {
+    use time::macros::datetime;
+
+    use super::*;
+    use crate::periodic::schedule::Schedule;
+
+    #[test]
+    fn ambiguous_expressions_keep_their_ticks_and_get_a_warning() {
+        // The days are those of January 2027, which starts on a Friday.
+        for (cron, days, warning) in [
+            ("0 0 12 ? * 7 *", [3, 10], Some("Quartz")),
+            ("0 0 12 ? * 2-6", [2, 5], Some("Quartz")),
+            ("0 0 12 ? * SAT *", [2, 9], None),
+            ("0 0 12 ? * MON#2,FRI#3", [11, 15], None),
+            ("0 12 * * 7", [3, 10], None),
+            ("0 0 */2 * 1", [3, 4], Some("either")),
+            ("0 0 */2 * +1", [11, 25], None),
+            ("@Midnight", [2, 3], None),
+        ] {
+            let schedule = Schedule::parse(cron, "UTC").expect(cron);
+            let ticks = schedule.upcoming(datetime!(2027-01-01 13:00 UTC));
+            assert_eq!(ticks.take(2).map(time::OffsetDateTime::day).collect::<Vec<_>>(), days);
+            let found = warnings(cron).concat();
+            assert!(warning.map_or(found.is_empty(), |word| found.contains(word)), "{cron}");
+        }
+    }
+
+    #[test]
+    fn other_dialects_are_refused_with_advice() {
+        for (cron, advice) in [
+            ("@reboot", "@hourly"),
+            ("CRON_TZ=UTC 0 0 * * *", "time zone"),
+            ("0 12 * * ? *", "EventBridge"),
+            ("0 0/5 * * * ?", "*/"),
+        ] {
+            let message = Schedule::parse(cron, "UTC").unwrap_err().to_string();
+            assert!(message.contains(advice), "{message}");
+        }
+    }
+}
