@@ -13,6 +13,7 @@ mod doctor;
 mod endpoints;
 mod events;
 mod fail;
+mod files;
 mod jobs;
 mod keys;
 mod lanes;
@@ -33,6 +34,7 @@ mod tail;
 mod tokens;
 mod types;
 mod up;
+mod variables;
 mod verify;
 mod watch;
 mod web;
@@ -164,7 +166,14 @@ pub fn main(pages: Pages) -> ExitCode {
         Ok(config) => config,
         Err(failure) => return failure.tell(),
     };
-    let matches = config.apply(Cli::command()).get_matches();
+    let matches = match config.apply(Cli::command()).try_get_matches() {
+        Ok(matches) => matches,
+        // The plain command's help names every variable and shows no secret as a default.
+        Err(help) if help.kind() == clap::error::ErrorKind::DisplayHelp => {
+            Cli::command().try_get_matches().err().unwrap_or(help).exit()
+        }
+        Err(error) => return config.explain(&error).unwrap_or_else(|| error.exit()).tell(),
+    };
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     if let (Command::Demo(_) | Command::Bench(_), Some(url)) = (&cli.command, cli.global.url())
         && let Err(failure) = context::check_scheme(url)
@@ -187,7 +196,7 @@ pub fn main(pages: Pages) -> ExitCode {
     let collector = telemetry::Variables::from_environment()
         .traces_url(cli.global.otlp_endpoint.as_deref(), is_flag);
     if let Err(failure) = logs::start(&cli.global, collector.as_deref().filter(|_| delivers)) {
-        return failure.tell();
+        return config.with_origin(failure).tell();
     }
     let context = Context::new(cli.global, config, pages);
     // One thread keeps the lines of `tail` in the order in which its jobs were claimed.
@@ -208,7 +217,7 @@ pub fn main(pages: Pages) -> ExitCode {
     telemetry::flush();
     match outcome {
         Ok(code) => code,
-        Err(failure) => failure.in_schema(&context.schema).tell(),
+        Err(failure) => context.config.with_origin(failure).in_schema(&context.schema).tell(),
     }
 }
 
@@ -217,7 +226,7 @@ pub fn main(pages: Pages) -> ExitCode {
 fn server_again(config: &Config) -> Result<(context::Global, serve::Args), Failure> {
     let matches = config.apply(Cli::command()).try_get_matches_from(std::env::args_os());
     let cli = matches.and_then(|matches| Cli::from_arg_matches(&matches));
-    let cli = cli.map_err(|error| Failure::usage(error.to_string().trim()))?;
+    let cli = cli.map_err(|error| config.refusal(&error))?;
     match cli.command {
         Command::Serve(args) => Ok((cli.global, args)),
         _ => Err(Failure::usage("only `serve` reads its settings again")),

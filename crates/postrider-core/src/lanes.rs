@@ -43,7 +43,7 @@ impl std::str::FromStr for LaneBy {
     fn from_str(word: &str) -> Result<Self, Invalid> {
         [Self::Key, Self::Tenant, Self::Subscription]
             .into_iter()
-            .find(|by| by.as_str() == word)
+            .find(|by| by.as_str().eq_ignore_ascii_case(word))
             .ok_or_else(|| {
                 Invalid::new("lanes", format!("`{word}` is none of key, tenant, subscription"))
             })
@@ -82,7 +82,7 @@ impl std::str::FromStr for OnFailure {
     fn from_str(word: &str) -> Result<Self, Invalid> {
         [Self::Block, Self::Park, Self::Skip]
             .into_iter()
-            .find(|then| then.as_str() == word)
+            .find(|then| then.as_str().eq_ignore_ascii_case(word))
             .ok_or_else(|| {
                 Invalid::new("on_failure", format!("`{word}` is none of block, park, skip"))
             })

@@ -56,9 +56,9 @@ impl std::str::FromStr for Priority {
 
     fn from_str(word: &str) -> Result<Self, Invalid> {
         let all = [Self::High, Self::Normal, Self::Low, Self::Bulk];
-        all.into_iter().find(|priority| priority.as_str() == word).ok_or_else(|| {
-            Invalid::new("priority", format!("`{word}` is none of high, normal, low, bulk"))
-        })
+        all.into_iter().find(|priority| priority.as_str().eq_ignore_ascii_case(word)).ok_or_else(
+            || Invalid::new("priority", format!("`{word}` is none of high, normal, low, bulk")),
+        )
     }
 }
 

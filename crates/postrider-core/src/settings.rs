@@ -167,7 +167,7 @@ impl<'de> Deserialize<'de> for Settings {
     /// Texts, numbers and truth values; the latter two become texts.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         #[derive(Deserialize)]
-        #[serde(untagged)]
+        #[serde(untagged, expecting = "expected a string, a number, true or false")]
         enum Value {
             Text(String),
             Number(serde_json::Number),

@@ -159,6 +159,7 @@ impl SinkType {
                 return Err(Invalid::new(setting.name, problem));
             }
             if !value.is_empty() {
+                let value = setting.canonical(value);
                 setting.check(value)?;
                 complete.set(setting.name, value);
             } else if setting.required {
@@ -200,6 +201,19 @@ impl Setting {
     #[must_use]
     pub const fn optional(name: &'static str, kind: SettingKind, help: &'static str) -> Self {
         Self { name, kind, default: None, required: false, help }
+    }
+
+    /// The one spelling of a switch or a choice that sinks get. Other values stay as they are.
+    fn canonical<'a>(&self, value: &'a str) -> &'a str {
+        match self.kind {
+            SettingKind::Flag => crate::input::parse_switch(value)
+                .map_or(value, |is_on| if is_on { "true" } else { "false" }),
+            SettingKind::Choice(words) if !words.contains(&value) => {
+                let same = |word: &&str| word.eq_ignore_ascii_case(value.trim());
+                words.iter().copied().find(same).unwrap_or(value)
+            }
+            _ => value,
+        }
     }
 
     /// Refuses a value that its kind does not allow. The value itself is not repeated where it may
@@ -283,7 +297,9 @@ mod tests {
         assert!(refused(&[("url", "http://a")]).contains("nats:// or tls://"));
         assert!(refused(&[("url", "nats://")]).contains("is no URL"));
         assert!(refused(&[url, ("size", "10")]).contains("`10` is no whole number from 1 to 9"));
-        assert!(refused(&[url, ("loud", "yes")]).contains("neither true nor false"));
+        assert!(refused(&[url, ("loud", "very")]).contains("neither true nor false"));
+        let read = nowhere().complete(&Settings::from([url, ("loud", "Yes"), ("mode", "B")]));
+        assert!(read.is_ok_and(|read| read.flag("loud") && read.text("mode") == "b"));
         assert!(refused(&[url, ("mode", "c")]).contains("none of a, b"));
         assert!(refused(&[url, ("urk", "x")]).contains("no setting `urk`; it has url, size"));
     }

@@ -95,7 +95,7 @@ impl std::str::FromStr for SinkKind {
     fn from_str(word: &str) -> Result<Self, Invalid> {
         Self::ALL
             .into_iter()
-            .find(|sink| sink.as_str() == word)
+            .find(|sink| sink.as_str().eq_ignore_ascii_case(word))
             .ok_or_else(|| Invalid::new("sink", format!("`{word}` is no kind of sink")))
     }
 }

@@ -73,7 +73,7 @@ impl Binaries {
 /// [`FindError::Unusable`] when `POSTRIDER_POSTGRES_BIN` is set and does not serve, and
 /// [`FindError::NotFound`] when no place serves; its message says what to install.
 pub fn find_binaries() -> Result<Binaries, FindError> {
-    if let Some(directory) = std::env::var_os(BIN_VARIABLE) {
+    if let Some(directory) = std::env::var_os(BIN_VARIABLE).filter(|path| !path.is_empty()) {
         return named_on_purpose(PathBuf::from(directory));
     }
     let mut looked_at = Vec::new();

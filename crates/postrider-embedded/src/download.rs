@@ -104,7 +104,9 @@ fn platform() -> Result<String, FindError> {
 fn cache_directory() -> Result<PathBuf, FindError> {
     let cache = if nix::unistd::geteuid().is_root() {
         PathBuf::from("/var/cache")
-    } else if let Some(directory) = std::env::var_os("XDG_CACHE_HOME") {
+    } else if let Some(directory) =
+        std::env::var_os("XDG_CACHE_HOME").filter(|path| !path.is_empty())
+    {
         PathBuf::from(directory)
     } else {
         let home = std::env::home_dir().ok_or_else(|| failed("the home directory is unknown"))?;

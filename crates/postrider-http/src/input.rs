@@ -4,13 +4,15 @@
 //! 408 for one that does not come. Invariant: numbers in payloads keep their digits, since they are
 //! never read as numbers.
 
+use std::error::Error as _;
 use std::time::Duration;
 
 use axum::body::{Bytes, to_bytes};
-use axum::extract::{FromRequest, FromRequestParts, Request};
+use axum::extract::{FromRequest, FromRequestParts, RawPathParams, Request};
 use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
 use axum::http::request::Parts;
+use postrider::input;
 use serde::de::DeserializeOwned;
 use time::{OffsetDateTime, UtcOffset};
 
@@ -61,9 +63,11 @@ pub(super) async fn read(request: Request) -> Result<Bytes, Problem> {
 
 /// What a body says.
 pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
-    serde_json::from_slice(body).map_err(|error| {
-        let detail = format!("the body cannot be used: {error}");
-        Problem::invalid("body", detail)
+    input::decode(body).and_then(|text| input::from_json(&text)).map_err(|error| {
+        match error.field() {
+            Some(field) => Problem::invalid(field, error.to_string()),
+            None => Problem::invalid("body", format!("body: {error}")),
+        }
     })
 }
 
@@ -91,8 +95,23 @@ impl<T: DeserializeOwned> FromRequestParts<Web> for Query<T> {
     async fn from_request_parts(parts: &mut Parts, _: &Web) -> Result<Self, Problem> {
         axum::extract::Query::try_from_uri(&parts.uri)
             .map(|axum::extract::Query(query)| Self(query))
-            .map_err(|rejection| Problem::invalid("query", rejection.body_text()))
+            .map_err(|rejection| {
+                let cause = rejection.source().map(ToString::to_string).unwrap_or_default();
+                query_problem(parts.uri.query().unwrap_or_default(), &cause)
+            })
     }
+}
+
+/// Names the parameter, with which axum starts the cause of a rejection.
+fn query_problem(query: &str, cause: &str) -> Problem {
+    let is_parameter = |name: &str| form_urlencoded::parse(query.as_bytes()).any(|p| p.0 == name);
+    let Some((name, problem)) = cause.split_once(": ").filter(|(name, _)| is_parameter(name))
+    else {
+        return Problem::invalid("query", format!("query: {cause}"));
+    };
+    let is_number = problem.starts_with("invalid digit") || problem.starts_with("cannot parse int");
+    let problem = if is_number { "expected an integer in the allowed range" } else { problem };
+    Problem::invalid(name, format!("{name}: {problem}"))
 }
 
 /// The variable parts of a path.
@@ -102,9 +121,21 @@ impl<T: DeserializeOwned + Send> FromRequestParts<Web> for Path<T> {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, web: &Web) -> Result<Self, Problem> {
-        axum::extract::Path::from_request_parts(parts, web)
-            .await
-            .map(|axum::extract::Path(path)| Self(path))
-            .map_err(|rejection| Problem::invalid("path", rejection.body_text()))
+        match axum::extract::Path::from_request_parts(parts, web).await {
+            Ok(axum::extract::Path(path)) => Ok(Self(path)),
+            Err(rejection) => Err(path_problem(parts, rejection.body_text()).await),
+        }
+    }
+}
+
+/// Names the part of the path that should have been an id.
+async fn path_problem(parts: &mut Parts, cause: String) -> Problem {
+    let parameters = RawPathParams::from_request_parts(parts, &()).await;
+    let is_refused = |(_, value): &(&str, &str)| cause.ends_with(&format!("`{value}` to a `i64`"));
+    match parameters.iter().flatten().find(is_refused) {
+        Some((name, value)) => {
+            Problem::invalid(name, format!("{name}: found `{value}`, expected an integer"))
+        }
+        None => Problem::invalid("path", cause),
     }
 }

@@ -61,7 +61,8 @@ impl FromStr for Listen {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        if text == "off" {
+        // `0` could also be meant as a port.
+        if text != "0" && postrider::input::parse_switch(text) == Ok(false) {
             return Ok(Self::Off);
         }
         match text.rsplit_once(':') {

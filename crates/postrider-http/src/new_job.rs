@@ -23,7 +23,7 @@ pub struct NewJobBody {
     #[schema(value_type = Option<Object>)]
     pub arguments: Option<Box<RawValue>>,
     /// From when on it may run. Defaults to at once.
-    #[serde(default, with = "time::serde::rfc3339::option")]
+    #[serde(default, deserialize_with = "postrider::input::timestamp::optional")]
     pub run_at: Option<OffsetDateTime>,
     /// How many milliseconds it waits at least, instead of `run_at`.
     pub delay_ms: Option<u64>,

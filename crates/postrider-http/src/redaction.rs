@@ -63,6 +63,8 @@ impl FromStr for Rule {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
+        // A list is often written with a space after each comma.
+        let text = text.trim();
         let (rest, is_path) = match text.strip_prefix("$.") {
             Some(rest) => (rest, true),
             None => (text, text.contains('.')),

@@ -4,15 +4,16 @@
 //! with the nearest known one. Invariant: a key is an argument that has an environment variable, so
 //! every setting can be made in all three ways, and the reference is written from the arguments.
 
+mod origin;
+
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use clap::parser::ValueSource;
 use clap::{Arg, Command, CommandFactory as _};
 use serde::Serialize;
 
-use super::Cli;
 use super::fail::Failure;
+use super::{Cli, files, variables};
 
 /// The flag and the variable that name the file.
 const FLAG: &str = "--config";
@@ -36,7 +37,7 @@ pub(super) struct Setting {
     pub(super) key: String,
     /// `None` for what is not set and has no default.
     pub(super) value: Option<String>,
-    /// `flag`, `environment`, `file` or `default`.
+    /// `environment`, `file` or `default`.
     pub(super) source: &'static str,
 }
 
@@ -55,15 +56,18 @@ impl Config {
                 named = Some(path.to_owned());
             }
         }
-        let named = named.or_else(|| std::env::var(VARIABLE).ok().filter(|path| !path.is_empty()));
-        named.map_or_else(|| Ok(Self::default()), |path| Self::read(Path::new(&path), command))
+        match (named, variables::get(VARIABLE)) {
+            (Some(path), _) => Self::read(Path::new(&path), command),
+            (None, Some(path)) => Self::read(Path::new(&path), command)
+                .map_err(|failure| failure.hint(format!("{VARIABLE} names this file"))),
+            (None, None) => Ok(Self::default()),
+        }
     }
 
     /// Reads a file.
     pub(super) fn read(path: &Path, command: &Command) -> Result<Self, Failure> {
         let place = path.display();
-        let text = std::fs::read_to_string(path)
-            .map_err(|error| Failure::usage(format!("{place} cannot be read: {error}")))?;
+        let text = files::text(path)?;
         let values =
             parse(&text, command).map_err(|failure| failure.prefixed(format!("{place}: ")))?;
         Ok(Self { file: Some(path.to_owned()), values })
@@ -75,46 +79,45 @@ impl Config {
         file.map_or_else(|| Ok(Self::default()), |path| Self::read(path, &Cli::command()))
     }
 
-    /// The command line with the file's values as defaults.
+    /// The command line with the values of the environment and the file.
     pub(super) fn apply(&self, command: Command) -> Command {
-        if self.values.is_empty() {
-            return command;
-        }
-        let with_default = |arg: Arg| match self.values.get(arg.get_id().as_str()) {
-            Some(value) if arg.get_env().is_some() && !value.is_empty() => {
-                arg.default_value(value.clone())
-            }
-            _ => arg,
+        let with_value = |arg: Arg| {
+            let from_file = self.value(arg.get_id().as_str());
+            variables::apply(arg, from_file)
         };
-        command.mut_args(with_default).mut_subcommands(|command| self.apply(command))
+        command.mut_args(with_value).mut_subcommands(|command| self.apply(command))
     }
 
-    /// The value of a key, if the file has it.
+    /// The value of a key, if the file has it and it is not empty.
     pub(super) fn value(&self, key: &str) -> Option<&str> {
-        self.values.get(key).map(String::as_str)
+        self.values.get(key).map(String::as_str).filter(|value| !value.is_empty())
     }
 
     /// What a server would run with that is started now, without flags.
-    pub(super) fn in_force(&self, command: &Command) -> Vec<Setting> {
+    pub(super) fn in_force(&self, command: &Command) -> Result<Vec<Setting>, Failure> {
         let parsed = self.apply(command.clone()).try_get_matches_from(["postrider", SERVER]);
-        let Ok(matches) = parsed else { return Vec::new() };
-        let Some((_, matches)) = matches.subcommand() else { return Vec::new() };
+        let matches = parsed.map_err(|error| self.refusal(&error))?;
+        let Some((_, matches)) = matches.subcommand() else { return Ok(Vec::new()) };
         let setting = |arg: &Arg| {
             let key = arg.get_id().as_str();
-            let source = match matches.value_source(key) {
-                Some(ValueSource::EnvVariable) => "environment",
-                Some(ValueSource::CommandLine) => "flag",
-                _ if self.values.contains_key(key) => "file",
-                _ => "default",
+            let source = match (variables::value_of(arg), self.value(key)) {
+                (Some(_), _) => "environment",
+                (None, Some(_)) => "file",
+                (None, None) => "default",
             };
-            let value = matches.get_raw(key).into_iter().flatten().next();
-            let value = value.map(|value| value.to_string_lossy().into_owned());
-            let is_secret = SECRETS.iter().any(|ending| key.ends_with(ending));
-            let value = value.map(|value| if is_secret { "(set)".into() } else { value });
+            let value = matches.get_raw(key).map(|items| match arg.get_action() {
+                _ if is_secret(key) => "(set)".to_owned(),
+                clap::ArgAction::SetTrue => matches.get_flag(key).to_string(),
+                _ => items.map(std::ffi::OsStr::to_string_lossy).collect::<Vec<_>>().join(","),
+            });
             Setting { key: key.to_owned(), value, source }
         };
-        keys(command).iter().map(setting).collect()
+        Ok(keys(command).iter().map(setting).collect())
     }
+}
+
+fn is_secret(key: &str) -> bool {
+    SECRETS.iter().any(|ending| key.ends_with(ending))
 }
 
 /// The arguments that are keys.
@@ -128,31 +131,54 @@ fn parse(text: &str, command: &Command) -> Result<BTreeMap<String, String>, Fail
     let table: toml::Table = text.parse().map_err(|error: toml::de::Error| {
         let at = error.span().map_or(0, |span| span.start);
         let line = text[..at.min(text.len())].matches('\n').count() + 1;
-        Failure::usage(format!("line {line}: {}", error.message()))
+        let failure = Failure::usage(format!("line {line}: {}", error.message()));
+        files::with_toml_hint(failure, text, &error)
     })?;
     let known = keys(command);
     let mut values = BTreeMap::new();
     for (key, value) in table {
-        if !known.iter().any(|arg| arg.get_id() == key.as_str()) {
+        let Some(arg) = known.iter().find(|arg| arg.get_id() == key.as_str()) else {
             return Err(unknown(&key, &known));
-        }
-        let value = match value {
-            toml::Value::String(text) => text,
-            toml::Value::Integer(number) => number.to_string(),
-            toml::Value::Boolean(is_so) => is_so.to_string(),
-            other => {
-                let kind = other.type_str();
-                return Err(Failure::usage(format!("`{key}` takes a single value, not a {kind}")));
-            }
         };
+        let value = match arg.get_value_delimiter() {
+            Some(delimiter) => list(value, delimiter),
+            None => scalar(value),
+        };
+        let value = value.map_err(|problem| Failure::usage(format!("`{key}`: {problem}")))?;
         values.insert(key, value);
     }
     Ok(values)
 }
 
+/// A value as it would be written after its flag.
+fn scalar(value: toml::Value) -> Result<String, String> {
+    match value {
+        toml::Value::String(text) => Ok(text.trim().to_owned()),
+        toml::Value::Integer(number) => Ok(number.to_string()),
+        toml::Value::Float(number) => Ok(number.to_string()),
+        toml::Value::Boolean(is_on) => Ok(is_on.to_string()),
+        other => Err(format!("expected a single value, found a TOML {}", other.type_str())),
+    }
+}
+
+/// An array, or a string of items, as it would be written after its flag.
+fn list(value: toml::Value, delimiter: char) -> Result<String, String> {
+    let toml::Value::Array(items) = value else {
+        return Ok(variables::clean_list(&scalar(value)?, delimiter));
+    };
+    let mut items = items.into_iter().map(scalar).collect::<Result<Vec<_>, _>>()?;
+    items.retain(|item| !item.is_empty());
+    match items.iter().position(|item| item.contains(delimiter)) {
+        Some(index) => Err(format!("item {} contains the separator {delimiter:?}", index + 1)),
+        None => Ok(items.join(&delimiter.to_string())),
+    }
+}
+
 fn unknown(key: &str, known: &[Arg]) -> Failure {
     let names = known.iter().map(|arg| arg.get_id().as_str());
-    let near = |name: &&str| (strsim::jaro_winkler(name, &key.replace('-', "_")) * 1000.0) as i64;
+    let near = |name: &&str| {
+        (strsim::jaro_winkler(name, &key.to_lowercase().replace('-', "_")) * 1000.0) as i64
+    };
     let nearest = names.max_by_key(near).unwrap_or_default();
     Failure::usage(format!("there is no setting `{key}`"))
         .hint(format!("did you mean `{nearest}`? docs/configuration.md has them all"))
@@ -227,6 +253,18 @@ mod tests {
         assert!(refused("pool-sise = 3").contains("did you mean `pool_size`"));
         assert!(refused("pool_size = [3]").contains("a single value"));
         assert!(refused("pool_size = 3\nlisten = ").contains("line 2"));
+        assert!(refused("```toml\npool_size = 3").contains("Markdown"));
+        assert!(refused("log = 'info'\npool_size =\u{A0}3").contains("no-break space"));
+        assert!(refused("log = “info”").contains("typographic"));
+    }
+
+    #[test]
+    fn a_list_is_an_array_or_a_string() {
+        for list in ["['a', ' b', '']", "'a, b'"] {
+            let values = parse(&format!("redact = {list}"), &Cli::command()).unwrap();
+            assert_eq!(values["redact"], "a,b");
+        }
+        assert!(refused("also_database_url = ['host=a port=1']").contains("item 1 contains"));
     }
 
     #[test]
@@ -241,7 +279,7 @@ mod tests {
         };
         assert_eq!(in_force(&[]), (12, true));
         assert_eq!(in_force(&["--pool-size", "9"]), (9, true));
-        let settings = config.in_force(&Cli::command());
+        let settings = config.in_force(&Cli::command()).unwrap();
         let pool = settings.iter().find(|setting| setting.key == "pool_size").unwrap();
         assert_eq!((pool.value.as_deref(), pool.source), (Some("12"), "file"));
     }

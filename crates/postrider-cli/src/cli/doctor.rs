@@ -41,7 +41,10 @@ pub(super) struct Args {
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let limits = Limits { held: Duration::from_secs(args.held.into()) };
     let report = admin::examine(&context.database()?, &context.schema, limits).await?;
-    let settings = context.config.in_force(&Cli::command());
+    let settings = context.config.in_force(&Cli::command()).unwrap_or_else(|failure| {
+        eprintln!("warning: `postrider serve` would not start: {}", safe(failure.message()));
+        Vec::new()
+    });
     let whole = Whole { report: &report, settings };
     context.output.print(&whole, |whole| {
         let settings: String = whole.settings.iter().map(setting).collect();

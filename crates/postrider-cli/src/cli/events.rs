@@ -265,9 +265,9 @@ fn parse_seq(text: &str) -> Result<i64, &'static str> {
 /// Reads a span before now, or a time.
 pub(super) fn parse_since(text: &str) -> Result<OffsetDateTime, String> {
     if let Ok(span) = super::subscriptions::parse_span(text) {
-        return Ok(OffsetDateTime::now_utc() - span);
+        let since = span.try_into().ok().and_then(|s| OffsetDateTime::now_utc().checked_sub(s));
+        return since.ok_or_else(|| "the span is too long".to_owned());
     }
-    let rfc3339 = time::format_description::well_known::Rfc3339;
-    OffsetDateTime::parse(text, &rfc3339)
-        .map_err(|_| "say a span such as 30m or 2h, or a time such as 2026-01-31T12:00:00Z".into())
+    postrider::input::timestamp::parse(text)
+        .map_err(|error| format!("{error}; or give a span such as 30m or 2h"))
 }

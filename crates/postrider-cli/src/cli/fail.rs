@@ -26,6 +26,8 @@ pub(super) struct Failure {
     code: u8,
     /// Whether the hint is to bring the schema up to date.
     wants_migration: bool,
+    /// The key of the setting whose value was refused.
+    setting: Option<&'static str>,
 }
 
 impl Failure {
@@ -36,6 +38,7 @@ impl Failure {
             hints: Vec::new(),
             code: FAILED,
             wants_migration: false,
+            setting: None,
         }
     }
 
@@ -46,6 +49,7 @@ impl Failure {
             hints: Vec::new(),
             code: USAGE,
             wants_migration: false,
+            setting: None,
         }
     }
 
@@ -61,6 +65,16 @@ impl Failure {
             self.code = code;
         }
         self
+    }
+
+    /// For `map_err`: blames a setting, so that the user learns which variable or file set it.
+    pub(super) fn of_setting<E: Into<Self>>(key: &'static str) -> impl Fn(E) -> Self {
+        move |error| Self { setting: Some(key), ..error.into() }
+    }
+
+    /// The key of the setting that is to blame.
+    pub(super) fn setting(&self) -> Option<&'static str> {
+        self.setting
     }
 
     /// Replaces the message.
@@ -128,7 +142,7 @@ impl From<Error> for Failure {
         }
         let hint = error.hint().map(str::to_owned);
         let wants_migration = hint.is_none() && error.kind() == ErrorKind::Schema;
-        Self { message, hints: hint.into_iter().collect(), code, wants_migration }
+        Self { message, hints: hint.into_iter().collect(), code, wants_migration, setting: None }
     }
 }
 
@@ -136,9 +150,7 @@ impl From<io::Error> for Failure {
     fn from(error: io::Error) -> Self {
         match error.kind() {
             // Who reads our output has seen enough; there is nothing to say and nobody to hear it.
-            io::ErrorKind::BrokenPipe => {
-                Self { message: String::new(), hints: Vec::new(), code: 0, wants_migration: false }
-            }
+            io::ErrorKind::BrokenPipe => Self::operation("").code(0),
             _ => Self::operation(format!("writing failed: {error}")),
         }
     }

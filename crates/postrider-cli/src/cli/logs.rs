@@ -51,12 +51,12 @@ pub(super) fn start(global: &Global, collector: Option<&str>) -> Result<(), Fail
 
 /// What is logged: what `RUST_LOG` or the setting says, else by the number of `-v`.
 fn filter(global: &Global) -> Result<EnvFilter, Failure> {
-    let named = std::env::var("RUST_LOG").ok().filter(|wanted| !wanted.is_empty());
-    if let Some(filter) = named.and_then(|wanted| EnvFilter::try_new(wanted).ok()) {
+    let named = super::variables::get("RUST_LOG");
+    if let Some(filter) = named.and_then(|wanted| parse(&wanted).ok()) {
         return Ok(filter);
     }
     let level = match (global.verbose, global.log.as_deref().filter(|log| !log.is_empty())) {
-        (0, Some(wanted)) => return parse(wanted),
+        (0, Some(wanted)) => return parse(wanted).map_err(Failure::of_setting("log")),
         (0, None) => "warn",
         (1, _) => "info",
         (2, _) => "info,postrider=debug",
@@ -66,7 +66,15 @@ fn filter(global: &Global) -> Result<EnvFilter, Failure> {
 }
 
 fn parse(text: &str) -> Result<EnvFilter, Failure> {
-    EnvFilter::try_new(text).map_err(|error| {
+    // An unknown level would be taken for the name of a module, and nothing would be logged.
+    let directives = text.split(',').map(|part| match part.trim().to_lowercase().as_str() {
+        "warning" => "warn",
+        "information" | "notice" => "info",
+        "critical" | "fatal" => "error",
+        "verbose" => "debug",
+        _ => part.trim(),
+    });
+    EnvFilter::try_new(directives.collect::<Vec<_>>().join(",")).map_err(|error| {
         Failure::usage(format!("log: `{text}` cannot be read: {error}"))
             .hint("it looks like: info, or: warn,postrider=debug")
     })
@@ -77,4 +85,13 @@ pub(super) fn change(global: &Global) -> Result<(), Failure> {
     let filter = filter(global)?;
     let changed = FILTER.get().map(|handle| handle.reload(filter));
     changed.transpose().map(|_| ()).map_err(Failure::operation)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn levels_may_have_the_names_that_other_loggers_give_them() {
+        let filter = super::parse("WARNING, postrider=debug").unwrap();
+        assert_eq!(filter.to_string(), "postrider=debug,warn");
+    }
 }

@@ -1,18 +1,18 @@
-//! Many things from NDJSON, a line for each: a batch is a transaction.
+//! Imports events or jobs from NDJSON or another stream of JSON objects: a batch is a transaction.
 //!
 //! How it fails: a bad line is named by its number, nothing of its batch is written, and the
 //! failure says up to which line everything is. Invariants: lines are written in order; no line is
 //! skipped, except empty ones; memory is bounded by one batch.
 
+use std::fmt;
 use std::io::IsTerminal as _;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
-use postrider::{Error, ErrorKind, Invalid, Recorder, Transaction};
-use serde::de::DeserializeOwned;
-use serde_json::error::Category;
-use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, BufReader};
+use postrider::input::{JsonRecord, JsonRecords};
+use postrider::{Error, ErrorKind, Recorder, Transaction};
+use tokio::io::{AsyncRead, AsyncReadExt as _};
 
 use super::context::Context;
 use super::fail::{FAILED, Failure};
@@ -20,20 +20,19 @@ use super::signals::Signals;
 
 /// A batch is written early when its lines take this much, so that memory stays bounded.
 const BATCH_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// The longest line: far over what any setting lets an event or a job carry.
-const LINE_BYTES_MAX: usize = 160 * 1024 * 1024;
+/// How much of the input is read at once.
+const CHUNK_BYTES: usize = 64 * 1024;
+
+type Input = Box<dyn AsyncRead + Unpin + Send>;
+/// Makes an item of one JSON object.
+type Parse<I> = fn(&JsonRecord<'_>) -> Result<I, Failure>;
 
 /// What a line stands for.
 pub(super) trait Item: Sized {
-    /// The fields of a line.
-    type Line: DeserializeOwned;
     /// What one is called, as the database calls it: `event`.
     const NAME: &'static str;
     /// What becomes of it: `recorded`.
     const DONE: &'static str;
-
-    /// Makes it of the fields.
-    fn build(line: Self::Line) -> Result<Self, Invalid>;
 
     /// Writes a batch, all or none. Returns how many there are more.
     async fn write<T: Transaction>(
@@ -51,7 +50,11 @@ struct Progress {
     /// Transactions.
     batches: u64,
     /// Every line up to this one is written, 0 for none.
-    through_line: u64,
+    through_line: usize,
+    /// How many objects of the input are written, including those that added nothing.
+    objects: usize,
+    /// Whether the lines after `through_line` are valid input by themselves.
+    resumes_by_line: bool,
     /// Why it ended early.
     error: Option<String>,
 }
@@ -60,16 +63,28 @@ struct Progress {
 #[derive(Debug)]
 struct Batch<I> {
     items: Vec<I>,
-    /// The line number of each.
-    lines: Vec<u64>,
+    places: Vec<Place>,
     bytes: usize,
-    /// The last line that was read, which may have been empty.
-    last_line: u64,
 }
 
 impl<I> Batch<I> {
-    fn after(last_line: u64) -> Self {
-        Self { items: Vec::new(), lines: Vec::new(), bytes: 0, last_line }
+    fn new() -> Self {
+        Self { items: Vec::new(), places: Vec::new(), bytes: 0 }
+    }
+}
+
+/// Where an object starts in the input.
+#[derive(Debug, Clone, Copy)]
+struct Place {
+    line: usize,
+    /// Its number in an array.
+    item: Option<usize>,
+}
+
+impl fmt::Display for Place {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "line {}", self.line)?;
+        self.item.map_or(Ok(()), |item| write!(f, ", item {item}"))
     }
 }
 
@@ -84,6 +99,7 @@ struct Import<'a> {
 /// Writes what the lines of a file, or `-` for standard input, stand for.
 pub(super) async fn run<I: Item>(
     source: &str,
+    parse: Parse<I>,
     batch_max: usize,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
@@ -92,7 +108,7 @@ pub(super) async fn run<I: Item>(
     let bar = bar(size);
     let recorder = Recorder::new(&context.schema);
     let mut import = Import { client, recorder, progress: Progress::default(), bar: &bar };
-    let ended = import.all::<I>(input, batch_max).await;
+    let ended = import.all(input, parse, batch_max).await;
     bar.finish_and_clear();
     let mut progress = import.progress;
     let Err(failure) = ended else {
@@ -108,7 +124,7 @@ pub(super) async fn run<I: Item>(
 
 impl Progress {
     fn json<I: Item>(&self) -> serde_json::Value {
-        let Self { done, batches, through_line, error } = self;
+        let Self { done, batches, through_line, error, .. } = self;
         serde_json::json!({
             (I::DONE): done, "batches": batches, "through_line": through_line, "error": error,
         })
@@ -122,8 +138,15 @@ impl Progress {
 
     fn where_to_go_on<I: Item>(&self) -> String {
         let (done, name, Self { done: count, through_line, .. }) = (I::DONE, I::NAME, self);
-        if *through_line == 0 {
+        let objects = self.objects;
+        if objects == 0 {
             return format!("nothing is {done}");
+        }
+        if !self.resumes_by_line {
+            return format!(
+                "the first {objects} {name}s are {done}, nothing after; skip them with: \
+                 jq -cs 'flatten | .[{objects}:][]'"
+            );
         }
         format!(
             "lines 1 to {through_line} are {done} ({count} {name}s), nothing after; go on from \
@@ -134,20 +157,18 @@ impl Progress {
 }
 
 /// Opens the file or standard input; gives its size when that is known.
-async fn open(
-    source: &str,
-) -> Result<(Box<dyn AsyncBufRead + Unpin + Send>, Option<u64>), Failure> {
+async fn open(source: &str) -> Result<(Input, Option<u64>), Failure> {
     if source == "-" {
         if std::io::stdin().is_terminal() {
             eprintln!("reading NDJSON from the terminal; end with Ctrl-D");
         }
-        return Ok((Box::new(BufReader::new(tokio::io::stdin())), None));
+        return Ok((Box::new(tokio::io::stdin()), None));
     }
     let unreadable =
         |error: std::io::Error| Failure::usage(format!("{source} cannot be read: {error}"));
     let file = tokio::fs::File::open(source).await.map_err(unreadable)?;
     let size = file.metadata().await.map_err(unreadable)?.len();
-    Ok((Box::new(BufReader::new(file)), Some(size).filter(|size| *size > 0)))
+    Ok((Box::new(file), Some(size).filter(|size| *size > 0)))
 }
 
 /// A bar over the bytes of a file, or a count for what has no known size. Hidden unless standard
@@ -171,41 +192,51 @@ impl Import<'_> {
     /// Reads and writes to the end, the first bad line, or the first signal.
     async fn all<I: Item>(
         &mut self,
-        mut input: Box<dyn AsyncBufRead + Unpin + Send>,
+        mut input: Input,
+        parse: Parse<I>,
         batch_max: usize,
     ) -> Result<(), Failure> {
         let stop = Signals::new().first();
         tokio::pin!(stop);
-        let mut batch = Batch::<I>::after(0);
-        let mut line = Vec::new();
+        let (mut records, mut batch) = (JsonRecords::default(), Batch::new());
+        let (mut chunk, mut is_at_end) = (vec![0; CHUNK_BYTES], false);
         loop {
-            line.clear();
-            let read = tokio::select! {
+            let next = tokio::select! {
                 biased;
-                () = &mut stop => return Err(Failure::operation("stopped by a signal")),
-                read = read_line(&mut input, &mut line) => read,
+                () = &mut stop => return Err(stopped()),
+                () = std::future::ready(()) => records.next_record(),
             };
-            let number = batch.last_line + 1;
-            let read = read.map_err(|error| at_line(number, Failure::operation(error)))?;
-            if read == 0 {
-                return self.flush(&mut batch).await;
-            }
-            batch.last_line = number;
-            self.bar.inc(u64::try_from(read).unwrap_or(0));
-            if line.trim_ascii().is_empty() {
-                continue;
-            }
-            batch.items.push(parse(&line).map_err(|failure| at_line(number, failure))?);
-            batch.lines.push(number);
-            batch.bytes += read;
-            if batch.items.len() >= batch_max || batch.bytes >= BATCH_BYTES_MAX {
-                self.flush(&mut batch).await?;
+            match next {
+                Ok(Some(record)) => {
+                    let place = Place { line: record.line, item: record.item };
+                    let ends_line = record.ends_line && record.item.is_none();
+                    batch.items.push(parse(&record).map_err(|failure| at(place, failure))?);
+                    batch.places.push(place);
+                    batch.bytes += record.text.len();
+                    if batch.items.len() >= batch_max || batch.bytes >= BATCH_BYTES_MAX {
+                        self.flush(&mut batch, records.lines_done()).await?;
+                        self.progress.resumes_by_line = ends_line;
+                    }
+                }
+                Ok(None) if is_at_end => return self.flush(&mut batch, records.lines_done()).await,
+                Ok(None) => {
+                    let read = tokio::select! {
+                        () = &mut stop => return Err(stopped()),
+                        read = input.read(&mut chunk) => read,
+                    };
+                    let length =
+                        read.map_err(|e| unreadable(&records, format!("cannot be read: {e}")))?;
+                    records.push(&chunk[..length]);
+                    is_at_end = length == 0;
+                    self.bar.inc(u64::try_from(length).unwrap_or(0));
+                }
+                Err(error) => return Err(unreadable(&records, error)),
             }
         }
     }
 
     /// Writes the batch as one transaction.
-    async fn flush<I: Item>(&mut self, batch: &mut Batch<I>) -> Result<(), Failure> {
+    async fn flush<I: Item>(&mut self, batch: &mut Batch<I>, line: usize) -> Result<(), Failure> {
         if !batch.items.is_empty() {
             match I::write(&self.recorder, &mut self.client, &batch.items).await {
                 Ok(more) => self.progress.done += more,
@@ -214,24 +245,29 @@ impl Import<'_> {
             self.progress.batches += 1;
             self.bar.set_message(format!("{} {}s", self.progress.done, I::NAME));
         }
-        self.progress.through_line = batch.last_line;
-        *batch = Batch::after(batch.last_line);
+        self.progress.through_line = line;
+        self.progress.objects += batch.items.len();
+        *batch = Batch::new();
         Ok(())
     }
 
     /// Names the line that a batch failed for.
     async fn blame_line<I: Item>(&mut self, batch: &Batch<I>, error: Error) -> Failure {
         let kind = error.kind();
-        let (place, failure) = apart::<I>(error);
-        if let Some(number) = place.and_then(|place| batch.lines.get(place - 1)) {
-            return at_line(*number, failure);
+        let is_about_id = error.field() == Some("id");
+        let (place, mut failure) = apart::<I>(error);
+        if is_about_id {
+            failure = failure.hint("--new-ids ignores the ids in the input");
+        }
+        if let Some(place) = place.and_then(|place| batch.places.get(place - 1)) {
+            return at(*place, failure);
         }
         // JSON that PostgreSQL cannot hold fails for the batch as a whole: try each alone.
         if kind == ErrorKind::Invalid {
-            for (item, number) in batch.items.iter().zip(&batch.lines) {
+            for (item, place) in batch.items.iter().zip(&batch.places) {
                 match self.try_alone(item).await {
                     Err(error) if error.kind() == ErrorKind::Invalid => {
-                        return at_line(*number, apart::<I>(error).1);
+                        return at(*place, apart::<I>(error).1);
                     }
                     Err(error) => return Failure::from(error).code(FAILED),
                     Ok(()) => {}
@@ -250,24 +286,18 @@ impl Import<'_> {
     }
 }
 
-/// Reads a line with its end; gives its length, 0 at the end of the input.
-async fn read_line(
-    input: &mut (dyn AsyncBufRead + Unpin + Send),
-    line: &mut Vec<u8>,
-) -> Result<usize, String> {
-    let limit = u64::try_from(LINE_BYTES_MAX).unwrap_or(u64::MAX);
-    let read = tokio::io::AsyncReadExt::take(input, limit).read_until(b'\n', line).await;
-    match read {
-        Ok(read) if read >= LINE_BYTES_MAX => {
-            Err("is longer than anything that can be written".to_owned())
-        }
-        Ok(read) => Ok(read),
-        Err(error) => Err(format!("cannot be read: {error}")),
-    }
+fn stopped() -> Failure {
+    Failure::operation("stopped by a signal")
 }
 
-fn at_line(number: u64, failure: Failure) -> Failure {
-    failure.prefixed(format_args!("line {number}: ")).code(FAILED)
+fn unreadable(records: &JsonRecords, error: impl fmt::Display) -> Failure {
+    at(Place { line: records.line(), item: None }, Failure::operation(error))
+}
+
+fn at(place: Place, failure: Failure) -> Failure {
+    // The position of an error repeats the line, unless the object has several.
+    let message = failure.message().replace(&format!("(line {}, column ", place.line), "(column ");
+    failure.message_is(format!("{place}: {message}")).code(FAILED)
 }
 
 /// The place in the batch that an error names, if it does, and the failure without it.
@@ -284,27 +314,6 @@ fn place_in_batch(name: &str, message: &str) -> Option<(usize, String)> {
     let (place, words) = message.split_once(" of the batch: ")?;
     let place = place.parse().ok().filter(|place| *place > 0)?;
     Some((place, words.to_owned()))
-}
-
-/// Reads a line.
-pub(super) fn parse<I: Item>(line: &[u8]) -> Result<I, Failure> {
-    // A list would be taken for the fields in their order.
-    let is_object = line.trim_ascii_start().starts_with(b"{");
-    match serde_json::from_slice::<I::Line>(line) {
-        Err(error) if error.classify() != Category::Data => {
-            Err(Failure::operation(format!("is no JSON (column {})", error.column())))
-        }
-        _ if !is_object => Err(Failure::operation("is no JSON object")),
-        Err(error) => Err(Failure::operation(said(&error))),
-        Ok(line) => I::build(line).map_err(Failure::operation),
-    }
-}
-
-/// What a JSON error says, without its place.
-pub(super) fn said(error: &serde_json::Error) -> String {
-    let text = error.to_string();
-    let place = format!(" at line {} column {}", error.line(), error.column());
-    text.strip_suffix(&place).unwrap_or(&text).to_owned()
 }
 
 #[cfg(test)]

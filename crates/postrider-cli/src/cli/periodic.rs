@@ -8,18 +8,25 @@ use std::process::ExitCode;
 
 use postrider::admin::{PeriodicDeclared, PeriodicInfo, PeriodicRun};
 use postrider::{CatchUp, Periodic, Priority};
+use postrider_http::{DeclaredSchedule, Tick};
 use serde::Serialize;
+use time::macros::format_description;
 
 use super::context::Context;
 use super::events::answered;
 use super::fail::Failure;
+use super::files::json_argument;
 use super::output::{Output, Table, safe, short, time_or_none};
-use super::record::data;
 
 const DECLARE_HELP: &str = "\
 Five fields: minute, hour, day of month, month, day of week; with seconds first
 there are six. One with a single minute and hour fires once on each local day,
 also when clocks change; any other whenever the clock shows a time of it.
+
+Weekday 1 is Monday, 0 and 7 are Sunday; Quartz counts differently, so prefer
+names. If both day fields are restricted, either may match; +MON requires both.
+@hourly, @daily, @midnight, @weekly, @monthly and @yearly work too. The next
+three ticks are printed.
 
 Examples:
   postrider periodic declare report.nightly report.build '30 2 * * *' --time-zone Europe/Berlin
@@ -144,19 +151,37 @@ async fn declare(args: DeclareArgs, context: &Context) -> Result<ExitCode, Failu
         .map_err(Failure::usage)?
         .catch_up(args.catch_up, args.catch_up_max)
         .version(args.version);
-    new.arguments = data(&args.arguments)?;
+    new.arguments = json_argument("--arguments", &args.arguments)?;
     new.priority = args.priority;
     new.check().map_err(Failure::usage)?;
-    let result = context.admin().await?.declare_periodic(&new).await?;
-    let told = match result {
-        PeriodicDeclared::Declared => Ok(format!("declared {name}")),
-        PeriodicDeclared::Unchanged => Ok(format!("{name} is declared like this already")),
+    let answer = DeclaredSchedule::declare(&context.admin().await?, &new).await?;
+    warn(&new);
+    let ticks = next_ticks(&answer.next_ticks, &new.time_zone);
+    let told = match answer.result {
+        PeriodicDeclared::Declared => Ok(format!("declared {name}\n{ticks}")),
+        PeriodicDeclared::Unchanged => Ok(format!("{name} is declared like this already\n{ticks}")),
         PeriodicDeclared::NewerStands(version) => {
             Err(Failure::operation(format!("{name} stands at version {version}"))
                 .hint(format!("to overwrite it, give --version {version} or more")))
         }
     };
-    answered(context, &result, told)
+    answered(context, &answer, told)
+}
+
+/// Warns about an expression that other schedulers read differently.
+pub(super) fn warn(periodic: &Periodic) {
+    for warning in periodic.warnings() {
+        eprintln!("warning: {}: {warning}", periodic.name);
+    }
+}
+
+fn next_ticks(ticks: &[Tick], zone: &str) -> String {
+    let format = format_description!(
+        "  [weekday] [year]-[month]-[day] [hour]:[minute]:[second] \
+         [offset_hour sign:mandatory]:[offset_minute]\n"
+    );
+    let lines: String = ticks.iter().filter_map(|tick| tick.0.format(format).ok()).collect();
+    format!("next ticks in {zone}:\n{lines}")
 }
 
 async fn list(context: &Context) -> Result<ExitCode, Failure> {

@@ -6,18 +6,15 @@
 
 mod line;
 
-use std::fmt::Display;
-use std::io::Read as _;
 use std::process::ExitCode;
 
 use postrider::{NewEvent, Recorder};
 use serde::Serialize;
-use serde_json::value::RawValue;
 use uuid::Uuid;
 
 use super::context::Context;
 use super::fail::Failure;
-use super::ndjson::{self, said};
+use super::{files, ndjson};
 
 const AFTER_HELP: &str = "\
 A service records events in its own transactions, through the library or select
@@ -33,13 +30,14 @@ Each NDJSON line is an object with type and subject, and optionally data, key,
 tenant, headers and id, or body (base 16) and content_type instead of data. A
 batch is a transaction: a bad line is named by its number and nothing of its
 batch is recorded. Lines with an id can be recorded again without harm for a
-week.
+week. Pretty-printed objects and an array of objects work too.
+
+The output of `tail` and of `events show --json` can be recorded again. Events
+keep their id and get a new seq and occurred_at. Use --new-ids for events that
+are over a week old, or that go back into the database they came from.
 
 Exit code 2 for an event on the command line that cannot be one, 1 for a bad line
 of NDJSON, which is a failed operation: lines before it may be recorded.";
-
-/// The most that the setting `data_bytes_max` can let through.
-const BYTES_MAX: u64 = 64 * 1024 * 1024;
 
 const USAGE: &str = "\
 postrider record [OPTIONS] TYPE SUBJECT
@@ -79,6 +77,9 @@ pub(super) struct Args {
     #[arg(long, value_name = "N", default_value_t = 1000, requires = "ndjson")]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=10_000))]
     batch: u16,
+    /// Ignore the ids in the input, so that every line becomes a new event.
+    #[arg(long, requires = "ndjson")]
+    new_ids: bool,
 }
 
 /// An event that was recorded.
@@ -89,7 +90,8 @@ struct Recorded {
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     if let Some(source) = &args.ndjson {
-        return ndjson::run::<NewEvent>(source, usize::from(args.batch), context).await;
+        let read = if args.new_ids { line::read_without_id } else { line::read };
+        return ndjson::run(source, read, usize::from(args.batch), context).await;
     }
     let event = event(&args)?;
     let mut client = context.database()?.connect().await?;
@@ -123,44 +125,11 @@ fn event(args: &Args) -> Result<NewEvent, Failure> {
         }
         Ok::<_, postrider::Invalid>(event)
     };
-    let event = build().map_err(Failure::usage)?.raw_json(data(&args.data)?);
+    let event =
+        build().map_err(Failure::usage)?.raw_json(files::json_argument("--data", &args.data)?);
     // Here rather than at recording: what is refused in any case needs no database.
     event.check().map_err(Failure::usage)?;
     Ok(event)
-}
-
-/// Reads `--data`: JSON, `@FILE`, or `-`.
-pub(super) fn data(given: &str) -> Result<Box<RawValue>, Failure> {
-    let text = if given == "-" {
-        read(std::io::stdin(), "standard input")?
-    } else if let Some(file) = given.strip_prefix('@') {
-        let opened = std::fs::File::open(file);
-        let opened = opened
-            .map_err(|error| Failure::usage(format!("--data: {file} cannot be read: {error}")))?;
-        read(opened, file)?
-    } else {
-        given.to_owned()
-    };
-    serde_json::from_str(&text).map_err(|error| {
-        let place = format!("line {} column {}", error.line(), error.column());
-        Failure::usage(format!("--data is no JSON: {}", said(&error)))
-            .hint(format!("the mistake is at {place}; a text needs its own quotes: '\"text\"'"))
-    })
-}
-
-/// Reads what can be an event's data by its length, and no more.
-fn read(from: impl std::io::Read, name: &str) -> Result<String, Failure> {
-    let unreadable =
-        |error: &dyn Display| Failure::usage(format!("--data: {name} cannot be read: {error}"));
-    let mut bytes = Vec::new();
-    from.take(BYTES_MAX + 1).read_to_end(&mut bytes).map_err(|error| unreadable(&error))?;
-    if u64::try_from(bytes.len()).is_ok_and(|length| length > BYTES_MAX) {
-        let message = format!("--data: {name} is longer than any event may be, {BYTES_MAX} bytes");
-        return Err(
-            Failure::usage(message).hint("put large content elsewhere and record where it is")
-        );
-    }
-    String::from_utf8(bytes).map_err(|error| unreadable(&error))
 }
 
 fn parse_id(text: &str) -> Result<Uuid, &'static str> {

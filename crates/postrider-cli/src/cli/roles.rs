@@ -35,7 +35,7 @@ Examples:
 #[command(after_help = AFTER_HELP)]
 pub(super) struct Args {
     /// What it does.
-    #[arg(value_enum)]
+    #[arg(value_enum, ignore_case = true)]
     kind: Kind,
     /// Its name in the database; it is made where there is none.
     #[arg(value_parser = NonEmptyStringValueParser::new())]

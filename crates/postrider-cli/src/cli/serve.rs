@@ -248,7 +248,8 @@ pub(super) async fn start(
     migrate: bool,
     context: &Context,
 ) -> Result<Serving, Failure> {
-    let listener = postrider_http::bind(args.listen.as_ref()).await.map_err(Failure::usage)?;
+    let listener = postrider_http::bind(args.listen.as_ref()).await.map_err(Failure::usage);
+    let listener = listener.map_err(Failure::of_setting("listen"))?;
     let keys = webhooks.keys()?;
     let webhooks = web.told(webhooks.webhooks()?)?;
     let engine = start_engine(args, &webhooks, migrate, context).await?;

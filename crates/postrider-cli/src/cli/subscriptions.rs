@@ -125,6 +125,7 @@ pub(super) struct CreateArgs {
     timeout_ms: i64,
     /// Which of two due jobs goes first.
     #[arg(long, default_value = "normal", value_parser = ["high", "normal", "low", "bulk"])]
+    #[arg(ignore_case = true)]
     priority: String,
     /// The waits between attempts: a list such as 5s,5m,2h whose last one repeats, or
     /// FIRST..LONGEST, which doubles. Units: ms, s, m, h, d.
@@ -170,12 +171,7 @@ fn told(context: &Context, name: &str, result: &'static str) -> Result<(), Failu
 }
 
 async fn create(args: CreateArgs, context: &Context) -> Result<ExitCode, Failure> {
-    let priority = match args.priority.as_str() {
-        "high" => Priority::High,
-        "low" => Priority::Low,
-        "bulk" => Priority::Bulk,
-        _ => Priority::Normal,
-    };
+    let priority: Priority = args.priority.parse().map_err(Failure::usage)?;
     let policy = Policy {
         queue: args.queue,
         max_attempts: args.max_attempts,

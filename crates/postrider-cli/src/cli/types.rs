@@ -5,7 +5,6 @@
 
 mod export;
 
-use std::fmt::Display;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -82,6 +81,7 @@ pub(super) struct DeclareArgs {
     /// What becomes of an event whose data break the schema: nothing, a warning, or it is refused.
     #[arg(long, requires = "json_schema", default_value = "enforce")]
     #[arg(value_parser = ["off", "warn", "enforce"])]
+    #[arg(ignore_case = true)]
     check: String,
     /// The version of the declaration; raise it when you change one.
     #[arg(long, value_name = "N", default_value_t = 1)]
@@ -158,10 +158,8 @@ fn told(declared: &DeclaredType) -> String {
 }
 
 fn read_schema(path: &Path) -> Result<TypeSchema, Failure> {
-    let refused = |error: &dyn Display| Failure::usage(format!("{}: {error}", path.display()));
-    let text = std::fs::read(path).map_err(|error| refused(&error))?;
-    let schema = serde_json::from_slice(&text).map_err(|error| refused(&error))?;
-    TypeSchema::new(schema).map_err(|invalid| refused(&invalid))
+    TypeSchema::new(super::files::json(path)?)
+        .map_err(|invalid| Failure::usage(format!("{}: {invalid}", path.display())))
 }
 
 async fn show(name: &str, context: &Context) -> Result<ExitCode, Failure> {

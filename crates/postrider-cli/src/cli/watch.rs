@@ -65,6 +65,7 @@ pub(super) struct WatchArgs {
     columns: Option<Vec<String>>,
     /// Which values of these columns an event carries; a deletion always has the old ones.
     #[arg(long, default_value = "none", value_parser = ["none", "new", "old", "both"])]
+    #[arg(ignore_case = true)]
     include: String,
     /// The ordering key, a template; without it the subject is.
     #[arg(long)]

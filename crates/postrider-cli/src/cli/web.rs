@@ -97,7 +97,11 @@ impl WebArgs {
         let is_set = |text: &&str| !text.is_empty();
         let url = self.alert_webhook.as_deref().filter(is_set);
         match (url, self.alert_webhook_secret.as_deref().filter(is_set)) {
-            (Some(url), Some(secret)) => Ok(webhooks.tell_alerts(url, secret)?),
+            (Some(url), Some(secret)) => webhooks.tell_alerts(url, secret).map_err(|error| {
+                let secret_key =
+                    Some("alert_webhook_secret").filter(|key| error.field() == Some(key));
+                Failure::of_setting(secret_key.unwrap_or("alert_webhook"))(error)
+            }),
             (Some(_), None) => Err(Failure::usage("alerts are told with a signature").hint(
                 "set alert_webhook_secret to whsec_ and what `openssl rand -base64 32` says",
             )),

@@ -11,6 +11,7 @@ use postrider::webhook::{Client, Guard, MasterKeys, Webhooks};
 use super::config::Config;
 use super::fail::Failure;
 use super::subscriptions::parse_span;
+use super::{files, variables};
 
 /// How to send webhooks.
 #[derive(Debug, Clone, clap::Args)]
@@ -68,18 +69,23 @@ impl WebhookArgs {
     pub(super) fn webhooks(&self) -> Result<Webhooks, Failure> {
         let mut guard = Guard::default();
         for range in self.webhook_allow.iter().filter(|range| !range.trim().is_empty()) {
-            guard = guard.allow(range).map_err(Failure::usage)?;
+            guard = guard
+                .allow(range)
+                .map_err(Failure::usage)
+                .map_err(Failure::of_setting("webhook_allow"))?;
         }
         if self.webhook_https_only {
             guard = guard.https_only();
         }
         let client = match &self.webhook_ca_file {
             Some(path) => Client::with_ca_file(guard, path)
-                .map_err(|error| Failure::usage(format!("webhook_ca_file: {error}")))?,
+                .map_err(|error| Failure::usage(format!("webhook_ca_file: {error}")))
+                .map_err(Failure::of_setting("webhook_ca_file"))?,
             None => Client::new(guard),
         };
         let webhooks = Webhooks::new(self.keys()?, client).deadline(self.webhook_timeout);
-        let webhooks = webhooks.source(&self.webhook_source)?;
+        let webhooks =
+            webhooks.source(&self.webhook_source).map_err(Failure::of_setting("webhook_source"))?;
         let Some(origin) = self.webhook_origin.as_deref().filter(|origin| !origin.is_empty())
         else {
             return Ok(webhooks);
@@ -116,8 +122,7 @@ impl WebhookArgs {
 /// The master keys of a command that has no flags for them.
 pub(super) fn keys_beside(config: &Config) -> Result<Option<MasterKeys>, Failure> {
     let value = |variable: &str, key: &str| {
-        let given = std::env::var(variable).ok().filter(|text| !text.is_empty());
-        given.or_else(|| config.value(key).map(str::to_owned))
+        variables::get(variable).or_else(|| config.value(key).map(str::to_owned))
     };
     let file = value("POSTRIDER_MASTER_KEY_FILE", "master_key_file").map(PathBuf::from);
     read_keys(value("POSTRIDER_MASTER_KEY", "master_key").as_deref(), file.as_deref())
@@ -125,13 +130,12 @@ pub(super) fn keys_beside(config: &Config) -> Result<Option<MasterKeys>, Failure
 
 fn read_keys(text: Option<&str>, file: Option<&Path>) -> Result<Option<MasterKeys>, Failure> {
     if let Some(text) = text.filter(|text| !text.trim().is_empty()) {
-        return Ok(Some(MasterKeys::parse(text)?));
+        return Ok(Some(MasterKeys::parse(text).map_err(Failure::of_setting("master_key"))?));
     }
     let Some(path) = file else { return Ok(None) };
-    let text = std::fs::read_to_string(path).map_err(|error| {
-        Failure::usage(format!("the master key cannot be read: {}: {error}", path.display()))
-    })?;
-    Ok(Some(MasterKeys::parse(&text)?))
+    let text = files::text(path).map_err(|failure| failure.prefixed("the master key file "));
+    let keys = text.and_then(|text| Ok(MasterKeys::parse(&text)?));
+    keys.map(Some).map_err(Failure::of_setting("master_key_file"))
 }
 
 /// Writes a file that only its owner may read, unless there is one.

@@ -43,7 +43,7 @@ enum Action {
 struct Bulk {
     action: Action,
     /// The new time, for `move`.
-    #[serde(default, with = "time::serde::rfc3339::option")]
+    #[serde(default, deserialize_with = "postrider::input::timestamp::optional")]
     run_at: Option<OffsetDateTime>,
     /// The name of their subscription or kind.
     subscription: Option<String>,
@@ -55,7 +55,7 @@ struct Bulk {
     /// A part of their last error, in any case.
     error: Option<String>,
     /// Only those that were made before.
-    #[serde(default, with = "time::serde::rfc3339::option")]
+    #[serde(default, deserialize_with = "postrider::input::timestamp::optional")]
     created_before: Option<OffsetDateTime>,
     /// `next` of the answer before, to go on from there.
     after: Option<String>,

@@ -113,7 +113,7 @@ struct Recover {
     /// The id of the endpoint.
     endpoint: i64,
     /// Only events that were recorded since.
-    #[serde(with = "time::serde::rfc3339")]
+    #[serde(deserialize_with = "postrider::input::timestamp::required")]
     since: OffsetDateTime,
     /// Defaults to what is missing.
     #[serde(default)]

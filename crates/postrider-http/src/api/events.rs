@@ -13,7 +13,7 @@ use axum::http::{HeaderMap, StatusCode};
 use postrider::admin::{
     EventDetail, EventFilter, EventRef, EventSummary, Page, Requeued, Role, Skipped,
 };
-use postrider::{Awaited, Error, ErrorKind, JobState, NewEvent, Uuid};
+use postrider::{Awaited, Error, ErrorKind, JobState, NewEvent, Uuid, input};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
@@ -53,6 +53,7 @@ struct NewEventBody {
     subject: String,
     /// What it carries: any JSON, 256 KiB by default. Numbers keep their digits.
     #[schema(value_type = Option<serde_json::Value>)]
+    #[serde(default, deserialize_with = "input::keep_null")]
     data: Option<Box<RawValue>>,
     /// The ordering key. Defaults to the subject.
     key: Option<String>,
@@ -63,12 +64,26 @@ struct NewEventBody {
     /// An id of your own, a UUIDv7: recording the same again within a week changes nothing and
     /// returns the same id.
     id: Option<Uuid>,
+    /// Ignored, so that an event from `tail` or from this API can be recorded again.
+    seq: Option<i64>,
+    /// Ignored beside `seq` and refused without it: an event has the time of its recording.
+    occurred_at: Option<String>,
+    #[schema(ignore)]
+    body: Option<String>,
+    #[schema(ignore)]
+    content_type: Option<String>,
 }
 
 impl NewEventBody {
     fn event(self, trace: Option<&str>) -> Result<NewEvent, Problem> {
         let mut event = NewEvent::new(self.event_type, self.subject)?;
-        if let Some(data) = self.data {
+        if self.body.is_some() || self.content_type.is_some() {
+            let problem = Problem::invalid("body", "body: the API records JSON in `data` only");
+            return Err(problem.hint("record bytes in SQL or with: postrider record --ndjson"));
+        }
+        let is_copy = input::is_printed_event(self.seq, self.occurred_at.as_deref())?;
+        // Generated clients send null for a field that was left out.
+        if let Some(data) = self.data.filter(|data| is_copy || data.get() != "null") {
             event = event.raw_json(data);
         }
         if let Some(key) = self.key {
@@ -238,7 +253,7 @@ struct Wanted {
     /// `owed`, `failing`, `poisoned`, `fanned_out` or `skipped`.
     state: Option<String>,
     /// Recorded then or later.
-    #[serde(default, with = "time::serde::rfc3339::option")]
+    #[serde(default, deserialize_with = "input::timestamp::optional")]
     #[param(value_type = Option<OffsetDateTime>)]
     since: Option<OffsetDateTime>,
     /// `next` of the page before.

@@ -5,7 +5,7 @@
 
 use axum::Json;
 use axum::http::StatusCode;
-use postrider::admin::{PageAfter, PeriodicDeclared, PeriodicInfo, PeriodicRun};
+use postrider::admin::{PageAfter, PeriodicInfo, PeriodicRun};
 use postrider::{CatchUp, Periodic, Priority};
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -14,7 +14,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::After;
-use crate::{As, Body, Given, Operator, Path, Problem, Query, Viewer, Web};
+use crate::{As, Body, DeclaredSchedule, Given, Operator, Path, Problem, Query, Viewer, Web};
 
 pub(super) fn router() -> OpenApiRouter<Web> {
     OpenApiRouter::new()
@@ -75,12 +75,12 @@ async fn list(
 
 /// Declare a periodic job
 #[utoipa::path(post, path = "/periodic", tag = "periodic", request_body = NewPeriodic, responses(
-    (status = 200, description = "What that came to.", body = PeriodicDeclared),
+    (status = 200, description = "What that came to.", body = DeclaredSchedule),
 ))]
 async fn declare(
     caller: As<Operator>,
     Body(new): Body<NewPeriodic>,
-) -> Result<Json<PeriodicDeclared>, Problem> {
+) -> Result<Json<DeclaredSchedule>, Problem> {
     let mut periodic = Periodic::new(new.name, new.kind, new.cron)?;
     if let Some(time_zone) = new.time_zone {
         periodic = periodic.time_zone(time_zone)?;
@@ -92,7 +92,7 @@ async fn declare(
     periodic.catch_up = new.catch_up;
     periodic.catch_up_max = new.catch_up_max.unwrap_or(periodic.catch_up_max);
     periodic.version = new.version;
-    Ok(Json(caller.admin().declare_periodic(&periodic).await?))
+    Ok(Json(DeclaredSchedule::declare(caller.admin(), &periodic).await?))
 }
 
 /// Show one periodic job

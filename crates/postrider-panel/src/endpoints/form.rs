@@ -11,7 +11,7 @@ use axum::http::StatusCode;
 use axum::response::{Html, IntoResponse as _, Response};
 use maud::{Markup, html};
 use postrider::webhook::{BodyFormat, Endpoint, EndpointSettings, Signing};
-use postrider::{Blame, Error, Globs};
+use postrider::{Blame, Error, Globs, Invalid, input};
 use postrider_http::{Path, Problem};
 use serde::Deserialize;
 
@@ -69,10 +69,10 @@ impl Typed {
     }
 
     /// All headers, if they are to be others.
-    fn headers(&self) -> Option<BTreeMap<String, String>> {
+    fn headers(&self) -> Result<Option<BTreeMap<String, String>>, Invalid> {
         match self.headers.trim() {
-            "" => self.no_headers.is_some().then(BTreeMap::new),
-            typed => Some(headers(typed)),
+            "" => Ok(self.no_headers.is_some().then(BTreeMap::new)),
+            typed => headers(typed).map(Some),
         }
     }
 }
@@ -83,10 +83,10 @@ fn not_empty(text: &&str) -> bool {
 
 /// Headers, one in each line. A line without a colon is a name that nobody may have, so it is
 /// refused like any other.
-fn headers(text: &str) -> BTreeMap<String, String> {
+fn headers(text: &str) -> Result<BTreeMap<String, String>, Invalid> {
     let lines = text.lines().filter(|line| !line.trim().is_empty());
     let pairs = lines.map(|line| line.split_once(':').unwrap_or((line, "")));
-    pairs.map(|(name, value)| (name.trim().to_lowercase(), value.trim().to_owned())).collect()
+    input::collect_headers(pairs.map(|(name, value)| (name.trim().into(), value.trim().into())))
 }
 
 pub(super) async fn new<K: Keeper>(keeper: K) -> Result<Html<String>, Problem> {
@@ -104,7 +104,7 @@ pub(super) async fn create<K: Keeper>(
     let created = async {
         let mut settings = EndpointSettings::new("", ["**"])?;
         typed.apply(&mut settings)?;
-        settings.headers = typed.headers().unwrap_or_default();
+        settings.headers = typed.headers()?.unwrap_or_default();
         desk.endpoints.create(desk.tenant(&typed.tenant), &settings, signing, None).await
     };
     match created.await {
@@ -132,8 +132,12 @@ pub(super) async fn update<K: Keeper>(
     Form(typed): Form<Typed>,
 ) -> Result<Response, Problem> {
     let desk = keeper.desk().await?;
+    let headers = match typed.headers() {
+        Ok(headers) => headers,
+        Err(invalid) => return again(&desk, Some(id), &typed, invalid.into()),
+    };
     let mut read = Ok(());
-    let changed = desk.endpoints.update_sealed(id, typed.headers(), |settings| {
+    let changed = desk.endpoints.update_sealed(id, headers, |settings| {
         let mut wanted = settings.clone();
         read = typed.apply(&mut wanted);
         if read.is_ok() {

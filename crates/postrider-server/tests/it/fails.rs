@@ -94,7 +94,7 @@ async fn bad_input_is_refused_before_anything_is_connected() {
         (&["subscriptions", "create", "x", "--type", "a", "--backoff", "5"], "time span"),
         (&["subscriptions", "create", "x", "--type", "a", "--max-attempts", "0"], "max_attempts"),
         (&["record", "a.b", ""], "subject: is empty"),
-        (&["record", "a.b", "s", "--data", "{x}"], "--data is no JSON"),
+        (&["record", "a.b", "s", "--data", "{x}"], "--data: invalid JSON"),
         (&["record", "a.b", "s", "--data", r#"{"a":"\u0000"}"#], "NUL"),
         (&["record", "a.b", "s", "--data", r#""\ud800""#], "surrogate"),
         (&["record", "a.b", "s", "--header", "a=1", "--header", "a=2"], "`a` is given twice"),

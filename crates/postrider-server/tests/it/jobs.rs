@@ -36,7 +36,11 @@ async fn kinds_are_declared_and_jobs_of_them_enqueued() {
     program.ok(&["jobs", "kinds"]).await.says("mail.receipt  active  2");
     program.ok(&["jobs", "show", "1"]).await.says("{\"order\": 1}").says("0/5");
     program.ok(&["subscriptions", "list"]).await.says("a kind of jobs, which are enqueued");
-    program.run(&[&enqueue[..4], &["{"]].concat()).await.code(2).complains("is no JSON");
+    program
+        .run(&[&enqueue[..4], &["{"]].concat())
+        .await
+        .code(2)
+        .complains("--arguments: invalid JSON");
     program.ok(&["subscriptions", "pause", "mail.receipt"]).await.says("paused mail.receipt");
 }
 
@@ -48,7 +52,7 @@ async fn a_job_has_its_time_and_others_stand_for_it_as_the_options_say() {
     let with = |more: &[&'static str]| [&enqueue[..], more].concat();
     program.ok(&with(&["--run-at", "2050-01-31T06:00:00Z"])).await.says("enqueued job 1");
     program.ok(&["jobs", "show", "1"]).await.says("2050-01-31 06:00:00Z");
-    program.run(&with(&["--run-at", "tomorrow"])).await.code(2).complains("say a time such as");
+    program.run(&with(&["--run-at", "tomorrow"])).await.code(2).complains("not a time such as");
     let unique = with(&["--unique-by", "doc", "--unique-for", "1h", "--unique-state", "cancelled"]);
     program.ok(&unique).await.says("enqueued job 2");
     program.ok(&["jobs", "cancel", "2"]).await;

@@ -14,6 +14,7 @@ mod doctor;
 mod endpoints;
 mod fails;
 mod http;
+mod input;
 mod jobs;
 mod keys;
 mod logs;

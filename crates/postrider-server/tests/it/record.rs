@@ -94,7 +94,7 @@ async fn ndjson_is_recorded_in_order_in_batches() {
 #[tokio::test]
 async fn a_bad_line_is_named_and_nothing_of_its_batch_is_recorded() {
     let bad_lines = [
-        ("{", "is no JSON"),
+        ("{", "invalid JSON"),
         (r#"{"type":"order.paid"}"#, "missing field `subject`"),
         (r#"{"type":"order.paid","subject":""}"#, "subject: is empty"),
         (r#"{"type":"order.payd","subject":"s"}"#, "order.payd is not declared"),

@@ -75,10 +75,12 @@ impl FromStr for Role {
     type Err = Invalid;
 
     fn from_str(word: &str) -> Result<Self, Invalid> {
-        Self::ALL.into_iter().find(|role| role.as_str() == word).ok_or_else(|| {
-            let known = Self::ALL.map(Self::as_str).join(", ");
-            Invalid::new("role", format!("`{word}` is none of {known}"))
-        })
+        Self::ALL.into_iter().find(|role| role.as_str().eq_ignore_ascii_case(word)).ok_or_else(
+            || {
+                let known = Self::ALL.map(Self::as_str).join(", ");
+                Invalid::new("role", format!("`{word}` is none of {known}"))
+            },
+        )
     }
 }
 

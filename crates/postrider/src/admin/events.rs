@@ -59,10 +59,12 @@ impl FromStr for EventState {
     type Err = Invalid;
 
     fn from_str(word: &str) -> Result<Self, Invalid> {
-        Self::ALL.into_iter().find(|state| state.as_str() == word).ok_or_else(|| {
-            let known = Self::ALL.map(Self::as_str).join(", ");
-            Invalid::new("state", format!("`{word}` is none of {known}"))
-        })
+        Self::ALL.into_iter().find(|state| state.as_str().eq_ignore_ascii_case(word)).ok_or_else(
+            || {
+                let known = Self::ALL.map(Self::as_str).join(", ");
+                Invalid::new("state", format!("`{word}` is none of {known}"))
+            },
+        )
     }
 }
 

@@ -96,10 +96,12 @@ impl FromStr for JobView {
     type Err = Invalid;
 
     fn from_str(word: &str) -> Result<Self, Invalid> {
-        Self::ALL.into_iter().find(|view| view.as_str() == word).ok_or_else(|| {
-            let known = Self::ALL.map(Self::as_str).join(", ");
-            Invalid::new("state", format!("`{word}` is none of {known}"))
-        })
+        Self::ALL.into_iter().find(|view| view.as_str().eq_ignore_ascii_case(word)).ok_or_else(
+            || {
+                let known = Self::ALL.map(Self::as_str).join(", ");
+                Invalid::new("state", format!("`{word}` is none of {known}"))
+            },
+        )
     }
 }
 

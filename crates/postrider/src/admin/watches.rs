@@ -43,9 +43,9 @@ impl std::str::FromStr for Include {
 
     fn from_str(word: &str) -> Result<Self, Invalid> {
         let all = [Self::None, Self::New, Self::Old, Self::Both];
-        all.into_iter().find(|include| include.as_str() == word).ok_or_else(|| {
-            Invalid::new("include", format!("`{word}` is none of none, new, old, both"))
-        })
+        all.into_iter().find(|include| include.as_str().eq_ignore_ascii_case(word)).ok_or_else(
+            || Invalid::new("include", format!("`{word}` is none of none, new, old, both")),
+        )
     }
 }
 
@@ -180,7 +180,7 @@ impl std::str::FromStr for WatchState {
             Self::Gone,
         ];
         all.into_iter()
-            .find(|state| state.as_str() == word)
+            .find(|state| state.as_str().eq_ignore_ascii_case(word))
             .ok_or_else(|| Invalid::new("state", format!("`{word}` is no state of a watch")))
     }
 }

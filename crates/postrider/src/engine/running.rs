@@ -316,6 +316,7 @@ async fn joined(task: JoinHandle<()>, name: &str) {
 pub(crate) fn process_name() -> String {
     let host = std::env::var("HOSTNAME")
         .ok()
+        .filter(|name| !name.trim().is_empty())
         .or_else(|| std::fs::read_to_string("/etc/hostname").ok())
         .map(|name| name.trim().to_owned())
         .filter(|name| !name.is_empty())

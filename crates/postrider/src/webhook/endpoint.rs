@@ -71,7 +71,7 @@ impl std::str::FromStr for BodyFormat {
     fn from_str(word: &str) -> Result<Self, String> {
         [Self::Standard, Self::Binary, Self::Structured]
             .into_iter()
-            .find(|format| format.as_str() == word)
+            .find(|format| format.as_str().eq_ignore_ascii_case(word))
             .ok_or_else(|| format!("`{word}` is none of standard, binary, structured"))
     }
 }

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 
+use postrider::input::collect_headers;
 use postrider::webhook::{BodyFormat, Endpoint, EndpointSettings, Endpoints, Signing};
 use postrider::{Glob, Globs, Rate};
 
@@ -100,7 +101,8 @@ pub(super) async fn create(
         return Err(Failure::usage("an endpoint needs at least one --type").hint("--type '**'"));
     }
     let mut settings = EndpointSettings::new(args.url, ["**"])?;
-    apply(args.settings, &mut settings);
+    let headers = collect_headers(args.settings.headers.clone()).map_err(Failure::usage)?;
+    apply(args.settings, headers, &mut settings);
     let signing = if args.ed25519 { Signing::Ed25519 } else { Signing::Hmac };
     let created = endpoints.create(&args.tenant, &settings, signing, None).await?;
     context.output.print(&created, |created| {
@@ -114,25 +116,26 @@ pub(super) async fn create(
 }
 
 pub(super) async fn update(args: UpdateArgs, endpoints: &Endpoints) -> Result<Endpoint, Failure> {
+    let headers = collect_headers(args.settings.headers.clone()).map_err(Failure::usage)?;
     let change = |settings: &mut EndpointSettings| {
         if let Some(url) = args.url {
             settings.url = url;
         }
-        apply(args.settings, settings);
+        apply(args.settings, headers, settings);
     };
     Ok(endpoints.update(args.id, change).await?)
 }
 
 /// Sets what was named.
-fn apply(args: SettingArgs, settings: &mut EndpointSettings) {
+fn apply(args: SettingArgs, headers: BTreeMap<String, String>, settings: &mut EndpointSettings) {
     if !args.types.is_empty() {
         settings.types = Globs::new(args.types);
     }
     if !args.subjects.is_empty() {
         settings.subjects = args.subjects;
     }
-    if !args.headers.is_empty() {
-        settings.headers = BTreeMap::from_iter(args.headers);
+    if !headers.is_empty() {
+        settings.headers = headers;
     }
     if !args.permanent_statuses.is_empty() {
         settings.permanent_statuses = args.permanent_statuses;

@@ -8,21 +8,19 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use postrider::admin::Admin;
-use postrider::{
-    Awaited, Enqueued, Error, Invalid, JobState, NewJob, Priority, Recorder, Transaction,
-};
+use postrider::input::{JsonRecord, timestamp};
+use postrider::{Awaited, Enqueued, Error, JobState, NewJob, Priority, Recorder, Transaction};
 use postrider_http::NewJobBody;
 use serde::Serialize;
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
-use time::format_description::well_known::Rfc3339;
 
 use crate::cli::context::Context;
 use crate::cli::events::answered;
 use crate::cli::fail::Failure;
+use crate::cli::files::json_argument;
 use crate::cli::ndjson::{self, Item};
 use crate::cli::output::safe;
-use crate::cli::record::data;
 use crate::cli::subscriptions::parse_span;
 
 const AFTER_HELP: &str = "\
@@ -44,7 +42,7 @@ Each NDJSON line is an object with kind, and optionally arguments, run_at or
 delay_ms, priority, max_attempts, tenant, key, unique_by, unique_states,
 unique_for_ms, debounce_ms and debounce_max_ms, as the HTTP API has them. A batch
 is a transaction: a bad line is named by its number and nothing of its batch is
-enqueued.";
+enqueued. Pretty-printed objects and an array of objects work too.";
 
 const USAGE: &str = "\
 postrider jobs enqueue [OPTIONS] KIND
@@ -61,7 +59,7 @@ pub(in crate::cli) struct Args {
     #[arg(long, value_name = "JSON", default_value = "{}", allow_hyphen_values = true)]
     arguments: String,
     /// From when on it may run, such as 2027-01-31T06:00:00Z. [default: at once]
-    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    #[arg(long, value_name = "TIME", value_parser = timestamp::parse)]
     run_at: Option<OffsetDateTime>,
     /// How long it waits at least, such as 90s, 10m or 2h.
     #[arg(long, value_name = "TIME", value_parser = parse_span)]
@@ -125,13 +123,8 @@ struct Waited {
 }
 
 impl Item for NewJob {
-    type Line = NewJobBody;
     const NAME: &'static str = "job";
     const DONE: &'static str = "enqueued";
-
-    fn build(line: NewJobBody) -> Result<Self, Invalid> {
-        line.job()
-    }
 
     async fn write<T: Transaction>(
         recorder: &Recorder,
@@ -145,7 +138,7 @@ impl Item for NewJob {
 
 pub(in crate::cli) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     if let Some(source) = &args.ndjson {
-        return ndjson::run::<NewJob>(source, usize::from(args.batch), context).await;
+        return ndjson::run(source, read_job, usize::from(args.batch), context).await;
     }
     let wait = args.wait.map(Duration::from_secs);
     let job = job(args)?;
@@ -162,13 +155,17 @@ pub(in crate::cli) async fn run(args: Args, context: &Context) -> Result<ExitCod
     Ok(ExitCode::SUCCESS)
 }
 
+fn read_job(record: &JsonRecord<'_>) -> Result<NewJob, Failure> {
+    record.parse::<NewJobBody>().map_err(Failure::operation)?.job().map_err(Failure::operation)
+}
+
 /// The job that the options describe.
 fn job(args: Args) -> Result<NewJob, Failure> {
     let ms = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
     let new = NewJobBody {
         // clap has seen to it that it is there.
         kind: args.kind.unwrap_or_default(),
-        arguments: Some(data(&args.arguments)?),
+        arguments: Some(json_argument("--arguments", &args.arguments)?),
         run_at: args.run_at,
         delay_ms: args.delay.map(ms),
         priority: args.priority,
@@ -225,14 +222,9 @@ async fn wait_for(
     answered(context, &waited, told)
 }
 
-/// Reads a time.
-fn parse_time(text: &str) -> Result<OffsetDateTime, &'static str> {
-    OffsetDateTime::parse(text, &Rfc3339).map_err(|_| "say a time such as 2027-01-31T06:00:00Z")
-}
-
 /// Reads the state of a job as it is stored.
 fn parse_state(word: &str) -> Result<JobState, String> {
-    let found = JobState::ALL.into_iter().find(|state| state.as_str() == word);
+    let found = JobState::ALL.into_iter().find(|state| state.as_str().eq_ignore_ascii_case(word));
     found.ok_or_else(|| {
         let known = JobState::ALL.map(JobState::as_str).join(", ");
         format!("`{word}` is none of {known}")

@@ -67,7 +67,12 @@ struct FromEnvironment {
 
 impl FromEnvironment {
     fn read(&self) -> Result<String, String> {
-        std::env::var(&self.env).map_err(|_| format!("the environment has no {}", self.env))
+        // Quotes stay: they can be part of a header's value.
+        let value = std::env::var(&self.env).unwrap_or_default().trim().to_owned();
+        match value.is_empty() {
+            true => Err(format!("the environment has no {}, or it is empty", self.env)),
+            false => Ok(value),
+        }
     }
 }
 

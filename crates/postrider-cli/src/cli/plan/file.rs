@@ -9,12 +9,15 @@ use std::path::Path;
 
 use postrider::ErrorKind;
 use postrider::admin::Watch;
-use serde::Deserialize;
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
 
 use super::instance::Instance;
 use super::step::{Change, Step};
 use super::{endpoints, periodic, subscriptions, types, watches};
 use crate::cli::fail::Failure;
+use crate::cli::files;
 
 /// A section: what is declared, by name.
 pub(super) type Section<T> = BTreeMap<String, T>;
@@ -47,10 +50,10 @@ fn default_name() -> String {
 impl File {
     pub(super) fn read(path: &Path) -> Result<Self, Failure> {
         let shown = path.display();
-        let text = std::fs::read_to_string(path)
-            .map_err(|error| Failure::usage(format!("{shown} cannot be read: {error}")))?;
+        let text = files::text(path)?;
         let mut file: Self = toml::from_str(&text).map_err(|error| {
-            Failure::usage(format!("{shown} is refused: {}", error.to_string().trim_end()))
+            let message = format!("{shown} is refused: {}", error.to_string().trim_end());
+            files::with_toml_hint(Failure::usage(message), &text, &error)
                 .hint("see: postrider plan --help")
         })?;
         types::read_schemas(&mut file.types, path)?;
@@ -135,6 +138,25 @@ pub(super) async fn delete(steps: &[Step], instance: &Instance) -> Result<(), Fa
     Ok(())
 }
 
+/// Reads a TOML value as JSON: dates and times become strings, and `nan` and `inf` are refused.
+pub(super) fn json<'de, D: Deserializer<'de>, T: From<Value>>(from: D) -> Result<T, D::Error> {
+    fn convert(value: &mut Value) -> Result<(), &'static str> {
+        if let Ok(time) = toml::value::Datetime::deserialize(&*value) {
+            *value = time.to_string().into();
+        }
+        match value {
+            // TOML has no null: this was a float that JSON cannot hold.
+            Value::Null => Err("JSON has no nan or inf; write a string"),
+            Value::Array(items) => items.iter_mut().try_for_each(convert),
+            Value::Object(fields) => fields.values_mut().try_for_each(convert),
+            _ => Ok(()),
+        }
+    }
+    let mut value = Value::deserialize(from)?;
+    convert(&mut value).map_err(D::Error::custom)?;
+    Ok(value.into())
+}
+
 /// Refuses something in the file, saying where it is.
 pub(super) fn refused(section: &str, name: &str, problem: impl std::fmt::Display) -> Failure {
     Failure::usage(format!("{section}.{name}: {problem}"))
@@ -143,6 +165,13 @@ pub(super) fn refused(section: &str, name: &str, problem: impl std::fmt::Display
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn toml_dates_become_strings_in_json_and_nan_is_refused() {
+        let read = |text| json::<_, Value>(toml::Deserializer::parse(text).unwrap());
+        assert_eq!(read("a = [2027-01-31, {}]").unwrap().to_string(), r#"{"a":["2027-01-31",{}]}"#);
+        assert!(read("a.b = nan").unwrap_err().message().contains("no nan"));
+    }
 
     #[test]
     fn unknown_sections_and_fields_are_refused() {

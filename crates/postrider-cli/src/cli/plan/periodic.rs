@@ -23,7 +23,7 @@ pub(super) struct Declared {
     cron: String,
     #[serde(default = "utc")]
     time_zone: String,
-    #[serde(default = "no_arguments")]
+    #[serde(default = "no_arguments", deserialize_with = "super::file::json")]
     arguments: Value,
     priority: Option<Priority>,
     #[serde(default)]
@@ -89,6 +89,7 @@ async fn compared(
         }
         let then = Declared { version: Some(version), ..declared.clone() };
         let wanted = then.periodic(name).map_err(|invalid| refused(SECTION, name, invalid))?;
+        let then = Declared { cron: wanted.cron.clone(), ..then };
         Ok((wanted, now, then))
     };
     section.iter().map(compare).collect()
@@ -108,6 +109,7 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
         }
         let checked = instance.admin.check_periodic(&wanted).await;
         checked.map_err(|error| refused(SECTION, &wanted.name, error))?;
+        crate::cli::periodic::warn(&wanted);
         steps.extend(Step::between(SECTION, &wanted.name, now.as_ref(), &then));
     }
     Ok(steps)

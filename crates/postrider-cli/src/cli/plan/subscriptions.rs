@@ -43,9 +43,9 @@ async fn compared(
         let stands = now.as_ref().map_or(1, |now| now.version);
         let mut declared = completed(section, name, declared)?;
         declared.entry("version").or_insert_with(|| i64::from(stands).into());
-        let wanted: Subscription = declared
-            .try_into()
-            .map_err(|error: toml::de::Error| refused(section, name, error.message()))?;
+        let wanted: Subscription = declared.try_into().map_err(|error: toml::de::Error| {
+            refused(section, name, error.to_string().trim().replace('\n', " "))
+        })?;
         wanted.check().map_err(|invalid| refused(section, name, invalid))?;
         if now.as_ref().is_some_and(|now| now.source != wanted.source) {
             let other =

@@ -15,6 +15,7 @@ use serde_json::Value;
 use super::file::{Section, refused};
 use super::step::Step;
 use crate::cli::fail::Failure;
+use crate::cli::files;
 
 pub(super) const SECTION: &str = "types";
 
@@ -26,6 +27,7 @@ pub(super) struct Declared {
     exposure: Exposure,
     version: Option<i32>,
     /// The JSON Schema of the data, as a table, or the path of its file beside this one.
+    #[serde(deserialize_with = "super::file::json")]
     schema: Option<Value>,
     check: Check,
 }
@@ -48,12 +50,8 @@ pub(super) fn read_schemas(section: &mut Section<Declared>, file: &Path) -> Resu
     for (name, declared) in section {
         let Some(Value::String(path)) = &declared.schema else { continue };
         let path = file.parent().unwrap_or(Path::new("")).join(path);
-        let read = std::fs::read(&path).map_err(|error| error.to_string());
-        let schema =
-            read.and_then(|text| serde_json::from_slice(&text).map_err(|error| error.to_string()));
-        let refuse =
-            |error| refused(SECTION, name, format!("{} is refused: {error}", path.display()));
-        declared.schema = Some(schema.map_err(refuse)?);
+        let schema = files::json(&path);
+        declared.schema = Some(schema.map_err(|error| refused(SECTION, name, error.message()))?);
     }
     Ok(())
 }

@@ -4,20 +4,22 @@
 
 use std::collections::BTreeMap;
 
+use postrider::input::{self, JsonRecord};
 use postrider::{Error, Invalid, NewEvent, Recorder, Transaction};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 use uuid::Uuid;
 
+use crate::cli::fail::Failure;
 use crate::cli::ndjson::Item;
 
 /// One line.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(in crate::cli) struct Line {
+struct Line {
     r#type: String,
     subject: String,
-    #[serde(default, deserialize_with = "even_null")]
+    #[serde(default, deserialize_with = "input::keep_null")]
     data: Option<Box<RawValue>>,
     body: Option<String>,
     content_type: Option<String>,
@@ -26,21 +28,35 @@ pub(in crate::cli) struct Line {
     headers: Option<BTreeMap<String, String>>,
     #[serde(default, deserialize_with = "id")]
     id: Option<Uuid>,
+    seq: Option<i64>,
+    occurred_at: Option<String>,
 }
 
-/// Takes `null` as data, which is not the same as no data.
-fn even_null<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Box<RawValue>>, D::Error> {
-    Box::<RawValue>::deserialize(from).map(Some)
+/// An event beside its state or its receipt, as `events show` and a pull give it.
+#[derive(Debug, Deserialize)]
+struct Wrapped {
+    event: Line,
+}
+
+/// Reads an event that a person wrote or that Postrider printed.
+pub(super) fn read(record: &JsonRecord<'_>) -> Result<NewEvent, Failure> {
+    let line = record.parse().or_else(|error| match record.parse() {
+        Ok(Wrapped { event }) if event.seq.is_some() => Ok(event),
+        _ if matches!(error.field(), Some("items" | "state")) => Err(Failure::operation(error)
+            .hint("`events list` prints no data; record the output of `tail` or `events show`")),
+        _ => Err(Failure::operation(error)),
+    })?;
+    event(line).map_err(Failure::operation)
+}
+
+/// Like [`read`], but leaves the id to the database.
+pub(super) fn read_without_id(record: &JsonRecord<'_>) -> Result<NewEvent, Failure> {
+    Ok(NewEvent { id: None, ..read(record)? })
 }
 
 impl Item for NewEvent {
-    type Line = Line;
     const NAME: &'static str = "event";
     const DONE: &'static str = "recorded";
-
-    fn build(line: Line) -> Result<Self, Invalid> {
-        event(line)
-    }
 
     async fn write<T: Transaction>(
         recorder: &Recorder,
@@ -55,11 +71,12 @@ impl Item for NewEvent {
 fn id<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Uuid>, D::Error> {
     let text = Option::<String>::deserialize(from)?;
     let id = text.map(|text| super::parse_id(&text)).transpose();
-    id.map_err(|problem| serde::de::Error::custom(format_args!("id: {problem}")))
+    id.map_err(serde::de::Error::custom)
 }
 
 fn event(line: Line) -> Result<NewEvent, Invalid> {
     let invalid = |field, problem: &str| Err(Invalid::new(field, problem));
+    input::is_printed_event(line.seq, line.occurred_at.as_deref())?;
     let mut event = NewEvent::new(line.r#type, line.subject)?;
     event = match (line.data, line.body, line.content_type) {
         (Some(_), Some(_), _) => return invalid("data", "an event has data or a body, not both"),
@@ -102,10 +119,16 @@ fn unhex(text: &str) -> Option<Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::ndjson::parse;
+
+    fn parse(line: &[u8]) -> Result<NewEvent, Failure> {
+        let mut records = input::JsonRecords::default();
+        records.push(line);
+        records.push(&[]);
+        read(&records.next_record().map_err(Failure::operation)?.expect("a record"))
+    }
 
     fn refused(line: &str) -> String {
-        parse::<NewEvent>(line.as_bytes()).expect_err(line).message().to_owned()
+        parse(line.as_bytes()).expect_err(line).message().to_owned()
     }
 
     #[test]
@@ -113,11 +136,12 @@ mod tests {
         assert_eq!(refused(r#"{"type":"a.b"}"#), "missing field `subject`");
         assert!(refused(r#"{"type":"a.b","subject":"s","x":1}"#).contains("unknown field `x`"));
         for other in ["5", r#"["a.b", "s"]"#] {
-            assert_eq!(refused(other), "is no JSON object");
+            assert!(refused(other).starts_with("expected a JSON object"));
         }
         let id = refused(r#"{"type":"a.b","subject":"s","id":"7"}"#);
         assert!(id.starts_with("id: a UUID looks like"), "{id}");
-        assert!(refused("not json").starts_with("is no JSON (column 2)"));
+        let dated = r#"{"type":"a","subject":"s","occurred_at":"2020-01-01T00:00:00Z"}"#;
+        assert!(refused(dated).starts_with("occurred_at: is always the time of recording"));
         assert!(refused(r#"{"type":"a..b","subject":"s"}"#).contains("empty segment"));
         assert!(refused(r#"{"type":"a","subject":"s","body":"ff"}"#).contains("content_type"));
         let odd = r#"{"type":"a","subject":"s","body":"f","content_type":"a/b"}"#;

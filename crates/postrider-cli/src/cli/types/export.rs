@@ -26,6 +26,7 @@ Examples:
 pub(in crate::cli) struct Args {
     /// A catalogue for people, or AsyncAPI 3 as JSON for tools.
     #[arg(long, default_value = "markdown", value_parser = ["markdown", "asyncapi"])]
+    #[arg(ignore_case = true)]
     format: String,
     /// Only the types whose events may leave the instance: what customers may know of.
     #[arg(long)]
@@ -38,7 +39,7 @@ pub(in crate::cli) struct Args {
 pub(in crate::cli) async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     let mut types = context.admin().await?.types().await?;
     types.retain(|info| !args.external || info.exposure == Exposure::External);
-    let document = match args.format.as_str() {
+    let document = match args.format.to_lowercase().as_str() {
         "asyncapi" => json_for_terminal(&format!("{:#}", asyncapi(&args.title, &types))),
         _ => markdown(&args.title, &types),
     };

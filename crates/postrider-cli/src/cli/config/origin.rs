@@ -1,0 +1,79 @@
+//! Errors about a setting name the variable or the file that its value came from.
+//!
+//! clap only knows flags, and would blame a flag that nobody gave. Secrets are never repeated.
+
+use std::error::Error as _;
+
+use clap::error::{ContextKind, ErrorKind};
+use clap::{Arg, CommandFactory as _};
+
+use super::{Config, is_secret, keys};
+use crate::cli::fail::Failure;
+use crate::cli::{Cli, variables};
+
+impl Config {
+    /// Rewrites an error of clap if a variable or the file caused it.
+    pub(in crate::cli) fn explain(&self, error: &clap::Error) -> Option<Failure> {
+        let settings = keys(&Cli::command());
+        let context = |kind| error.get(kind).map(ToString::to_string);
+        let setting = |kind| {
+            let usage = context(kind)?;
+            let long = usage.strip_prefix("--")?.split(' ').next();
+            settings.iter().find(|arg| arg.get_long() == long)
+        };
+        let arg = setting(ContextKind::InvalidArg)?;
+        if error.kind() == ErrorKind::ArgumentConflict {
+            let other = setting(ContextKind::PriorArg)?;
+            self.origin(arg).or_else(|| self.origin(other))?;
+            let [one, other] = [arg, other].map(|arg| self.origin(arg).unwrap_or(flag(arg)));
+            return Some(Failure::usage(format!("{one} cannot be used with {other}")));
+        }
+        let value = context(ContextKind::InvalidValue).filter(|value| !value.is_empty())?;
+        // clap checks a global setting even where a flag after the command overrides it.
+        let (origin, _) =
+            self.source(arg).filter(|(_, given)| *given == value || self.origin(arg).is_some())?;
+        let choices = || Some(format!("expected one of {}", context(ContextKind::ValidValue)?));
+        let reason = error.source().map(ToString::to_string).or_else(choices)?;
+        Some(Failure::usage(match is_secret(arg.get_id().as_str()) {
+            true => format!("invalid value for {origin}: {reason}"),
+            false => format!("invalid value `{value}` for {origin}: {reason}"),
+        }))
+    }
+
+    /// Any error of clap as a failure, for a process that goes on running.
+    pub(in crate::cli) fn refusal(&self, error: &clap::Error) -> Failure {
+        self.explain(error).unwrap_or_else(|| Failure::usage(error.to_string().trim()))
+    }
+
+    /// Adds the origin to a failure that is marked with [`Failure::of_setting`].
+    pub(in crate::cli) fn with_origin(&self, failure: Failure) -> Failure {
+        let arg = failure
+            .setting()
+            .and_then(|key| keys(&Cli::command()).into_iter().find(|arg| arg.get_id() == key));
+        match arg.and_then(|arg| self.origin(&arg)) {
+            Some(origin) => failure.hint(format!("the value comes from {origin}")),
+            None => failure,
+        }
+    }
+
+    /// The variable or the key that is in force, unless a flag overrides it.
+    fn origin(&self, arg: &Arg) -> Option<String> {
+        let flag = flag(arg);
+        let has_flag =
+            std::env::args_os().any(|word| word.to_string_lossy().split('=').next() == Some(&flag));
+        self.source(arg).filter(|_| !has_flag).map(|(origin, _)| origin)
+    }
+
+    /// The variable or the key that gives a value, and that value.
+    fn source(&self, arg: &Arg) -> Option<(String, String)> {
+        if let Some(value) = variables::value_of(arg) {
+            return Some((arg.get_env()?.display().to_string(), value));
+        }
+        let (key, file) = (arg.get_id().as_str(), self.file.as_ref()?.display());
+        Some((format!("`{key}` in {file}"), self.value(key)?.to_owned()))
+    }
+}
+
+fn flag(arg: &Arg) -> String {
+    format!("--{}", arg.get_long().unwrap_or_default())
+}

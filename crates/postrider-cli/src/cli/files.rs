@@ -1,0 +1,59 @@
+//! Reads the text and JSON that a command is given, decoded by [`postrider::input`].
+//!
+//! Failures have exit code 2 and name the file or the flag.
+
+use std::fs::File;
+use std::path::Path;
+
+use postrider::input;
+use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
+
+use super::fail::Failure;
+
+/// Reads a text file.
+pub(super) fn text(path: &Path) -> Result<String, Failure> {
+    File::open(path)
+        .and_then(input::read)
+        .map_err(|error| Failure::usage(format!("{} cannot be read: {error}", path.display())))
+}
+
+/// Reads a JSON file.
+pub(super) fn json<T: DeserializeOwned>(path: &Path) -> Result<T, Failure> {
+    input::from_json(&text(path)?)
+        .map_err(|error| Failure::usage(format!("{}: {error}", path.display())))
+}
+
+/// Adds the likely cause of a TOML error: a leftover of copy and paste, or a Windows path.
+pub(super) fn with_toml_hint(failure: Failure, text: &str, error: &toml::de::Error) -> Failure {
+    let Some(before) = error.span().and_then(|span| text.get(..span.start)) else { return failure };
+    let line = text.lines().nth(before.matches('\n').count()).unwrap_or_default().trim_ascii();
+    // Inside a string or a comment every character is allowed.
+    let unquoted = line.split(['"', '\'', '#']).next().unwrap_or_default();
+    match unquoted.char_indices().find_map(|(at, _)| input::paste_artifact(&unquoted[at..])) {
+        Some(cause) => failure.hint(cause),
+        None if line.starts_with(['/', ';']) => failure.hint("comments in TOML start with #"),
+        None if line.contains(":\\") => failure.hint("put a Windows path in single quotes"),
+        None => failure,
+    }
+}
+
+/// Reads the value of a flag that takes JSON, `@FILE`, or `-` for standard input.
+pub(super) fn json_argument(flag: &str, given: &str) -> Result<Box<RawValue>, Failure> {
+    let read = if given == "-" {
+        input::read(std::io::stdin())
+            .map_err(|error| Failure::usage(format!("standard input cannot be read: {error}")))
+            .and_then(|text| input::from_json(&text).map_err(Failure::usage))
+    } else if let Some(path) = given.strip_prefix('@') {
+        json(Path::new(path))
+    } else {
+        // `"$(cat FILE)"` keeps the file's byte-order mark.
+        let read = input::decode(given.as_bytes()).and_then(|text| input::from_json(&text));
+        read.map_err(|error| match given.contains('"') {
+            true => Failure::usage(error),
+            false => Failure::usage(error)
+                .hint("protect double quotes from the shell, as in '\"text\"', or give @FILE"),
+        })
+    };
+    read.map_err(|failure| failure.prefixed(format_args!("{flag}: ")))
+}
