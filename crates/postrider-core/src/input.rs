@@ -13,7 +13,7 @@ pub mod timestamp;
 
 use std::fmt;
 
-pub use encoding::{decode, read, read_lossy};
+pub use encoding::{decode, decode_pem, read};
 pub use json::{from_json, keep_null};
 pub use records::{JsonRecord, JsonRecords};
 pub use syntax::paste_artifact;

@@ -58,11 +58,7 @@ fn parse(bytes: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
     if is_usable(&der) {
         return Ok(vec![der.into_owned()]);
     }
-    // PEM is ASCII, so dropping other bytes undoes UTF-16 and byte-order marks, also in files that
-    // were concatenated.
-    let ascii: String =
-        bytes.iter().copied().filter(|byte| (1..128).contains(byte)).map(char::from).collect();
-    let pem = ascii.split(['\r', '\n']).map(str::trim).collect::<Vec<_>>().join("\n");
+    let pem = postrider_core::input::decode_pem(bytes);
     let mut certificates = Vec::new();
     for (parsed, number) in CertificateDer::pem_slice_iter(pem.as_bytes()).zip(1..) {
         let damaged = || format!("is damaged: certificate {number} is not valid X.509 in PEM form");

@@ -12,7 +12,7 @@ const ALLOWED: [(&str, &[&str]); 12] = [
     ("postrider-core", &[]),
     ("postrider", &["postrider-core", "postrider-http-client", "postrider-webhook"]),
     ("postrider-sinks", &["postrider-core", "postrider-tls"]),
-    ("postrider-tls", &[]),
+    ("postrider-tls", &["postrider-core"]),
     ("postrider-webhook", &[]),
     ("postrider-http-client", &["postrider-tls"]),
     ("postrider-embedded", &[]),

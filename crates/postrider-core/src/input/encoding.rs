@@ -31,7 +31,9 @@ const NUL: &str = "the text contains a NUL byte: it is binary, or UTF-16 was app
 /// # Errors
 /// [`InputError`] with the position of the first byte that is not Unicode text.
 pub fn decode(bytes: &[u8]) -> Result<String, InputError> {
-    Decoder::default().decode_all(bytes)
+    let mut text = String::with_capacity(bytes.len());
+    Decoder::default().push(bytes, true, &mut text)?;
+    Ok(text)
 }
 
 /// Reads and decodes up to 64 MiB, as in `File::open(path).and_then(input::read)`.
@@ -39,17 +41,32 @@ pub fn decode(bytes: &[u8]) -> Result<String, InputError> {
 /// # Errors
 /// The reader's error, [`io::ErrorKind::FileTooLarge`], or [`io::ErrorKind::InvalidData`] with the
 /// error of [`decode`].
-pub fn read(mut from: impl Read) -> io::Result<String> {
-    Decoder::default().read_all(&mut from)
+pub fn read(from: impl Read) -> io::Result<String> {
+    let (mut from, mut bytes) = (from.take(BYTES_MAX + 1), Vec::new());
+    from.read_to_end(&mut bytes)?;
+    if from.limit() == 0 {
+        return Err(io::Error::new(io::ErrorKind::FileTooLarge, "it is larger than 64 MiB"));
+    }
+    decode(&bytes).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
 }
 
-/// Like [`read`], but invalid characters become U+FFFD. This is for formats such as PEM, whose
-/// content is ASCII and whose comments may be in any encoding.
+/// Decodes certificates or keys in PEM format, and removes indentation and blank lines.
 ///
-/// # Errors
-/// The reader's error, or an error for input that is too large or is an archive.
-pub fn read_lossy(mut from: impl Read) -> io::Result<String> {
-    Decoder { is_lossy: true, ..Decoder::default() }.read_all(&mut from)
+/// PEM is ASCII, so dropping all other bytes undoes any encoding. Unlike [`decode`], this works for
+/// comments in a code page and for bundles that were joined from files of different encodings.
+#[must_use]
+pub fn decode_pem(bytes: &[u8]) -> String {
+    // Allocated once, so that a caller who wipes the text of a key leaves no copy behind.
+    let mut pem = String::with_capacity(bytes.len() + 1);
+    for line in bytes.split(|byte| matches!(byte, b'\r' | b'\n')) {
+        let first = line.iter().position(u8::is_ascii_graphic);
+        if let Some((first, last)) = first.zip(line.iter().rposition(u8::is_ascii_graphic)) {
+            let ascii = line[first..=last].iter().copied().filter(|byte| (1..128).contains(byte));
+            pem.extend(ascii.map(char::from));
+            pem.push('\n');
+        }
+    }
+    pem
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -84,25 +101,9 @@ pub(super) struct Decoder {
     pending: Vec<u8>,
     position: Position,
     follows_cr: bool,
-    is_lossy: bool,
 }
 
 impl Decoder {
-    fn read_all(self, from: &mut dyn Read) -> io::Result<String> {
-        let (mut from, mut bytes) = (from.take(BYTES_MAX + 1), Vec::new());
-        from.read_to_end(&mut bytes)?;
-        if from.limit() == 0 {
-            return Err(io::Error::new(io::ErrorKind::FileTooLarge, "it is larger than 64 MiB"));
-        }
-        self.decode_all(&bytes).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
-    }
-
-    fn decode_all(mut self, bytes: &[u8]) -> Result<String, InputError> {
-        let mut text = String::with_capacity(bytes.len());
-        self.push(bytes, true, &mut text)?;
-        Ok(text)
-    }
-
     /// Appends a chunk to `out`. After an error `out` has all text up to the invalid byte.
     pub(super) fn push(
         &mut self,
@@ -135,30 +136,26 @@ impl Decoder {
             }
         };
         self.pending = bytes[used..].to_vec();
-        if is_last && !self.pending.is_empty() { self.invalid(CUT_OFF, out) } else { Ok(()) }
+        if is_last && !self.pending.is_empty() { self.invalid(CUT_OFF) } else { Ok(()) }
     }
 
     /// Returns how many bytes were used.
     fn utf8(&mut self, bytes: &[u8], out: &mut String) -> Result<usize, InputError> {
-        let mut used = 0;
-        for chunk in bytes.utf8_chunks() {
-            chunk.valid().chars().try_for_each(|c| self.character(Some(c), out))?;
-            used += chunk.valid().len();
-            // Invalid bytes at the very end may be the start of a character.
-            if used + chunk.invalid().len() < bytes.len() {
-                self.invalid(CODE_PAGE, out)?;
-                used += chunk.invalid().len();
-            }
+        let Some(chunk) = bytes.utf8_chunks().next() else { return Ok(0) };
+        chunk.valid().chars().try_for_each(|c| self.character(Some(c), out))?;
+        // Invalid bytes at the very end may be the start of a character.
+        match chunk.valid().len() + chunk.invalid().len() < bytes.len() {
+            true => self.invalid(CODE_PAGE),
+            false => Ok(chunk.valid().len()),
         }
-        Ok(used)
     }
 
     #[inline]
     fn character(&mut self, c: Option<char>, out: &mut String) -> Result<(), InputError> {
         let follows_cr = std::mem::replace(&mut self.follows_cr, c == Some('\r'));
         match c {
-            None => return self.invalid(DAMAGED, out),
-            Some('\0') => return self.invalid(NUL, out),
+            None => return self.invalid(DAMAGED),
+            Some('\0') => return self.invalid(NUL),
             // Concatenated files have a byte-order mark at the start of each part.
             Some('\u{FEFF}') if self.position.column == 1 => {}
             Some('\n') if follows_cr => {}
@@ -174,11 +171,8 @@ impl Decoder {
         Ok(())
     }
 
-    fn invalid(&mut self, problem: &str, out: &mut String) -> Result<(), InputError> {
-        match self.is_lossy {
-            true => self.character(Some(char::REPLACEMENT_CHARACTER), out),
-            false => Err(InputError::new(problem).at(self.position)),
-        }
+    fn invalid<T>(&self, problem: &str) -> Result<T, InputError> {
+        Err(InputError::new(problem).at(self.position))
     }
 }
 
@@ -231,8 +225,9 @@ mod tests {
     }
 
     #[test]
-    fn lossy_reading_keeps_the_text_around_invalid_bytes() {
-        assert_eq!(read_lossy(&b"# Zo\xeb\r\nkey"[..]).unwrap(), "# Zo\u{FFFD}\nkey");
+    fn a_pem_bundle_may_mix_encodings() {
+        let bundle = encodings("\u{FEFF}  -----BEGIN X----- \r\nAA==\r\n").concat();
+        assert_eq!(decode_pem(&bundle), "-----BEGIN X-----\nAA==\n".repeat(5));
     }
 
     #[test]
