@@ -8,6 +8,10 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry \
     && cp target/release/postrider /postrider
 
 FROM debian:bookworm-slim
+# The system's authorities, for TLS to brokers and collectors and for sslrootcert=system.
+RUN apt-get update \
+    && apt-get install --yes --no-install-recommends ca-certificates \
+    && rm -rf /var/lib/apt/lists/*
 COPY --from=build /postrider /usr/local/bin/postrider
 USER 65534:65534
 EXPOSE 8340

@@ -9,7 +9,8 @@ services:
     volumes:
       - data:/var/lib/postgresql
     healthcheck:
-      test: ["CMD", "pg_isready", "--username", "postgres"]
+      # Over TCP: during the first start, a temporary server answers on the socket.
+      test: ["CMD", "pg_isready", "--host", "127.0.0.1", "--username", "postgres"]
       interval: 2s
       retries: 30
 
@@ -18,7 +19,9 @@ services:
       context: ..
       dockerfile: deploy/Dockerfile
     environment:
-      DATABASE_URL: postgres://postgres:${POSTGRES_PASSWORD}@postgres/postgres
+      DATABASE_URL: postgres://postgres@postgres/postgres
+      # Outside the URL, no character of the password needs an escape.
+      PGPASSWORD: ${POSTGRES_PASSWORD}
     ports:
       - "127.0.0.1:8340:8340"
     depends_on:

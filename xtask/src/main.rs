@@ -4,6 +4,7 @@ mod build;
 mod ci;
 mod documentation;
 mod features;
+mod image;
 mod memory;
 mod packaging;
 mod process;
@@ -31,6 +32,8 @@ Chores:
   tidy                 check the rules of the project which no other tool knows
   quick                format, tidiness, lints and fast tests, within a minute after a small change
   ci                   everything that must pass before a change is merged
+  image [PROGRAM]      run the runtime stage of deploy/Dockerfile in a chroot, with a release build
+                       or PROGRAM; needs root and debootstrap
   help                 this text
 
 Examples:
@@ -55,6 +58,8 @@ async fn main() -> ExitCode {
         ("tidy", []) => tidy::run().await,
         ("quick", []) => quick::run().await,
         ("ci", []) => ci::run().await,
+        ("image", [] | [_]) => image::run(rest.first().map(String::as_str)).await,
+        ("image", _) => Err(anyhow::anyhow!("`cargo xtask image` takes at most one program")),
         ("help" | "--help" | "-h", _) => {
             println!("{HELP}");
             return ExitCode::SUCCESS;

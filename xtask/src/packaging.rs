@@ -9,7 +9,7 @@ use std::process::Stdio;
 use tokio::process::Command;
 
 /// How to tell that a program is there, and what it checks. Both are for a shell.
-const CHECKS: [(&str, &str); 4] = [
+const CHECKS: [(&str, &str); 3] = [
     // It says what it does not know and succeeds all the same. The program of the unit need not be
     // here.
     (
@@ -17,10 +17,6 @@ const CHECKS: [(&str, &str); 4] = [
         "mkdir -p target && sed 's|/usr/local/bin/postrider|/bin/true|' deploy/postrider.service \
             >target/postrider.service &&
          ! systemd-analyze verify target/postrider.service 2>&1 | grep postrider.service",
-    ),
-    (
-        "docker compose version",
-        "POSTGRES_PASSWORD=any docker compose --file deploy/compose.yml config --quiet",
     ),
     ("promtool --version", "promtool check rules deploy/alerts.yml"),
     // The Python among the tools, with what reads YAML.
@@ -31,12 +27,17 @@ const CHECKS: [(&str, &str); 4] = [
     ),
 ];
 
-/// Runs those checks whose programs are there.
+/// Validates against the schema of the Compose specification, which the tool includes.
+const COMPOSE: &str =
+    "target/ci-tools/bin/check-jsonschema --builtin-schema vendor.compose-spec deploy/compose.yml";
+
+/// Validates the compose file, and runs those other checks whose programs are there.
 ///
 /// # Errors
 ///
 /// That of the first check which fails.
 pub(crate) async fn run() -> anyhow::Result<()> {
+    run_command(shell(COMPOSE)).await?;
     for (is_there, check) in CHECKS {
         let mut look = shell(is_there);
         look.stdout(Stdio::null()).stderr(Stdio::null());
