@@ -172,11 +172,14 @@ pub fn main(pages: Pages) -> ExitCode {
         Err(help) if help.kind() == clap::error::ErrorKind::DisplayHelp => {
             Cli::command().try_get_matches().err().unwrap_or(help).exit()
         }
-        Err(error) => return config.explain(&error).unwrap_or_else(|| error.exit()).tell(),
+        Err(error) => {
+            let failure = context::misplaced_url(&error).or_else(|| config.explain(&error));
+            return failure.unwrap_or_else(|| error.exit()).tell();
+        }
     };
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     if let (Command::Demo(_) | Command::Bench(_), Some(url)) = (&cli.command, cli.global.url())
-        && let Err(failure) = context::check_scheme(url)
+        && let Err(failure) = postrider::Database::new(url).map_err(Failure::from)
     {
         return failure.tell();
     }
@@ -186,7 +189,7 @@ pub fn main(pages: Pages) -> ExitCode {
         Command::Demo(args) => return demo::main(args),
         Command::Completions(args) => return completions::run(&args),
         Command::Bench(args) => {
-            return bench::main(&args, cli.global.database_url.as_deref(), cli.global.json, pages);
+            return bench::main(&args, cli.global.url(), cli.global.json, pages);
         }
         Command::Up(_) if names_database => return up::needs_no_database().tell(),
         command => command,

@@ -85,7 +85,7 @@ pub(crate) fn main(args: Args) -> ExitCode {
 }
 
 async fn dispatch(args: Args) -> Result<bool, Failure> {
-    let url = args.database_url.as_deref().filter(|url| !url.is_empty());
+    let url = args.database_url.as_deref().filter(|url| !url.trim().is_empty());
     let view = View::new();
     if let Some(name) = &args.worker {
         return worker::run(url.unwrap_or_default(), name, args.seed).await;

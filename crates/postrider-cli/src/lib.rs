@@ -7,6 +7,7 @@
 mod bench;
 mod broker;
 mod cli;
+mod database_url;
 mod demo;
 mod telemetry;
 

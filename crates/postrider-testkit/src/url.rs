@@ -19,9 +19,7 @@ struct Parts<'a> {
 impl<'a> Parts<'a> {
     fn of(url: &'a str) -> Self {
         let after_scheme = url.find("://").map(|at| at + 3).unwrap_or_else(|| {
-            panic!(
-                "a URL such as postgres://user@host:5432/database is needed, and {url:?} is none"
-            )
+            panic!("a URL such as postgres://user@host:5432/database is needed")
         });
         let (scheme, rest) = url.split_at(after_scheme);
         let (rest, query) = rest.split_at(rest.find('?').unwrap_or(rest.len()));
@@ -100,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(expected = "is none")]
+    #[should_panic(expected = "is needed")]
     fn what_is_no_url_is_refused() {
         address_of("host=localhost dbname=app");
     }

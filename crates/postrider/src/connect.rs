@@ -5,32 +5,44 @@
 //! statements rely on; no attempt to connect is without an end; of several hosts the one that takes
 //! writes is used; the password never appears in an error.
 
+mod dial;
+mod dialects;
+mod environment;
+mod hosts;
+mod keywords;
 mod mark;
+mod parameters;
+mod passfile;
+mod pool;
 mod pooling;
 mod refusal;
+mod service;
 mod settings;
-mod ssl_mode;
-#[cfg(feature = "tls")]
+mod syntax;
+mod target;
+#[cfg_attr(not(feature = "tls"), path = "connect/no_tls.rs")]
 mod tls;
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use deadpool::managed::QueueMode;
-use deadpool_postgres::{Manager, ManagerConfig, Pool, RecyclingMethod, Runtime};
+use deadpool_postgres::Runtime;
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
-use tokio_postgres::config::{SslMode, TargetSessionAttrs};
-use tokio_postgres::{CancelToken, Client, Config, GenericClient, NoTls, SimpleQueryMessage};
+use tokio_postgres::{CancelToken, Client, GenericClient, SimpleQueryMessage};
 
+use self::environment::Environment;
 pub(crate) use self::mark::Mark;
+pub(crate) use self::pool::{Object, Pool, PoolError};
 pub(crate) use self::pooling::Pooling;
 pub(crate) use self::settings::{Settings, for_work, send};
-use self::ssl_mode::SslAsked;
+use self::target::Target;
 use crate::{Error, ErrorKind};
 
-/// How long a connection attempt may take: longer hides a dead host, shorter fails a busy one.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+/// How many different warnings are remembered, so that they are not repeated.
+const REMEMBERED_WARNINGS: usize = 256;
 /// How long to wait for a free connection of the pool before the pool counts as too small.
 const POOL_WAIT: Duration = Duration::from_secs(30);
 /// The SQLSTATE of a server that has no connection to give, or none to this role or database.
@@ -53,7 +65,8 @@ const CANCEL_LIMIT: Duration = Duration::from_secs(5);
 /// ```
 #[derive(Clone)]
 pub struct Database {
-    config: Config,
+    target: Arc<Target>,
+    application_name: String,
     pool_size: usize,
     answer_limit: Duration,
     mark: Mark,
@@ -61,8 +74,6 @@ pub struct Database {
     full_wait: Duration,
     /// What its connections are told, once that was asked.
     settings: Arc<OnceCell<Settings>>,
-    #[cfg(feature = "tls")]
-    tls: tokio_postgres_rustls::MakeRustlsConnect,
 }
 
 impl std::fmt::Debug for Database {
@@ -76,62 +87,43 @@ impl std::fmt::Debug for Database {
 }
 
 impl Database {
-    /// Reads a URL (`postgres://user:password@host:port/database?…`) or a string of keys and
-    /// values as libpq takes it. `sslmode` and `sslrootcert` mean what they mean there: `prefer`,
-    /// the default, and `require` encrypt without checking the certificate, `verify-full` checks
-    /// it and the host's name, against `sslrootcert` or the authorities that browsers trust.
+    /// Reads a URL (`postgres://user:password@host:port/database?…`) or a `keyword=value` string
+    /// as libpq does. Missing parameters come from the service file, the `PG*` variables,
+    /// `~/.pgpass` and `~/.postgresql`; with an empty string, all of them do.
+    ///
+    /// The default `sslmode`, `prefer`, does not check the server's certificate; `verify-full`
+    /// checks it and the host name. `docs/connecting.md` lists all parameters.
     ///
     /// Of several hosts, the one that takes writes is used, also after a failover: connections to a
     /// server that turned read-only are dropped.
     ///
     /// # Errors
-    /// [`ErrorKind::Configuration`] when it cannot be read, names a root certificate that cannot be
-    /// read, or asks for TLS in a build without the feature `tls`.
+    /// [`ErrorKind::Configuration`] when a parameter is malformed or unsupported, a certificate
+    /// cannot be read, or TLS is required in a build without the feature `tls`. When neither the
+    /// string nor the environment names a database, the error's field is `url`.
     pub fn new(url: &str) -> Result<Self, Error> {
-        let (url, asked) = SslAsked::take(url)?;
-        let mut config: Config = url.parse().map_err(|error: tokio_postgres::Error| {
-            let reason = std::error::Error::source(&error)
-                .map_or_else(|| error.to_string(), ToString::to_string);
-            let message = format!("the database URL cannot be read: {reason}");
-            Error::new(ErrorKind::Configuration, message)
-                .with_hint("it looks like postgres://user:password@host:5432/database")
-        })?;
-        if config.get_hosts().is_empty() {
-            let message = "the database URL names no host";
-            return Err(Error::new(ErrorKind::Configuration, message)
-                .with_hint("it looks like postgres://user:password@host:5432/database"));
-        }
-        if !cfg!(feature = "tls") && config.get_ssl_mode() == SslMode::Require {
-            let message = "the database URL asks for TLS, which this build cannot do";
-            return Err(Error::new(ErrorKind::Configuration, message)
-                .with_hint("build with the feature `tls`"));
-        }
-        if config.get_application_name().is_none() {
-            config.application_name("postrider");
-        }
-        if config.get_connect_timeout().is_none() {
-            config.connect_timeout(CONNECT_TIMEOUT);
-        }
-        if config.get_hosts().len() > 1
-            && config.get_target_session_attrs() == TargetSessionAttrs::Any
-        {
-            config.target_session_attrs(TargetSessionAttrs::ReadWrite);
-        }
-        config.keepalives_idle(Duration::from_secs(10));
-        config.keepalives_interval(Duration::from_secs(5));
-        config.keepalives_retries(3);
-        config.tcp_user_timeout(Duration::from_secs(30));
-        #[cfg(not(feature = "tls"))]
-        let _ = asked;
+        Self::in_environment(url, &Environment::of_process())
+    }
+
+    /// Like [`Database::new`], but ignores the `PG*` variables and the home directory. Use it for a
+    /// server that the user's settings are not meant for, such as one that the program started.
+    ///
+    /// # Errors
+    /// Those of [`Database::new`].
+    pub fn without_environment(url: &str) -> Result<Self, Error> {
+        Self::in_environment(url, &Environment::default())
+    }
+
+    fn in_environment(url: &str, environment: &Environment) -> Result<Self, Error> {
+        let target = Target::new(url, environment)?;
         Ok(Self {
-            config,
+            application_name: target.application_name().to_owned(),
+            target: Arc::new(target),
             pool_size: 8,
             answer_limit: ANSWER_LIMIT,
             mark: Mark::new(),
             full_wait: FULL_WAIT,
             settings: Arc::default(),
-            #[cfg(feature = "tls")]
-            tls: tls::connector(&asked)?,
         })
     }
 
@@ -197,16 +189,21 @@ impl Database {
         client.batch_execute(&self.mark.for_connection()).await
     }
 
-    /// How long an attempt to connect may take as a whole: each host has its turn.
-    fn connect_limit(&self) -> Duration {
-        let each = self.config.get_connect_timeout().copied().unwrap_or(CONNECT_TIMEOUT);
-        each * u32::try_from(self.config.get_hosts().len().max(1)).unwrap_or(u32::MAX)
+    /// The error for a server that did not answer in time.
+    pub(crate) fn silent(&self) -> Error {
+        refusal::timed_out(&self.place())
+    }
+
+    /// Sets the name of the connections in `pg_stat_activity`, overriding the URL.
+    #[must_use]
+    pub fn with_application_name(mut self, name: impl Into<String>) -> Self {
+        self.application_name = name.into();
+        self
     }
 
     /// The same, with connections that say in `pg_stat_activity` what they are for.
     pub(crate) fn with_purpose(mut self, purpose: &str) -> Self {
-        let name = self.application_name();
-        self.config.application_name(format!("{name} {purpose}"));
+        self.application_name = format!("{} {purpose}", self.application_name);
         self
     }
 
@@ -223,12 +220,12 @@ impl Database {
 
     /// How its connections are named in `pg_stat_activity`.
     pub(crate) fn application_name(&self) -> String {
-        self.config.get_application_name().unwrap_or_default().to_owned()
+        self.application_name.clone()
     }
 
     /// The port that the URL names.
     pub(crate) fn port(&self) -> u16 {
-        self.config.get_ports().first().copied().unwrap_or(5432)
+        self.target.hosts[0].port
     }
 
     /// How many pooled connections there may be.
@@ -238,33 +235,17 @@ impl Database {
 
     /// Makes the pool. No connection is opened yet.
     pub(crate) fn pool(&self) -> Result<Pool, Error> {
-        let recycling = ManagerConfig { recycling_method: RecyclingMethod::Fast };
-        let manager = self.manager(recycling);
-        Pool::builder(manager)
+        Pool::builder(pool::Manager(self.clone()))
             .max_size(self.pool_size)
             // The one given back last first: its server process has its plans made and its caches
             // warm. In turns, a loop that needs one at a time would go round all of them.
             .queue_mode(QueueMode::Lifo)
             .runtime(Runtime::Tokio1)
             .wait_timeout(Some(POOL_WAIT))
-            .create_timeout(Some(self.connect_limit()))
             .build()
             .map_err(|error| {
                 Error::new(ErrorKind::Bug, "the connection pool cannot be built").with_source(error)
             })
-    }
-
-    #[cfg(feature = "tls")]
-    fn manager(&self, recycling: ManagerConfig) -> Manager {
-        match self.config.get_ssl_mode() {
-            SslMode::Disable => Manager::from_config(self.config.clone(), NoTls, recycling),
-            _ => Manager::from_config(self.config.clone(), self.tls.clone(), recycling),
-        }
-    }
-
-    #[cfg(not(feature = "tls"))]
-    fn manager(&self, recycling: ManagerConfig) -> Manager {
-        Manager::from_config(self.config.clone(), NoTls, recycling)
     }
 
     /// Opens a connection of its own and drives it in the background until the client is dropped.
@@ -273,12 +254,24 @@ impl Database {
     /// [`ErrorKind::Unreachable`] when nobody answers, [`ErrorKind::Configuration`] when the
     /// server refuses the user, the password or the database.
     pub async fn connect(&self) -> Result<Client, Error> {
-        let (client, driver) = self.connect_with(|_| ()).await?;
+        self.connect_with_listener(|_| ()).await
+    }
+
+    /// Like [`Database::connect`], and calls `listener` with the payload of every notification on
+    /// the channels that the client listens to.
+    ///
+    /// # Errors
+    /// Those of [`Database::connect`].
+    pub async fn connect_with_listener(
+        &self,
+        mut listener: impl FnMut(&str) + Send + 'static,
+    ) -> Result<Client, Error> {
+        let (client, driver) = self.connect_with(move |notice| listener(&notice.payload)).await?;
         tokio::spawn(driver);
         Ok(client)
     }
 
-    /// The same, waiting while the server has no connection to give.
+    /// Connects, waiting while the server has no connection to give.
     pub(crate) async fn connect_when_free(&self) -> Result<Client, Error> {
         let mut queue = self.queue();
         loop {
@@ -299,58 +292,39 @@ impl Database {
         &self,
         listener: F,
     ) -> Result<(Client, impl Future<Output = ()> + Send + use<F>), Error> {
-        // An address may accept and then be silent.
-        tokio::time::timeout(self.connect_limit(), self.connect_once(listener))
-            .await
-            .unwrap_or_else(|_| Err(self.silent()))
-    }
-
-    async fn connect_once<F: FnMut(Notice) + Send + 'static>(
-        &self,
-        listener: F,
-    ) -> Result<(Client, impl Future<Output = ()> + Send + use<F>), Error> {
-        #[cfg(feature = "tls")]
-        if self.config.get_ssl_mode() != SslMode::Disable {
-            let (client, connection) =
-                self.config.connect(self.tls.clone()).await.map_err(|error| self.refused(error))?;
-            return Ok((client, futures_util::future::Either::Left(drive(connection, listener))));
-        }
-        let (client, connection) =
-            self.config.connect(NoTls).await.map_err(|error| self.refused(error))?;
-        #[cfg(feature = "tls")]
-        return Ok((client, futures_util::future::Either::Right(drive(connection, listener))));
-        #[cfg(not(feature = "tls"))]
+        let (client, connection) = self.dial().await?;
         Ok((client, drive(connection, listener)))
     }
 
     /// Asks the server to call off what a connection runs. Whether it was heard is not known.
     pub(crate) async fn cancel(&self, token: CancelToken) {
-        let asked = async {
-            #[cfg(feature = "tls")]
-            if self.config.get_ssl_mode() != SslMode::Disable {
-                return token.cancel_query(self.tls.clone()).await;
-            }
-            token.cancel_query(NoTls).await
-        };
-        match tokio::time::timeout(CANCEL_LIMIT, asked).await {
+        match tokio::time::timeout(CANCEL_LIMIT, self.send_cancel(token)).await {
             Ok(Ok(())) => {}
             Ok(Err(error)) => tracing::debug!(%error, "a statement could not be called off"),
             Err(_) => tracing::debug!("a request to call a statement off was not heard"),
         }
     }
 
-    /// Host, port and database without the password, for messages.
-    pub(crate) fn place(&self) -> String {
-        use tokio_postgres::config::Host;
-        let host = match self.config.get_hosts().first() {
-            Some(Host::Tcp(name)) => name.clone(),
-            #[cfg(unix)]
-            Some(Host::Unix(path)) => path.display().to_string(),
-            None => "localhost".to_owned(),
-        };
-        let port = self.port();
-        let database = self.config.get_dbname().unwrap_or("the user's database");
-        format!("{host}:{port}/{database}")
+    /// The first host, its port and the database, as `host:port/database`. Safe to print.
+    #[must_use]
+    pub fn place(&self) -> String {
+        self.target.place(&self.target.hosts[0])
+    }
+}
+
+fn misconfigured(message: impl Into<String>, hint: &str) -> Error {
+    Error::new(ErrorKind::Configuration, message).with_hint(hint)
+}
+
+/// Logs a warning about the configuration once, although every connection meets its cause.
+fn warn_once(message: String) {
+    static LOGGED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    let mut logged = LOGGED.lock().unwrap_or_else(PoisonError::into_inner);
+    if !logged.contains(&message) {
+        tracing::warn!("{message}");
+        if logged.len() < REMEMBERED_WARNINGS {
+            logged.insert(message);
+        }
     }
 }
 
@@ -392,12 +366,7 @@ pub(crate) struct Notice {
 }
 
 /// Runs a connection to its end and passes notifications on.
-async fn drive<S, T, F>(mut connection: tokio_postgres::Connection<S, T>, mut listener: F)
-where
-    S: tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin + Send,
-    T: tokio::io::AsyncRead + tokio::io::AsyncWrite + Unpin + Send,
-    F: FnMut(Notice) + Send,
-{
+async fn drive(mut connection: dial::Connection, mut listener: impl FnMut(Notice) + Send) {
     loop {
         match std::future::poll_fn(|context| connection.poll_message(context)).await {
             Some(Ok(tokio_postgres::AsyncMessage::Notification(notification))) => {
@@ -412,3 +381,6 @@ where
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

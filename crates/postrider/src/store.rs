@@ -48,7 +48,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
-use deadpool_postgres::{Object, PoolError, TimeoutType};
+use deadpool_postgres::TimeoutType;
 use futures_util::join;
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{GenericClient as _, Row};
@@ -83,7 +83,7 @@ pub(crate) use routing::StoredSubscription;
 pub(crate) use sessions::Renewed;
 pub(crate) use types::StoredType;
 
-use crate::connect::{Mark, TOO_MANY_CONNECTIONS};
+use crate::connect::{Mark, Object, PoolError, TOO_MANY_CONNECTIONS};
 use crate::sql::{Statement, Statements};
 use crate::{Database, Error, ErrorKind, MasterKeys, Schema};
 
@@ -219,13 +219,12 @@ impl Store {
     /// Why there is no connection.
     fn not_had(&self, error: PoolError) -> Error {
         match error {
-            PoolError::Backend(error) => self.home.database.refused(error),
+            PoolError::Backend(error) => error,
             PoolError::Timeout(TimeoutType::Wait) => {
                 let size = self.home.pool.status().max_size;
                 Error::new(ErrorKind::Busy, format!("all {size} pooled connections are in use"))
                     .with_hint("raise the pool size, or run fewer handlers at once")
             }
-            PoolError::Timeout(_) => self.home.database.silent(),
             other => Error::new(ErrorKind::Bug, "the connection pool failed").with_source(other),
         }
     }
@@ -333,7 +332,7 @@ impl Store {
 /// Whether the server has no connection to give.
 fn is_full(error: &PoolError) -> bool {
     let PoolError::Backend(error) = error else { return false };
-    error.code().is_some_and(|code| code.code() == TOO_MANY_CONNECTIONS)
+    error.sqlstate() == Some(TOO_MANY_CONNECTIONS)
 }
 
 /// Whether something that was prepared on the connection is no longer good. It has cost that

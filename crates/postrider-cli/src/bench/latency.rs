@@ -123,7 +123,7 @@ async fn bare_samples(place: &Place) -> Result<Vec<f64>, BenchError> {
         .run_once(&place.client)
         .await?;
     let (woken, mut wakes) = mpsc::unbounded_channel();
-    let (listener, driver) = place.listen(move || woken.send(()).is_ok()).await?;
+    let listener = place.database.connect_with_listener(move |_| _ = woken.send(())).await?;
     listener.batch_execute("listen ceiling_bare").await?;
     let worker = place.database.connect().await?;
     let claim = "with c as materialized ( \
@@ -145,7 +145,6 @@ async fn bare_samples(place: &Place) -> Result<Vec<f64>, BenchError> {
         worker.query(&claim, &[]).await?;
         samples.push(millis(committed.elapsed()));
     }
-    driver.abort();
     Ok(samples)
 }
 

@@ -11,6 +11,7 @@ use tokio_postgres::Client;
 
 use super::BenchError;
 use super::load::Script;
+use crate::database_url::DatabaseUrl;
 
 const SCHEMA: &str = "postrider_bench";
 
@@ -19,7 +20,6 @@ pub(crate) struct Place {
     pub(crate) database: Database,
     pub(crate) client: Client,
     pub(crate) schema: Schema,
-    url: String,
     server: Option<PrivateServer>,
 }
 
@@ -27,7 +27,7 @@ impl Place {
     /// Uses the given database or starts a private server, and makes the tables anew.
     pub(crate) async fn new(url: Option<&str>) -> Result<Self, BenchError> {
         let (server, url) = match url {
-            Some(url) => (None, url.to_owned()),
+            Some(url) => (None, url.into()),
             None => {
                 let options = ServerOptions::new()
                     .setting("shared_buffers", "512MB")
@@ -35,11 +35,11 @@ impl Place {
                     .setting("checkpoint_timeout", "15min");
                 let server =
                     PrivateServer::start(options).await.map_err(BenchError::from_display)?;
-                let url = server.url();
+                let url = DatabaseUrl::private(&server);
                 (Some(server), url)
             }
         };
-        let database = Database::new(&url)?.pool_size(16);
+        let database = url.database()?.pool_size(16);
         let mut client = database.connect().await?;
         let schema = Schema::new(SCHEMA)?;
         client.batch_execute("set client_min_messages = error").await?;
@@ -48,7 +48,7 @@ impl Place {
         Script::new(ceiling, "", &[]).run_once(&client).await?;
         client.batch_execute("reset search_path").await?;
         migrate::apply(&mut client, &schema).await?;
-        Ok(Self { database, client, schema, url, server })
+        Ok(Self { database, client, schema, server })
     }
 
     /// An engine on the bench's schema with its types declared.
@@ -68,26 +68,6 @@ impl Place {
     pub(crate) async fn number(&self, text: &str) -> Result<f64, BenchError> {
         let text = text.replace("{schema}", &self.schema.quoted());
         Ok(self.client.query_one(&text, &[]).await?.try_get(0)?)
-    }
-
-    /// A connection of its own that calls `woken` for each notification.
-    pub(crate) async fn listen(
-        &self,
-        woken: impl Fn() -> bool + Send + 'static,
-    ) -> Result<(Client, tokio::task::JoinHandle<()>), BenchError> {
-        let config: tokio_postgres::Config = self.url.parse()?;
-        let (client, mut connection) = config.connect(tokio_postgres::NoTls).await?;
-        let driver = tokio::spawn(async move {
-            while let Some(Ok(message)) =
-                std::future::poll_fn(|context| connection.poll_message(context)).await
-            {
-                let told = matches!(message, tokio_postgres::AsyncMessage::Notification(_));
-                if told && !woken() {
-                    break;
-                }
-            }
-        });
-        Ok((client, driver))
     }
 
     /// Waits until a question is answered with no.

@@ -16,6 +16,7 @@ use super::fail::Failure;
 use super::logs::Format;
 use super::output::Output;
 use super::webhooks;
+use crate::database_url::DatabaseUrl;
 
 /// The options that every command takes.
 #[derive(Debug, clap::Args)]
@@ -23,7 +24,7 @@ use super::webhooks;
 pub(super) struct Global {
     /// Where PostgreSQL is: postgres://user:password@host:5432/database.
     #[arg(long, global = true, env = "DATABASE_URL", hide_env_values = true, value_name = "URL")]
-    pub(super) database_url: Option<String>,
+    pub(super) database_url: Option<DatabaseUrl>,
     /// The schema that Postrider lives in.
     #[arg(long, global = true, env = "POSTRIDER_SCHEMA", default_value = DEFAULT_SCHEMA)]
     #[arg(value_name = "NAME", hide_env_values = true)]
@@ -65,7 +66,7 @@ pub(super) struct Global {
 impl Global {
     /// The database that was named, if one was.
     pub(super) fn url(&self) -> Option<&str> {
-        self.database_url.as_deref().filter(|url| !url.is_empty())
+        self.database_url.as_deref().filter(|url| !url.trim().is_empty())
     }
 
     /// Whether `NO_COLOR` or the flag forbids colours.
@@ -84,23 +85,20 @@ pub(super) fn event_type(text: &str) -> Result<EventType, Invalid> {
     EventType::new(text)
 }
 
-/// Refuses what is neither a URL of PostgreSQL nor libpq's keys and values, such as `host=db`.
-pub(super) fn check_scheme(url: &str) -> Result<(), Failure> {
-    let begins = |scheme: &str| url.starts_with(scheme);
-    let is_key = |c: char| c.is_ascii_lowercase() || c == '_' || c.is_ascii_whitespace();
-    let has_keys = url.split_once('=').is_some_and(|(key, _)| key.chars().all(is_key));
-    if begins("postgres://") || begins("postgresql://") || has_keys {
-        return Ok(());
-    }
-    // The text itself may hold a password and is not repeated.
-    Err(Failure::usage("the database URL cannot be used: it does not begin with postgres://")
-        .hint("it looks like postgres://user:password@host:5432/database"))
+/// Replaces a usage error that would repeat a connection string, and with it a password.
+pub(super) fn misplaced_url(error: &clap::Error) -> Option<Failure> {
+    use clap::error::ContextKind::{InvalidArg, InvalidSubcommand};
+    let word = error.get(InvalidSubcommand).or(error.get(InvalidArg))?.to_string().to_lowercase();
+    (word.contains("password=") || (word.contains("://") && word.contains('@'))).then(|| {
+        Failure::usage("unexpected argument, not shown because it may contain a password")
+            .hint("a database is named with --database-url 'URL', or in DATABASE_URL")
+    })
 }
 
 /// What a command works with.
 #[derive(Debug)]
 pub(super) struct Context {
-    url: Option<String>,
+    url: DatabaseUrl,
     pub(super) schema: Schema,
     pub(super) output: Output,
     pub(super) config: Config,
@@ -112,13 +110,19 @@ impl Context {
     pub(super) fn new(global: Global, config: Config, pages: Pages) -> Self {
         let colors = !global.forbids_color() && std::io::stdout().is_terminal();
         let output = Output { json: global.json, colors };
-        Self { url: global.database_url, schema: global.schema, output, config, pages }
+        Self {
+            url: global.database_url.unwrap_or_default(),
+            schema: global.schema,
+            output,
+            config,
+            pages,
+        }
     }
 
     /// The same for another database.
-    pub(super) fn with_url(&self, url: String) -> Self {
+    pub(super) fn with_url(&self, url: DatabaseUrl) -> Self {
         Self {
-            url: Some(url),
+            url,
             schema: self.schema.clone(),
             output: self.output,
             config: self.config.clone(),
@@ -126,15 +130,15 @@ impl Context {
         }
     }
 
-    /// The database that was named.
+    /// The database that the URL or the `PG*` variables name.
     pub(super) fn database(&self) -> Result<Database, Failure> {
-        let Some(url) = self.url.as_deref().filter(|url| !url.is_empty()) else {
-            return Err(Failure::usage("no database was named").hint(
-                "set DATABASE_URL or give --database-url postgres://user:password@host/database",
-            ));
-        };
-        check_scheme(url)?;
-        Ok(Database::new(url)?.pool_size(2))
+        match self.url.database() {
+            Err(error) if error.field() == Some("url") => Err(Failure::from(error).hint(
+                "set DATABASE_URL or give --database-url postgres://user:password@host/database; \
+                 PGHOST, PGDATABASE and PGSERVICE work too",
+            )),
+            database => Ok(database?.pool_size(2)),
+        }
     }
 
     /// The door to administration.

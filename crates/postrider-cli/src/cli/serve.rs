@@ -17,12 +17,13 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
 use super::config::Config;
-use super::context::{Context, check_scheme};
+use super::context::Context;
 use super::fail::Failure;
 use super::logs;
 use super::signals::Signals;
 use super::web::WebArgs;
 use super::webhooks::WebhookArgs;
+use crate::database_url::DatabaseUrl;
 
 const AFTER_HELP: &str = "\
 Turns owed events into jobs, takes jobs of dead processes back, makes and drops
@@ -56,7 +57,7 @@ pub(super) struct Args {
     /// and metrics stay those of the first.
     #[arg(long, env = "POSTRIDER_ALSO_DATABASE_URL", hide_env_values = true, value_name = "URLS")]
     #[arg(value_delimiter = ' ')]
-    also_database_url: Vec<String>,
+    also_database_url: Vec<DatabaseUrl>,
 }
 
 /// How to run an engine.
@@ -75,7 +76,7 @@ pub(super) struct EngineArgs {
     /// The direct way to the same database, for the two connections that listen and lock, when
     /// DATABASE_URL leads through a pooler in transaction mode.
     #[arg(long, env = "POSTRIDER_SESSION_URL", hide_env_values = true, value_name = "URL")]
-    session_url: Option<String>,
+    session_url: Option<DatabaseUrl>,
     /// Where the panel and the API are served: HOST:PORT, or `off`. As long as no token was made
     /// they answer this machine alone. [default: 127.0.0.1:8340, if it is free]
     #[arg(long, env = "POSTRIDER_LISTEN", hide_env_values = true, value_name = "ADDRESS")]
@@ -169,15 +170,30 @@ impl EngineArgs {
         let Some(url) = self.session_url.as_deref().filter(|url| !url.is_empty()) else {
             return Ok(builder);
         };
-        check_scheme(url).map_err(|failure| failure.prefixed("--session-url: "))?;
-        Ok(builder.session_database(Database::new(url)?))
+        let database = Database::new(url).map_err(Failure::from);
+        Ok(builder.session_database(database.map_err(|error| error.prefixed("--session-url: "))?))
     }
+}
+
+/// Checks the further URLs before anything is started or migrated.
+fn other_databases(urls: &[DatabaseUrl]) -> Result<Vec<&DatabaseUrl>, Failure> {
+    let urls: Vec<_> = urls.iter().filter(|url| !url.trim().is_empty()).collect();
+    for url in &urls {
+        // Each word of `host=a dbname=b` would name a database of its own.
+        if !url.contains("://") && !url.starts_with("host=") {
+            return Err(Failure::usage("an entry does not begin with postgres://")
+                .hint("spaces separate the entries: use URLs, and write a space in one as %20"));
+        }
+        url.database()?;
+    }
+    Ok(urls)
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let signals = Signals::new();
     let Args { engine, webhooks, web, migrate, also_database_url } = &args;
-    let others: Vec<&String> = also_database_url.iter().filter(|url| !url.is_empty()).collect();
+    let others = other_databases(also_database_url)
+        .map_err(|error| error.prefixed("--also-database-url: "))?;
     if !others.is_empty() && engine.session_url.as_deref().is_some_and(|url| !url.is_empty()) {
         let message = "--session-url leads to one database, and --also-database-url names others";
         return Err(Failure::usage(message).hint("use --poll-only, or a `serve` for each of them"));

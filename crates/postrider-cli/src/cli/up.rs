@@ -15,6 +15,7 @@ use super::serve::{self, EngineArgs, Serving};
 use super::signals::Signals;
 use super::web::WebArgs;
 use super::webhooks::WebhookArgs;
+use crate::database_url::DatabaseUrl;
 
 const AFTER_HELP: &str = "\
 Starts PostgreSQL on 127.0.0.1 with a random password, installs the schema,
@@ -59,7 +60,7 @@ pub(super) async fn run(mut args: Args, context: &Context) -> Result<ExitCode, F
     eprintln!("starting PostgreSQL in {}", directory.display());
     let server = PrivateServer::start(options).await.map_err(not_started)?;
     let url = server.url();
-    let context = context.with_url(url.clone());
+    let context = context.with_url(DatabaseUrl::private(&server));
     let serving = match start(&mut args, &directory, &context).await {
         Ok(serving) => serving,
         Err(failure) => {

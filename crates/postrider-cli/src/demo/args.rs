@@ -31,7 +31,7 @@ found or something is set up wrongly, 3 the database does not answer.";
 pub(crate) struct Args {
     /// Database to work in, such as postgres://user:password@localhost/shop.
     #[arg(long, value_name = "URL", env = "DATABASE_URL", hide_env_values = true)]
-    pub(super) database_url: Option<String>,
+    pub(super) database_url: Option<crate::database_url::DatabaseUrl>,
     /// Events to record; the demo ends when all are handled [default: 2000, unhurried].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100_000_000))]
     pub(super) events: Option<u32>,

@@ -16,7 +16,7 @@ use tokio::process::{Child, Command};
 use super::failure::Failure;
 use super::place::Place;
 use super::view::View;
-use super::worker::{MASTER_KEY, READY};
+use super::worker::{APPLICATION_NAME, MASTER_KEY, READY};
 
 /// How long a worker may take to start on a busy machine.
 const START_MAX: Duration = Duration::from_secs(60);
@@ -81,11 +81,11 @@ impl Crew {
     /// Starts a process and waits until its engine runs.
     async fn spawn(&self, number: usize, life: u32) -> Result<Worker, Failure> {
         let name = format!("worker-{number}.{life}");
-        let program = std::env::current_exe()?;
-        let mut child = Command::new(program)
+        let mut command = Command::new(std::env::current_exe()?);
+        self.place.url().pass_to(&mut command);
+        let mut child = command
             .args(["demo", "--worker", &name, "--seed", &self.seed.to_string()])
-            // Not on the command line, where everybody could read the password.
-            .env("DATABASE_URL", self.place.url_for(&name))
+            .env(APPLICATION_NAME, self.place.application(&name))
             .env(MASTER_KEY, self.place.master_key())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

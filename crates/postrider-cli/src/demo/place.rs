@@ -18,6 +18,7 @@ use tokio_postgres::Client;
 use super::failure::Failure;
 use super::orders::{ROW_CHANGED, declared_types};
 use super::view::View;
+use crate::database_url::DatabaseUrl;
 
 /// The schema of Postrider. The SQL files name it, too.
 pub(super) const ENGINE_SCHEMA: &str = "postrider_demo";
@@ -28,7 +29,7 @@ const MARK: &str = "Made by `postrider demo`; dropped at its end.";
 
 /// The database of a run.
 pub(super) struct Place {
-    url: String,
+    url: DatabaseUrl,
     /// Names the connections of this run.
     run: String,
     /// Seals the secrets of the partners' endpoints.
@@ -74,7 +75,7 @@ impl Place {
     pub(super) async fn find(url: Option<&str>, keep: bool, view: &View) -> Result<Self, Failure> {
         let run = format!("postrider-demo-{}", &uuid::Uuid::new_v4().simple().to_string()[..8]);
         let (url, server) = match url {
-            Some(url) => (url.to_owned(), None),
+            Some(url) => (url.into(), None),
             None => {
                 view.tell("No database was named: looking for PostgreSQL on this machine.");
                 let server = PrivateServer::start(ServerOptions::new()).await?;
@@ -84,10 +85,11 @@ impl Place {
                     "Started a private PostgreSQL {version} (programs in {programs}); it is \
                      removed at the end."
                 ));
-                (server.url(), Some(server))
+                (DatabaseUrl::private(&server), Some(server))
             }
         };
-        let client = Database::new(&named(&url, &format!("{run}-control")))?.connect().await?;
+        let client =
+            url.database()?.with_application_name(format!("{run}-control")).connect().await?;
         Ok(Self {
             url,
             run,
@@ -115,10 +117,10 @@ impl Place {
             return Err(Failure::configuration(message, hint));
         }
         if self.private_url().is_none() {
-            let place = self.address();
+            let place = self.url.database()?.place();
             view.tell(&format!(
-                "Working in {place}, in two schemas of the demo's own: {ENGINE_SCHEMA} and \
-                 {SHOP_SCHEMA}."
+                "Working in the database {place}, in two schemas of the demo's own: \
+                 {ENGINE_SCHEMA} and {SHOP_SCHEMA}."
             ));
         }
         if !schemas.is_empty() {
@@ -141,12 +143,12 @@ impl Place {
 
     /// The database, for connections that are named after this run and `part`.
     pub(super) fn database(&self, part: &str) -> Result<Database, Failure> {
-        Ok(Database::new(&self.url_for(part))?)
+        Ok(self.url.database()?.with_application_name(self.application(part)))
     }
 
-    /// The URL for `part`, a process or a purpose.
-    pub(super) fn url_for(&self, part: &str) -> String {
-        named(&self.url, &self.application(part))
+    /// The URL, for the worker processes.
+    pub(super) fn url(&self) -> &DatabaseUrl {
+        &self.url
     }
 
     /// How the connections of `part` are called in `pg_stat_activity`.
@@ -167,20 +169,7 @@ impl Place {
     /// The URL when the server is the demo's own, for a person who wants to look at what was kept.
     pub(super) fn private_url(&self) -> Option<&str> {
         let is_private = self.server().is_some();
-        is_private.then_some(self.url.as_str())
-    }
-
-    /// Host and database without the password.
-    fn address(&self) -> String {
-        let config = self.url.parse::<tokio_postgres::Config>().unwrap_or_default();
-        let host = match config.get_hosts().first() {
-            Some(tokio_postgres::config::Host::Tcp(name)) => name.clone(),
-            #[cfg(unix)]
-            Some(tokio_postgres::config::Host::Unix(path)) => path.display().to_string(),
-            None => "localhost".into(),
-        };
-        let database = config.get_dbname().or(config.get_user()).unwrap_or("postgres");
-        format!("the database {database} on {host}")
+        is_private.then_some(&*self.url)
     }
 
     /// Ends what is left of this run's connections and drops the schemas, unless they are kept;
@@ -206,32 +195,9 @@ impl Place {
     }
 }
 
-/// The connection string with another `application_name`; the last one in it counts.
-fn named(url: &str, application: &str) -> String {
-    let is_url = url.starts_with("postgres://") || url.starts_with("postgresql://");
-    match (is_url, url.contains('?')) {
-        (true, true) => format!("{url}&application_name={application}"),
-        (true, false) => format!("{url}?application_name={application}"),
-        (false, _) => format!("{url} application_name={application}"),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn every_form_of_a_connection_string_takes_the_name() {
-        for url in [
-            "postgres://u:p@h:1/d",
-            "postgresql://h/d?sslmode=disable&application_name=x",
-            "host=h dbname=d application_name=x",
-        ] {
-            let config: tokio_postgres::Config = named(url, "run-1").parse().unwrap();
-            assert_eq!(config.get_application_name(), Some("run-1"), "{url}");
-            assert_eq!(config.get_dbname(), Some("d"), "{url}");
-        }
-    }
 
     #[test]
     fn the_mark_is_the_comment_that_the_schemas_get() {

@@ -27,6 +27,8 @@ use super::place::ENGINE_SCHEMA;
 pub(super) const READY: &str = "ready";
 /// Where a worker finds the key that opens the secrets of endpoints.
 pub(super) const MASTER_KEY: &str = "POSTRIDER_MASTER_KEY";
+/// The variable that names a worker's connections. Here it overrides the URL.
+pub(super) const APPLICATION_NAME: &str = "PGAPPNAME";
 /// How long a worker may be silent before its jobs go to others. Short, so that one sees it.
 pub(super) const LEASE: Duration = Duration::from_secs(3);
 /// Connections for handlers that are one statement each; they share them.
@@ -110,7 +112,8 @@ pub(super) async fn run(url: &str, name: &str, seed: u64) -> Result<bool, Failur
         .with_writer(std::io::stderr)
         .with_ansi(false)
         .try_init();
-    let database = Database::new(url)?.pool_size(POOL);
+    let application = std::env::var(APPLICATION_NAME).unwrap_or_else(|_| name.to_owned());
+    let database = Database::new(url)?.with_application_name(application).pool_size(POOL);
     let shop = Arc::new(Shop::open(&database, name, seed).await?);
     let mut builder = Engine::builder(database)
         .schema(Schema::new(ENGINE_SCHEMA)?)

@@ -121,7 +121,7 @@ async fn a_database_that_does_not_answer_and_a_url_that_is_none_have_exit_codes_
         let program = env!("CARGO_BIN_EXE_postrider");
         let output = Command::new(program)
             .args(["demo", "--database-url", url])
-            .env_remove("DATABASE_URL")
+            .env_clear()
             .output()
             .await
             .unwrap();

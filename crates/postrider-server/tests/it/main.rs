@@ -9,6 +9,7 @@ mod api;
 mod base_path;
 mod browser;
 mod cases_b34;
+mod connecting;
 mod database_roles;
 mod doctor;
 mod endpoints;

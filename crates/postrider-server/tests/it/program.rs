@@ -130,6 +130,9 @@ impl Program {
 /// The binary with `arguments` and nothing of this process's environment that could matter.
 pub(crate) fn command(arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_postrider"));
+    for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("PG")) {
+        command.env_remove(name);
+    }
     command
         .args(arguments)
         .env_remove("DATABASE_URL")

@@ -18,7 +18,10 @@ async fn it_starts_a_server_of_its_own_and_finds_the_data_again() {
     let directory = std::env::temp_dir().join(format!("postrider-up-{word}"));
     let arguments = ["up", "--json", "--data-dir", directory.to_str().unwrap()];
     for run in ["first", "second"] {
-        let mut up = Running::spawn(command(&arguments));
+        let mut up = command(&arguments);
+        // Meant for another server.
+        up.env("PGSSLMODE", "require").env("PGSERVICE", "production");
+        let mut up = Running::spawn(up);
         let line = up.wait_for("database_url").await;
         let ready: serde_json::Value = serde_json::from_str(&line).unwrap();
         let url = ready["database_url"].as_str().unwrap();

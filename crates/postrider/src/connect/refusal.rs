@@ -1,49 +1,99 @@
-//! Why there is no connection, said so that a person knows which part of the address is at fault.
+//! Explains a failed connection: whether the address, the login, TLS or the network is at fault.
 //!
-//! How it fails: it does not. Invariant: the password never appears.
+//! Invariant: the password never appears.
 
-use crate::{Database, Error, ErrorKind};
+use super::{misconfigured, tls};
+use crate::{Error, ErrorKind};
 
-impl Database {
-    /// Says which part of the address is at fault.
-    pub(crate) fn refused(&self, error: tokio_postgres::Error) -> Error {
-        let place = self.place();
-        if let Some(report) = error.as_db_error() {
-            let message =
-                format!("PostgreSQL at {place} refused the connection: {}", report.message());
-            let hint = match report.code().code() {
-                "3D000" => "create the database, or name another in the URL",
-                "28P01" | "28000" => "check the user and the password in the URL",
-                "53300" => "raise max_connections, or lower the pool sizes",
-                _ => "see the server's log",
-            };
-            return Error::from_report(crate::error::Report {
-                refused: true,
-                sqlstate: Some(report.code().code().to_owned()),
-                message,
-                hint: Some(hint.to_owned()),
-                column: None,
-                source: Some(error.into()),
-            });
-        }
-        let reason = std::error::Error::source(&error)
-            .map_or_else(|| error.to_string(), ToString::to_string);
-        if error.to_string().contains("TLS") {
-            let message = format!("TLS with PostgreSQL at {place} failed: {reason}");
-            return Error::new(ErrorKind::Configuration, message)
-                .with_hint("name its authority with sslrootcert, or choose another sslmode")
-                .with_source(error);
-        }
-        let message = format!("no PostgreSQL answers at {place}: {reason}");
-        Error::new(ErrorKind::Unreachable, message)
-            .with_hint("is the server running, and is the URL right?")
-            .with_source(error)
+const CHECK_SERVER: &str = "is the server running, and is the URL right?";
+
+pub(super) fn explain(place: &str, error: tokio_postgres::Error) -> Error {
+    if let Some(report) = error.as_db_error() {
+        let message = format!("PostgreSQL at {place} refused the connection: {}", report.message());
+        let hint = match report.code().code() {
+            "3D000" => "create the database, or name another in the URL",
+            "28000" if is_from_hba(&error) => "check sslmode, and the server's pg_hba.conf",
+            "28000" if report.message().contains("certificate") => {
+                "set sslcert and sslkey to a client certificate of this user"
+            }
+            "28P01" | "28000" => {
+                "check the user and the password in the URL, in PGPASSWORD or in ~/.pgpass"
+            }
+            "53300" => "raise max_connections, or lower the pool sizes",
+            _ => "see the server's log",
+        };
+        return Error::from_report(crate::error::Report {
+            refused: true,
+            sqlstate: Some(report.code().code().to_owned()),
+            message,
+            hint: Some(hint.to_owned()),
+            column: None,
+            source: Some(error.into()),
+        });
     }
-
-    /// The error for an attempt to connect that went on for too long.
-    pub(crate) fn silent(&self) -> Error {
-        let message = format!("no PostgreSQL answers at {}: it took too long", self.place());
-        Error::new(ErrorKind::Unreachable, message)
-            .with_hint("is the server running, and is the way to it open?")
+    if let Some((reason, hint)) = tls::explain(&error) {
+        let message = format!("TLS with PostgreSQL at {place} failed: {reason}");
+        return misconfigured(message, hint).with_source(error);
     }
+    let reason =
+        std::error::Error::source(&error).map_or_else(|| error.to_string(), ToString::to_string);
+    explain_reason(place, &reason).with_source(error)
+}
+
+/// The driver distinguishes these failures only by their text.
+fn explain_reason(place: &str, reason: &str) -> Error {
+    let (problem, hint) = match reason {
+        "password missing" => (
+            "asks for a password, and none was given",
+            "put the password in the URL, in PGPASSWORD or in ~/.pgpass",
+        ),
+        "server does not support TLS" => (
+            "does not offer TLS, which sslmode requires",
+            "enable TLS on the server, or change sslmode in the URL or in PGSSLMODE",
+        ),
+        "server did not use channel binding" => (
+            "does not use channel binding, which channel_binding requires",
+            "enable TLS and scram-sha-256 on the server, or use channel_binding=prefer",
+        ),
+        "unsupported authentication method" | "unsupported SASL mechanism" => (
+            "asks for an unsupported login method, such as GSSAPI or OAuth",
+            "allow scram-sha-256 or cert for this user in pg_hba.conf",
+        ),
+        "database does not allow writes" | "database is not read only" => {
+            return unsuitable(place, reason);
+        }
+        _ => return no_answer(place, reason),
+    };
+    misconfigured(format!("PostgreSQL at {place} {problem}"), hint)
+}
+
+/// Whether `pg_hba.conf` rejected the connection. Translated messages name the file too.
+pub(super) fn is_from_hba(error: &tokio_postgres::Error) -> bool {
+    error.as_db_error().is_some_and(|report| report.message().contains("pg_hba.conf"))
+}
+
+pub(super) fn no_answer(place: &str, reason: &str) -> Error {
+    Error::new(ErrorKind::Unreachable, format!("no PostgreSQL answers at {place}: {reason}"))
+        .with_hint(CHECK_SERVER)
+}
+
+pub(super) fn timed_out(place: &str) -> Error {
+    no_answer(place, "it took too long")
+        .with_hint("is the server running, and is the way to it open?")
+}
+
+/// The server has the wrong role, which a failover may change.
+pub(super) fn unsuitable(place: &str, reason: &str) -> Error {
+    Error::new(ErrorKind::Unreachable, format!("PostgreSQL at {place} cannot be used: {reason}"))
+        .with_hint("check the hosts and target_session_attrs")
+}
+
+/// One error for all hosts. A server that refused the login says more than those that are down.
+pub(super) fn of_all_hosts(mut errors: Vec<Error>) -> Error {
+    let refused = errors.iter().position(|error| error.kind() != ErrorKind::Unreachable);
+    if refused.is_some() || errors.len() == 1 {
+        return errors.swap_remove(refused.unwrap_or(0));
+    }
+    let messages: Vec<String> = errors.iter().map(ToString::to_string).collect();
+    Error::new(ErrorKind::Unreachable, messages.join("; ")).with_hint(CHECK_SERVER)
 }

@@ -1,131 +1,117 @@
-//! TLS to PostgreSQL, with the meaning that libpq gives to `sslmode` and `sslrootcert`.
+//! TLS to PostgreSQL, with the meaning that libpq gives to the `ssl…` parameters.
 //!
-//! How it fails: [`Error`] of kind `Configuration` for a root certificate that cannot be read.
-//! Invariants: `verify-full` checks the certificate and the host's name, `verify-ca` the
-//! certificate alone; `prefer` and `require` encrypt and check nothing, as everywhere with
-//! PostgreSQL, unless
-//! `sslrootcert` is given, which makes `require` check the certificate.
+//! Invariants: `verify-full` checks the certificate and the host name, `verify-ca` the certificate
+//! alone, and so does `require` when there is a root certificate. Other modes only encrypt.
 
+mod chain;
+mod files;
+mod names;
+mod revocation;
+mod verifier;
+mod x509;
+
+use std::error::Error as _;
 use std::sync::Arc;
 
-use rustls::client::WebPkiServerVerifier;
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{CryptoProvider, ring, verify_tls12_signature, verify_tls13_signature};
-use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::{
-    CertificateError, ClientConfig, DigitallySignedStruct, Error as TlsError, RootCertStore,
-    SignatureScheme,
-};
-use tokio_postgres_rustls::MakeRustlsConnect;
+use rustls::sign::SingleCertAndKey;
+use rustls::version::{TLS12, TLS13};
+use rustls::{AlertDescription, CertificateError, ClientConfig, RootCertStore};
+pub(super) use tokio_postgres_rustls::MakeRustlsConnect as Connector;
 
-use super::ssl_mode::SslAsked;
-use crate::{Error, ErrorKind};
+use self::verifier::Verifier;
+use super::parameters::Parameters;
+use crate::Error;
 
-/// The connector that a URL asks for.
-pub(super) fn connector(asked: &SslAsked) -> Result<MakeRustlsConnect, Error> {
-    let provider = Arc::new(ring::default_provider());
-    let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
+/// Reads the certificate files and builds the connector.
+pub(super) fn connector(parameters: &Parameters) -> Result<Connector, Error> {
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let mut versions = Vec::new();
+    if parameters.text("ssl_max_protocol_version") != Some("TLSv1.2") {
+        versions.push(&TLS13);
+    }
+    if parameters.text("ssl_min_protocol_version") != Some("TLSv1.3") {
+        versions.push(&TLS12);
+    }
+    let verifier = Verifier {
+        trust: files::trust(parameters)?,
+        checks_name: parameters.ssl_mode() == "verify-full",
+        algorithms: provider.signature_verification_algorithms,
+    };
+    let builder = ClientConfig::builder_with_provider(provider)
+        .with_protocol_versions(&versions)
+        .map_err(|_| {
+            let hint = "remove ssl_max_protocol_version";
+            parameters.invalid("ssl_min_protocol_version", "is above the maximum", hint)
+        })?
+        .dangerous()
+        .with_custom_certificate_verifier(Arc::new(verifier));
+    let mut config = match files::identity(parameters)? {
+        Some(key) => builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(key))),
+        None => builder.with_no_client_auth(),
+    };
+    config.enable_sni = parameters.number("sslsni") != Some(0);
+    if parameters.text("sslnegotiation") == Some("direct") {
+        config.alpn_protocols = vec![b"postgresql".to_vec()];
+    }
+    Ok(Connector::new(config))
+}
+
+/// For connections without TLS, so that all connections have one type. It trusts no server.
+pub(super) fn unused_connector() -> Connector {
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let builder = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .expect("the ring provider supports the default protocol versions");
-    let config = if asked.checks_host() {
-        builder.with_root_certificates(roots(asked)?).with_no_client_auth()
-    } else {
-        let inner = match asked.checks_certificate() {
-            true => Some(chain_verifier(asked, &provider)?),
-            false => None,
-        };
-        builder
-            .dangerous()
-            .with_custom_certificate_verifier(Arc::new(Lenient { inner, provider }))
-            .with_no_client_auth()
-    };
-    Ok(MakeRustlsConnect::new(config))
+    Connector::new(builder.with_root_certificates(RootCertStore::empty()).with_no_client_auth())
 }
 
-/// Whom to trust: the given file, or the authorities that browsers trust.
-fn roots(asked: &SslAsked) -> Result<RootCertStore, Error> {
-    let Some(path) = &asked.root else {
-        return Ok(webpki_roots::TLS_SERVER_ROOTS.iter().cloned().collect());
-    };
-    let unreadable = |problem: String| {
-        let message = format!("sslrootcert: `{path}` {problem}");
-        Error::new(ErrorKind::Configuration, message)
-            .with_field("sslrootcert")
-            .with_hint("name a file of certificates in PEM form")
-    };
-    let mut store = RootCertStore::empty();
-    let certificates = CertificateDer::pem_file_iter(path)
-        .map_err(|error| unreadable(format!("cannot be read: {error}")))?;
-    for certificate in certificates {
-        let certificate = certificate.map_err(|error| unreadable(format!("is no PEM: {error}")))?;
-        store
-            .add(certificate)
-            .map_err(|error| unreadable(format!("holds a bad certificate: {error}")))?;
-    }
-    if store.is_empty() {
-        return Err(unreadable("holds no certificate".to_owned()));
-    }
-    Ok(store)
-}
-
-fn chain_verifier(
-    asked: &SslAsked,
-    provider: &Arc<CryptoProvider>,
-) -> Result<Arc<WebPkiServerVerifier>, Error> {
-    WebPkiServerVerifier::builder_with_provider(Arc::new(roots(asked)?), Arc::clone(provider))
-        .build()
-        .map_err(|error| {
-            Error::new(ErrorKind::Configuration, "sslrootcert cannot be used").with_source(error)
-        })
-}
-
-/// Checks the certificate's chain or nothing, never the host's name.
-#[derive(Debug)]
-struct Lenient {
-    inner: Option<Arc<WebPkiServerVerifier>>,
-    provider: Arc<CryptoProvider>,
-}
-
-impl ServerCertVerifier for Lenient {
-    fn verify_server_cert(
-        &self,
-        end_entity: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        server_name: &ServerName<'_>,
-        ocsp_response: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, TlsError> {
-        let Some(inner) = &self.inner else { return Ok(ServerCertVerified::assertion()) };
-        match inner.verify_server_cert(end_entity, intermediates, server_name, ocsp_response, now) {
-            Err(TlsError::InvalidCertificate(
-                CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },
-            )) => Ok(ServerCertVerified::assertion()),
-            other => other,
+/// The reason and a hint, if TLS itself failed and not the network under it.
+pub(super) fn explain(error: &tokio_postgres::Error) -> Option<(String, &'static str)> {
+    use AlertDescription as Alert;
+    let cause = error.source()?.downcast_ref::<std::io::Error>()?.get_ref()?;
+    Some(match cause.downcast_ref::<rustls::Error>()? {
+        rustls::Error::InvalidCertificate(problem) => {
+            let (problem, hint) = explain_certificate(problem);
+            (format!("the server's certificate {problem}"), hint)
         }
-    }
+        rustls::Error::AlertReceived(
+            alert @ (Alert::UnknownCA
+            | Alert::BadCertificate
+            | Alert::CertificateExpired
+            | Alert::CertificateRevoked
+            | Alert::CertificateRequired),
+        ) => (
+            format!("the server rejected the client certificate ({alert:?})"),
+            "check sslcert, and the server's ssl_ca_file",
+        ),
+        other => (other.to_string(), "check the TLS versions and ciphers that the server allows"),
+    })
+}
 
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, TlsError> {
-        let algorithms = &self.provider.signature_verification_algorithms;
-        verify_tls12_signature(message, certificate, signature, algorithms)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, TlsError> {
-        let algorithms = &self.provider.signature_verification_algorithms;
-        verify_tls13_signature(message, certificate, signature, algorithms)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.provider.signature_verification_algorithms.supported_schemes()
-    }
+fn explain_certificate(problem: &CertificateError) -> (String, &'static str) {
+    use CertificateError as Problem;
+    let (problem, hint) = match problem {
+        Problem::UnknownIssuer | Problem::BadSignature => (
+            "is not signed by a trusted, valid authority",
+            "set sslrootcert to the authority's certificate; the default is ~/.postgresql/root.crt",
+        ),
+        Problem::NotValidForNameContext { expected, presented } => {
+            let problem = format!("is for {presented:?}, not for {:?}", expected.to_str());
+            return (problem, "connect by a name in the certificate, or use sslmode=verify-ca");
+        }
+        Problem::Expired | Problem::ExpiredContext { .. } => ("has expired", "renew it"),
+        Problem::NotValidYet | Problem::NotValidYetContext { .. } => {
+            ("is not valid yet", "check this machine's clock")
+        }
+        Problem::Revoked => ("or its authority was revoked", "replace the server's certificate"),
+        Problem::UnknownRevocationStatus => (
+            "is not covered by a current revocation list",
+            "put a complete, unexpired list of every authority in sslcrl or sslcrldir",
+        ),
+        other => {
+            let hint = "issue a version 3 server certificate with subjectAltName and SHA-256";
+            return (format!("cannot be used: {other}"), hint);
+        }
+    };
+    (problem.to_owned(), hint)
 }

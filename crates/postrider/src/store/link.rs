@@ -10,14 +10,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use deadpool_postgres::{Object, Pool, Transaction};
+use deadpool_postgres::Transaction;
 use futures_util::join;
 use tokio_postgres::types::Type;
 use tokio_postgres::{CancelToken, Client, GenericClient, Statement};
 
 use super::COMMIT;
 use super::guard::Guard;
-use crate::connect::{self, Settings};
+use crate::connect::{self, Object, Pool, Settings};
 use crate::record::call_on;
 use crate::{Database, Error, ErrorKind, TransactionError};
 

@@ -1,0 +1,57 @@
+//! A database URL as commands pass it around. Only the library parses it.
+//!
+//! Invariant: `Debug` shows nothing of it, since it may hold a password.
+
+use postrider::{Database, Error};
+use postrider_embedded::PrivateServer;
+
+/// A connection string. An empty one leaves everything to the `PG*` variables.
+#[derive(Clone, Default)]
+pub(crate) struct DatabaseUrl {
+    text: String,
+    is_private: bool,
+}
+
+impl DatabaseUrl {
+    /// The URL of a server that this program started. The user's `PG*` variables do not apply.
+    pub(crate) fn private(server: &PrivateServer) -> Self {
+        Self { text: server.url(), is_private: true }
+    }
+
+    pub(crate) fn database(&self) -> Result<Database, Error> {
+        match self.is_private {
+            true => Database::without_environment(&self.text),
+            false => Database::new(&self.text),
+        }
+    }
+
+    /// Hands the URL to a child in its environment: every user can read a command line.
+    pub(crate) fn pass_to(&self, command: &mut tokio::process::Command) {
+        command.env("DATABASE_URL", &self.text);
+        for (name, _) in std::env::vars_os() {
+            if self.is_private && name.as_encoded_bytes().starts_with(b"PG") {
+                command.env_remove(name);
+            }
+        }
+    }
+}
+
+impl From<&str> for DatabaseUrl {
+    fn from(text: &str) -> Self {
+        Self { text: text.to_owned(), is_private: false }
+    }
+}
+
+impl std::ops::Deref for DatabaseUrl {
+    type Target = str;
+
+    fn deref(&self) -> &str {
+        &self.text
+    }
+}
+
+impl std::fmt::Debug for DatabaseUrl {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("DatabaseUrl").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,100 @@
+//! Opens a connection: tries each host in turn, each within the connect timeout.
+//!
+//! Invariants: password and certificate files are read for every connection, so they can be
+//! replaced while the program runs; only `allow` and `prefer` fall back to plain text.
+
+use std::sync::Arc;
+
+use tokio_postgres::config::SslMode;
+use tokio_postgres::tls::MakeTlsConnect;
+use tokio_postgres::{CancelToken, Client, Config, Socket};
+
+use super::hosts::Host;
+use super::target::Target;
+use super::{only_text, refusal, tls, warn_once};
+use crate::{Database, Error, ErrorKind};
+
+type TlsStream = <tls::Connector as MakeTlsConnect<Socket>>::Stream;
+pub(super) type Connection = tokio_postgres::Connection<Socket, TlsStream>;
+
+impl Database {
+    /// Connects to the first suitable host.
+    pub(super) async fn dial(&self) -> Result<(Client, Connection), Error> {
+        let mut hosts: Vec<&Host> = self.target.hosts.iter().collect();
+        if self.target.balances_load() {
+            hosts.sort_by_cached_key(|_| uuid::Uuid::new_v4());
+        }
+        let mut errors = Vec::new();
+        for host in hosts {
+            // A host may accept the connection and then stay silent.
+            let attempt = Box::pin(self.dial_host(host));
+            match tokio::time::timeout(self.target.connect_timeout(), attempt).await {
+                Ok(Ok(connected)) => return Ok(connected),
+                Ok(Err(error)) => errors.push(error),
+                Err(_) => errors.push(refusal::timed_out(&self.target.place(host))),
+            }
+        }
+        Err(refusal::of_all_hosts(errors))
+    }
+
+    async fn dial_host(&self, host: &Host) -> Result<(Client, Connection), Error> {
+        let place = self.target.place(host);
+        let (mut config, tls) = read_files(&self.target, host).await?;
+        config.application_name(&self.application_name);
+        let (client, mut connection) =
+            log_in(config, tls, &place).await.map_err(|error| refusal::explain(&place, error))?;
+        if let Some(role @ ("primary" | "standby")) =
+            self.target.parameters.text("target_session_attrs")
+        {
+            let in_recovery = tokio::select! {
+                row = only_text(&client, include_str!("../../sql/session/in_recovery.sql")) => row?,
+                _ = &mut connection => return Err(refusal::no_answer(&place, "connection closed")),
+            };
+            if (in_recovery.as_deref() == Some("t")) != (role == "standby") {
+                return Err(refusal::unsuitable(&place, &format!("it is not a {role}")));
+            }
+        }
+        Ok((client, connection))
+    }
+
+    /// Sends a cancel request. The token knows its host; all TCP hosts share their TLS settings.
+    pub(super) async fn send_cancel(&self, token: CancelToken) -> Result<(), Error> {
+        let tls = match self.target.hosts.iter().find(|host| !host.is_socket()) {
+            Some(host) => read_files(&self.target, host).await?.1,
+            None => tls::unused_connector(),
+        };
+        Ok(token.cancel_query(tls).await?)
+    }
+}
+
+async fn read_files(target: &Arc<Target>, host: &Host) -> Result<(Config, tls::Connector), Error> {
+    let (target, host) = (Arc::clone(target), host.clone());
+    let read = tokio::task::spawn_blocking(move || Ok((target.config(&host), target.tls(&host)?)));
+    read.await.map_err(|error| {
+        Error::new(ErrorKind::Unreachable, "connecting was interrupted").with_source(error)
+    })?
+}
+
+/// Logs in. Where TLS is optional and stands in the way, tries again without it, as libpq does.
+async fn log_in(
+    mut config: Config,
+    tls: tls::Connector,
+    place: &str,
+) -> Result<(Client, Connection), tokio_postgres::Error> {
+    let first = match config.connect(tls).await {
+        Err(error) if config.get_ssl_mode() == SslMode::Prefer => error,
+        result => return result,
+    };
+    let tls_problem = tls::explain(&first);
+    if tls_problem.is_none() && !refusal::is_from_hba(&first) {
+        return Err(first);
+    }
+    match (config.ssl_mode(SslMode::Disable).connect(tls::unused_connector()).await, tls_problem) {
+        (Err(second), _) if refusal::is_from_hba(&second) || second.code().is_none() => Err(first),
+        (Ok(connected), Some((reason, _))) => {
+            warn_once(format!("the connection to {place} is not encrypted; TLS failed: {reason}"));
+            Ok(connected)
+        }
+        (result, _) => result,
+    }
+}

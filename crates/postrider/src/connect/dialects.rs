@@ -1,0 +1,121 @@
+//! Parameters that other drivers, ORMs and poolers add to a URL, in libpq's terms.
+//!
+//! Invariant: a parameter that asks for security is translated or refused, never ignored.
+
+use super::keywords::{self, KEYWORDS, SSL_MODES};
+use super::syntax::Pair;
+
+/// What a foreign parameter means here.
+pub(super) enum Meaning {
+    /// Another name for this keyword.
+    Alias(&'static str),
+    /// This keyword with this value.
+    Setting(&'static str, &'static str),
+    /// At least this `sslmode`.
+    MinimumSslMode(&'static str),
+    /// Tunes the other driver only.
+    Irrelevant,
+    /// Has no effect although the user may expect one; with advice.
+    Ignored(&'static str),
+    /// Cannot be honoured; with advice.
+    Refused(&'static str),
+}
+
+/// Names, in the form of [`normalize`], that tune another driver or its pool.
+const IRRELEVANT: &[&str] = &[
+    // Prisma
+    "pgbouncer connectionlimit pooltimeout sockettimeout statementcachesize",
+    "maxconnectionlifetime maxidleconnectionlifetime",
+    // Supabase, Vercel, node-postgres
+    "supa workaround poolmode uselibpqcompat",
+    // pgx, lib/pq
+    "poolmaxconns poolminconns poolminidleconns poolmaxconnlifetime poolmaxconnlifetimejitter",
+    "poolmaxconnidletime poolhealthcheckperiod defaultqueryexecmode statementcachecapacity",
+    "statementcachemode descriptioncachecapacity prefersimpleprotocol binaryparameters",
+    // JDBC
+    "preparethreshold preparedstatementcachequeries preparedstatementcachesizemib",
+    "preferquerymode rewritebatchedinserts defaultrowfetchsize stringtype tcpkeepalive autosave",
+    "logintimeout assumeminserverversion loggerlevel binarytransfer hostrecheckseconds",
+    "characterencoding useunicode",
+    // SQLAlchemy, Rails, Doctrine, Ecto
+    "preparedstatementcachesize asyncfallback pool poolsize preparedstatements encoding",
+    "reconnect checkouttimeout serverversion charset",
+];
+
+/// Drivers spell one name as `sslMode`, `ssl-mode` and `ssl_mode`.
+fn normalize(name: &str) -> String {
+    name.replace(['_', '-'], "").to_ascii_lowercase()
+}
+
+/// The meaning of a parameter, or `None` if no known driver has it.
+pub(super) fn translate(name: &str, value: &str) -> Option<Meaning> {
+    use Meaning::{Alias, Ignored, Irrelevant, MinimumSslMode, Refused, Setting};
+    let (name, value) = (normalize(name), value.to_ascii_lowercase());
+    Some(match (name.as_str(), value.as_str()) {
+        ("ssl" | "requiressl", "true" | "1") | ("ssl" | "sslmode", "no-verify") => {
+            MinimumSslMode("require")
+        }
+        ("ssl" | "requiressl", "false" | "0") => Irrelevant,
+        ("ssl", mode) if keywords::strictness(mode).is_some() => {
+            MinimumSslMode(SSL_MODES[keywords::strictness(mode)?])
+        }
+        ("sslaccept", "strict") => MinimumSslMode("verify-full"),
+        ("sslaccept", "accept_invalid_certs")
+        | ("sslfactory", "org.postgresql.ssl.nonvalidatingfactory")
+        | ("sslfactory", "org.postgresql.ssl.libpqfactory") => Irrelevant,
+        ("ssl" | "requiressl" | "sslaccept" | "sslfactory" | "sslhostnameverifier", _) => {
+            Refused("configure TLS with sslmode and sslrootcert")
+        }
+        ("sslidentity", _) => {
+            Refused("convert the file with `openssl pkcs12 -nodes`, and set sslcert and sslkey")
+        }
+        ("socketfactory" | "cloudsqlinstance", _) => {
+            Refused("run the provider's proxy, and connect to its port or socket")
+        }
+        ("targetservertype", "primary" | "master") => Setting("target_session_attrs", "read-write"),
+        ("targetservertype", "secondary" | "slave") => Setting("target_session_attrs", "read-only"),
+        ("targetservertype", _) | ("schema" | "currentschema" | "searchpath", "public") => {
+            Irrelevant
+        }
+        ("loadbalancehosts", "true") => Setting("load_balance_hosts", "random"),
+        ("loadbalancehosts", "false") => Setting("load_balance_hosts", "disable"),
+        ("schema" | "currentschema" | "searchpath", _) => Ignored(
+            "Postrider's schema is set with --schema, a search path with \
+             options=-csearch_path%3DNAME",
+        ),
+        (
+            "timezone" | "statementtimeout" | "locktimeout" | "idleintransactionsessiontimeout",
+            _,
+        ) => Ignored("pass server settings as options=-cNAME%3DVALUE"),
+        ("username", _) => Alias("user"),
+        ("database", _) => Alias("dbname"),
+        ("sslca", _) => Alias("sslrootcert"),
+        ("keepalivesretries", _) => Alias("keepalives_count"),
+        _ if IRRELEVANT.iter().flat_map(|names| names.split(' ')).any(|known| known == name) => {
+            Irrelevant
+        }
+        _ => Alias(KEYWORDS.iter().find(|(keyword, ..)| normalize(keyword) == name)?.0),
+    })
+}
+
+/// In a JDBC URL, `ssl=true` without `sslmode` verifies the server. For libpq it only encrypts.
+pub(super) fn with_jdbc_tls(mut pairs: Vec<Pair>) -> Vec<Pair> {
+    let is_decided = pairs.iter().any(|(name, value)| {
+        normalize(name) == "sslmode"
+            || (name == "sslfactory" && value.ends_with(b".NonValidatingFactory"))
+    });
+    for (name, value) in &mut pairs {
+        if !is_decided && name == "ssl" && value.eq_ignore_ascii_case(b"true") {
+            *value = b"verify-full".to_vec();
+        }
+    }
+    pairs
+}
+
+/// Whether the text looks like `Host=db;Username=app`.
+pub(super) fn uses_semicolons(text: &str) -> bool {
+    let Some((first, rest)) = text.split_once(';') else { return false };
+    let Some((name, value)) = first.split_once('=') else { return false };
+    // In libpq's form, a semicolon can be part of a password or of a quoted value.
+    name.trim() != "password" && !value.contains(['=', '\'']) && rest.contains('=')
+}

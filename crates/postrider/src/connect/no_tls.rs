@@ -1,0 +1,22 @@
+//! Replaces the module `tls` in a build without the feature: URLs that require TLS are refused.
+
+pub(super) use tokio_postgres::NoTls as Connector;
+
+use super::parameters::Parameters;
+use crate::Error;
+
+pub(super) fn connector(parameters: &Parameters) -> Result<Connector, Error> {
+    if parameters.requires_tls() {
+        let problem = "asks for TLS, which this build cannot do";
+        return Err(parameters.invalid("sslmode", problem, "build with the feature `tls`"));
+    }
+    Ok(Connector)
+}
+
+pub(super) fn unused_connector() -> Connector {
+    Connector
+}
+
+pub(super) fn explain(_: &tokio_postgres::Error) -> Option<(String, &'static str)> {
+    None
+}

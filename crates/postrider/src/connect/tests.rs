@@ -1,0 +1,168 @@
+//! Connection strings and variables, from the text to the driver's configuration.
+
+use std::time::Duration;
+
+use proptest::prelude::*;
+use tokio_postgres::config::SslMode;
+
+use super::environment::Environment;
+use super::keywords::KEYWORDS;
+use super::parameters::Parameters;
+use super::target::Target;
+use crate::{Database, ErrorKind};
+
+fn environment(variables: &str) -> Environment {
+    let pairs = variables.split(' ').filter_map(|pair| pair.split_once('='));
+    let variables = pairs.map(|(name, value)| (name.to_owned(), value.into())).collect();
+    Environment { variables, home: None }
+}
+
+fn resolved(text: &str, variables: &str) -> String {
+    let parameters = Parameters::resolve(text, &environment(variables)).expect(text);
+    let show = |name| Some(format!("{name}={}", parameters.text(name)?));
+    KEYWORDS.iter().filter_map(|(name, ..)| show(name)).collect::<Vec<_>>().join("|")
+}
+
+#[test]
+fn strings_are_read_as_libpq_reads_them() {
+    for (text, expected) in [
+        ("postgresql://u:p%40%2f@h:1/d", "host=h|port=1|dbname=d|user=u|password=p@/"),
+        ("postgres://@%68:/?", "host=h"),
+        ("postgres://u@", "user=u"),
+        ("postgres://:1/", "port=1"),
+        ("postgres://[::1]:1,b,[::2]/d", "host=::1,b,::2|port=1,,|dbname=d"),
+        ("postgres://%2frun%2Fpg/d", "host=/run/pg|dbname=d"),
+        ("postgres://h:1/d?host=/sql/a:b:c&p%6frt=2", "host=/sql/a:b:c|port=2|dbname=d"),
+        ("postgres://h:1/d?user=a@b&password=c+d", "host=h|port=1|dbname=d|user=a@b|password=c+d"),
+        ("postgres://h/a@b", "host=h|dbname=a@b"),
+        ("postgres://u:p@h:1/a@b", "host=h|port=1|dbname=a@b|user=u|password=p"),
+        ("postgres://u:p@h?application_name=a@b", "host=h|user=u|password=p|application_name=a@b"),
+        ("postgres://h?ssl=true", "host=h|sslmode=require"),
+        ("postgres://h?sslrootcert=system", "host=h|sslmode=verify-full|sslrootcert=system"),
+        ("host = h\n\tdbname='a  b' sslmode='require'", "host=h|dbname=a  b|sslmode=require"),
+        (r"user='a\'b\\' password=c\ d;e=://f\ ", r"user=a'b\|password=c d;e=://f "),
+        ("host=a host=b user='' dbname=", "host=b"),
+    ] {
+        assert_eq!(resolved(text, ""), expected, "{text}");
+    }
+}
+
+#[test]
+fn pasted_urls_and_those_of_other_drivers_are_accepted() {
+    for (text, expected) in [
+        ("\u{feff} postgres://h/d\r\n", "host=h|dbname=d"),
+        ("\"postgres://h/d\"\n", "host=h|dbname=d"),
+        ("'host=h'", "host=h"),
+        ("postgres://u:a/b?c#d%e=@h", "host=h|user=u|password=a/b?c#d%e="),
+        ("postgres://h?pgbouncer=true&connection_limit=1&schema=app", "host=h"),
+        ("postgres://h?pool_max_conns=4&supa=base-pooler.x", "host=h"),
+        ("postgres://h?options=endpoint=e", "host=h|options=endpoint=e"),
+        ("postgres://h?sslaccept=strict&sslmode=require", "host=h|sslmode=verify-full"),
+        ("postgres://h?sslmode=verify-full&ssl=true", "host=h|sslmode=verify-full"),
+        ("postgres://h?sslmode=no-verify", "host=h|sslmode=require"),
+        ("postgresql+asyncpg://h?ssl=verify-ca", "host=h|sslmode=verify-ca"),
+        ("postgresql+psycopg://?host=a:1&host=b:2", "host=a,b|port=1,2"),
+        ("jdbc:postgresql://h?ssl=true&password=a+b", "host=h|password=a b|sslmode=verify-full"),
+        ("jdbc:postgresql://h?ssl=true&sslMode=REQUIRE", "host=h|sslmode=require"),
+        ("jdbc:postgresql://h?ApplicationName=a&prepareThreshold=0", "host=h|application_name=a"),
+        ("host=h keepalives_retries=2", "host=h|keepalives_count=2"),
+    ] {
+        assert_eq!(resolved(text, ""), expected, "{text}");
+    }
+}
+
+#[test]
+fn variables_supply_only_what_the_string_leaves_out() {
+    for (text, variables, expected) in [
+        ("", "PGHOST=h PGPASSWORD=a@%41 PGSSLMODE=", "host=h|password=a@%41"),
+        ("postgres://u@h", "PGHOST=x PGPORT=1 PGUSER=x", "host=h|port=1|user=u"),
+        ("host=h user='' sslmode=disable", "PGUSER=x PGSSLMODE=bad", "host=h|sslmode=disable"),
+        ("host=h", "PGREQUIRESSL=1", "host=h|sslmode=require"),
+    ] {
+        assert_eq!(resolved(text, variables), expected, "{text}");
+    }
+}
+
+#[test]
+fn refusals_name_the_cause_and_no_part_of_the_password() {
+    for (text, variables, expected) in [
+        ("", "PGUSER=u", "no database was named"),
+        ("postgres://:@:/", "", "no database was named"),
+        ("postgres://u:x@Geheim@h/d", "", "%40"),
+        ("postgres://u:x@Geheim/9@h/d", "", "%40"),
+        ("postgres://u:x@Geheim?Geheim=1@h/d", "", "%40"),
+        ("postgres://u:Geheim/d", "", "`port` in the database URL"),
+        ("postgres://u%3AGeheim%40h/d", "", "`host` in the database URL"),
+        ("postgres://u:Geheim@[::1/d", "", "IPv6"),
+        ("postgres://u:Geheim%00@h", "", "NUL"),
+        ("postgres://u:Geheim@h?sslmod=require", "", "unknown parameter `sslmod`"),
+        ("postgres://h?password=a&Geheim=b", "", "%26"),
+        ("postgres://h?password=a&Geheim", "", "%26"),
+        ("postgres://h/d&password=Geheim", "", "separators"),
+        ("password=a Geheim", "", "quote"),
+        ("password=a Geheim=b", "", "quote"),
+        ("password='Geheim", "", "not closed"),
+        ("user= password=Geheim", "", "empty value"),
+        ("service= password=Geheim", "", "empty value"),
+        ("", "PGDATABASE=postgres://u:Geheim@h", "`dbname` in PGDATABASE"),
+        ("Host=h;User ID=u;Password=Geheim", "", "Npgsql"),
+        ("psql 'postgres://u:Geheim@h'", "", "shell command"),
+        ("u:Geheim@h/d?a=b", "", "does not begin with postgres://"),
+        ("prisma+postgres://h?api_key=Geheim", "", "direct URL"),
+        ("host=h", "PGSSLMODE=on", "`sslmode` in PGSSLMODE"),
+        ("host=h sslmode=", "", "verify-full"),
+        ("host=h sslrootcert=system sslmode=require", "", "too weak"),
+        ("host=h sslnegotiation=direct", "", "too weak"),
+        ("host=h gssencmode=require", "", "verify-full"),
+        ("host=h require_auth=!password", "", "channel_binding=require"),
+        ("host=h require_auth=md5 channel_binding=require", "", "cannot be enforced"),
+        ("host=h require_auth=md5,!gss", "", "invalid value"),
+        ("host=/run requirepeer=postgres", "", "not supported"),
+        ("host=h sslidentity=a.p12", "", "sslkey"),
+        ("host=a,b port=1,2,3", "", "number of hosts"),
+        ("host=h connect_timeout=5s", "", "integer"),
+    ] {
+        let error = Database::in_environment(text, &environment(variables)).expect_err(text);
+        let shown = format!("{error:?}");
+        assert_eq!(error.kind(), ErrorKind::Configuration, "{text}");
+        assert!(shown.contains(expected) && !shown.contains("Geheim"), "{text}: {shown}");
+    }
+}
+
+#[test]
+fn the_driver_gets_the_parameters_in_its_own_units() {
+    let text = "postgres://u:%ff@%2frun?sslmode=require&tcp_user_timeout=1500&keepalives_idle=7\
+                &keepalives_count=500&connect_timeout=0\
+                &require_auth=scram-sha-256&channel_binding=require";
+    let target = Target::new(text, &Environment::default()).unwrap();
+    let config = target.config(&target.hosts[0]);
+    assert_eq!(config.get_password(), Some(&[0xff][..]));
+    assert_eq!(config.get_dbname(), Some("u"));
+    assert_eq!(config.get_ssl_mode(), SslMode::Disable, "sockets have no TLS");
+    assert_eq!(config.get_tcp_user_timeout(), Some(&Duration::from_millis(1500)));
+    assert_eq!(config.get_keepalives_idle(), Duration::from_secs(7));
+    assert_eq!(config.get_keepalives_retries(), Some(127));
+    assert_eq!(config.get_connect_timeout(), Some(&Duration::from_secs(10)));
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(2000))]
+
+    #[test]
+    fn an_unescaped_password_never_reaches_a_host_name_or_a_message(
+        password in r"(Zq|Zq|1|[@/?:]|[#&=%,; '\\\[\]é]){1,8}",
+    ) {
+        for text in [
+            format!("postgres://u:{password}@h/d?sslmode=disable"),
+            format!("postgres://u:{password}@h:1"),
+            format!("postgres://h:1/d?user=u&password={password}"),
+            format!("host=h password={password} user=u"),
+        ] {
+            let result = Database::without_environment(&text);
+            prop_assert!(!format!("{result:?}").contains("Zq"), "{text}: {result:?}");
+            if let Ok(database) = result {
+                prop_assert!(database.target.hosts.iter().all(|host| host.name == "h"), "{text}");
+            }
+        }
+    }
+}

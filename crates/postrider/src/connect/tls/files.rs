@@ -1,0 +1,158 @@
+//! Loads root certificates, revocation lists and the client's certificate and key.
+//!
+//! Invariant: a file that is named for verifying the server must be usable. libpq skips some.
+
+use std::fmt::Display;
+use std::path::{Path, PathBuf};
+
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
+use rustls::sign::CertifiedKey;
+
+use super::revocation::RevocationList;
+use super::verifier::Trust;
+use super::x509::Certificate;
+use crate::Error;
+use crate::connect::environment::{read_file, read_private_file};
+use crate::connect::parameters::Parameters;
+use crate::connect::{misconfigured, warn_once};
+
+/// A file and the parameter that it belongs to.
+struct File<'a>(&'static str, &'a Path);
+
+impl File<'_> {
+    fn error(&self, problem: impl Display) -> Error {
+        let message = format!("{}: `{}` cannot be read: {problem}", self.0, self.1.display());
+        misconfigured(message, "name a readable file in PEM format").with_field(self.0)
+    }
+
+    /// Returns at least one item.
+    fn read_pem<T: PemObject>(&self, item: &str) -> Result<Vec<T>, Error> {
+        let bytes = read_file(self.1).map_err(|error| self.error(error))?;
+        let items = T::pem_slice_iter(&bytes).collect::<Result<Vec<T>, _>>().ok();
+        let items = items.filter(|items| !items.is_empty());
+        items.ok_or_else(|| self.error(format!("it holds no {item}, or a malformed one")))
+    }
+}
+
+/// What the server is verified against, or `None` if the mode verifies nothing.
+pub(super) fn trust(parameters: &Parameters) -> Result<Option<Trust>, Error> {
+    let root = parameters.file("sslrootcert", ".postgresql/root.crt");
+    let mut trust = match (parameters.ssl_mode(), root) {
+        _ if parameters.text("sslrootcert") == Some("system") => system_roots(parameters)?,
+        (_, Some(path)) if parameters.requires_tls() => {
+            let (file, mut trust) = (File("sslrootcert", &path), Trust::empty());
+            for certificate in file.read_pem("certificate")? {
+                trust.add(certificate).map_err(|error| file.error(error))?;
+            }
+            trust
+        }
+        ("verify-full", _) => Trust::bundled(),
+        ("verify-ca", _) => {
+            let risk = "accepts the certificate of any public site; use verify-full";
+            warn_once(format!("sslmode=verify-ca without sslrootcert {risk}"));
+            Trust::bundled()
+        }
+        (mode, _) => {
+            let names = ["sslrootcert", "sslcrl", "sslcrldir"];
+            if let Some(name) = names.iter().find(|name| parameters.text(name).is_some()) {
+                warn_once(format!("`{name}` has no effect with sslmode={mode}; use verify-full"));
+            }
+            return Ok(None);
+        }
+    };
+    trust.revocations = revocation_lists(parameters)?;
+    Ok(Some(trust))
+}
+
+fn system_roots(parameters: &Parameters) -> Result<Trust, Error> {
+    let (mut trust, mut count) = (Trust::empty(), 0);
+    for certificate in rustls_native_certs::load_native_certs().certs {
+        count += usize::from(trust.add(certificate).is_ok());
+    }
+    if count == 0 {
+        let problem = "names the system's authorities, but none were found";
+        let hint = "install ca-certificates, or check SSL_CERT_FILE and SSL_CERT_DIR";
+        return Err(parameters.invalid("sslrootcert", problem, hint));
+    }
+    Ok(trust)
+}
+
+fn revocation_lists(parameters: &Parameters) -> Result<Vec<RevocationList>, Error> {
+    let paths: Vec<PathBuf> = match parameters.text("sslcrldir") {
+        None => parameters.file("sslcrl", ".postgresql/root.crl").into_iter().collect(),
+        Some(directory) => {
+            let named = parameters.text("sslcrl").map(PathBuf::from);
+            hashed_lists(Path::new(directory))?.into_iter().chain(named).collect()
+        }
+    };
+    let mut lists = Vec::new();
+    for path in &paths {
+        let file = File("sslcrl", path);
+        for der in file.read_pem::<CertificateRevocationListDer<'_>>("revocation list")? {
+            lists.push(RevocationList::parse(&der).map_err(|error| file.error(error))?);
+        }
+    }
+    Ok(lists)
+}
+
+/// The files that `openssl rehash` names `HASH.r0`, `HASH.r1` and so on.
+fn hashed_lists(directory: &Path) -> Result<Vec<PathBuf>, Error> {
+    let unusable = |problem: &dyn Display| {
+        let hint = "name a directory of revocation lists, prepared with `openssl rehash`";
+        File("sslcrldir", directory).error(problem).with_hint(hint)
+    };
+    let mut paths = Vec::new();
+    for entry in directory.read_dir().map_err(|error| unusable(&error))? {
+        let path = entry.map_err(|error| unusable(&error))?.path();
+        let number = path.extension().and_then(|extension| extension.to_str()?.strip_prefix('r'));
+        if number.is_some_and(|number| number.parse::<u32>().is_ok()) {
+            paths.push(path);
+        }
+    }
+    if paths.is_empty() { Err(unusable(&"it holds no revocation list")) } else { Ok(paths) }
+}
+
+/// The client certificate with its key, if there is one.
+pub(super) fn identity(parameters: &Parameters) -> Result<Option<CertifiedKey>, Error> {
+    let path = parameters.file("sslcert", ".postgresql/postgresql.crt");
+    let Some(path) = path.filter(|_| parameters.text("sslcertmode") != Some("disable")) else {
+        return Ok(None);
+    };
+    match read_identity(parameters, &path) {
+        // libpq goes on without a missing file, and a default one may be meant for another server.
+        Err(error) if !path.exists() || parameters.text("sslcert").is_none() => {
+            warn_once(format!("connecting without a client certificate: {error}"));
+            Ok(None)
+        }
+        result => result.map(Some),
+    }
+}
+
+fn read_identity(parameters: &Parameters, path: &Path) -> Result<CertifiedKey, Error> {
+    let file = File("sslcert", path);
+    let chain: Vec<CertificateDer<'static>> = file.read_pem("certificate")?;
+    let certificate = Certificate::parse(&chain[0]).map_err(|error| file.error(error))?;
+    let path = parameters.file("sslkey", ".postgresql/postgresql.key").ok_or_else(|| {
+        let hint = "set sslkey; if the file is the server's authority, as in Prisma's URLs, name \
+                    it in sslrootcert instead";
+        parameters.invalid("sslcert", "has no private key", hint)
+    })?;
+    let file = File("sslkey", &path);
+    let bytes = zeroize::Zeroizing::new(read_private_file(&path).map_err(|e| file.error(e))?);
+    if bytes.windows(9).any(|word| word == b"ENCRYPTED") {
+        let error = file.error("encrypted keys are not supported");
+        return Err(error.with_hint("decrypt the key: openssl pkey -in KEY -out NEW_KEY"));
+    }
+    let key = PrivateKeyDer::from_pem_slice(&bytes)
+        .ok()
+        .or_else(|| PrivateKeyDer::try_from(bytes.as_slice()).ok())
+        .and_then(|key| rustls::crypto::ring::sign::any_supported_type(&key).ok())
+        .ok_or_else(|| file.error("it holds no RSA, P-256, P-384 or Ed25519 private key"))?;
+    // rustls has this check too, but it rejects version 1 certificates.
+    if key.public_key().is_some_and(|public| *public != *certificate.public_key) {
+        let hint = "name the key that the certificate was issued for";
+        return Err(parameters.invalid("sslkey", "does not match the client certificate", hint));
+    }
+    Ok(CertifiedKey::new(chain, key))
+}
