@@ -170,7 +170,7 @@ impl EngineArgs {
         let Some(url) = self.session_url.as_deref().filter(|url| !url.is_empty()) else {
             return Ok(builder);
         };
-        let database = Database::new(url).map_err(Failure::from);
+        let database = Database::new(url).map_err(Failure::of_setting("session_url"));
         Ok(builder.session_database(database.map_err(|error| error.prefixed("--session-url: "))?))
     }
 }
@@ -193,6 +193,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let signals = Signals::new();
     let Args { engine, webhooks, web, migrate, also_database_url } = &args;
     let others = other_databases(also_database_url)
+        .map_err(Failure::of_setting("also_database_url"))
         .map_err(|error| error.prefixed("--also-database-url: "))?;
     if !others.is_empty() && engine.session_url.as_deref().is_some_and(|url| !url.is_empty()) {
         let message = "--session-url leads to one database, and --also-database-url names others";
@@ -206,6 +207,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
             Ok(engine) => serving.others.push(engine),
             Err(failure) => {
                 serving.shutdown().await;
+                let failure = Failure::of_setting("also_database_url")(failure);
                 return Err(failure.prefixed("--also-database-url: "));
             }
         }

@@ -148,6 +148,8 @@ async fn an_error_names_the_variable_that_caused_it() {
         ("POSTRIDER_LOG", "a=b=c"),
         ("POSTRIDER_CONFIG", "missing.toml"),
         ("POSTRIDER_MASTER_KEY", "short"),
+        ("POSTRIDER_SESSION_URL", "direct"),
+        ("POSTRIDER_ALSO_DATABASE_URL", "other"),
         ("POSTRIDER_WEBHOOK_ALLOW", "everything"),
     ] {
         let mut serve = program.command(&["serve"]);

@@ -35,14 +35,23 @@ impl Environment {
     }
 }
 
-/// Reads a file of limited size. Unicode text becomes UTF-8. Other content, such as a key in DER
-/// or a password in a code page, stays as it is.
+/// Decodes a password or service file. Text in a code page stays as it is, because libpq sends the
+/// bytes of a password unchanged.
+pub(super) fn decode(bytes: Vec<u8>) -> io::Result<Vec<u8>> {
+    match postrider_core::input::decode(&bytes) {
+        Ok(text) => Ok(text.into_bytes()),
+        Err(error) if bytes.contains(&0) => Err(io::Error::other(error)),
+        Err(_) => Ok(bytes),
+    }
+}
+
+/// Reads a file of limited size.
 pub(super) fn read_file(path: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     if File::open(path)?.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)? as u64 > MAX_FILE_BYTES {
         return Err(io::Error::other("it is larger than 16 MiB"));
     }
-    Ok(postrider_core::input::decode(&bytes).map_or(bytes, String::into_bytes))
+    Ok(bytes)
 }
 
 /// Reads a secret, unless other users have access to it. A file of root may be readable by its
@@ -61,4 +70,16 @@ pub(super) fn read_private_file(path: &Path) -> io::Result<Vec<u8>> {
         }
     }
     read_file(path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::decode;
+
+    #[test]
+    fn unicode_is_decoded_a_code_page_is_kept_and_a_mixture_is_refused() {
+        assert_eq!(decode(b"\xff\xfe\xeb\0\r\0".into()).unwrap(), "ë\n".as_bytes());
+        assert_eq!(decode(b"Zo\xeb\n".into()).unwrap(), b"Zo\xeb\n");
+        assert!(decode(b"[a]\n[\0b\0".into()).unwrap_err().to_string().contains("UTF-16"));
+    }
 }

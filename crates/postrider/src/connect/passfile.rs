@@ -4,7 +4,7 @@
 
 use std::path::Path;
 
-use super::environment::read_private_file;
+use super::environment::{decode, read_private_file};
 use super::warn_once;
 
 /// The password of the first line that matches host, port, database and user.
@@ -15,7 +15,7 @@ pub(super) fn look_up(path: &Path, wanted: [&str; 4]) -> Option<Vec<u8>> {
     let warn = |error: &std::io::Error| {
         warn_once(format!("the password file `{}` is ignored: {error}", path.display()));
     };
-    find(&read_private_file(path).inspect_err(warn).ok()?, wanted)
+    find(&read_private_file(path).and_then(decode).inspect_err(warn).ok()?, wanted)
 }
 
 fn find(contents: &[u8], wanted: [&str; 4]) -> Option<Vec<u8>> {

@@ -4,7 +4,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::environment::{Environment, read_file};
+use super::environment::{Environment, decode, read_file};
 use super::keywords::{self, Keyword};
 use super::misconfigured;
 use crate::Error;
@@ -41,7 +41,7 @@ pub(super) fn look_up(service: &str, environment: &Environment) -> Result<Vec<En
 }
 
 fn read_section(path: &Path, service: &str) -> Result<Option<Vec<Entry>>, Error> {
-    let contents = read_file(path).map_err(|error| {
+    let contents = read_file(path).and_then(decode).map_err(|error| {
         let message = format!("the service file `{}` cannot be read: {error}", path.display());
         misconfigured(message, "correct the file, or name another in PGSERVICEFILE")
     })?;

@@ -5,6 +5,7 @@
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
+use postrider_core::input::decode_pem;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
@@ -29,7 +30,8 @@ impl File<'_> {
     /// Returns at least one item.
     fn read_pem<T: PemObject>(&self, item: &str) -> Result<Vec<T>, Error> {
         let bytes = read_file(self.1).map_err(|error| self.error(error))?;
-        let items = T::pem_slice_iter(&bytes).collect::<Result<Vec<T>, _>>().ok();
+        let items =
+            T::pem_slice_iter(decode_pem(&bytes).as_bytes()).collect::<Result<Vec<T>, _>>().ok();
         let items = items.filter(|items| !items.is_empty());
         items.ok_or_else(|| self.error(format!("it holds no {item}, or a malformed one")))
     }
@@ -140,11 +142,12 @@ fn read_identity(parameters: &Parameters, path: &Path) -> Result<CertifiedKey, E
     })?;
     let file = File("sslkey", &path);
     let bytes = zeroize::Zeroizing::new(read_private_file(&path).map_err(|e| file.error(e))?);
-    if bytes.windows(9).any(|word| word == b"ENCRYPTED") {
+    let pem = zeroize::Zeroizing::new(decode_pem(&bytes));
+    if pem.contains("ENCRYPTED") {
         let error = file.error("encrypted keys are not supported");
         return Err(error.with_hint("decrypt the key: openssl pkey -in KEY -out NEW_KEY"));
     }
-    let key = PrivateKeyDer::from_pem_slice(&bytes)
+    let key = PrivateKeyDer::from_pem_slice(pem.as_bytes())
         .ok()
         .or_else(|| PrivateKeyDer::try_from(bytes.as_slice()).ok())
         .and_then(|key| rustls::crypto::ring::sign::any_supported_type(&key).ok())
