@@ -52,9 +52,9 @@ pub(super) fn compile(schema: &Value) -> Result<Vec<Rule>, Invalid> {
     };
     let compiler = Compiler { root: schema, rules: Vec::new(), work: &Cell::new(0) };
     let rules = compiler.whole(schema, &root)?;
-    let mut names = schema.as_object().into_iter().flat_map(Map::keys);
-    match names.find(|name| !keywords::is_known(name)) {
-        Some(name) if rules.is_empty() => Err(root.refused(format!(
+    let mut members = schema.as_object().into_iter().flatten();
+    match members.find(|(name, value)| !keywords::is_known(name, value)) {
+        Some((name, _)) if rules.is_empty() => Err(root.refused(format!(
             "`{name}` is not a keyword and the schema checks nothing; is this a JSON Schema?"
         ))),
         _ => Ok(rules),

@@ -13,7 +13,7 @@ const CHECKED: &str = "type enum const properties required dependentRequired dep
     anyOf oneOf not if then else $ref nullable";
 
 /// Annotations of the standard, of OpenAPI, and of editors and code generators.
-const ANNOTATIONS: &str = "$schema $vocabulary $id id $comment $defs definitions title description \
+const ANNOTATIONS: &str = "$schema $vocabulary $id $comment $defs definitions title description \
     default examples deprecated readOnly writeOnly contentEncoding contentMediaType contentSchema \
     example externalDocs discriminator xml components markdownDescription enumDescriptions \
     markdownEnumDescriptions enumNames deprecationMessage defaultSnippets errorMessage tsType \
@@ -45,14 +45,16 @@ fn lists(words: &str, keyword: &str) -> bool {
 }
 
 /// Whether the keyword is compiled, a known annotation, or marked as an extension.
-pub(super) fn is_known(keyword: &str) -> bool {
+pub(super) fn is_known(keyword: &str, value: &Value) -> bool {
     let is_extension = keyword.starts_with("x-") || keyword.starts_with("X-");
-    is_extension || lists(ANNOTATIONS, keyword) || lists(CHECKED, keyword)
+    // Draft 4 writes `$id` as `id`, which is also the most common name of a property.
+    let is_id = keyword == "id" && value.is_string();
+    is_extension || is_id || lists(ANNOTATIONS, keyword) || lists(CHECKED, keyword)
 }
 
 /// Accepts a keyword as an annotation, or says why it is probably a mistake.
 pub(super) fn check_annotation(keyword: &str, value: &Value) -> Result<(), String> {
-    if is_known(keyword) {
+    if is_known(keyword, value) {
         return Ok(());
     }
     if let Some((_, advice)) = UNSUPPORTED.iter().find(|(words, _)| lists(words, keyword)) {
@@ -60,7 +62,7 @@ pub(super) fn check_annotation(keyword: &str, value: &Value) -> Result<(), Strin
     }
     let guess = match misspelled(keyword) {
         Some(meant) => format!("did you mean `{meant}`?"),
-        None if ["type", "$ref", "enum", "properties"].iter().any(|k| value.get(k).is_some()) => {
+        None if CHECKED.split(' ').any(|checked| value.get(checked).is_some()) => {
             "does it belong under `properties`?".to_owned()
         }
         None => return Ok(()),
@@ -109,6 +111,9 @@ mod tests {
             (json!({"property": {}}), "did you mean `properties`"),
             (json!({"max": 3}), "`maximum`"),
             (json!({"type": "object", "amount": {"type": "number"}}), "under `properties`"),
+            (json!({"type": "object", "id": {"type": "integer"}}), "under `properties`"),
+            (json!({"type": "object", "amount": {"minimum": 0}}), "under `properties`"),
+            (json!({"id": 123, "title": "x", "metadata": {}}), "checks nothing"),
             (json!({"id": 7, "amount": 12}), "checks nothing"),
             (json!({"nullable": "yes"}), "true or false"),
             (json!({"exclusiveMinimum": true}), "needs `minimum`"),
