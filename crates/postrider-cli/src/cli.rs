@@ -173,7 +173,8 @@ pub fn main(pages: Pages) -> ExitCode {
             Cli::command().try_get_matches().err().unwrap_or(help).exit()
         }
         Err(error) => {
-            let failure = context::misplaced_url(&error).or_else(|| config.explain(&error));
+            let failure =
+                context::misplaced_url(&error, &config).or_else(|| config.explain(&error));
             return failure.unwrap_or_else(|| error.exit()).tell();
         }
     };
@@ -201,6 +202,7 @@ pub fn main(pages: Pages) -> ExitCode {
     if let Err(failure) = logs::start(&cli.global, collector.as_deref().filter(|_| delivers)) {
         return config.with_origin(failure).tell();
     }
+    config.warn_of_empty_variables();
     let context = Context::new(cli.global, config, pages);
     // One thread keeps the lines of `tail` in the order in which its jobs were claimed.
     let mut builder = match command {

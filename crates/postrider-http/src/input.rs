@@ -65,7 +65,7 @@ pub(super) async fn read(request: Request) -> Result<Bytes, Problem> {
 pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
     input::decode(body).and_then(|text| input::from_json(&text)).map_err(|error| {
         match error.field() {
-            Some(field) => Problem::invalid(field, error.to_string()),
+            Some(field) => Problem::invalid("body", error.to_string()).at(field),
             None => Problem::invalid("body", format!("body: {error}")),
         }
     })
@@ -111,7 +111,7 @@ fn query_problem(query: &str, cause: &str) -> Problem {
     };
     let is_number = problem.starts_with("invalid digit") || problem.starts_with("cannot parse int");
     let problem = if is_number { "expected an integer in the allowed range" } else { problem };
-    Problem::invalid(name, format!("{name}: {problem}"))
+    Problem::invalid("query", format!("{name}: {problem}")).at(name)
 }
 
 /// The variable parts of a path.
@@ -134,7 +134,8 @@ async fn path_problem(parts: &mut Parts, cause: String) -> Problem {
     let is_refused = |(_, value): &(&str, &str)| cause.ends_with(&format!("`{value}` to a `i64`"));
     match parameters.iter().flatten().find(is_refused) {
         Some((name, value)) => {
-            Problem::invalid(name, format!("{name}: found `{value}`, expected an integer"))
+            Problem::invalid("path", format!("{name}: found `{value}`, expected an integer"))
+                .at(name)
         }
         None => Problem::invalid("path", cause),
     }

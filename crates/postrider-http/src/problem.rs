@@ -38,6 +38,9 @@ pub(crate) struct Told {
     /// The field of the input that was refused.
     #[serde(skip_serializing_if = "Option::is_none")]
     field: Option<String>,
+    /// The place inside the body, query or path that cannot be read, such as `[2].subject`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    location: Option<String>,
     /// After how many seconds another try may do.
     #[serde(skip)]
     retry_after_s: Option<u64>,
@@ -53,6 +56,7 @@ impl Problem {
             detail: detail.into(),
             hint: None,
             field: None,
+            location: None,
             retry_after_s: None,
         }))
     }
@@ -96,6 +100,12 @@ impl Problem {
     /// Adds what to do.
     pub fn hint(mut self, hint: impl Into<String>) -> Self {
         self.0.hint = Some(hint.into());
+        self
+    }
+
+    /// Adds the place inside the body, query or path.
+    pub(crate) fn at(mut self, location: &str) -> Self {
+        self.0.location = Some(location.to_owned());
         self
     }
 

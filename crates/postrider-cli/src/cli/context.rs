@@ -12,7 +12,7 @@ use postrider::{DEFAULT_SCHEMA, Database, EventType, Glob, Invalid, Schema};
 use postrider_http::Pages;
 
 use super::config::Config;
-use super::fail::Failure;
+use super::fail::{Failure, may_hold_password};
 use super::logs::Format;
 use super::output::Output;
 use super::webhooks;
@@ -86,10 +86,15 @@ pub(super) fn event_type(text: &str) -> Result<EventType, Invalid> {
 }
 
 /// Replaces a usage error that would repeat a connection string, and with it a password.
-pub(super) fn misplaced_url(error: &clap::Error) -> Option<Failure> {
-    use clap::error::ContextKind::{InvalidArg, InvalidSubcommand};
-    let word = error.get(InvalidSubcommand).or(error.get(InvalidArg))?.to_string().to_lowercase();
-    (word.contains("password=") || (word.contains("://") && word.contains('@'))).then(|| {
+pub(super) fn misplaced_url(error: &clap::Error, config: &Config) -> Option<Failure> {
+    use clap::error::ContextKind::{InvalidArg, InvalidSubcommand, InvalidValue};
+    if let Some(value) = error.get(InvalidValue).map(ToString::to_string)
+        && may_hold_password(&value)
+    {
+        return Some(config.refusal(error).concealing(&value));
+    }
+    let word = error.get(InvalidSubcommand).or(error.get(InvalidArg))?.to_string();
+    may_hold_password(&word).then(|| {
         Failure::usage("unexpected argument, not shown because it may contain a password")
             .hint("a database is named with --database-url 'URL', or in DATABASE_URL")
     })

@@ -83,6 +83,12 @@ impl Failure {
         self
     }
 
+    /// Removes an argument from the message if it may contain a password.
+    pub(super) fn concealing(mut self, argument: &str) -> Self {
+        self.message = conceal(&self.message, argument);
+        self
+    }
+
     /// Puts words before the message.
     pub(super) fn prefixed(mut self, words: impl Display) -> Self {
         self.message = format!("{words}{}", self.message);
@@ -106,7 +112,13 @@ impl Failure {
     pub(super) fn tell(&self) -> ExitCode {
         let mut text = String::new();
         if !self.message.is_empty() {
-            text.push_str(&format!("error: {}\n", self.message));
+            // A database URL can end up in the place of any name or file.
+            let message = std::env::args_os().fold(self.message.clone(), |message, word| {
+                let word = word.to_string_lossy();
+                let flag = word.split_once('=').filter(|(name, _)| name.starts_with("--"));
+                conceal(&message, flag.map_or(&word, |(_, value)| value))
+            });
+            text.push_str(&format!("error: {message}\n"));
         }
         for hint in &self.hints {
             text.push_str(&format!("hint: {hint}\n"));
@@ -114,6 +126,18 @@ impl Failure {
         // Nobody is left to be told when standard error is closed.
         let _ = io::stderr().write_all(lines_for_terminal(&text).as_bytes());
         ExitCode::from(self.code)
+    }
+}
+
+/// Whether the text looks like a connection string with credentials.
+pub(super) fn may_hold_password(text: &str) -> bool {
+    text.to_lowercase().contains("password=") || (text.contains("://") && text.contains('@'))
+}
+
+fn conceal(message: &str, argument: &str) -> String {
+    match may_hold_password(argument) {
+        true => message.replace(argument, "(not shown: it may contain a password)"),
+        false => message.to_owned(),
     }
 }
 

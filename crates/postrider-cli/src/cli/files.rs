@@ -13,9 +13,10 @@ use super::fail::Failure;
 
 /// Reads a text file.
 pub(super) fn text(path: &Path) -> Result<String, Failure> {
-    File::open(path)
-        .and_then(input::read)
-        .map_err(|error| Failure::usage(format!("{} cannot be read: {error}", path.display())))
+    File::open(path).and_then(input::read).map_err(|error| {
+        let path = path.to_string_lossy();
+        Failure::usage(format!("{path} cannot be read: {error}")).concealing(&path)
+    })
 }
 
 /// Reads a JSON file.

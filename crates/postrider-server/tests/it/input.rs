@@ -92,7 +92,13 @@ async fn the_api_decodes_bodies_and_names_the_refused_field() {
             body => served.client.post(url).body(utf16(body)),
         };
         let (status, problem) = told(request.send().await.unwrap()).await;
-        assert_eq!((status, &problem["field"]), (StatusCode::BAD_REQUEST, &json!(field)));
+        let part = match body {
+            "" if path.contains('?') => "query",
+            "" => "path",
+            _ => "body",
+        };
+        assert_eq!((status, &problem["field"]), (StatusCode::BAD_REQUEST, &json!(part)));
+        assert_eq!(problem["location"].as_str().unwrap_or(part), field);
         let detail = problem["detail"].as_str().unwrap();
         assert!(detail.contains(field) && detail.contains(cause), "{problem}");
     }
@@ -159,4 +165,18 @@ async fn an_error_names_the_variable_that_caused_it() {
     let mut serve = command(&["serve", "--pool-size", "0"]);
     serve.env("POSTRIDER_POOL_SIZE", "10");
     end(serve).await.code(2).complains("--pool-size");
+}
+
+#[tokio::test]
+async fn an_empty_variable_beside_access_granted_in_the_file_is_warned_of() {
+    let program = Program::migrated().await;
+    let file = std::env::temp_dir().join(program.db.name());
+    std::fs::write(&file, "webhook_allow = ['127.0.0.1/32']").unwrap();
+    for (value, warns) in [("", true), ("[]", true), ("127.0.0.1/32", false)] {
+        let mut command = program.command(&["types", "list"]);
+        command.env("POSTRIDER_CONFIG", &file).env("POSTRIDER_WEBHOOK_ALLOW", value);
+        let ended = end(command).await.code(0);
+        assert_eq!(ended.err.contains("POSTRIDER_WEBHOOK_ALLOW is empty"), warns, "{ended:?}");
+    }
+    std::fs::remove_file(file).unwrap();
 }

@@ -11,7 +11,28 @@ use super::{Config, is_secret, keys};
 use crate::cli::fail::Failure;
 use crate::cli::{Cli, variables};
 
+/// The settings that widen access.
+const GUARDS: [&str; 4] = ["listen", "portal_frames", "webhook_allow", "webhook_ca_file"];
+
 impl Config {
+    /// Warns where an empty variable may be meant to withdraw access that the file grants.
+    pub(in crate::cli) fn warn_of_empty_variables(&self) {
+        for key in GUARDS.into_iter().filter(|key| self.value(key).is_some()) {
+            if let Some(arg) = keys(&Cli::command()).iter().find(|arg| arg.get_id() == key)
+                && let Some(name) = arg.get_env().filter(|name| std::env::var_os(name).is_some())
+                && variables::value_of(arg).is_none()
+                && let Some(origin) = self.origin(arg)
+            {
+                tracing::warn!(
+                    target: "postrider::config",
+                    "{} is empty and counts as not set, so {origin} applies; to clear the \
+                     setting, remove it from the file",
+                    name.display()
+                );
+            }
+        }
+    }
+
     /// Rewrites an error of clap if a variable or the file caused it.
     pub(in crate::cli) fn explain(&self, error: &clap::Error) -> Option<Failure> {
         let settings = keys(&Cli::command());
@@ -42,7 +63,9 @@ impl Config {
 
     /// Any error of clap as a failure, for a process that goes on running.
     pub(in crate::cli) fn refusal(&self, error: &clap::Error) -> Failure {
-        self.explain(error).unwrap_or_else(|| Failure::usage(error.to_string().trim()))
+        self.explain(error).unwrap_or_else(|| {
+            Failure::usage(error.to_string().trim_start_matches("error: ").trim())
+        })
     }
 
     /// Adds the origin to a failure that is marked with [`Failure::of_setting`].
