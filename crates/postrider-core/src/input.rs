@@ -130,6 +130,18 @@ pub fn is_printed_event(seq: Option<i64>, occurred_at: Option<&str>) -> Result<b
     Ok(seq.is_some())
 }
 
+/// Removes white space and a pair of quotes around the value of an environment variable.
+///
+/// `docker run --env-file` keeps quotes, and a secret made from a file keeps its byte-order mark.
+#[must_use]
+pub fn unquote(text: &str) -> &str {
+    let text = text.trim_start_matches('\u{FEFF}').trim();
+    let inside = |quote: char| {
+        text.strip_prefix(quote)?.strip_suffix(quote).filter(|inner| !inner.contains(quote))
+    };
+    inside('"').or_else(|| inside('\'')).unwrap_or(text).trim()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -4,7 +4,7 @@
 //! list, are not part of it. This holds for every argument that has `env`, without further code.
 
 use clap::{Arg, ArgAction};
-use postrider::input;
+use postrider::input::{self, unquote};
 
 /// The value of a variable, or `None` if it is unset or empty.
 pub(super) fn get(name: &str) -> Option<String> {
@@ -56,15 +56,6 @@ pub(super) fn clean_list(list: &str, delimiter: char) -> String {
     };
     let items: Vec<&str> = items.into_iter().map(unquote).filter(|item| !item.is_empty()).collect();
     items.join(&delimiter.to_string())
-}
-
-/// `docker run --env-file` keeps quotes, and a secret made from a file keeps its byte-order mark.
-fn unquote(text: &str) -> &str {
-    let text = text.trim_start_matches('\u{FEFF}').trim();
-    let inside = |quote: char| {
-        text.strip_prefix(quote)?.strip_suffix(quote).filter(|inner| !inner.contains(quote))
-    };
-    inside('"').or_else(|| inside('\'')).unwrap_or(text).trim()
 }
 
 #[cfg(test)]

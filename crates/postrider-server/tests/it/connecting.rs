@@ -126,6 +126,8 @@ async fn variables_password_files_and_services_work_as_in_psql() {
         fixture.compare(text, error).await;
     }
     fixture.write(".pgpass", &format!("\u{feff}{line}\r\n"), 0o600);
+    let replaced = command(&["types", "list", "--database-url", "postgres://a?host=localhost"]);
+    fixture.run(replaced).await.code(0).complains("`host` replaces");
     let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let ports = format!("{},{}", silent.local_addr().unwrap().port(), fixture.server.port());
     let hosts = "host=db.test,localhost hostaddr=127.0.0.1,127.0.0.1 password=''";
@@ -164,6 +166,8 @@ async fn server_certificates_are_judged_as_psql_judges_them() {
         ("by-client", "", "the server's certificate"),
         ("by-too-deep", "", "the server's certificate"),
         ("by-limited", "host=db.test", "cannot be used"),
+        ("by-no-signing", "", UNTRUSTED),
+        ("by-client-root", "sslrootcert=client-root.crt", "extended key usage"),
         ("for-clients", "", "cannot be used"),
     ] {
         if std::mem::replace(&mut served, certificate) != certificate {
@@ -190,10 +194,15 @@ async fn client_certificates_default_files_and_optional_tls_work_as_in_psql() {
         ("user=by_certificate sslcert=client.crt sslkey=client.der", CONNECTS),
         ("user=by_certificate sslcert=client.crt sslkey=open.key", "chmod 600"),
         ("user=by_certificate sslcert=client.crt sslkey=v1.key", "does not match"),
-        ("user=by_certificate sslcert=self.crt sslkey=self.key", "rejected the client"),
     ] {
         fixture.compare(text, error).await;
     }
+    // psql falls back to plain text. The server may close the socket before its alert is read.
+    let rejected = ["types", "list", "--database-url", "sslcert=self.crt sslkey=self.key"];
+    let ended = fixture.run(command(&rejected)).await;
+    let error = ended.err.split_once("error: ").expect("the login fails").1;
+    let causes = ["rejected the client", "Broken pipe", "Connection reset"];
+    assert!(causes.iter().any(|cause| error.contains(cause)), "{ended:?}");
     // psql skips the missing list, decrypts the key, and knows `system` only since version 16.
     fixture.expect("sslmode=require sslrootcert=root.crt sslcrl=missing", "cannot be read").await;
     fixture.expect("sslcert=client.crt sslkey=encrypted.key", "openssl pkey").await;
@@ -212,6 +221,21 @@ async fn client_certificates_default_files_and_optional_tls_work_as_in_psql() {
 }
 
 #[tokio::test]
+async fn a_default_client_certificate_for_another_server_is_omitted_and_tls_stays() {
+    let mut fixture = Fixture::with_certificates().await;
+    fixture.serve("v1", "").await;
+    for name in ["self", "by-other-root"] {
+        for extension in ["crt", "key"] {
+            let default = fixture.home.join(format!(".postgresql/postgresql.{extension}"));
+            fs::copy(fixture.home.join(format!("{name}.{extension}")), default).unwrap();
+        }
+        for text in ["", "sslmode=require", "ssl_max_protocol_version=TLSv1.2"] {
+            fixture.expect(&format!("user=tls_only {text}"), CONNECTS).await;
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_url_in_the_wrong_place_is_not_repeated() {
     let url = "postgres://app:Geheim@db.test/shop";
     for arguments in [
@@ -222,5 +246,9 @@ async fn a_url_in_the_wrong_place_is_not_repeated() {
     ] {
         let ended = end(command(arguments)).await.code(2).complains("database-url");
         assert!(!ended.err.contains("Geheim") && !ended.err.contains("was named"), "{ended:?}");
+    }
+    for line in ["events show ", "jobs show ", "migrate --config ", "migrate --config=", "plan "] {
+        let ended = end(command(&format!("{line}{url}").split(' ').collect::<Vec<_>>())).await;
+        assert!(!ended.code(2).complains("not shown").err.contains("Geheim"), "{line}");
     }
 }

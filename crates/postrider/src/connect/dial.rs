@@ -1,9 +1,13 @@
 //! Opens a connection: tries each host in turn, each within the connect timeout.
 //!
 //! Invariants: password and certificate files are read for every connection, so they can be
-//! replaced while the program runs; only `allow` and `prefer` fall back to plain text.
+//! replaced while the program runs; only `allow` and `prefer` fall back to plain text, and never
+//! because of an alert about the client certificate.
 
+use std::error::Error as _;
+use std::io;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use tokio_postgres::config::SslMode;
 use tokio_postgres::tls::MakeTlsConnect;
@@ -39,10 +43,7 @@ impl Database {
 
     async fn dial_host(&self, host: &Host) -> Result<(Client, Connection), Error> {
         let place = self.target.place(host);
-        let (mut config, tls) = read_files(&self.target, host).await?;
-        config.application_name(&self.application_name);
-        let (client, mut connection) =
-            log_in(config, tls, &place).await.map_err(|error| refusal::explain(&place, error))?;
+        let (client, mut connection) = self.log_in(host, &place).await?;
         if let Some(role @ ("primary" | "standby")) =
             self.target.parameters.text("target_session_attrs")
         {
@@ -57,31 +58,74 @@ impl Database {
         Ok((client, connection))
     }
 
+    /// Logs in. The default client certificate may be meant for another server, so a second attempt
+    /// omits it.
+    async fn log_in(&self, host: &Host, place: &str) -> Result<(Client, Connection), Error> {
+        let mut with_certificate = true;
+        loop {
+            let (mut config, tls) = read_files(&self.target, host, with_certificate).await?;
+            config.application_name(&self.application_name);
+            let error = match connect(config, tls, place).await {
+                Ok(connected) => {
+                    self.target.accepts_certificate.store(with_certificate, Ordering::Relaxed);
+                    return Ok(connected);
+                }
+                Err(error) => error,
+            };
+            let is_rejected = tls::rejects_client_certificate(&error);
+            let may_retry = with_certificate && (is_rejected || is_reset(&error));
+            if !may_retry || !self.target.parameters.uses_default_certificate() {
+                return Err(refusal::explain(place, error));
+            }
+            if is_rejected {
+                warn_once(format!(
+                    "{place} rejected ~/.postgresql/postgresql.crt; connecting without it, as \
+                     with sslcertmode=disable"
+                ));
+            }
+            with_certificate = false;
+        }
+    }
+
     /// Sends a cancel request. The token knows its host; all TCP hosts share their TLS settings.
     pub(super) async fn send_cancel(&self, token: CancelToken) -> Result<(), Error> {
+        let with_certificate = self.target.accepts_certificate.load(Ordering::Relaxed);
         let tls = match self.target.hosts.iter().find(|host| !host.is_socket()) {
-            Some(host) => read_files(&self.target, host).await?.1,
+            Some(host) => read_files(&self.target, host, with_certificate).await?.1,
             None => tls::unused_connector(),
         };
         Ok(token.cancel_query(tls).await?)
     }
 }
 
-async fn read_files(target: &Arc<Target>, host: &Host) -> Result<(Config, tls::Connector), Error> {
+async fn read_files(
+    target: &Arc<Target>,
+    host: &Host,
+    with_certificate: bool,
+) -> Result<(Config, tls::Connector), Error> {
     let (target, host) = (Arc::clone(target), host.clone());
-    let read = tokio::task::spawn_blocking(move || Ok((target.config(&host), target.tls(&host)?)));
+    let read = tokio::task::spawn_blocking(move || {
+        Ok((target.config(&host), target.tls(&host, with_certificate)?))
+    });
     read.await.map_err(|error| {
         Error::new(ErrorKind::Unreachable, "connecting was interrupted").with_source(error)
     })?
 }
 
-/// Logs in. Where TLS is optional and stands in the way, tries again without it, as libpq does.
-async fn log_in(
+/// The server may close the socket while the client is still writing, which hides the alert.
+fn is_reset(error: &tokio_postgres::Error) -> bool {
+    let kind = error.source().and_then(|cause| cause.downcast_ref()).map(io::Error::kind);
+    matches!(kind, Some(io::ErrorKind::ConnectionReset | io::ErrorKind::BrokenPipe))
+}
+
+/// Connects. Where TLS is optional and stands in the way, tries again without it, as libpq does.
+async fn connect(
     mut config: Config,
     tls: tls::Connector,
     place: &str,
 ) -> Result<(Client, Connection), tokio_postgres::Error> {
     let first = match config.connect(tls).await {
+        Err(error) if tls::rejects_client_certificate(&error) => return Err(error),
         Err(error) if config.get_ssl_mode() == SslMode::Prefer => error,
         result => return result,
     };

@@ -4,6 +4,9 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+
+use postrider_core::input::unquote;
 
 /// Large enough for a bundle of all public authorities, or a long revocation list.
 const MAX_FILE_BYTES: u64 = 16 * 1024 * 1024;
@@ -25,9 +28,15 @@ impl Environment {
         Self { variables, home: std::env::home_dir() }
     }
 
-    /// An empty variable counts as unset.
+    /// The value without white space and quotes around it, which only a password keeps. An empty
+    /// variable counts as unset.
     pub(super) fn variable(&self, name: &str) -> Option<&[u8]> {
-        self.variables.get(name).map(Vec::as_slice).filter(|value| !value.is_empty())
+        let raw = self.variables.get(name)?.as_slice();
+        let value = match str::from_utf8(raw) {
+            Ok(text) if name != "PGPASSWORD" => unquote(text).as_bytes(),
+            _ => raw,
+        };
+        Some(value).filter(|value| !value.is_empty())
     }
 
     pub(super) fn path(&self, variable: &str) -> Option<PathBuf> {
@@ -45,8 +54,23 @@ pub(super) fn decode(bytes: Vec<u8>) -> io::Result<Vec<u8>> {
     }
 }
 
-/// Reads a file of limited size.
+/// Reads a file of limited size. A pipe, such as `<(command)`, can be read only once, so its
+/// contents are kept for the life of the process.
 pub(super) fn read_file(path: &Path) -> io::Result<Vec<u8>> {
+    static PIPES: Mutex<BTreeMap<PathBuf, Vec<u8>>> = Mutex::new(BTreeMap::new());
+    if path.is_file() {
+        return read_limited(path);
+    }
+    let mut pipes = PIPES.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some(bytes) = pipes.get(path) {
+        return Ok(bytes.clone());
+    }
+    let bytes = read_limited(path)?;
+    pipes.insert(path.to_owned(), bytes.clone());
+    Ok(bytes)
+}
+
+fn read_limited(path: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     if File::open(path)?.take(MAX_FILE_BYTES + 1).read_to_end(&mut bytes)? as u64 > MAX_FILE_BYTES {
         return Err(io::Error::other("it is larger than 16 MiB"));
@@ -75,6 +99,20 @@ pub(super) fn read_private_file(path: &Path) -> io::Result<Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use super::decode;
+
+    #[cfg(unix)]
+    #[test]
+    fn a_pipe_gives_the_same_contents_every_time() {
+        use std::io::Write as _;
+        use std::os::fd::AsRawFd as _;
+        let (reader, mut writer) = std::io::pipe().unwrap();
+        writer.write_all(b"root").unwrap();
+        drop(writer);
+        let path = format!("/dev/fd/{}", reader.as_raw_fd());
+        for _ in 0..2 {
+            assert_eq!(super::read_file(path.as_ref()).unwrap(), b"root");
+        }
+    }
 
     #[test]
     fn unicode_is_decoded_a_code_page_is_kept_and_a_mixture_is_refused() {

@@ -5,7 +5,7 @@ pub(super) use tokio_postgres::NoTls as Connector;
 use super::parameters::Parameters;
 use crate::Error;
 
-pub(super) fn connector(parameters: &Parameters) -> Result<Connector, Error> {
+pub(super) fn connector(parameters: &Parameters, _: bool) -> Result<Connector, Error> {
     if parameters.requires_tls() {
         let problem = "asks for TLS, which this build cannot do";
         return Err(parameters.invalid("sslmode", problem, "build with the feature `tls`"));
@@ -19,4 +19,8 @@ pub(super) fn unused_connector() -> Connector {
 
 pub(super) fn explain(_: &tokio_postgres::Error) -> Option<(String, &'static str)> {
     None
+}
+
+pub(super) fn rejects_client_certificate(_: &tokio_postgres::Error) -> bool {
+    false
 }

@@ -29,7 +29,14 @@ impl Parameters {
         let mut parameters = Self { values: BTreeMap::new(), home: environment.home.clone() };
         let minimum_mode = parameters.read_string(text)?;
         let is_blank = parameters.values.is_empty();
+        let has_weaker_mode = parameters
+            .text("sslmode")
+            .is_some_and(|mode| !mode.eq_ignore_ascii_case("verify-full"));
         parameters.read_environment(environment)?;
+        // `system` implies verify-full, and a variable must not overrule the string.
+        if has_weaker_mode {
+            parameters.values.retain(|_, v| v.origin != "PGSSLROOTCERT" || v.bytes != b"system");
+        }
         // An unset variable must not send a migration to whichever local database answers.
         let locators = ["host", "hostaddr", "dbname", "service"];
         if is_blank && locators.iter().all(|name| parameters.text(name).is_none()) {
@@ -162,6 +169,16 @@ impl Parameters {
             Some(path) => Some(path.into()),
             None => Some(self.home.as_ref()?.join(default)).filter(|path| path.exists()),
         }
+    }
+
+    /// Whether a client certificate is presented only because it is in the home directory.
+    pub(super) fn uses_default_certificate(&self) -> bool {
+        self.text("sslcert").is_none() && self.client_certificate().is_some()
+    }
+
+    pub(super) fn client_certificate(&self) -> Option<PathBuf> {
+        let path = self.file("sslcert", ".postgresql/postgresql.crt");
+        path.filter(|_| self.text("sslcertmode") != Some("disable"))
     }
 
     pub(super) fn ssl_mode(&self) -> &str {

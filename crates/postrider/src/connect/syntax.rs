@@ -4,7 +4,8 @@
 
 use percent_encoding::percent_decode_str;
 
-use super::{dialects, keywords, misconfigured};
+use super::dialects::{self, Meaning};
+use super::{keywords, misconfigured, warn_once};
 use crate::Error;
 
 const EXAMPLE: &str = "it looks like postgres://user:password@host:5432/database";
@@ -14,7 +15,7 @@ const MAX_BYTES: usize = 64 * 1024;
 /// A keyword and its value. Values are bytes because a password need not be UTF-8.
 pub(super) type Pair = (String, Vec<u8>);
 
-/// Returns the parameters in the order in which they were written.
+/// Returns the parameters. Of two with the same name, the later takes precedence.
 pub(super) fn parse(input: &str) -> Result<Vec<Pair>, Error> {
     if input.len() > MAX_BYTES {
         return Err(malformed("it is longer than 64 KiB", EXAMPLE));
@@ -85,6 +86,10 @@ fn parse_url(scheme: &str, text: &str) -> Result<Vec<Pair>, Error> {
         true => pairs.extend(dialects::with_jdbc_tls(parse_query(&query.replace('+', " "))?)),
         false => pairs.extend(parse_query(query)?),
     }
+    if pairs.iter().filter(|(name, _)| name == "host").count() > 1 {
+        let advice = "for failover, write postgres://a,b/database";
+        warn_once(format!("the parameter `host` replaces the database URL's host; {advice}"));
+    }
     Ok(pairs)
 }
 
@@ -92,11 +97,23 @@ fn parse_url(scheme: &str, text: &str) -> Result<Vec<Pair>, Error> {
 /// generated passwords contain it, and libpq would print their parts as port and database.
 fn split_credentials(text: &str) -> (&str, &str) {
     let Some((head, rest)) = text.split_once('@') else { return ("", text) };
-    let in_query = head.split_once('?').is_some_and(|(_, query)| query.split('&').any(is_known));
+    let in_query = head.split_once('?').is_some_and(|(start, query)| is_query(start, query));
     let in_path = head
         .split_once('/')
         .is_some_and(|(start, _)| !start.contains(':') || start.starts_with('['));
     if in_query || in_path { ("", text) } else { (head, rest) }
+}
+
+/// Whether `start?query` is a server with parameters, and not a user with `?` in the password.
+fn is_query(start: &str, query: &str) -> bool {
+    let authority = start.split('/').next().unwrap_or_default();
+    let may_be_login = authority.contains(':') && !authority.starts_with('[');
+    let has_ports = split_hosts(authority)
+        .is_ok_and(|(_, ports)| ports.chars().all(|c| c.is_ascii_digit() || c == ','));
+    // A password may show one sign of a server by chance, but hardly two.
+    let signs = [has_ports, start.contains('/'), query.contains("password=")];
+    query.split('&').any(is_known)
+        && (!may_be_login || signs.into_iter().filter(|sign| *sign).count() >= 2)
 }
 
 /// Whether the credentials might extend to a later `@`, so that the host is part of the password.
@@ -140,6 +157,10 @@ fn parse_query(query: &str) -> Result<Vec<Pair>, Error> {
             malformed("a parameter has no `=`", "write ?name=value&name=value, and & as %26")
         })?;
         let name = percent_decode_str(name.trim()).decode_utf8_lossy().into_owned();
+        if hides_parameter(&name, value) {
+            let hint = "separate parameters with &; inside a value, write ? as %3F and ; as %3B";
+            return Err(malformed("a parameter follows a second `?` or a `;`", hint));
+        }
         let value = decode(value);
         // SQLAlchemy lists failover hosts as `host=a:1&host=b:2`.
         let parts: Vec<&[u8]> = value.split(|byte| *byte == b':').collect();
@@ -154,15 +175,39 @@ fn parse_query(query: &str) -> Result<Vec<Pair>, Error> {
             _ => pairs.push((name, value)),
         }
     }
-    if hosts.len() < 2 {
-        ports = ports.pop().into_iter().collect();
-    }
-    for (name, list) in [("host", hosts), ("port", ports)] {
-        if !list.is_empty() {
-            pairs.push((name.to_owned(), list.join(&b',')));
+    pairs.extend(hosts.into_iter().map(|host| ("host".to_owned(), host)));
+    pairs.extend(ports.into_iter().map(|port| ("port".to_owned(), port)));
+    Ok(join_lists(pairs))
+}
+
+/// Whether a value has swallowed a parameter that has an effect, as in `a=b?sslmode=require`.
+fn hides_parameter(name: &str, value: &str) -> bool {
+    let is_free_text = matches!(
+        dialects::translate(name, ""),
+        Some(Meaning::Alias("options" | "password" | "sslpassword"))
+    );
+    let tails = value.split(['?', ';']).skip(1).filter_map(|tail| tail.split_once('='));
+    let mut hidden = tails.filter_map(|(name, value)| dialects::translate(name.trim(), value));
+    !is_free_text && hidden.any(|meaning| !matches!(meaning, Meaning::Irrelevant))
+}
+
+/// Joins repeated hosts and ports into failover lists, as tokio-postgres does. A single host
+/// takes the last port.
+fn join_lists(mut pairs: Vec<Pair>) -> Vec<Pair> {
+    let mut has_several_hosts = false;
+    for keyword in ["host", "hostaddr", "port"] {
+        if keyword == "port" && !has_several_hosts {
+            break;
+        }
+        let repeated = pairs.extract_if(.., |(name, _)| name == keyword);
+        let values: Vec<Vec<u8>> = repeated.map(|(_, value)| value).collect();
+        if !values.is_empty() {
+            let list = values.join(&b',');
+            has_several_hosts |= list.contains(&b',');
+            pairs.push((keyword.to_owned(), list));
         }
     }
-    Ok(pairs)
+    pairs
 }
 
 /// A `%` that begins no escape stands for itself.
@@ -189,7 +234,7 @@ fn parse_keywords(text: &str) -> Result<Vec<Pair>, Error> {
         pairs.push((name.trim().to_owned(), value.into_bytes()));
         rest = tail.trim_start();
     }
-    Ok(pairs)
+    Ok(join_lists(pairs))
 }
 
 /// Returns the value at the start of `text`, and the text after it.

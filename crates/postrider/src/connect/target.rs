@@ -2,6 +2,7 @@
 //!
 //! Invariant: a security requirement that the driver cannot enforce is refused.
 
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use tokio_postgres::Config;
@@ -30,6 +31,8 @@ pub(super) struct Target {
     /// Never empty.
     pub(super) hosts: Vec<Host>,
     user: String,
+    /// False if the last login had to omit the client certificate; so must a cancel request.
+    pub(super) accepts_certificate: AtomicBool,
 }
 
 impl Target {
@@ -47,9 +50,9 @@ impl Target {
                 "remove it, and keep the socket in a directory that only the server can write";
             return Err(parameters.invalid("requirepeer", "is not supported", hint));
         }
-        let target = Self { parameters, hosts, user };
+        let target = Self { parameters, hosts, user, accepts_certificate: AtomicBool::new(true) };
         // A bad certificate file is reported now, not at the first connection.
-        target.hosts.iter().try_for_each(|host| target.tls(host).map(drop))?;
+        target.hosts.iter().try_for_each(|host| target.tls(host, true).map(drop))?;
         Ok(target)
     }
 
@@ -95,10 +98,10 @@ impl Target {
     }
 
     /// Reads the certificate files, if the host may use TLS.
-    pub(super) fn tls(&self, host: &Host) -> Result<tls::Connector, Error> {
+    pub(super) fn tls(&self, host: &Host, with_certificate: bool) -> Result<tls::Connector, Error> {
         match self.ssl_mode(host) {
             SslMode::Disable => Ok(tls::unused_connector()),
-            _ => tls::connector(&self.parameters),
+            _ => tls::connector(&self.parameters, with_certificate),
         }
     }
 

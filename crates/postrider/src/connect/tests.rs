@@ -41,7 +41,13 @@ fn strings_are_read_as_libpq_reads_them() {
         ("postgres://h?sslrootcert=system", "host=h|sslmode=verify-full|sslrootcert=system"),
         ("host = h\n\tdbname='a  b' sslmode='require'", "host=h|dbname=a  b|sslmode=require"),
         (r"user='a\'b\\' password=c\ d;e=://f\ ", r"user=a'b\|password=c d;e=://f "),
-        ("host=a host=b user='' dbname=", "host=b"),
+        ("host=h port=1 port=2 user=a user='' dbname=", "host=h|port=2"),
+        ("postgres://u:a?user=b@h:1/d", "host=h|port=1|dbname=d|user=u|password=a?user=b"),
+        ("postgres://u:1?user=b@h", "host=h|user=u|password=1?user=b"),
+        ("postgres://h?password=a?user=b;port=1", "host=h|password=a?user=b;port=1"),
+        ("postgres://h?options=-ca.b=c;user=d", "host=h|options=-ca.b=c;user=d"),
+        ("postgres://h?application_name=a?b=c;pool=d", "host=h|application_name=a?b=c;pool=d"),
+        ("postgres://h?application_name=a%3Buser=b", "host=h|application_name=a;user=b"),
     ] {
         assert_eq!(resolved(text, ""), expected, "{text}");
     }
@@ -65,6 +71,10 @@ fn pasted_urls_and_those_of_other_drivers_are_accepted() {
         ("jdbc:postgresql://h?ssl=true&password=a+b", "host=h|password=a b|sslmode=verify-full"),
         ("jdbc:postgresql://h?ssl=true&sslMode=REQUIRE", "host=h|sslmode=require"),
         ("jdbc:postgresql://h?ApplicationName=a&prepareThreshold=0", "host=h|application_name=a"),
+        ("host=a port=1 host=b port=2", "host=a,b|port=1,2"),
+        ("hostaddr=::1 hostaddr=::2", "hostaddr=::1,::2"),
+        ("postgres://u:a/b?user=c@h", "host=h|user=u|password=a/b?user=c"),
+        ("postgres://h:1?password=a@b", "host=h|port=1|password=a@b"),
         ("host=h keepalives_retries=2", "host=h|keepalives_count=2"),
     ] {
         assert_eq!(resolved(text, ""), expected, "{text}");
@@ -77,6 +87,9 @@ fn variables_supply_only_what_the_string_leaves_out() {
         ("", "PGHOST=h PGPASSWORD=a@%41 PGSSLMODE=", "host=h|password=a@%41"),
         ("postgres://u@h", "PGHOST=x PGPORT=1 PGUSER=x", "host=h|port=1|user=u"),
         ("host=h user='' sslmode=disable", "PGUSER=x PGSSLMODE=bad", "host=h|sslmode=disable"),
+        ("", "PGHOST=\"h\" PGPORT=1\r PGUSER='' PGPASSWORD='p'\n", "host=h|port=1|password='p'\n"),
+        ("host=h sslmode=require", "PGSSLROOTCERT=system", "host=h|sslmode=require"),
+        ("host=h", "PGSSLROOTCERT=system", "host=h|sslmode=verify-full|sslrootcert=system"),
         ("host=h", "PGREQUIRESSL=1", "host=h|sslmode=require"),
     ] {
         assert_eq!(resolved(text, variables), expected, "{text}");
@@ -99,6 +112,11 @@ fn refusals_name_the_cause_and_no_part_of_the_password() {
         ("postgres://h?password=a&Geheim=b", "", "%26"),
         ("postgres://h?password=a&Geheim", "", "%26"),
         ("postgres://h/d&password=Geheim", "", "separators"),
+        ("postgres://h?pgbouncer=true?sslmode=verify-full", "", "with &"),
+        ("postgres://h?schema=public;sslmode=require", "", "with &"),
+        ("postgres://h?application_name=x?sslmode=require", "", "with &"),
+        ("postgres://h?application_name=x;password=Geheim", "", "with &"),
+        ("host=h", "PGSSLROOTCERT=system PGSSLMODE=require", "too weak"),
         ("password=a Geheim", "", "quote"),
         ("password=a Geheim=b", "", "quote"),
         ("password='Geheim", "", "not closed"),

@@ -23,7 +23,10 @@ use super::parameters::Parameters;
 use crate::Error;
 
 /// Reads the certificate files and builds the connector.
-pub(super) fn connector(parameters: &Parameters) -> Result<Connector, Error> {
+pub(super) fn connector(
+    parameters: &Parameters,
+    with_certificate: bool,
+) -> Result<Connector, Error> {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let mut versions = Vec::new();
     if parameters.text("ssl_max_protocol_version") != Some("TLSv1.2") {
@@ -45,7 +48,8 @@ pub(super) fn connector(parameters: &Parameters) -> Result<Connector, Error> {
         })?
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(verifier));
-    let mut config = match files::identity(parameters)? {
+    let identity = if with_certificate { files::identity(parameters)? } else { None };
+    let mut config = match identity {
         Some(key) => builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(key))),
         None => builder.with_no_client_auth(),
     };
@@ -65,22 +69,38 @@ pub(super) fn unused_connector() -> Connector {
     Connector::new(builder.with_root_certificates(RootCertStore::empty()).with_no_client_auth())
 }
 
+fn cause(error: &tokio_postgres::Error) -> Option<&rustls::Error> {
+    error.source()?.downcast_ref::<std::io::Error>()?.get_ref()?.downcast_ref()
+}
+
+/// Whether the server sent an alert about the client certificate.
+pub(super) fn rejects_client_certificate(error: &tokio_postgres::Error) -> bool {
+    use AlertDescription as Alert;
+    matches!(
+        cause(error),
+        Some(rustls::Error::AlertReceived(
+            Alert::UnknownCA
+                | Alert::BadCertificate
+                | Alert::UnsupportedCertificate
+                | Alert::CertificateExpired
+                | Alert::CertificateRevoked
+                | Alert::CertificateRequired
+                | Alert::CertificateUnknown
+                | Alert::AccessDenied
+                // The issuer has the name of the server's authority, but another key.
+                | Alert::DecryptError
+        ))
+    )
+}
+
 /// The reason and a hint, if TLS itself failed and not the network under it.
 pub(super) fn explain(error: &tokio_postgres::Error) -> Option<(String, &'static str)> {
-    use AlertDescription as Alert;
-    let cause = error.source()?.downcast_ref::<std::io::Error>()?.get_ref()?;
-    Some(match cause.downcast_ref::<rustls::Error>()? {
+    Some(match cause(error)? {
         rustls::Error::InvalidCertificate(problem) => {
             let (problem, hint) = explain_certificate(problem);
             (format!("the server's certificate {problem}"), hint)
         }
-        rustls::Error::AlertReceived(
-            alert @ (Alert::UnknownCA
-            | Alert::BadCertificate
-            | Alert::CertificateExpired
-            | Alert::CertificateRevoked
-            | Alert::CertificateRequired),
-        ) => (
+        rustls::Error::AlertReceived(alert) if rejects_client_certificate(error) => (
             format!("the server rejected the client certificate ({alert:?})"),
             "check sslcert, and the server's ssl_ca_file",
         ),

@@ -50,6 +50,11 @@ certificate by-too-deep too-deep localhost
 certificate limited root limited $authority 'nameConstraints=critical,permitted;DNS:shop.test'
 certificate by-limited limited db.test basicConstraints=CA:FALSE
 certificate for-clients root localhost $authority extendedKeyUsage=clientAuth
+certificate no-signing root no-signing $authority keyUsage=digitalSignature
+certificate by-no-signing no-signing localhost subjectAltName=DNS:localhost
+certificate client-root client-root client-root $authority extendedKeyUsage=clientAuth
+certificate by-client-root client-root localhost subjectAltName=DNS:localhost
+certificate by-other-root other-root app
 (clock='faketime -f -9d' && certificate expired root localhost && revocations root >expired.crl)
 
 revocations root >empty.crl

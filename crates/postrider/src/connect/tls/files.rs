@@ -117,8 +117,7 @@ fn hashed_lists(directory: &Path) -> Result<Vec<PathBuf>, Error> {
 
 /// The client certificate with its key, if there is one.
 pub(super) fn identity(parameters: &Parameters) -> Result<Option<CertifiedKey>, Error> {
-    let path = parameters.file("sslcert", ".postgresql/postgresql.crt");
-    let Some(path) = path.filter(|_| parameters.text("sslcertmode") != Some("disable")) else {
+    let Some(path) = parameters.client_certificate() else {
         return Ok(None);
     };
     match read_identity(parameters, &path) {

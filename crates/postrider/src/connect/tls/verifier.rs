@@ -39,8 +39,9 @@ impl Trust {
         let root = Certificate::parse(&der).ok();
         // rustls would let any anchor sign, even an expired one or a server's own certificate.
         let now = UnixTime::now();
-        if root.as_ref().is_none_or(|root| root.may_issue(0, true) && root.check_dates(now).is_ok())
-        {
+        if root.as_ref().is_none_or(|root| {
+            root.may_issue(0, true) && root.allows_servers() && root.check_dates(now).is_ok()
+        }) {
             self.anchors.add(der)?;
         }
         self.roots.extend(root);
@@ -73,8 +74,11 @@ impl ServerCertVerifier for Verifier {
             return Ok(ServerCertVerified::assertion());
         };
         let algorithms = self.algorithms.all;
+        // rustls ignores the key usage of intermediates.
+        let mut issuers = sent.to_vec();
+        issuers.retain(|der| parse(der).ok().is_none_or(|issuer| issuer.may_issue(0, false)));
         let by_rustls = ParsedCertificate::try_from(leaf).and_then(|leaf| {
-            verify_server_cert_signed_by_trust_anchor(&leaf, anchors, sent, now, algorithms)?;
+            verify_server_cert_signed_by_trust_anchor(&leaf, anchors, &issuers, now, algorithms)?;
             Ok(leaf)
         });
         let is_accepted = match by_rustls {

@@ -100,6 +100,11 @@ impl Certificate {
         usages.is_ok_and(|usages| usages.is_none_or(|(_, usages)| usages.0.contains(usage)))
     }
 
+    pub(super) fn allows_servers(&self) -> bool {
+        let usages = self.fields.get::<ExtendedKeyUsage>();
+        usages.is_ok_and(|usages| usages.is_none_or(|(_, ids)| ids.0.contains(&ID_KP_SERVER_AUTH)))
+    }
+
     pub(super) fn constrains_names(&self) -> bool {
         self.fields.filter::<NameConstraints>().next().is_some()
     }
@@ -118,10 +123,8 @@ impl Certificate {
     /// Checks the dates, the purpose and the critical extensions of a member of a server's chain.
     pub(super) fn check(&self, now: UnixTime) -> Result<(), CertificateError> {
         self.check_dates(now)?;
-        match self.fields.get::<ExtendedKeyUsage>() {
-            Ok(None) => {}
-            Ok(Some((_, purposes))) if purposes.0.contains(&ID_KP_SERVER_AUTH) => {}
-            _ => return Err(CertificateError::InvalidPurpose),
+        if !self.allows_servers() {
+            return Err(CertificateError::InvalidPurpose);
         }
         let handled = [
             BasicConstraints::OID,
