@@ -5,6 +5,7 @@
 //! one: SQL in a Rust string is accepted after a comment `// tidy: sql — REASON`.
 
 mod edges;
+mod layers;
 mod lexer;
 mod rust;
 mod sql;
@@ -57,6 +58,7 @@ pub(crate) async fn run() -> anyhow::Result<()> {
     let files = files().await?;
     let mut problems: Vec<Problem> = files.iter().flat_map(check).collect();
     problems.extend(edges::check(&metadata().await?));
+    problems.extend(layers::check(&files));
     problems.sort_by(|a, b| (&a.path, a.line).cmp(&(&b.path, b.line)));
     for Problem { path, line, message } in &problems {
         eprintln!("{path}:{line}: {message}");

@@ -14,10 +14,8 @@ mod attempt;
 mod await_handled;
 mod bell;
 mod builder;
-pub(crate) mod contact;
+mod contact;
 mod counts;
-#[cfg(feature = "webhook")]
-mod endpoints;
 mod functions;
 mod handler;
 mod handover;
@@ -39,9 +37,10 @@ mod settle;
 mod trace;
 mod unreached;
 mod wake;
+#[cfg(feature = "webhook")]
+mod webhooks;
 mod worker;
 
-pub use await_handled::{Awaited, JobEnd};
 pub use builder::EngineBuilder;
 pub use counts::{ATTEMPT_BUCKETS_MS, Counts};
 pub use handler::Delivery;
@@ -86,12 +85,6 @@ impl Engine {
     pub fn builder(database: crate::Database) -> EngineBuilder {
         EngineBuilder::new(database)
     }
-}
-
-/// A number from −1.0 to 1.0 by chance. Version 4 ids are random enough to spread retries.
-pub(crate) fn chance() -> f64 {
-    let bits = uuid::Uuid::new_v4().as_u64_pair().1 as u32;
-    f64::from(bits) / f64::from(u32::MAX) * 2.0 - 1.0
 }
 
 /// An error with its causes, joined by colons. What the server reported is told once: the driver's

@@ -16,9 +16,13 @@ mod engine;
 #[doc(hidden)]
 pub mod for_tests;
 #[cfg(feature = "engine")]
+mod jitter;
+#[cfg(feature = "engine")]
 mod master_keys;
 #[cfg(feature = "engine")]
 pub mod migrate;
+#[cfg(feature = "engine")]
+mod model;
 #[cfg(feature = "engine")]
 mod periodic;
 #[cfg(feature = "engine")]
@@ -44,10 +48,12 @@ pub use schema::{DEFAULT_SCHEMA, Schema};
 #[cfg(feature = "engine")]
 pub use connect::Database;
 #[cfg(feature = "engine")]
-pub use engine::{ATTEMPT_BUCKETS_MS, Counts, Job, JobEnd, Observer};
+pub use engine::{ATTEMPT_BUCKETS_MS, Counts, Job, Observer};
 #[cfg(feature = "engine")]
-pub use engine::{Awaited, Delivery, Engine, EngineBuilder, Handle, Health, Part, Trouble};
+pub use engine::{Delivery, Engine, EngineBuilder, Handle, Health, Part, Trouble};
 #[cfg(feature = "engine")]
 pub use master_keys::MasterKeys;
+#[cfg(feature = "engine")]
+pub use model::awaited::{Awaited, JobEnd};
 #[cfg(feature = "engine")]
 pub use periodic::{CatchUp, Periodic};

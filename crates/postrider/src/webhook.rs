@@ -2,8 +2,8 @@
 //!
 //! What it is: one subscription stands for all endpoints. Its job for an event is expanded into one
 //! delivery for each endpoint that wants the event, and each delivery is a job in the lane
-//! of its endpoint (`deliver`). [`Endpoints`] is what the command line, the API and the panel
-//! use.
+//! of its endpoint. This module builds, sends and judges the requests, without a database; the
+//! engine runs the jobs. The command line, the API and the panel use [`Endpoints`].
 //!
 //! How it fails: a receiver that fails costs nobody else anything: it is held, warned about and in
 //! the end disabled (`health`). Invariants: every request goes through the one guarded client;
@@ -12,13 +12,12 @@
 pub(crate) mod alerts;
 mod change;
 mod consent;
-pub(crate) mod deliver;
 mod endpoint;
 pub(crate) mod health;
-mod loader;
 mod message;
-mod report;
-mod verdict;
+pub(crate) mod policy;
+mod send;
+pub(crate) mod verdict;
 
 use std::time::Duration;
 
@@ -28,8 +27,8 @@ pub use postrider_http_client::{CertificateFileError, Client, Guard};
 pub(crate) use change::Headers;
 pub(crate) use consent::{Consent, allowed_rate};
 pub(crate) use endpoint::refused;
-pub(crate) use loader::Loaded;
 pub(crate) use message::Content;
+pub(crate) use send::Loaded;
 
 pub use crate::MasterKeys;
 pub use crate::admin::{

@@ -4,135 +4,14 @@
 //! that nobody has. Invariants: what opens a door is known here by its keyed hash alone; a token
 //! expires; a session ends with its token at the latest.
 
-use std::fmt;
-use std::str::FromStr;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
-use super::{Admin, Page, check_limit};
-use crate::{Error, ErrorKind, Invalid};
-
-/// What the holder of a token may do.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(rename_all = "snake_case")]
-pub enum Role {
-    /// See everything, change nothing.
-    Viewer,
-    /// What a viewer, a producer and a consumer may, and decide on events, jobs and subscriptions.
-    Operator,
-    /// Everything, tokens included.
-    Admin,
-    /// Record events and enqueue jobs, and see nothing.
-    Producer,
-    /// Pull the events of subscriptions, and say what became of them.
-    Consumer,
-}
-
-impl Role {
-    /// Every role.
-    pub const ALL: [Self; 5] =
-        [Self::Viewer, Self::Operator, Self::Admin, Self::Producer, Self::Consumer];
-
-    /// The word in SQL, JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Viewer => "viewer",
-            Self::Operator => "operator",
-            Self::Admin => "admin",
-            Self::Producer => "producer",
-            Self::Consumer => "consumer",
-        }
-    }
-
-    /// Whether this role includes `other`.
-    ///
-    /// ```
-    /// use postrider::admin::Role;
-    /// assert!(Role::Operator.includes(Role::Viewer));
-    /// assert!(!Role::Viewer.includes(Role::Producer));
-    /// ```
-    #[must_use]
-    pub fn includes(self, other: Self) -> bool {
-        match self {
-            Self::Admin => true,
-            Self::Operator => other != Self::Admin,
-            Self::Viewer | Self::Producer | Self::Consumer => self == other,
-        }
-    }
-}
-
-impl fmt::Display for Role {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.as_str())
-    }
-}
-
-impl FromStr for Role {
-    type Err = Invalid;
-
-    fn from_str(word: &str) -> Result<Self, Invalid> {
-        Self::ALL.into_iter().find(|role| role.as_str().eq_ignore_ascii_case(word)).ok_or_else(
-            || {
-                let known = Self::ALL.map(Self::as_str).join(", ");
-                Invalid::new("role", format!("`{word}` is none of {known}"))
-            },
-        )
-    }
-}
-
-/// A token to make. Its text never gets here, only the hash of it.
-#[derive(Clone)]
-pub struct NewToken {
-    /// Who or what holds it, for people: 1 to 128 bytes. Unique among the tokens in force.
-    pub name: String,
-    /// What it may do.
-    pub role: Role,
-    /// HMAC-SHA-256 of its text under [`Admin::access_key`].
-    pub hash: [u8; 32],
-    /// How long it is valid: a minute to ten years.
-    pub lifetime: Duration,
-}
-
-/// A token without what opens the door.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct TokenInfo {
-    /// The id.
-    pub id: i32,
-    /// Who or what holds it.
-    pub name: String,
-    /// What it may do.
-    pub role: Role,
-    /// When it was made.
-    #[serde(with = "time::serde::rfc3339")]
-    pub created_at: OffsetDateTime,
-    /// From when on it is refused.
-    #[serde(with = "time::serde::rfc3339")]
-    pub expires_at: OffsetDateTime,
-    /// When it was revoked, if it was.
-    #[serde(with = "time::serde::rfc3339::option")]
-    pub revoked_at: Option<OffsetDateTime>,
-    /// When it was used last, to the minute.
-    #[serde(with = "time::serde::rfc3339::option")]
-    pub used_at: Option<OffsetDateTime>,
-}
-
-/// Who was let in.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Holder {
-    /// The id of the token.
-    pub token_id: i32,
-    /// Its name.
-    pub name: String,
-    /// What it may do.
-    pub role: Role,
-    /// When the token or session ends.
-    pub expires_at: OffsetDateTime,
-}
+use super::Admin;
+use crate::model::access::{Holder, NewToken, TokenInfo};
+use crate::model::page::{Page, check_limit};
+use crate::{Error, ErrorKind};
 
 /// What the audit log calls a token named `local`, since `local` alone is whoever acts at the
 /// machine of the server while there is no token.

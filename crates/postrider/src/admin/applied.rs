@@ -7,17 +7,7 @@ use postrider_core::check_name;
 
 use super::Admin;
 use crate::Error;
-
-/// Something that a file made.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Applied {
-    /// The section of the file: `subscriptions`, `kinds`, `periodic`, `endpoints`, `watches`.
-    pub section: String,
-    /// The name within the section.
-    pub name: String,
-    /// The id of an endpoint or watch; others are known by their name.
-    pub id: Option<i64>,
-}
+use crate::model::applied::Applied;
 
 impl Admin {
     /// What the file of this name made and what still stands, by section and name.

@@ -13,7 +13,9 @@ use serde::Serialize;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use super::{Admin, Page, RequestKey, check_limit};
+use super::Admin;
+use crate::model::page::{Page, check_limit};
+use crate::model::request_key::RequestKey;
 use crate::store::{EndpointChange, EndpointPut, SecretPut, Store};
 use crate::webhook::{Content, Endpoint, EndpointSettings, Headers, Signing, Webhooks, refused};
 use crate::{Error, ErrorKind};

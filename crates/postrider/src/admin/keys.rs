@@ -8,7 +8,10 @@
 use serde::Serialize;
 use time::OffsetDateTime;
 
-use super::{Admin, Count, PAGE_MAX, PageAfter, Retried, check_limit};
+use super::Admin;
+use crate::model::count::Count;
+use crate::model::job::Retried;
+use crate::model::page::{PAGE_MAX, PageAfter, check_limit};
 use crate::store::{HeldLane, LaneName, Store};
 use crate::{Error, ErrorKind, Invalid, Rate};
 

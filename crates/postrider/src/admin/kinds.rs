@@ -5,7 +5,9 @@
 
 use serde::Serialize;
 
-use super::{Admin, RequestKey, SubscriptionInfo};
+use super::Admin;
+use crate::model::request_key::RequestKey;
+use crate::model::subscription::SubscriptionInfo;
 use crate::{Enqueued, Error, Kind, NewJob, Recorder, Source};
 
 /// What declaring a kind came to.

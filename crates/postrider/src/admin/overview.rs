@@ -6,8 +6,9 @@
 use serde::Serialize;
 use time::OffsetDateTime;
 
-use super::{Admin, Count};
+use super::Admin;
 use crate::Error;
+use crate::model::count::Count;
 use crate::store::{Holder, SessionLook, SessionState};
 
 /// How the whole instance stands.

@@ -384,7 +384,7 @@ fn decide(lease: JobLease, left: &Chances, refusal: &Refusal) -> Refused {
         return Refused::Ended(Ended { lease, state, error, may_be_settled, report, parks });
     }
     let step = if is_last { i32::MAX } else { left.tries.step };
-    let by_policy = || left.terms.backoff.delay(step, crate::engine::chance());
+    let by_policy = || left.terms.backoff.delay(step, crate::jitter::chance());
     let delay_us = micros(refusal.delay.unwrap_or_else(by_policy).min(LEASE_MAX));
     let outcome = "retry";
     let back = PendingAgain { lease, delay_us, outcome, error, may_be_settled, report, blocks };

@@ -8,7 +8,8 @@ use std::time::Duration;
 use serde::Serialize;
 use time::OffsetDateTime;
 
-use super::{Admin, COUNT_MAX, Count};
+use super::Admin;
+use crate::model::count::{COUNT_MAX, Count};
 use crate::{Error, ErrorKind, Policy};
 
 /// How often it is looked at what is left.

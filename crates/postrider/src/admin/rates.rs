@@ -11,19 +11,7 @@ use time::OffsetDateTime;
 
 use super::Admin;
 use crate::Error;
-
-/// What had been done at a moment.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Sample {
-    pub(crate) at: OffsetDateTime,
-    pub(crate) recorded: i64,
-    pub(crate) enqueued: i64,
-    pub(crate) completed: i64,
-    pub(crate) failed: i64,
-    pub(crate) owed: i64,
-    pub(crate) owed_age_ms: Option<i64>,
-    pub(crate) unfinished: i64,
-}
+use crate::model::sample::Sample;
 
 /// What was done between two samples, per second, and how it stood at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]

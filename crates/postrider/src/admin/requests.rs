@@ -5,16 +5,8 @@
 //! version: a name has one token at a time, and what is older than the token was an earlier one's.
 
 use super::Admin;
+use crate::model::request_key::RequestKey;
 use crate::{Error, Uuid};
-
-/// Names a request, so that its repetition makes nothing more.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct RequestKey {
-    /// A hash over who asks, for what, and the key that was given.
-    pub hash: [u8; 32],
-    /// A hash over the whole request: another one under the same key is refused.
-    pub request: [u8; 32],
-}
 
 impl Admin {
     /// Forgets what an earlier token of the same name has made under a key, before the token of

@@ -9,12 +9,13 @@ use std::time::Duration;
 
 use postrider_core::settings::SEALED;
 use postrider_core::{Sink, SinkKind};
-use serde::Serialize;
-use time::OffsetDateTime;
 
-use super::{Admin, Count, PageAfter, check_limit, own};
+use super::{Admin, own};
+use crate::model::count::Count;
+use crate::model::page::{PageAfter, check_limit};
+use crate::model::subscription::{Lag, SubscriptionInfo};
 use crate::store::{Store, StoredSubscription, StoredType};
-use crate::{Error, ErrorKind, Globs, Subscription};
+use crate::{Error, ErrorKind, Subscription};
 
 /// How long a sink may take to say how it is.
 const CHECK_LIMIT: Duration = Duration::from_secs(10);
@@ -22,45 +23,6 @@ const CHECK_LIMIT: Duration = Duration::from_secs(10);
 const LAG_COUNT_MAX: i64 = 1_000;
 /// So many are at a glance.
 const GLANCE_COUNT_MAX: i64 = 100;
-
-/// A live subscription and how it does.
-#[derive(Debug, Clone, Serialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct SubscriptionInfo {
-    /// What it declares; its globs are the declared ones.
-    #[serde(flatten)]
-    pub declared: Subscription,
-    /// The globs in force: the declared ones, and during a rolling deploy what other processes
-    /// that live still register.
-    pub globs_in_force: Globs,
-    /// The declared types that go to it.
-    pub types: Vec<String>,
-    /// The declared types that its globs match and that it does not get, because they are internal
-    /// and its sink is not.
-    pub left_out: Vec<String>,
-    /// When it was created: it gets the events that were owed then, and all later ones.
-    #[serde(with = "time::serde::rfc3339")]
-    pub created_at: OffsetDateTime,
-    /// Since when it is paused, if it is.
-    #[serde(with = "time::serde::rfc3339::option")]
-    pub paused_at: Option<OffsetDateTime>,
-    /// The last error of its filter, until the filter is changed.
-    pub filter_error: Option<String>,
-    /// What waits for it.
-    pub lag: Lag,
-}
-
-/// What waits for a subscription.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Lag {
-    /// Pending jobs, whether due or not.
-    pub waiting: Count,
-    /// How many there are about, by the server's statistics, when they were not all counted.
-    pub waiting_about: Option<i64>,
-    /// How long the first of them has been due, in milliseconds; `None` when none is due.
-    pub oldest_age_ms: Option<i64>,
-}
 
 impl Admin {
     /// Creates a subscription. It gets the events that are owed when this commits, and all later

@@ -9,7 +9,8 @@ use serde::Serialize;
 use serde_json::Value;
 use time::OffsetDateTime;
 
-use super::{Admin, PageAfter, check_limit};
+use super::Admin;
+use crate::model::page::{PageAfter, check_limit};
 use crate::store::StoredType;
 use crate::{Check, Error, EventType, Exposure, Invalid};
 

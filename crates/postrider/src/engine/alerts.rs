@@ -9,10 +9,10 @@ use serde_json::{Map, Value, json};
 use tokio::sync::watch;
 
 use super::health::{Part, Vitals};
-use super::relay::jittered;
 use crate::Error;
-use crate::admin::alerts::Wrong;
-use crate::admin::{AlertCause, AlertLimits, Count};
+use crate::jitter::jittered;
+use crate::model::alert::{AlertCause, AlertLimits, Wrong};
+use crate::model::count::Count;
 use crate::store::{Backlog, Holder, Outage, Store};
 
 /// How often to look: as long as a sample stands for.

@@ -419,7 +419,8 @@ impl EngineBuilder {
     /// is one of the latter.
     #[cfg(feature = "webhook")]
     fn add_webhooks(&mut self, store: &Store) -> bool {
-        use crate::webhook::{self, alerts, deliver};
+        use super::webhooks::{alerts, deliver};
+        use crate::webhook;
         let Some(webhooks) = self.webhooks.take() else { return false };
         if let Some(listener) = webhooks.listener.clone() {
             let handler = alerts::handler(webhooks.clone(), listener);
@@ -431,7 +432,7 @@ impl EngineBuilder {
         let limit = self.queues.entry(webhook::QUEUE.to_owned());
         let places = *limit.or_insert(webhook::PLACES_DEFAULT);
         let handler = deliver::Deliverer::handler(store.clone(), webhooks, places);
-        self.subscriptions.push((deliver::kind().into_subscription(), handler));
+        self.subscriptions.push((webhook::policy::kind().into_subscription(), handler));
         true
     }
 

@@ -13,8 +13,8 @@ use uuid::Uuid;
 
 use super::contact::Contact;
 use super::health::{Part, Vitals};
-use super::relay::jittered;
 use crate::Error;
+use crate::jitter::jittered;
 use crate::store::Store;
 
 /// How soon after the start jobs of dead processes are looked for.

@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 
-use super::relay::jittered;
 use super::wake::Wakes;
 use crate::Error;
+use crate::jitter::jittered;
 use crate::periodic::schedule::Schedule;
 use crate::store::{DuePeriodic, Fired, Store};
 

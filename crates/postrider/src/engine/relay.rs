@@ -25,6 +25,7 @@ use super::handover::Offer;
 use super::health::Part;
 use super::neighbours;
 use super::wake::Wakes;
+use crate::jitter::jittered;
 use crate::store::{Claimed, Fanned, Store};
 use crate::{Database, Error, EventType};
 
@@ -413,9 +414,4 @@ fn hand_over(offer: Offer, started: Result<Vec<Claimed>, Error>) {
         Ok(started) => offer.hand_over(started),
         Err(error) => tracing::debug!(%error, "the jobs that a fan-out started were not read"),
     }
-}
-
-/// Moves a wait by up to ten percent, so that processes that wait alike do not act alike.
-pub(crate) fn jittered(wait: Duration) -> Duration {
-    wait.mul_f64(1.0 + 0.1 * super::chance())
 }

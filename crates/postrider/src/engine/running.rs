@@ -134,7 +134,8 @@ pub(crate) async fn start(parts: Parts) -> Result<Handle, Error> {
     #[cfg(feature = "webhook")]
     if parts.expands {
         let wakes = Arc::clone(&wakes);
-        let expanding = super::endpoints::run(store.clone(), wakes, parts.poll, rest_stops.clone());
+        let expanding =
+            super::webhooks::fanout::run(store.clone(), wakes, parts.poll, rest_stops.clone());
         rest.push(tokio::spawn(expanding));
     }
     if parts.listens {

@@ -23,7 +23,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use self::turns::Turns;
-use super::attempt::{self, End, Finished};
+use super::attempt::{End, Finished};
 use super::functions::Calls;
 use super::handler::{Background, Delivery, Handler, Work};
 use super::health::Part;
@@ -31,14 +31,14 @@ use super::job::Job;
 use super::keeper::InForce;
 use super::outlet::Ends;
 use super::outlets::{Kind, Outlets};
-use super::relay::jittered;
 use super::room::{Queues, Room};
 use super::run::{Run, Runs};
 use super::settle::Settler;
-use super::trace;
 use super::wake::Wakes;
-use crate::store::due::{self, Bounds};
-use crate::store::{Claimed, Found, Store};
+use super::{attempt, trace};
+use crate::jitter::jittered;
+use crate::store::due::Bounds;
+use crate::store::{Claimed, Found, Store, due};
 use crate::{JobLease, Recorder};
 
 /// Most jobs of one claim: more would make the lease row and the transaction long.

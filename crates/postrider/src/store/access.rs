@@ -7,7 +7,8 @@ use time::OffsetDateTime;
 use tokio_postgres::Row;
 
 use super::{Param, Store};
-use crate::admin::{AuditEntry, AuditFilter, Holder, NewToken, TokenInfo};
+use crate::model::access::{Holder, NewToken, TokenInfo};
+use crate::model::audit::{AuditEntry, AuditFilter};
 use crate::{Error, ErrorKind};
 
 impl Store {

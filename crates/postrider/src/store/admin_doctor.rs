@@ -9,7 +9,7 @@ use time::OffsetDateTime;
 use tokio_postgres::Row;
 
 use super::{Param, Store};
-use crate::admin::{COUNT_MAX, Count};
+use crate::model::count::{COUNT_MAX, Count};
 use crate::sql::Statement;
 use crate::{Error, ErrorKind};
 

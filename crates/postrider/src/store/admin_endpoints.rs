@@ -13,10 +13,11 @@ use uuid::Uuid;
 
 use super::endpoints::{one, open_headers, place_of};
 use super::{Param, Store, micros};
-use crate::admin::{Delivered, DeliveryFilter, EventReceiver, JobView};
+use crate::model::delivery::{Delivered, DeliveryFilter, EventReceiver};
+use crate::model::job::JobView;
 use crate::webhook::{
     BodyFormat, DELIVERY, Endpoint, EndpointState, FANOUT, MasterKeys, Webhooks, allowed_rate,
-    deliver,
+    policy,
 };
 use crate::{Error, ErrorKind};
 
@@ -67,7 +68,7 @@ impl Store {
             own("postrider.endpoint.failing", "An endpoint fails and will be disabled.")?,
             own("postrider.endpoint.disabled", "An endpoint gets no webhooks any more.")?,
         ];
-        let kind = deliver::kind().into_subscription();
+        let kind = policy::kind().into_subscription();
         self.declare(&types, &[fanout, kind], None).await?;
         Ok(())
     }

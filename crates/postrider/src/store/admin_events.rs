@@ -8,7 +8,9 @@ use tokio_postgres::Row;
 use uuid::Uuid;
 
 use super::{Param, Store, jobs};
-use crate::admin::{EventFilter, EventJob, EventRef, EventState, EventSummary, FanoutFailure};
+use crate::model::event::{
+    EventFilter, EventJob, EventRef, EventState, EventSummary, FanoutFailure,
+};
 use crate::{Error, Event, JobState};
 
 /// An event that was found, and what became of it.

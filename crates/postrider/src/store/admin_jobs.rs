@@ -11,7 +11,8 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
 use super::{LinkTransaction, Param, Store};
-use crate::admin::{JobAttempt, JobFilter, JobSummary, JobView, PAGE_MAX, Retried};
+use crate::model::job::{JobAttempt, JobFilter, JobSummary, JobView, Retried};
+use crate::model::page::PAGE_MAX;
 use crate::{Error, ErrorKind, JobEnd, JobState};
 
 /// A job with what a list does not show.

@@ -6,7 +6,8 @@ use std::collections::HashMap;
 
 use super::{Param, Store};
 use crate::Error;
-use crate::admin::{Count, Lag};
+use crate::model::count::Count;
+use crate::model::subscription::Lag;
 
 impl Store {
     /// What waits for these live subscriptions, by their ids; counting ends at `count_max`.

@@ -9,9 +9,9 @@ use serde_json::{Map, Value};
 use time::OffsetDateTime;
 
 use super::{Param, Store, micros};
-use crate::admin::alerts::{Wrong, sentence};
-use crate::admin::rates::Sample;
-use crate::admin::{Alert, AlertCause, AlertLimits, COUNT_MAX, Count};
+use crate::model::alert::{Alert, AlertCause, AlertLimits, Wrong, sentence};
+use crate::model::count::{COUNT_MAX, Count};
+use crate::model::sample::Sample;
 use crate::{Error, ErrorKind};
 
 /// Of so many subscriptions at most the discarded jobs are told apart.

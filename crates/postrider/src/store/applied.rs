@@ -4,7 +4,7 @@
 
 use super::{Param, Store};
 use crate::Error;
-use crate::admin::Applied;
+use crate::model::applied::Applied;
 
 impl Store {
     /// What a file made and what still stands.

@@ -6,7 +6,7 @@
 
 use super::{Param, Store};
 use crate::Error;
-use crate::admin::{BulkAction, JobSelection};
+use crate::model::bulk::{BulkAction, JobSelection};
 use crate::sql::Statement;
 
 /// Most rows that one batch looks at.

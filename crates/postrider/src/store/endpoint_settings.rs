@@ -11,7 +11,7 @@ use super::endpoint_lanes::EndpointLane;
 use super::endpoints::{one, open_headers, place_of};
 use super::types::StoredType;
 use super::{LinkTransaction, Param, Store, micros};
-use crate::admin::RequestKey;
+use crate::model::request_key::RequestKey;
 use crate::webhook::{Consent, EndpointSettings, Headers, MasterKeys, Webhooks};
 use crate::{Error, ErrorKind};
 

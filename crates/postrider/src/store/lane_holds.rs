@@ -7,7 +7,7 @@ use time::OffsetDateTime;
 
 use super::{Param, Store};
 use crate::Error;
-use crate::admin::COUNT_MAX;
+use crate::model::count::COUNT_MAX;
 
 /// Which lane: a subscription by its id, with the tenant and the key of the jobs that are meant.
 /// What the lanes of the subscription are not by is ignored.

@@ -9,7 +9,7 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
 use super::{Param, Store};
-use crate::admin::PeriodicInfo;
+use crate::model::periodic::PeriodicInfo;
 use crate::periodic::schedule::Plan;
 use crate::{Error, ErrorKind, JobState, Periodic};
 

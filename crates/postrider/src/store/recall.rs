@@ -5,7 +5,9 @@
 //! could not be done may be asked for again.
 
 use super::{Again, Store};
-use crate::admin::{Recalled, RequestKey, Retried};
+use crate::model::delivery::Recalled;
+use crate::model::job::Retried;
+use crate::model::request_key::RequestKey;
 use crate::{Error, JobState};
 
 /// What a delivery that was sent again came to. The place here is what is kept under the key.

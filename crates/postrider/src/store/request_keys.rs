@@ -7,7 +7,7 @@
 use uuid::Uuid;
 
 use super::{LinkTransaction, Param, Store};
-use crate::admin::RequestKey;
+use crate::model::request_key::RequestKey;
 use crate::{Enqueued, Error, ErrorKind};
 
 /// What was made under a key.

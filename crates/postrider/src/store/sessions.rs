@@ -8,7 +8,7 @@ use tokio_postgres::Row;
 use uuid::Uuid;
 
 use super::{Param, Store, micros};
-use crate::engine::contact::{Heard, Unbroken};
+use crate::model::session::{Heard, Unbroken};
 use crate::{Error, ErrorKind};
 
 /// What a renewal brings.

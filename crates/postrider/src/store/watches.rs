@@ -6,7 +6,7 @@
 use tokio_postgres::Row;
 
 use super::{Param, Store};
-use crate::admin::{Watch, WatchInfo};
+use crate::model::watch::{Watch, WatchInfo};
 use crate::sql::Statement;
 use crate::{Error, ErrorKind};
 

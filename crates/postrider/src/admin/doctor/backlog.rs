@@ -2,8 +2,10 @@
 //!
 //! How it fails: it does not; it judges what was asked. Invariant: names are listed, up to a few.
 
-use super::{Finding, duration, some};
-use crate::admin::{Count, SubscriptionInfo};
+use super::{Finding, some};
+use crate::model::count::Count;
+use crate::model::duration::duration;
+use crate::model::subscription::SubscriptionInfo;
 use crate::store::{Backlog, Memory, Outage, SessionLook, SessionState};
 
 /// An owed event this old means that no relay keeps up.

@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use time::OffsetDateTime;
 
-use super::{Finding, duration};
+use super::Finding;
 use crate::Error;
+use crate::model::duration::duration;
 use crate::store::{Connections, Holder, Locks, ServerLook};
 
 /// Clocks further apart than this confuse people who compare logs; Postrider uses the database's.

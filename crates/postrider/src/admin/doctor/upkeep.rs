@@ -3,8 +3,9 @@
 //! How it fails: it does not; it judges what was asked. Invariant: advice is a statement to run, or
 //! says who runs it.
 
-use super::{Finding, duration, repair, some};
+use super::{Finding, repair, some};
 use crate::Schema;
+use crate::model::duration::duration;
 use crate::store::{Lacking, NetRows, Vacuumed};
 
 /// Fewer dead rows than this are no burden, however small the table's own threshold is.

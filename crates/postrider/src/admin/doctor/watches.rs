@@ -5,7 +5,7 @@
 
 use super::{Finding, INSUFFICIENT_PRIVILEGE, some};
 use crate::Error;
-use crate::admin::{WatchInfo, WatchState};
+use crate::model::watch::{WatchInfo, WatchState};
 
 const CHECK: &str = "watches";
 

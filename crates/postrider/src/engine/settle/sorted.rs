@@ -11,8 +11,8 @@ use serde_json::value::RawValue;
 
 use super::SNOOZE_MAX;
 use crate::engine::attempt::{End, Finished};
-use crate::engine::chance;
 use crate::engine::unreached::Unreached;
+use crate::jitter::chance;
 use crate::store::{Ended, PendingAgain, micros};
 use crate::{Error, JobLease};
 

@@ -8,40 +8,22 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use postrider_core::{Backoff, Kind, LaneBy, Lanes, Outcome, Policy};
+use postrider_core::Outcome;
 use tokio::sync::Semaphore;
 
-use super::health::{FAILURES_TO_HOLD, HOLD, SLOW_DOWN};
-use super::loader::{Known, Loaded, Loader};
-use super::message::Content;
-use super::verdict::{RETRY_AFTER_MAX, Verdict, judge};
-use super::{DELIVERY, Webhooks};
+use super::loader::{Known, Loader};
 use crate::Error;
 use crate::engine::{Delivery, Handler};
 use crate::store::Store;
+use crate::webhook::health::{FAILURES_TO_HOLD, HOLD, SLOW_DOWN};
+use crate::webhook::verdict::{RETRY_AFTER_MAX, Verdict, judge};
+use crate::webhook::{Content, Loaded, Webhooks};
 
 /// How soon a delivery comes back that found no place, or no database.
 const AGAIN: Duration = Duration::from_secs(5);
 /// For how long a receiver may put a delivery off without using an attempt: as long as all attempts
 /// of the schedule take.
 const PUT_OFF_MAX: Duration = Duration::from_secs(128 * 60 * 60);
-
-/// The kind of jobs that deliveries to endpoints are.
-pub(crate) fn kind() -> Kind<()> {
-    let hours = |hours: u64| hours * 60 * 60 * 1000;
-    let mut delays_ms = vec![5_000, 5 * 60_000, 30 * 60_000, hours(2), hours(5)];
-    delays_ms.push(hours(10));
-    let policy = Policy {
-        queue: super::QUEUE.to_owned(),
-        max_attempts: 18,
-        backoff: Backoff::List { delays_ms },
-        // The request has a deadline of its own, which comes first.
-        timeout_ms: 60_000,
-        lanes: Some(Lanes::by(LaneBy::Key, 1)),
-        ..Policy::default()
-    };
-    Kind::named(DELIVERY).expect("the name is good").policy(policy)
-}
 
 /// What delivers in one process.
 pub(crate) struct Deliverer {

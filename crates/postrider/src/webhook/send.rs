@@ -7,12 +7,29 @@ use std::collections::BTreeMap;
 use std::time::Instant;
 
 use postrider_core::text::storable_bytes;
-use postrider_http_client::{Answer, Failure, HeaderMap, HeaderValue, Method};
+use postrider_http_client::{Answer, Failure, HeaderMap, HeaderValue, Method, Refused, Target};
+use postrider_webhook::SigningSecret;
 use serde::Serialize;
 use serde_json::value::RawValue;
 
 use super::consent::REQUEST_ORIGIN;
-use super::{Content, Loaded, Webhooks};
+use super::endpoint::BodyFormat;
+use super::{Content, Webhooks};
+
+/// An endpoint, ready to be called.
+#[derive(Debug)]
+pub(crate) struct Loaded {
+    pub(crate) id: i64,
+    /// Its URL as the guard of today judges it.
+    pub(crate) target: Result<Target, Refused>,
+    pub(crate) format: BodyFormat,
+    pub(crate) headers: HeaderMap,
+    /// The current secret first.
+    pub(crate) secrets: Vec<SigningSecret>,
+    pub(crate) permanent_statuses: Vec<i16>,
+    pub(crate) disabled_reason: Option<String>,
+    pub(crate) is_failing: bool,
+}
 
 /// How much of the headers of an answer is kept, in bytes.
 const HEADERS_BYTES_MAX: usize = 4096;

@@ -6,29 +6,11 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use postrider_http_client::{HeaderMap, Refused, Target};
-use postrider_webhook::SigningSecret;
 use tokio::sync::oneshot;
 
-use super::Webhooks;
-use super::endpoint::BodyFormat;
 use crate::Error;
 use crate::store::Store;
-
-/// An endpoint, ready to be called.
-#[derive(Debug)]
-pub(crate) struct Loaded {
-    pub(crate) id: i64,
-    /// Its URL as the guard of today judges it.
-    pub(crate) target: Result<Target, Refused>,
-    pub(crate) format: BodyFormat,
-    pub(crate) headers: HeaderMap,
-    /// The current secret first.
-    pub(crate) secrets: Vec<SigningSecret>,
-    pub(crate) permanent_statuses: Vec<i16>,
-    pub(crate) disabled_reason: Option<String>,
-    pub(crate) is_failing: bool,
-}
+use crate::webhook::{Loaded, Webhooks};
 
 /// What is known of an endpoint.
 #[derive(Debug, Clone)]

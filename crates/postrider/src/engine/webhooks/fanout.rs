@@ -12,11 +12,11 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use super::health::Part;
-use super::relay::jittered;
-use super::wake::Wakes;
-use crate::store::due::{self, Bounds};
-use crate::store::{Expanded, Store};
+use crate::engine::health::Part;
+use crate::engine::wake::Wakes;
+use crate::jitter::jittered;
+use crate::store::due::Bounds;
+use crate::store::{Expanded, Store, due};
 use crate::{Error, ErrorKind};
 
 /// How many events a pass takes, and how many endpoints of each.
@@ -100,7 +100,7 @@ async fn pass(
 }
 
 async fn put_off(store: &Store, error: &Error) {
-    if let Err(error) = store.put_off_expansion(&super::chain(error)).await {
+    if let Err(error) = store.put_off_expansion(&crate::engine::chain(error)).await {
         tracing::debug!(%error, "the event that fails could not be put off");
     }
 }

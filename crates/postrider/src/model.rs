@@ -1,0 +1,23 @@
+//! The plain data that the store returns and the layers above it pass on. No I/O.
+//!
+//! Users reach the public types through [`crate::admin`].
+
+pub(crate) mod access;
+pub(crate) mod alert;
+pub(crate) mod applied;
+pub(crate) mod audit;
+pub(crate) mod awaited;
+pub(crate) mod bulk;
+pub(crate) mod count;
+#[cfg(feature = "webhook")]
+pub(crate) mod delivery;
+pub(crate) mod duration;
+pub(crate) mod event;
+pub(crate) mod job;
+pub(crate) mod page;
+pub(crate) mod periodic;
+pub(crate) mod request_key;
+pub(crate) mod sample;
+pub(crate) mod session;
+pub(crate) mod subscription;
+pub(crate) mod watch;

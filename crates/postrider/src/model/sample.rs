@@ -1,0 +1,16 @@
+//! A sample of the totals from which rates are computed.
+
+use time::OffsetDateTime;
+
+/// What had been done at a moment.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Sample {
+    pub(crate) at: OffsetDateTime,
+    pub(crate) recorded: i64,
+    pub(crate) enqueued: i64,
+    pub(crate) completed: i64,
+    pub(crate) failed: i64,
+    pub(crate) owed: i64,
+    pub(crate) owed_age_ms: Option<i64>,
+    pub(crate) unfinished: i64,
+}
