@@ -1,48 +1,60 @@
-//! The only door to the database: a pool, the statements of one schema, and the clock.
+//! Database access: a pool, the statements of one schema, and the clock.
+//!
+//! Each table has a file here and a folder in `sql/queries`. Tables with many statements have
+//! several files, whose names begin with the table's: `job_claim`, `job_settle`.
 //!
 //! How it fails: [`Error`] with the SQLSTATE. Invariants: no connection is kept across anything but
 //! statements; time is the database's, moved by [`Clock`] in tests alone.
 
-mod access;
-mod admin_doctor;
-#[cfg(feature = "webhook")]
-mod admin_endpoints;
-mod admin_events;
-mod admin_jobs;
-mod admin_subscriptions;
-mod alerts;
+mod access_token;
+mod alert;
 mod applied;
-mod bulk;
+mod audit;
+#[cfg(feature = "webhook")]
+mod delivery;
+mod doctor;
 pub(crate) mod due;
 #[cfg(feature = "webhook")]
-mod endpoint_lanes;
+mod endpoint;
+#[cfg(feature = "webhook")]
+mod endpoint_fanout;
+#[cfg(feature = "webhook")]
+mod endpoint_health;
+#[cfg(feature = "webhook")]
+mod endpoint_lane;
 #[cfg(feature = "webhook")]
 mod endpoint_settings;
-mod endpoint_types;
-#[cfg(feature = "webhook")]
-mod endpoints;
+mod endpoint_type;
+mod event;
+mod event_type;
+mod fanout;
+mod fanout_failure;
 mod functions;
 mod guard;
-mod housekeeping;
-mod jobs;
-mod lane_holds;
-mod lanes;
-mod leases;
+mod job;
+mod job_bulk;
+mod job_claim;
+mod job_rescue;
+mod job_settle;
+mod lane;
+mod lease;
 mod link;
+mod maintenance;
+mod owed;
 mod periodic;
+mod pipeline;
 mod privileges;
 mod pull;
-mod queues;
-#[cfg(feature = "webhook")]
-mod recall;
-mod relay;
-mod request_keys;
-mod routing;
-mod secrets;
-mod sessions;
-mod types;
+mod queue;
+mod request_key;
+mod route;
+mod sample;
+mod session;
+mod subscription;
+mod subscription_secret;
 mod unreached;
-mod watches;
+mod watch;
+mod web_session;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -53,35 +65,38 @@ use futures_util::join;
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{GenericClient as _, Row};
 
-pub(crate) use admin_doctor::{
+#[cfg(feature = "webhook")]
+pub(crate) use delivery::Again;
+pub(crate) use doctor::{
     Backlog, Connections, Holder, Locks, Memory, NetRows, Outage, ServerLook, SessionLook,
     SessionState, Vacuumed,
 };
 #[cfg(feature = "webhook")]
-pub(crate) use admin_endpoints::Again;
-pub(crate) use admin_jobs::FoundJob;
-pub(crate) use bulk::Jobs;
+pub(crate) use endpoint_fanout::Expanded;
 #[cfg(feature = "webhook")]
 pub(crate) use endpoint_settings::{EndpointChange, EndpointPut, SecretPut};
-#[cfg(feature = "webhook")]
-pub(crate) use endpoints::Expanded;
+pub(crate) use event_type::StoredType;
+pub(crate) use fanout::{Fanned, Started, fanned_single};
+pub(crate) use fanout_failure::Failure;
 pub(crate) use functions::Callable;
 use guard::Guard;
-pub(crate) use jobs::{Claimed, Ended, Found, PendingAgain, Terms, Tries};
-pub(crate) use lane_holds::{HeldLane, LaneName};
-pub(crate) use lanes::{InLane, LaneClaim};
-pub(crate) use leases::Taken;
+pub(crate) use job::FoundJob;
+pub(crate) use job_bulk::Jobs;
+pub(crate) use job_claim::{Claimed, Found, Terms, Tries};
+pub(crate) use job_settle::{Ended, PendingAgain};
+pub(crate) use lane::{HeldLane, LaneName};
+pub(crate) use lane::{InLane, LaneClaim};
+pub(crate) use lease::Taken;
 use link::Home;
 pub(crate) use link::{Connection, Link, LinkTransaction};
+pub(crate) use owed::{FloorLook, Marks};
 pub(crate) use periodic::{DuePeriodic, Fired};
 pub(crate) use privileges::Lacking;
 pub(crate) use pull::{Chances, Pullable};
 use pull::{PULL_VERSION, PullBounds};
-pub(crate) use queues::Share;
-pub(crate) use relay::{Failure, Fanned, FloorLook, Marks, Started, fanned_single};
-pub(crate) use routing::StoredSubscription;
-pub(crate) use sessions::Renewed;
-pub(crate) use types::StoredType;
+pub(crate) use queue::Share;
+pub(crate) use session::Renewed;
+pub(crate) use subscription::StoredSubscription;
 
 use crate::connect::{Mark, Object, PoolError, TOO_MANY_CONNECTIONS};
 use crate::sql::{Statement, Statements};

@@ -6,10 +6,9 @@
 
 use std::time::Duration;
 
-use super::admin_endpoints::stored_endpoint;
-use super::endpoint_lanes::EndpointLane;
-use super::endpoints::{one, open_headers, place_of};
-use super::types::StoredType;
+use super::endpoint::{one, open_headers, place_of, stored_endpoint};
+use super::endpoint_lane::EndpointLane;
+use super::event_type::StoredType;
 use super::{LinkTransaction, Param, Store, micros};
 use crate::model::request_key::RequestKey;
 use crate::webhook::{Consent, EndpointSettings, Headers, MasterKeys, Webhooks};
@@ -231,7 +230,8 @@ impl Store {
         let params: &[Param<'_>] = &[&row.id, &row.tenant, &globs];
         self.query_on(transaction, &self.statements.endpoint_globs_put, params).await?;
         let rows = self.query_on(transaction, &self.statements.type_list, &[]).await?;
-        let types = rows.iter().map(super::types::stored_type).collect::<Result<Vec<_>, _>>()?;
+        let types =
+            rows.iter().map(super::event_type::stored_type).collect::<Result<Vec<_>, _>>()?;
         let types: Vec<&StoredType> = types.iter().collect();
         self.put_endpoint_types(transaction, globs, &types).await
     }

@@ -13,10 +13,10 @@ use time::OffsetDateTime;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::due::{self, Bounds, Since};
-use super::jobs::{Tries, terms};
-use super::lanes::in_lane;
-use super::{Claimed, InLane, Param, Store, Taken, Terms, micros};
+use super::due::{Bounds, Since};
+use super::job_claim::{Tries, terms};
+use super::lane::in_lane;
+use super::{Claimed, InLane, Param, Store, Taken, Terms, due, micros};
 use crate::{Error, JobLease};
 
 /// The version of sessions that no program has: they are those of pulls.

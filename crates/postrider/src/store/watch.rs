@@ -1,4 +1,4 @@
-//! What watched tables ask of the database.
+//! Table `watch`: watched tables and their triggers.
 //!
 //! How it fails: the database's error, which says what to do. Invariant: only functions of the
 //! schema make and drop triggers.

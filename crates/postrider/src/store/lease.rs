@@ -1,4 +1,4 @@
-//! Reading the jobs that a claim or a fan-out took for this process.
+//! Table `lease`: reading the jobs that a claim or a fan-out took, and releasing their lease.
 //!
 //! The transaction that takes jobs answers with their lease alone. They are read by it once that is
 //! committed, so nothing is locked while payloads travel, however long a process takes to read
@@ -19,7 +19,8 @@ use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::{FromSql, Json, Type};
 
-use super::jobs::{EnqueuedJob, Tries, event_with, terms};
+use super::event::event_with;
+use super::job_claim::{EnqueuedJob, Tries, terms};
 use super::{Claimed, Found, InLane, Param, PendingAgain, Store, Terms, micros};
 use crate::{Error, JobLease};
 
@@ -76,7 +77,26 @@ pub(super) struct Left {
     pub(super) lanes: Vec<i64>,
 }
 
+/// A value of any type that nobody looks at.
+struct Anything;
+
+impl FromSql<'_> for Anything {
+    fn from_sql(_: &Type, _: &[u8]) -> Result<Self, Box<dyn std::error::Error + Sync + Send>> {
+        Ok(Self)
+    }
+
+    fn accepts(_: &Type) -> bool {
+        true
+    }
+}
+
 impl Store {
+    /// Deletes those of the leases that hold no job any more.
+    pub(crate) async fn release_leases(&self, tokens: &[i64]) -> Result<(), Error> {
+        self.query(&self.statements.lease_release, &[&tokens]).await?;
+        Ok(())
+    }
+
     /// Reads what a claim took, in the order in which it goes.
     pub(crate) async fn read_taken(&self, taken: Option<Taken>) -> Result<Vec<Claimed>, Error> {
         Ok(self.read_up_to(taken, usize::MAX).await?.0)
@@ -260,17 +280,4 @@ fn is_apart(row: &Row) -> Result<bool, Error> {
         return Ok(false);
     }
     Ok(has("event_id")? || row.try_get::<_, &str>("origin")? == "enqueue")
-}
-
-/// A value of any type that nobody looks at.
-struct Anything;
-
-impl FromSql<'_> for Anything {
-    fn from_sql(_: &Type, _: &[u8]) -> Result<Self, Box<dyn std::error::Error + Sync + Send>> {
-        Ok(Self)
-    }
-
-    fn accepts(_: &Type) -> bool {
-        true
-    }
 }

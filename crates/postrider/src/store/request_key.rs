@@ -1,4 +1,4 @@
-//! Keys of requests that may be repeated.
+//! Table `request_key`: idempotency keys of requests.
 //!
 //! How it fails: [`ErrorKind::Conflict`] for a key that another request has used. Invariants: a key
 //! is kept in the transaction that makes what it stands for, so there is both or neither; a token

@@ -1,17 +1,10 @@
-//! Samples and alerts in the database.
-//!
-//! How it fails: the database's error. Invariants: of all processes one takes a sample; an alert
-//! that stands is one row.
-
-use std::time::Duration;
+//! Table `alert`: one row for each active alert, and the queries for their causes.
 
 use serde_json::{Map, Value};
-use time::OffsetDateTime;
 
-use super::{Param, Store, micros};
+use super::{Param, Store};
 use crate::model::alert::{Alert, AlertCause, AlertLimits, Wrong, sentence};
 use crate::model::count::{COUNT_MAX, Count};
-use crate::model::sample::Sample;
 use crate::{Error, ErrorKind};
 
 /// Of so many subscriptions at most the discarded jobs are told apart.
@@ -32,49 +25,6 @@ pub(crate) struct Turn {
 }
 
 impl Store {
-    /// Takes the sample of these ten seconds. Returns whether this process was the one to do it.
-    pub(crate) async fn take_sample(
-        &self,
-        owed: Count,
-        owed_age_ms: Option<i64>,
-    ) -> Result<bool, Error> {
-        let shift = self.clock.shift();
-        // Not exact: there are more than were counted.
-        let counted = owed.at_least + i64::from(!owed.exact);
-        let most = COUNT_MAX + 1;
-        let params: &[Param<'_>] = &[&shift, &counted, &owed_age_ms, &most];
-        Ok(!self.query(&self.statements.sample_take, params).await?.is_empty())
-    }
-
-    /// The last sample of each `step` since a moment, in order.
-    pub(crate) async fn samples(
-        &self,
-        since: OffsetDateTime,
-        step: Duration,
-    ) -> Result<Vec<Sample>, Error> {
-        let rows = self.query(&self.statements.sample_list, &[&since, &micros(step)]).await?;
-        rows.iter()
-            .map(|row| {
-                Ok(Sample {
-                    at: row.try_get("at")?,
-                    recorded: row.try_get("recorded")?,
-                    enqueued: row.try_get("enqueued")?,
-                    completed: row.try_get("completed")?,
-                    failed: row.try_get("failed")?,
-                    owed: row.try_get("owed")?,
-                    owed_age_ms: row.try_get("owed_age_ms")?,
-                    unfinished: row.try_get("unfinished")?,
-                })
-            })
-            .collect()
-    }
-
-    /// Leaves fewer of the old samples.
-    pub(crate) async fn thin_samples(&self) -> Result<(), Error> {
-        self.query(&self.statements.sample_thin, &[&self.clock.shift()]).await?;
-        Ok(())
-    }
-
     /// From when on something is an alert.
     pub(crate) async fn alert_limits(&self) -> Result<AlertLimits, Error> {
         let row = self.only_row(&self.statements.alert_limits, &[]).await?;

@@ -1,4 +1,4 @@
-//! What maintenance asks of the database.
+//! Maintenance of all tables: new partitions, retention, and expired keys.
 //!
 //! How it fails: the database's error; each step is a transaction of its own. Invariants: an event
 //! that is owed, poisoned, or has a job that is unfinished or can be sent again outlives its day; a

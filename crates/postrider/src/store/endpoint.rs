@@ -1,48 +1,25 @@
-//! What administration asks about endpoints and their deliveries.
+//! Tables `endpoint` and `endpoint_secret`: reading endpoints, and rotating the master key.
 //!
 //! How it fails: the database's error; a change that failed has changed nothing. Invariant: what is
 //! sealed is bound to its tenant and row, also after it was wrapped anew.
 
-use std::collections::BTreeMap;
-use std::time::Duration;
+use std::collections::{BTreeMap, HashMap};
 
 use postrider_core::{Check, EventType, Exposure, Globs, Rate, SinkKind, Subscription, TypeName};
+use postrider_http_client::{HeaderMap, HeaderName, HeaderValue, Target};
+use postrider_webhook::SigningSecret;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
-use uuid::Uuid;
 
-use super::endpoints::{one, open_headers, place_of};
-use super::{Param, Store, micros};
-use crate::model::delivery::{Delivered, DeliveryFilter, EventReceiver};
-use crate::model::job::JobView;
+use super::{Param, Store};
 use crate::webhook::{
-    BodyFormat, DELIVERY, Endpoint, EndpointState, FANOUT, MasterKeys, Webhooks, allowed_rate,
-    policy,
+    BodyFormat, Endpoint, EndpointState, FANOUT, Loaded, MasterKeys, Sealed, Webhooks,
+    allowed_rate, policy,
 };
 use crate::{Error, ErrorKind};
 
 /// Most seals that are looked at together.
 const SEALED_BATCH: i64 = 500;
-
-/// Which deliveries are sent again, and how.
-pub(crate) struct Again<'a> {
-    pub(crate) endpoint: i64,
-    pub(crate) since: OffsetDateTime,
-    /// `missing`, `discarded` or `all`.
-    pub(crate) which: &'a str,
-    pub(crate) only_counts: bool,
-    /// How far apart they are due.
-    pub(crate) apart: Duration,
-    /// This event alone.
-    pub(crate) only_event: Option<i64>,
-}
-
-/// What one batch of them came to.
-pub(crate) struct AgainBatch {
-    pub(crate) looked_at: i64,
-    pub(crate) last_seq: Option<i64>,
-    pub(crate) meant: i64,
-}
 
 impl Store {
     /// Declares what all endpoints share: their subscription, the kind of their deliveries, and the
@@ -78,15 +55,6 @@ impl Store {
         let rows = self.query(&self.statements.endpoint_number, &[]).await?;
         let row = one(&rows)?;
         Ok((row.try_get("endpoint_id")?, row.try_get("secret_id")?))
-    }
-
-    /// The id of the kind of jobs that deliveries are.
-    pub(crate) async fn delivery_kind(&self) -> Result<i32, Error> {
-        let known = self.subscriptions().await?;
-        let kind = known.iter().find(|known| known.declared.name == DELIVERY);
-        kind.map(|kind| kind.id).ok_or_else(|| {
-            Error::new(ErrorKind::NotFound, format!("the kind `{DELIVERY}` was deleted"))
-        })
     }
 
     /// Endpoints with what is sealed, newest first.
@@ -135,108 +103,16 @@ impl Store {
         Ok((changed, i64::try_from(rows.len()).unwrap_or(0) == SEALED_BATCH))
     }
 
-    /// Deliveries of an endpoint, those of the newest events first.
-    pub(crate) async fn deliveries(
+    /// Endpoints as they are called, by id. One that cannot be opened comes with the reason; one
+    /// that is missing is deleted.
+    pub(crate) async fn endpoints_to_call(
         &self,
-        endpoint: &Endpoint,
-        filter: &DeliveryFilter,
-    ) -> Result<Vec<Delivered>, Error> {
-        let states = filter.state.map(|view| vec![view.stored().as_str()]);
-        let limit = filter.limit + 1;
-        let params: &[Param<'_>] =
-            &[&endpoint.id, &endpoint.tenant, &states, &filter.before, &limit, &self.clock.shift()];
-        let rows = self.query(&self.statements.delivery_page, params).await?;
-        rows.iter().map(delivered).collect()
-    }
-
-    /// Which endpoint a delivery is for, with its tenant and event; `None` when it is none.
-    pub(crate) async fn delivery_owner(
-        &self,
-        job: i64,
-    ) -> Result<Option<(i64, String, i64, OffsetDateTime)>, Error> {
-        let rows = self.query(&self.statements.delivery_owner, &[&job]).await?;
-        let Some(row) = rows.first() else { return Ok(None) };
-        Ok(Some((
-            row.try_get("endpoint_id")?,
-            row.try_get("tenant")?,
-            row.try_get("event_seq")?,
-            row.try_get("event_occurred_at")?,
-        )))
-    }
-
-    /// Sends a batch of events to an endpoint again, those after `after`; `sent` were before them.
-    pub(crate) async fn send_again(
-        &self,
-        again: &Again<'_>,
-        after: i64,
-        most: i64,
-        sent: i64,
-    ) -> Result<AgainBatch, Error> {
-        let mut connection = self.connection().await?;
-        let transaction = connection.begin().await?;
-        self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
-        let batch = self.send_again_in(&transaction, again, (after, most), sent).await?;
-        transaction.commit().await?;
-        Ok(batch)
-    }
-
-    /// The same in a transaction that has the routing lock in share mode.
-    pub(super) async fn send_again_in(
-        &self,
-        transaction: &super::LinkTransaction<'_>,
-        again: &Again<'_>,
-        (after, most): (i64, i64),
-        sent: i64,
-    ) -> Result<AgainBatch, Error> {
-        let apart = micros(again.apart);
-        let first = apart.saturating_mul(sent);
-        let params: &[Param<'_>] = &[
-            &again.endpoint,
-            &again.since,
-            &after,
-            &most,
-            &again.which,
-            &again.only_counts,
-            &first,
-            &apart,
-            &self.clock.shift(),
-            &again.only_event,
-        ];
-        let rows = self.query_on(transaction, &self.statements.delivery_again, params).await?;
-        let row = one(&rows)?;
-        Ok(AgainBatch {
-            looked_at: row.try_get("looked_at")?,
-            last_seq: row.try_get("last_seq")?,
-            meant: row.try_get("meant")?,
-        })
-    }
-
-    /// What became of an event at the endpoints that ask for its type, `limit` of them at most.
-    pub(crate) async fn deliveries_of_event(
-        &self,
-        seq: i64,
-        occurred_at: OffsetDateTime,
-        limit: i64,
-    ) -> Result<Vec<EventReceiver>, Error> {
-        let params: &[Param<'_>] = &[&seq, &occurred_at, &limit];
-        let rows = self.query(&self.statements.delivery_of_event, params).await?;
-        let receiver = |row: &Row| {
-            let state: Option<&str> = row.try_get("state")?;
-            Ok(EventReceiver {
-                endpoint_id: row.try_get("id")?,
-                url: row.try_get("url")?,
-                is_disabled: row.try_get("is_disabled")?,
-                job_id: row.try_get("job_id")?,
-                state: state.map(str::parse).transpose()?,
-            })
-        };
-        rows.iter().map(receiver).collect()
-    }
-
-    /// What stands between an event and an endpoint.
-    pub(crate) async fn delivery_why(&self, id: i64, event: Uuid) -> Result<Option<Row>, Error> {
-        let rows = self.query(&self.statements.delivery_why, &[&id, &event]).await?;
-        Ok(rows.into_iter().next())
+        ids: &[i64],
+        webhooks: &Webhooks,
+    ) -> Result<HashMap<i64, Result<Loaded, Error>>, Error> {
+        let params: &[Param<'_>] = &[&ids, &self.clock.shift()];
+        let rows = self.query(&self.statements.endpoint_read, params).await?;
+        rows.iter().map(|row| Ok((row.try_get("id")?, loaded(row, webhooks)))).collect()
     }
 }
 
@@ -277,21 +153,70 @@ pub(super) fn stored_endpoint(row: &Row) -> Result<Endpoint, Error> {
     })
 }
 
-fn delivered(row: &Row) -> Result<Delivered, Error> {
-    let shown: &str = row.try_get("shown")?;
-    Ok(Delivered {
-        id: row.try_get("id")?,
-        state: shown.parse::<JobView>()?,
-        origin: row.try_get("origin")?,
-        event_seq: row.try_get("event_seq")?,
-        event_id: row.try_get("event_id")?,
-        event_type: row.try_get("event_type")?,
-        subject: row.try_get("subject")?,
-        attempt: row.try_get("attempt")?,
-        due_at: row.try_get("due_at")?,
-        finished_at: row.try_get("finished_at")?,
-        status: row.try_get("status")?,
-        took_ms: row.try_get("took_ms")?,
-        last_error: row.try_get("last_error")?,
+pub(super) fn one(rows: &[Row]) -> Result<&Row, Error> {
+    rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "a statement returned no row"))
+}
+
+/// What the seal of a signing secret, or of the headers of an endpoint, is bound to.
+pub(crate) fn place_of(kind: &str, tenant: &str, id: i64) -> String {
+    format!("{kind} {id} {tenant}")
+}
+
+fn loaded(row: &Row, webhooks: &Webhooks) -> Result<Loaded, Error> {
+    let (id, tenant): (i64, String) = (row.try_get("id")?, row.try_get("tenant")?);
+    let format: &str = row.try_get("format")?;
+    let url: &str = row.try_get("url")?;
+    let secrets: Option<Vec<i64>> = row.try_get("ids")?;
+    let key_ids: Option<Vec<String>> = row.try_get("key_ids")?;
+    let sealed: Option<Vec<Vec<u8>>> = row.try_get("sealed")?;
+    let keys = webhooks.keys()?;
+    let secrets = secrets.unwrap_or_default().into_iter();
+    let sealed = key_ids.unwrap_or_default().into_iter().zip(sealed.unwrap_or_default());
+    let secrets = secrets.zip(sealed).map(|(secret, (key_id, bytes))| {
+        let place = place_of("secret", &tenant, secret);
+        let text = keys.open(&place, &Sealed { key_id, bytes })?;
+        let text = String::from_utf8_lossy(&text);
+        SigningSecret::parse(&text)
+            .map_err(|error| Error::new(ErrorKind::Conflict, error.to_string()))
+    });
+    let secrets = secrets.collect::<Result<Vec<_>, Error>>()?;
+    if secrets.is_empty() {
+        return Err(Error::new(ErrorKind::Conflict, format!("endpoint {id} has no secret"))
+            .with_hint(format!("make one: postrider endpoints rotate {id}")));
+    }
+    Ok(Loaded {
+        id,
+        target: Target::parse(url, webhooks.client.guard()),
+        format: format.parse().unwrap_or(BodyFormat::Standard),
+        headers: header_map(&open_headers(row, webhooks, id, &tenant)?),
+        secrets,
+        permanent_statuses: row.try_get("permanent_statuses")?,
+        disabled_reason: row.try_get("disabled_reason")?,
+        is_failing: row.try_get("is_failing")?,
     })
+}
+
+/// The headers that an endpoint brought along, opened.
+pub(super) fn open_headers(
+    row: &Row,
+    webhooks: &Webhooks,
+    id: i64,
+    tenant: &str,
+) -> Result<std::collections::BTreeMap<String, String>, Error> {
+    let sealed: Option<Vec<u8>> = row.try_get("headers_sealed")?;
+    let key_id: Option<String> = row.try_get("headers_key_id")?;
+    let (Some(bytes), Some(key_id)) = (sealed, key_id) else { return Ok(Default::default()) };
+    let place = place_of("headers", tenant, id);
+    let text = webhooks.keys()?.open(&place, &Sealed { key_id, bytes })?;
+    serde_json::from_slice(&text).map_err(|error| {
+        Error::new(ErrorKind::Bug, "sealed headers are no JSON").with_source(error)
+    })
+}
+
+fn header_map(headers: &std::collections::BTreeMap<String, String>) -> HeaderMap {
+    let parsed = headers.iter().filter_map(|(name, value)| {
+        let name = HeaderName::from_bytes(name.as_bytes()).ok()?;
+        Some((name, HeaderValue::from_str(value).ok()?))
+    });
+    parsed.collect()
 }

@@ -1,4 +1,4 @@
-//! What a process asks of the database about itself and the others.
+//! Table `session`: opening, renewing and expiring the sessions of processes.
 //!
 //! How it fails: the database's error. Invariant: a session that has ended never lives again.
 

@@ -1,11 +1,10 @@
-//! What the relay asks of the database.
+//! Table `fanout`: claiming owed events and creating their jobs.
 //!
 //! How it fails: the database's error; a failed fan-out has changed nothing. Invariant: every
 //! fan-out runs in a transaction that holds the routing lock in share mode, taken before the
 //! statement's snapshot.
 
 use std::collections::HashMap;
-use std::time::Duration;
 
 use futures_util::join;
 use serde_json::value::RawValue;
@@ -13,10 +12,16 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 use uuid::Uuid;
 
-use super::leases::started;
-use super::{Claimed, Store, micros};
+use super::fanout_failure::Failure;
+use super::lease::started;
+use super::{Claimed, Store};
 use crate::Error;
 use crate::sql::Statement;
+
+/// The code of a fan-out that met types which must be declared first; its hint lists them.
+const UNDECLARED_TYPES: &str = "PR008";
+/// The code of a plain fan-out that met a subscription which filters, coalesces or has lanes.
+const SPECIAL: &str = "PR090";
 
 /// What one fan-out transaction did.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -40,41 +45,16 @@ pub(crate) struct Fanned {
     pub(crate) has_special: bool,
 }
 
-/// An owed event that failed before, claimed for one more try.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Failure {
-    pub(crate) seq: i64,
-    /// The number of this attempt, 1 for the first.
-    pub(crate) attempt: i32,
-}
-
-/// What the floor needs to know about running transactions.
-#[derive(Debug, Clone)]
-pub(crate) struct FloorLook {
-    /// The transaction id that is handed out next.
-    pub(crate) next_id: i64,
-    /// From this id on none has ended.
-    pub(crate) ended_before: i64,
-    /// The ids before that which run, in order.
-    pub(crate) running: Vec<i64>,
-    pub(crate) oldest_owed: Option<i64>,
-}
-
-/// Marks that were found in a range.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Marks {
-    pub(crate) count: i32,
-    pub(crate) first: i64,
-    pub(crate) last: i64,
-}
-
 /// An object from the id of a subscription to the error of its filter.
 type FilterErrors = Json<Box<RawValue>>;
 
-/// The code of a fan-out that met types which must be declared first; its hint lists them.
-const UNDECLARED_TYPES: &str = "PR008";
-/// The code of a plain fan-out that met a subscription which filters, coalesces or has lanes.
-const SPECIAL: &str = "PR090";
+/// Jobs that the fan-out of a single event started.
+pub(crate) enum Started {
+    /// They came with the answer.
+    Here(Vec<Claimed>),
+    /// They are large and still to be read: the token of their lease.
+    Apart(i64),
+}
 
 impl Store {
     /// Fans out up to `batch_max` owed events above `bound`, in one transaction. Where
@@ -120,12 +100,6 @@ impl Store {
     pub(crate) async fn fan_out_behind(&self, keys: i64, batch_max: i32) -> Result<Fanned, Error> {
         let params: &[super::Param<'_>] = &[&keys, &batch_max, &self.clock.shift()];
         Ok(self.fan_out(&self.statements.fanout_behind, params, false).await?.0)
-    }
-
-    /// Has the first event of each key that is behind tried alone.
-    pub(crate) async fn part_behind(&self) -> Result<(), Error> {
-        self.query(&self.statements.behind_part, &[&self.clock.shift()]).await?;
-        Ok(())
     }
 
     /// Fans out one event that failed before; `failure` was claimed and its attempt committed.
@@ -203,109 +177,6 @@ impl Store {
         Ok(rows)
     }
 
-    /// Moves the next owed event above `bound` to the failures, its first attempt counted.
-    pub(crate) async fn suspect_next(
-        &self,
-        bound: i64,
-        wait: Duration,
-    ) -> Result<Option<Failure>, Error> {
-        let params: &[super::Param<'_>] = &[&bound, &micros(wait), &self.clock.shift()];
-        let rows = self.query(&self.statements.failure_suspect, params).await?;
-        rows.first().map(failure).transpose()
-    }
-
-    /// Claims the next failed event whose turn it is, but for those in `tried`, and counts the
-    /// attempt.
-    pub(crate) async fn claim_failure(
-        &self,
-        wait: Duration,
-        tried: &[i64],
-    ) -> Result<Option<Failure>, Error> {
-        let params: &[super::Param<'_>] = &[&micros(wait), &self.clock.shift(), &tried];
-        let rows = self.query(&self.statements.failure_claim, params).await?;
-        rows.first().map(failure).transpose()
-    }
-
-    /// Writes down why a try failed. Returns whether the event is poisoned now.
-    pub(crate) async fn note_failure(
-        &self,
-        failure: Failure,
-        error: &str,
-        attempts_max: i32,
-    ) -> Result<bool, Error> {
-        let shift = self.clock.shift();
-        let params: &[super::Param<'_>] =
-            &[&failure.seq, &failure.attempt, &error, &attempts_max, &shift];
-        let rows = self.query(&self.statements.failure_note, params).await?;
-        rows.first().map_or(Ok(false), |row| Ok(row.try_get("poisoned")?))
-    }
-
-    /// Gives an attempt back to events that failed for a reason that was not theirs.
-    pub(crate) async fn refund_failures(&self, seqs: &[i64]) -> Result<(), Error> {
-        self.query(&self.statements.failure_refund, &[&seqs]).await?;
-        Ok(())
-    }
-
-    /// The newest sequence number drawn so far.
-    pub(crate) async fn newest_seq(&self) -> Result<i64, Error> {
-        let rows = self.query(&self.statements.floor_probe, &[]).await?;
-        rows.first().map_or(Ok(0), |row| Ok(row.try_get("seq")?))
-    }
-
-    /// The running transactions and the oldest owed event above `floor`.
-    pub(crate) async fn floor_look(&self, floor: i64) -> Result<FloorLook, Error> {
-        let connection = self.connection().await?;
-        let rows = self.query_on(&connection, &self.statements.floor_settle, &[&floor]).await?;
-        let row = rows.first().ok_or_else(|| {
-            Error::new(crate::ErrorKind::Bug, "the floor statement returned no row")
-        })?;
-        Ok(FloorLook {
-            next_id: row.try_get("next_id")?,
-            ended_before: row.try_get("ended_before")?,
-            running: row.try_get("running")?,
-            oldest_owed: row.try_get("oldest_owed")?,
-        })
-    }
-
-    /// The newest sequence number, and what a relay kept of what it knew of the marks.
-    pub(crate) async fn kept_floor(&self) -> Result<(i64, Option<Vec<i64>>), Error> {
-        let rows = self.query(&self.statements.floor_load, &[]).await?;
-        let Some(row) = rows.first() else { return Ok((0, None)) };
-        Ok((row.try_get("newest")?, row.try_get("numbers")?))
-    }
-
-    /// Keeps what a relay knows of the marks.
-    pub(crate) async fn keep_floor(&self, session: Uuid, known: &[i64]) -> Result<(), Error> {
-        self.query(&self.statements.floor_keep, &[&session, &known]).await?;
-        Ok(())
-    }
-
-    /// The visible marks above `from` up to `to`, `most` of them at most.
-    pub(crate) async fn marks_between(
-        &self,
-        (from, to): (i64, i64),
-        most: i64,
-    ) -> Result<Option<Marks>, Error> {
-        let rows = self.query(&self.statements.floor_search, &[&from, &to, &most]).await?;
-        let Some(row) = rows.first() else { return Ok(None) };
-        let (first, last): (Option<i64>, Option<i64>) =
-            (row.try_get("first")?, row.try_get("last")?);
-        let count = i32::try_from(row.try_get::<_, i64>("marks")?).unwrap_or(i32::MAX);
-        Ok(first.zip(last).map(|(first, last)| Marks { count, first, last }))
-    }
-
-    /// The smallest visible mark up to `floor` in some pages of the table, and how many pages it
-    /// has.
-    pub(crate) async fn walk_marks(
-        &self,
-        (page, end): (i64, i64),
-        floor: i64,
-    ) -> Result<(Option<i64>, i64), Error> {
-        let rows = self.query(&self.statements.floor_walk, &[&page, &end, &floor]).await?;
-        let Some(row) = rows.first() else { return Ok((None, 0)) };
-        Ok((row.try_get("first")?, row.try_get("pages")?))
-    }
-
     /// Sends a word to every process of this schema.
     pub(crate) async fn ring(&self, word: &str) -> Result<(), Error> {
         self.query(&self.statements.bell_ring, &[&word]).await?;
@@ -316,14 +187,6 @@ impl Store {
 /// What the claims of events in order take: from where on to claim, then what is known of marks.
 fn above(bound: i64, known: Vec<i64>) -> Vec<i64> {
     std::iter::once(bound).chain(known).collect()
-}
-
-/// Jobs that the fan-out of a single event started.
-pub(crate) enum Started {
-    /// They came with the answer.
-    Here(Vec<Claimed>),
-    /// They are large and still to be read: the token of their lease.
-    Apart(i64),
 }
 
 /// Reads what the fan-out of a single event did, and the jobs that it started.
@@ -361,8 +224,4 @@ fn undeclared(error: &Error) -> Result<Fanned, Error> {
         Error::new(crate::ErrorKind::Bug, "undeclared types cannot be read").with_source(error)
     })?;
     Ok(Fanned { undeclared, ..Fanned::default() })
-}
-
-fn failure(row: &Row) -> Result<Failure, Error> {
-    Ok(Failure { seq: row.try_get("seq")?, attempt: row.try_get("attempts")? })
 }

@@ -1,17 +1,16 @@
-//! What workers ask of the database about jobs in lanes.
+//! Tables `lane` and `lane_call`: claims in lanes, their limits, and holds.
 //!
-//! How it fails: the database's error; a transaction that failed has changed nothing. Invariants: a
-//! job leaves its lane in the transaction of its settle, or is found there again by the rescue;
-//! whoever frees places locks the lanes first, in the order of their ids.
+//! Invariants: a job leaves its lane in the transaction of its settle, or the rescue finds it
+//! there; lanes are locked in the order of their ids before slots are freed; a held lane starts no
+//! job, lets running jobs finish, and keeps its tenant and key until it is released.
 
-use futures_util::future::{join, join_all};
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 use uuid::Uuid;
 
 use super::{LinkTransaction, Param, Store, Taken};
 use crate::Error;
-use crate::sql::Statement;
+use crate::model::count::COUNT_MAX;
 
 /// How many jobs one statement looks at when lanes change.
 const CHANGE_BATCH: i64 = 2_000;
@@ -33,6 +32,49 @@ pub(crate) struct LaneClaim {
     pub(crate) turn_at: Option<OffsetDateTime>,
     /// When the first call that was found is due.
     pub(crate) first_call_at: Option<OffsetDateTime>,
+}
+
+/// The lane of a claimed job.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct InLane {
+    pub(crate) id: i64,
+    /// What becomes of the lane when the job fails for good, if it is in order.
+    pub(crate) on_failure: Option<postrider_core::OnFailure>,
+}
+
+/// Which lane: a subscription by its id, with the tenant and the key of the jobs that are meant.
+/// What the lanes of the subscription are not by is ignored.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct LaneName<'a> {
+    pub(crate) subscription_id: i32,
+    pub(crate) tenant: &'a str,
+    pub(crate) key: &'a str,
+}
+
+/// A lane that is held, for people.
+#[derive(Debug, Clone)]
+pub(crate) struct HeldLane {
+    pub(crate) id: i64,
+    pub(crate) subscription: String,
+    pub(crate) tenant: String,
+    pub(crate) key: String,
+    pub(crate) held: String,
+    pub(crate) reason: Option<String>,
+    pub(crate) job_id: Option<i64>,
+    pub(crate) since: OffsetDateTime,
+    /// `None` until somebody releases it.
+    pub(crate) until: Option<OffsetDateTime>,
+    /// Pending jobs, at most one over [`COUNT_MAX`].
+    pub(crate) waiting: i64,
+}
+
+/// A lane that was released.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Released {
+    /// Why it was held: `paused`, `failing`, `blocked` or `parked`.
+    pub(crate) was: String,
+    /// The job that failed, if one did.
+    pub(crate) job_id: Option<i64>,
 }
 
 impl Store {
@@ -107,34 +149,6 @@ impl Store {
         Ok(LaneClaim { taken, lanes, more, next_turn_us, left_alone, turn_at, first_call_at })
     }
 
-    /// Runs a settle. Where its jobs were in `lanes`, their places are free with it, and not
-    /// before.
-    pub(super) async fn settle(
-        &self,
-        statement: &Statement,
-        params: &[Param<'_>],
-        lanes: &[i64],
-        failed: &[FailedHead<'_>],
-    ) -> Result<Vec<Row>, Error> {
-        if lanes.is_empty() {
-            return self.query(statement, params).await;
-        }
-        let (lock, free) = (&self.statements.lanes_lock, &self.statements.lanes_free);
-        let shift = self.clock.shift();
-        let failed_lanes: Vec<i64> = failed.iter().map(|head| head.lane).collect();
-        let heads: Vec<i64> = failed.iter().map(|head| head.job).collect();
-        let held: Vec<&str> = failed.iter().map(|head| head.held).collect();
-        let errors: Vec<&str> = failed.iter().map(|head| head.error).collect();
-        let note: &[Param<'_>] = &[&failed_lanes, &heads, &held, &errors];
-        let (lanes, freed): (&[Param<'_>], &[Param<'_>]) = (&[&lanes], &[&lanes, &shift]);
-        let mut asked = vec![(statement, params), (lock, lanes)];
-        if !failed.is_empty() {
-            asked.push((&self.statements.lanes_fail, note));
-        }
-        asked.push((free, freed));
-        Ok(self.together(&asked).await?.into_iter().next().unwrap_or_default())
-    }
-
     /// Frees the places of jobs that run no more. May be done twice.
     pub(crate) async fn free_lanes(&self, lanes: &[i64]) -> Result<(), Error> {
         if lanes.is_empty() {
@@ -160,59 +174,82 @@ impl Store {
         Ok(())
     }
 
-    /// Runs statements in one transaction and one round trip. When one fails the server turns the
-    /// commit into a rollback, so nothing needs to be taken back.
-    pub(super) async fn together(
+    /// Gives a lane limits of its own: how many jobs run at once, and how many start within how
+    /// many milliseconds; without them the subscription says. Returns whether there are lanes.
+    pub(crate) async fn put_lane(
         &self,
-        asked: &[(&Statement, &[Param<'_>])],
-    ) -> Result<Vec<Vec<Row>>, Error> {
-        let answers = self.together_once(asked).await;
-        if super::is_spoiled(&answers) { self.together_once(asked).await } else { answers }
+        lane: LaneName<'_>,
+        running_max: Option<i32>,
+        rate: Option<postrider_core::Rate>,
+    ) -> Result<bool, Error> {
+        let (jobs, per_ms) = (rate.map(|rate| rate.jobs), rate.map(|rate| rate.per_ms));
+        let params: &[Param<'_>] =
+            &[&lane.subscription_id, &lane.tenant, &lane.key, &running_max, &jobs, &per_ms];
+        Ok(!self.query(&self.statements.lane_put, params).await?.is_empty())
     }
 
-    async fn together_once(
+    /// Holds a lane until a time, or until it is released. `why` is `paused` or `failing`. Returns
+    /// whether it is held for that now.
+    pub(crate) async fn hold_lane(
         &self,
-        asked: &[(&Statement, &[Param<'_>])],
-    ) -> Result<Vec<Vec<Row>>, Error> {
-        let connection = self.connection().await?;
-        // Prepared before anything is sent: a statement that had to be prepared on the way would be
-        // overtaken by the commit.
-        let mut ready = Vec::with_capacity(asked.len());
-        for (statement, _) in asked {
-            ready.push(self.ready(&connection, statement).await?);
-        }
-        let running = ready
-            .iter()
-            .zip(asked)
-            .map(|(ready, (_, params))| self.run_ready(&connection, ready, params));
-        let (begun, (answers, committed)) = join(
-            self.command(&connection, self.opening()),
-            join(join_all(running), self.command(&connection, super::COMMIT)),
-        )
-        .await;
-        begun?;
-        // The first that failed is the reason: the others only say that the transaction is aborted.
-        let answers = answers.into_iter().collect::<Result<Vec<_>, _>>()?;
-        committed?;
-        Ok(answers)
+        lane: LaneName<'_>,
+        why: &str,
+        reason: &str,
+        until: Option<OffsetDateTime>,
+    ) -> Result<bool, Error> {
+        let params: &[Param<'_>] =
+            &[&lane.subscription_id, &lane.tenant, &lane.key, &why, &reason, &until];
+        Ok(!self.query(&self.statements.lane_hold, params).await?.is_empty())
     }
-}
 
-/// The head of a lane in order that failed for good.
-pub(super) struct FailedHead<'a> {
-    pub(super) lane: i64,
-    pub(super) job: i64,
-    /// `blocked` or `parked`.
-    pub(super) held: &'static str,
-    pub(super) error: &'a str,
-}
+    /// The held lanes of a subscription, or of all, held longest first; `after` is since when the
+    /// last one before them is held, and its id.
+    pub(crate) async fn held_lanes(
+        &self,
+        subscription: Option<&str>,
+        after: Option<(OffsetDateTime, i64)>,
+        most: i64,
+    ) -> Result<Vec<HeldLane>, Error> {
+        let (since, id) = after.unzip();
+        let params: &[Param<'_>] = &[&subscription, &most, &COUNT_MAX, &since, &id];
+        let rows = self.query(&self.statements.lane_list, params).await?;
+        let held = rows.iter().map(|row| {
+            Ok(HeldLane {
+                id: row.try_get("id")?,
+                subscription: row.try_get("subscription")?,
+                tenant: row.try_get("tenant")?,
+                key: row.try_get("key")?,
+                held: row.try_get("held")?,
+                reason: row.try_get("held_reason")?,
+                job_id: row.try_get("held_job_id")?,
+                since: row.try_get("held_at")?,
+                until: row.try_get("held_until")?,
+                waiting: row.try_get("waiting")?,
+            })
+        });
+        held.collect()
+    }
 
-/// The lane of a claimed job.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct InLane {
-    pub(crate) id: i64,
-    /// What becomes of the lane when the job fails for good, if it is in order.
-    pub(crate) on_failure: Option<postrider_core::OnFailure>,
+    /// Why a lane is held, if it is.
+    pub(crate) async fn held_lane(&self, lane: LaneName<'_>) -> Result<Option<Released>, Error> {
+        let params: &[Param<'_>] = &[&lane.subscription_id, &lane.tenant, &lane.key];
+        let rows = self.query(&self.statements.lane_held, params).await?;
+        let Some(row) = rows.first() else { return Ok(None) };
+        Ok(Some(Released { was: row.try_get("held")?, job_id: row.try_get("held_job_id")? }))
+    }
+
+    /// Lets a held lane go on, only if it is held for `why` when that is given.
+    pub(crate) async fn release_lane(
+        &self,
+        lane: LaneName<'_>,
+        why: Option<&str>,
+    ) -> Result<Option<Released>, Error> {
+        let shift = self.clock.shift();
+        let params: &[Param<'_>] = &[&lane.subscription_id, &lane.tenant, &lane.key, &why, &shift];
+        let rows = self.query(&self.statements.lane_release, params).await?;
+        let Some(row) = rows.first() else { return Ok(None) };
+        Ok(Some(Released { was: row.try_get("held")?, job_id: row.try_get("held_job_id")? }))
+    }
 }
 
 /// The lane of a row that names it, and what becomes of it when its job fails for good.

@@ -1,4 +1,4 @@
-//! Declared types with their schemas.
+//! Table `event_type`: declared types and their schemas.
 //!
 //! How it fails: the database's error. Invariant: a lower version never overwrites a higher one.
 

@@ -1,4 +1,4 @@
-//! What the doctor asks of the database.
+//! The doctor's queries about the server and the schema.
 //!
 //! How it fails: the database's error. Invariants: every count ends at [`COUNT_MAX`]; nothing is
 //! changed.
@@ -15,6 +15,9 @@ use crate::{Error, ErrorKind};
 
 /// So many sinks that are away are told, those for longest.
 const OUTAGES_MAX: i64 = 100;
+
+/// A slot or standby holds back from this many transactions on, since nobody knows since when.
+const LONG_HELD_TRANSACTIONS: i64 = 100_000;
 
 /// What the server says about itself and about this connection.
 #[derive(Debug, Clone)]
@@ -128,9 +131,6 @@ pub(crate) struct Holder {
     pub(crate) held_ms: Option<i64>,
     pub(crate) query_ms: Option<i64>,
 }
-
-/// A slot or standby holds back from this many transactions on, since nobody knows since when.
-const LONG_HELD_TRANSACTIONS: i64 = 100_000;
 
 impl Holder {
     /// Whether it has held the horizon back for as long as `limit`.

@@ -5,7 +5,7 @@
 
 use postrider_core::Glob;
 
-use super::types::StoredType;
+use super::event_type::StoredType;
 use super::{LinkTransaction, Store};
 use crate::Error;
 

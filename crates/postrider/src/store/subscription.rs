@@ -1,30 +1,28 @@
-//! Types, subscriptions and the routes between them.
+//! Table `subscription`: declaring, changing and reading subscriptions.
 //!
-//! How it fails: the database's error; a failed change has changed nothing. Invariants: every
-//! change holds the routing lock alone, expands globs with the one matcher of `postrider-core`, and
-//! counts the routing version up by one when, and only when, something changed.
+//! A change updates the routes in the same transaction; a failed change has changed nothing.
 
 mod rows;
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{HashMap, HashSet};
 
-use postrider_core::{EventType, Exposure, Glob, Globs, OnFailure, Source, Subscription};
+use postrider_core::{EventType, Exposure, Globs, OnFailure, Source, Subscription};
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 use uuid::Uuid;
 
 use self::rows::stored_subscription;
-use super::types::{StoredType, stored_type};
+use super::event_type::StoredType;
+use super::route::{Change, matched, matched_by};
 use super::{LinkTransaction, Param, Store};
+use crate::model::count::Count;
+use crate::model::subscription::Lag;
 use crate::{Error, ErrorKind};
 
 /// Most live subscriptions: an event that all of them want makes one fan-out transaction, which is
 /// bounded by this number of jobs.
 const SUBSCRIPTIONS_MAX: usize = 10_000;
-/// As many routes make a statement, so that its size does not grow with theirs; those of
-/// one subscription stay together.
-const CHUNK: usize = 5_000;
 
 /// A live subscription as it is stored.
 #[derive(Debug, Clone)]
@@ -161,34 +159,10 @@ impl Store {
         Ok(())
     }
 
-    /// The version of the routing, which grows with every change of types and subscriptions.
-    pub(crate) async fn routing_version(&self) -> Result<i64, Error> {
-        let rows = self.query(&self.statements.routing_version, &[]).await?;
-        let row = rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "routing has no row"))?;
-        Ok(row.try_get("version")?)
-    }
-
     /// The live subscriptions, by name.
     pub(crate) async fn subscriptions(&self) -> Result<Vec<StoredSubscription>, Error> {
         let rows = self.query(&self.statements.subscription_list, &[]).await?;
         self.stored_subscriptions(&rows)
-    }
-
-    /// Waits for the routing lock, for twenty seconds at most.
-    pub(super) async fn lock_routing(
-        &self,
-        transaction: &LinkTransaction<'_>,
-    ) -> Result<(), Error> {
-        let locked = self.query_on(transaction, &self.statements.routing_lock, &[]).await;
-        locked.map(|_| ()).map_err(|error| match error.sqlstate() {
-            Some("55P03") => {
-                let message = "somebody else changes or uses types and subscriptions for too long";
-                Error::new(ErrorKind::Busy, message)
-                    .with_hint("try again; `postrider doctor` names who holds a transaction open")
-                    .with_source(error)
-            }
-            _ => error,
-        })
     }
 
     fn stored_subscriptions(&self, rows: &[Row]) -> Result<Vec<StoredSubscription>, Error> {
@@ -201,42 +175,12 @@ impl Store {
         rows.iter().map(stored).collect()
     }
 
-    async fn subscriptions_on(
+    pub(super) async fn subscriptions_on(
         &self,
         transaction: &LinkTransaction<'_>,
     ) -> Result<Vec<StoredSubscription>, Error> {
         let rows = self.query_on(transaction, &self.statements.subscription_list, &[]).await?;
         self.stored_subscriptions(&rows)
-    }
-
-    /// Inserts the routes of everything that changed, in statements of a bounded size.
-    async fn insert_routes(
-        &self,
-        transaction: &LinkTransaction<'_>,
-        change: &Change,
-        types: &[StoredType],
-        subscriptions: &[StoredSubscription],
-    ) -> Result<(), Error> {
-        let changed: HashSet<&str> = change.types.iter().map(String::as_str).collect();
-        let (mut names, mut ids): (Vec<&str>, Vec<i32>) = (Vec::new(), Vec::new());
-        for wanting in subscriptions {
-            let whole = change.subscriptions.contains(&wanting.id);
-            for declared in wanting.split(types).0 {
-                if whole || changed.contains(declared.name.as_str()) {
-                    names.push(declared.name.as_str());
-                    ids.push(wanting.id);
-                }
-            }
-            if names.len() >= CHUNK {
-                let params: &[Param<'_>] = &[&names, &ids];
-                self.query_on(transaction, &self.statements.route_insert, params).await?;
-                names.clear();
-                ids.clear();
-            }
-        }
-        let params: &[Param<'_>] = &[&names, &ids];
-        self.query_on(transaction, &self.statements.route_insert, params).await?;
-        Ok(())
     }
 
     /// Inserts or updates one subscription and returns its id. `existing` are those that there
@@ -340,71 +284,25 @@ impl Store {
         }
     }
 
-    /// Sets the globs in force, expands what changed into routes, and counts the change.
-    async fn reroute(
+    /// What waits for these live subscriptions, by their ids; counting ends at `count_max`.
+    pub(crate) async fn lags(
         &self,
-        transaction: &LinkTransaction<'_>,
-        mut change: Change,
-    ) -> Result<(Vec<StoredType>, Vec<StoredSubscription>), Error> {
-        let rows = self.query_on(transaction, &self.statements.type_list, &[]).await?;
-        let types = rows.iter().map(stored_type).collect::<Result<Vec<_>, _>>()?;
-        let mut stored = self.subscriptions_on(transaction).await?;
-        for subscription in &mut stored {
-            let globs = subscription.declared.union_globs(&subscription.registered);
-            let params: &[Param<'_>] = &[&subscription.id, &globs.to_texts()];
-            let statement = &self.statements.subscription_globs;
-            if globs != subscription.globs
-                && !self.query_on(transaction, statement, params).await?.is_empty()
-            {
-                change.subscriptions.insert(subscription.id);
-                subscription.globs = globs;
-            }
-        }
-        if change.is_empty() {
-            return Ok((types, stored));
-        }
-        let changed: Vec<i32> = change.subscriptions.iter().copied().collect();
-        let params: &[Param<'_>] = &[&change.types, &changed];
-        self.query_on(transaction, &self.statements.route_clear, params).await?;
-        self.insert_routes(transaction, &change, &types, &stored).await?;
-        self.add_types_to_endpoints(transaction, &change.types, &types).await?;
-        self.query_on(transaction, &self.statements.routing_bump, &[]).await?;
-        self.query_on(transaction, &self.statements.bell_ring, &[&"changed"]).await?;
-        Ok((types, stored))
+        ids: &[i32],
+        count_max: i64,
+    ) -> Result<HashMap<i32, Lag>, Error> {
+        let params: &[Param<'_>] = &[&count_max, &self.clock.shift(), &ids];
+        let rows = self.query(&self.statements.subscription_lag, params).await?;
+        rows.iter()
+            .map(|row| {
+                let lag = Lag {
+                    waiting: Count::up_to(count_max, row.try_get("jobs")?),
+                    waiting_about: row.try_get("about")?,
+                    oldest_age_ms: row.try_get("oldest_age_ms")?,
+                };
+                Ok((row.try_get("id")?, lag))
+            })
+            .collect()
     }
-}
-
-/// Which types and subscriptions a transaction changed.
-#[derive(Debug, Default)]
-struct Change {
-    types: Vec<String>,
-    subscriptions: HashSet<i32>,
-    /// How many of the subscriptions are new.
-    created: usize,
-}
-
-impl Change {
-    fn is_empty(&self) -> bool {
-        self.types.is_empty() && self.subscriptions.is_empty()
-    }
-}
-
-/// The types that some of the globs match, each once. `types` are in order of their names, so only
-/// those are looked at that begin as a glob does.
-fn matched<'a>(types: &'a [StoredType], globs: &Globs) -> Vec<&'a StoredType> {
-    let indexes: BTreeSet<usize> = globs.iter().flat_map(|glob| matched_by(types, glob)).collect();
-    indexes.into_iter().map(|index| &types[index]).collect()
-}
-
-/// The places of the types that a glob matches.
-fn matched_by<'a>(types: &'a [StoredType], glob: &'a Glob) -> impl Iterator<Item = usize> + 'a {
-    let wildcard = glob.as_str().find('*').unwrap_or(glob.as_str().len());
-    // `a.**` matches `a` too, so the dot before the wildcard is not asked for.
-    let prefix = glob.as_str()[..wildcard].trim_end_matches('.');
-    let first = types.partition_point(|declared| declared.name.as_str() < prefix);
-    (first..types.len())
-        .take_while(move |index| types[*index].name.as_str().starts_with(prefix))
-        .filter(move |index| glob.matches(&types[*index].name))
 }
 
 /// Globs of the given subscriptions that match no declared type.

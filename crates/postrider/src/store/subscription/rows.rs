@@ -9,8 +9,8 @@ use postrider_core::{
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
-use super::StoredSubscription;
 use crate::Error;
+use crate::store::subscription::StoredSubscription;
 
 fn stored_lanes(row: &Row) -> Result<Option<Lanes>, Error> {
     let Some(by) = row.try_get::<_, Option<&str>>("lane_by")? else { return Ok(None) };

@@ -1,4 +1,4 @@
-//! What administration asks about jobs.
+//! Tables `job`, `job_history` and `job_attempt`: listing, retrying and cancelling jobs.
 //!
 //! How it fails: the database's error. Invariant: a finished job comes back only in a transaction
 //! that holds the routing lock in share mode, since the retention of events relies on it.
@@ -23,16 +23,6 @@ pub(crate) struct FoundJob {
     pub(crate) arguments: Option<Box<RawValue>>,
     pub(crate) key: Option<String>,
     pub(crate) tick_at: Option<OffsetDateTime>,
-}
-
-/// Whether few of the newest jobs may be wanted, so that a look for them goes far. Those that run
-/// are found by their leases.
-fn searches(filter: &JobFilter) -> bool {
-    use JobView::{Pending, Retryable, Running, Scheduled};
-    let is_part = matches!(filter.state, Some(Pending | Retryable | Scheduled));
-    let has_more =
-        filter.subscription.is_some() || filter.queue.is_some() || filter.tenant.is_some();
-    filter.state != Some(Running) && (is_part || has_more)
 }
 
 impl Store {
@@ -203,6 +193,16 @@ impl Store {
         transaction.commit().await?;
         Ok(JobState::ALL.into_iter().find(|state| state.as_str() == was))
     }
+}
+
+/// Whether few of the newest jobs may be wanted, so that a look for them goes far. Those that run
+/// are found by their leases.
+fn searches(filter: &JobFilter) -> bool {
+    use JobView::{Pending, Retryable, Running, Scheduled};
+    let is_part = matches!(filter.state, Some(Pending | Retryable | Scheduled));
+    let has_more =
+        filter.subscription.is_some() || filter.queue.is_some() || filter.tenant.is_some();
+    filter.state != Some(Running) && (is_part || has_more)
 }
 
 fn summary(row: &Row) -> Result<JobSummary, Error> {

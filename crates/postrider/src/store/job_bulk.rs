@@ -1,4 +1,4 @@
-//! What acting on many jobs asks of the database.
+//! Tables `job` and `job_history`: bulk actions.
 //!
 //! How it fails: the database's error; the batches before it stay done. Invariants: each batch
 //! looks at a bounded number of rows and is a transaction of its own; it waits for no job or unique

@@ -1,4 +1,4 @@
-//! Queues with a limit across all processes, and paused ones.
+//! Tables `queue` and `queue_share`: limits across all processes, and paused queues.
 //!
 //! How it fails: the database's error. Invariant: shares are changed under the lock of the queue's
 //! row, taken in a statement before, so that their sum is never above the limit.

@@ -1,17 +1,22 @@
-//! What administration asks about events.
+//! Table `event`: listing, reading, requeuing and skipping events.
 //!
 //! How it fails: the database's error. Invariant: an event is given up in a transaction that holds
 //! the routing lock in share mode, as a fan-out does, so that the retention of its day waits.
 
+use std::collections::BTreeMap;
+
+use postrider_core::Payload;
+use serde_json::value::RawValue;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
+use tokio_postgres::types::Json;
 use uuid::Uuid;
 
-use super::{Param, Store, jobs};
+use super::{Param, Store};
 use crate::model::event::{
     EventFilter, EventJob, EventRef, EventState, EventSummary, FanoutFailure,
 };
-use crate::{Error, Event, JobState};
+use crate::{Error, ErrorKind, Event, JobState};
 
 /// An event that was found, and what became of it.
 #[derive(Debug, Clone)]
@@ -34,15 +39,6 @@ impl FoundEvent {
         let last_error = self.last_error.clone();
         Some(FanoutFailure { attempts: self.attempts?, retry_at, poisoned_at, last_error })
     }
-}
-
-/// Whether few of the newest events may be wanted, so that a look for them goes far.
-fn searches(filter: &EventFilter) -> bool {
-    filter.type_glob.is_some()
-        || filter.tenant.is_some()
-        || filter.subject.is_some()
-        || filter.since.is_some()
-        || filter.state == Some(EventState::Skipped)
 }
 
 impl Store {
@@ -97,7 +93,7 @@ impl Store {
     pub(crate) async fn read_event(&self, found: &FoundEvent) -> Result<Option<Event>, Error> {
         let params: &[Param<'_>] = &[&found.seq, &found.occurred_at];
         let rows = self.query(&self.statements.event_read, params).await?;
-        rows.first().map(jobs::event).transpose()
+        rows.first().map(event).transpose()
     }
 
     /// The jobs that its subscriptions got.
@@ -142,6 +138,15 @@ impl Store {
     }
 }
 
+/// Whether few of the newest events may be wanted, so that a look for them goes far.
+fn searches(filter: &EventFilter) -> bool {
+    filter.type_glob.is_some()
+        || filter.tenant.is_some()
+        || filter.subject.is_some()
+        || filter.since.is_some()
+        || filter.state == Some(EventState::Skipped)
+}
+
 fn state(row: &Row) -> Result<EventState, Error> {
     Ok(row.try_get::<_, &str>("state")?.parse()?)
 }
@@ -173,5 +178,45 @@ fn summary(row: &Row) -> Result<EventSummary, Error> {
         fanned_out_at: row.try_get("fanned_out_at")?,
         attempts: row.try_get("attempts")?,
         last_error: row.try_get("last_error")?,
+    })
+}
+
+/// Reads an event from a row that names its columns as the table does, the id as `event_id`.
+pub(crate) fn event(row: &Row) -> Result<Event, Error> {
+    event_with(row, row)
+}
+
+/// The same where `data` and `body` may be in a row of their own.
+pub(super) fn event_with(row: &Row, payload: &Row) -> Result<Event, Error> {
+    let gone = || {
+        Error::new(ErrorKind::Bug, "a job's event has no row in event")
+            .with_hint("its partition was dropped or its row deleted by hand")
+    };
+    if row.try_get::<_, Option<Uuid>>("event_id")?.is_none() {
+        return Err(gone());
+    }
+    let data: Option<Json<Box<RawValue>>> = payload.try_get("data")?;
+    let headers: Option<Json<BTreeMap<String, String>>> = row.try_get("headers")?;
+    let body: Option<Vec<u8>> = payload.try_get("body")?;
+    let payload = match (body, data) {
+        (Some(body), _) => {
+            let content_type: Option<String> = row.try_get("content_type")?;
+            let content_type =
+                content_type.unwrap_or_else(|| "application/octet-stream".to_owned());
+            Payload::Bytes { content_type, body }
+        }
+        (None, Some(Json(text))) => Payload::Json(text),
+        (None, None) => Payload::Json(RawValue::NULL.to_owned()),
+    };
+    Ok(Event {
+        id: row.try_get("event_id")?,
+        seq: row.try_get("seq")?,
+        tenant: row.try_get("tenant")?,
+        event_type: row.try_get("type")?,
+        subject: row.try_get("subject")?,
+        key: row.try_get("key")?,
+        occurred_at: row.try_get::<_, OffsetDateTime>("occurred_at")?,
+        payload,
+        headers: headers.map(|Json(headers)| headers).unwrap_or_default(),
     })
 }

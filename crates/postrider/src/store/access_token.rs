@@ -1,14 +1,9 @@
-//! Tokens, sessions of the panel, and the audit log.
-//!
-//! How it fails: the database's error. Invariant: tokens and sessions are known here by their keyed
-//! hashes alone.
+//! Tables `access_token` and `access_key`: API tokens, stored as keyed hashes.
 
-use time::OffsetDateTime;
 use tokio_postgres::Row;
 
 use super::{Param, Store};
 use crate::model::access::{Holder, NewToken, TokenInfo};
-use crate::model::audit::{AuditEntry, AuditFilter};
 use crate::{Error, ErrorKind};
 
 impl Store {
@@ -57,55 +52,6 @@ impl Store {
         let rows = self.query(&self.statements.token_find, params).await?;
         rows.first().map(holder).transpose()
     }
-
-    /// Whose session has this hash, if it is in force.
-    pub(crate) async fn find_session(&self, hash: &[u8]) -> Result<Option<Holder>, Error> {
-        let params: &[Param<'_>] = &[&hash, &self.clock.shift()];
-        let rows = self.query(&self.statements.web_session_find, params).await?;
-        rows.first().map(holder).transpose()
-    }
-
-    /// Opens a session of a token. Returns when it ends, or `None` when the token is not in force.
-    pub(crate) async fn sign_in(
-        &self,
-        hash: &[u8],
-        token_id: i32,
-        lifetime_s: i64,
-    ) -> Result<Option<OffsetDateTime>, Error> {
-        let params: &[Param<'_>] = &[&hash, &token_id, &lifetime_s, &self.clock.shift()];
-        let rows = self.query(&self.statements.web_session_sign_in, params).await?;
-        rows.first().map(|row| Ok(row.try_get("expires_at")?)).transpose()
-    }
-
-    /// Ends a session.
-    pub(crate) async fn sign_out(&self, hash: &[u8]) -> Result<(), Error> {
-        self.query(&self.statements.web_session_sign_out, &[&hash]).await?;
-        Ok(())
-    }
-
-    /// Makes the transaction one that is noted.
-    pub(crate) async fn mark_change(&self) -> Result<(), Error> {
-        self.query(&self.statements.audit_mark, &[]).await?;
-        Ok(())
-    }
-
-    /// A page of the audit log, and one more when there is another page.
-    pub(crate) async fn audit(&self, filter: &AuditFilter) -> Result<Vec<AuditEntry>, Error> {
-        let limit = filter.limit + 1;
-        let params: &[Param<'_>] = &[&filter.before, &filter.actor, &filter.target, &limit];
-        let rows = self.query(&self.statements.audit_list, params).await?;
-        let entry = |row: &Row| {
-            Ok(AuditEntry {
-                id: row.try_get("id")?,
-                at: row.try_get("at")?,
-                actor: row.try_get("actor")?,
-                via: row.try_get("via")?,
-                action: row.try_get("action")?,
-                target: row.try_get("target")?,
-            })
-        };
-        rows.iter().map(entry).collect()
-    }
 }
 
 fn token(row: &Row) -> Result<TokenInfo, Error> {
@@ -120,7 +66,7 @@ fn token(row: &Row) -> Result<TokenInfo, Error> {
     })
 }
 
-fn holder(row: &Row) -> Result<Holder, Error> {
+pub(super) fn holder(row: &Row) -> Result<Holder, Error> {
     Ok(Holder {
         token_id: row.try_get("id")?,
         name: row.try_get("name")?,

@@ -1,0 +1,33 @@
+//! Table `audit`: who changed what.
+
+use tokio_postgres::Row;
+
+use super::{Param, Store};
+use crate::Error;
+use crate::model::audit::{AuditEntry, AuditFilter};
+
+impl Store {
+    /// Makes the transaction one that is noted.
+    pub(crate) async fn mark_change(&self) -> Result<(), Error> {
+        self.query(&self.statements.audit_mark, &[]).await?;
+        Ok(())
+    }
+
+    /// A page of the audit log, and one more when there is another page.
+    pub(crate) async fn audit(&self, filter: &AuditFilter) -> Result<Vec<AuditEntry>, Error> {
+        let limit = filter.limit + 1;
+        let params: &[Param<'_>] = &[&filter.before, &filter.actor, &filter.target, &limit];
+        let rows = self.query(&self.statements.audit_list, params).await?;
+        let entry = |row: &Row| {
+            Ok(AuditEntry {
+                id: row.try_get("id")?,
+                at: row.try_get("at")?,
+                actor: row.try_get("actor")?,
+                via: row.try_get("via")?,
+                action: row.try_get("action")?,
+                target: row.try_get("target")?,
+            })
+        };
+        rows.iter().map(entry).collect()
+    }
+}

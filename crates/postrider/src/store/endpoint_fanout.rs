@@ -1,0 +1,51 @@
+//! Table `endpoint_fanout`: turning an event into one delivery for each endpoint.
+//!
+//! The statement that creates the deliveries also settles the job of the event.
+
+use time::OffsetDateTime;
+
+use super::endpoint::one;
+use super::{Param, Store};
+use crate::Error;
+
+/// What one pass of the expansion did.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Expanded {
+    pub(crate) events: i64,
+    pub(crate) deliveries: i64,
+    /// Whether an event has more endpoints than the pass took.
+    pub(crate) has_more: bool,
+    /// The priority of the first event, and since when its turn was.
+    pub(crate) head: Option<(i16, OffsetDateTime)>,
+}
+
+impl Store {
+    /// Turns up to `events` jobs that stand for all endpoints into deliveries, up to `endpoints`
+    /// for each event. Looks at those due since `from`, which has a time for each priority.
+    pub(crate) async fn expand_endpoints(
+        &self,
+        events: i32,
+        endpoints: i32,
+        from: &[OffsetDateTime],
+    ) -> Result<Expanded, Error> {
+        let (events, endpoints) = (i64::from(events), i64::from(endpoints));
+        let params: &[Param<'_>] = &[&events, &endpoints, &self.clock.shift(), &from];
+        let rows = self.query(&self.statements.endpoint_expand, params).await?;
+        let row = one(&rows)?;
+        let priority: Option<i16> = row.try_get("head_priority")?;
+        Ok(Expanded {
+            head: priority.zip(row.try_get("head_due_at")?),
+            events: row.try_get("events")?,
+            deliveries: row.try_get("deliveries")?,
+            has_more: row.try_get("has_more")?,
+        })
+    }
+
+    /// Puts off the job whose expansion fails.
+    pub(crate) async fn put_off_expansion(&self, error: &str) -> Result<(), Error> {
+        let error = postrider_core::text::storable(error);
+        let params: &[Param<'_>] = &[&error, &self.clock.shift()];
+        self.query(&self.statements.endpoint_expand_put_off, params).await?;
+        Ok(())
+    }
+}

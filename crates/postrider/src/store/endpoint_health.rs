@@ -1,0 +1,146 @@
+//! Table `endpoint`: counting failures, and disabling endpoints.
+//!
+//! The statement that changes an endpoint also records the event that reports the change.
+
+use std::time::Instant;
+
+use time::OffsetDateTime;
+use tokio_postgres::Row;
+
+use super::endpoint::one;
+use super::{Param, Store};
+use crate::Error;
+use crate::webhook::health::{Failing, Step};
+
+/// Most failing endpoints that one turn of housekeeping judges.
+const JUDGED_MAX: i64 = 1_000;
+/// Most deliveries that are discarded in one statement.
+const BATCH: i64 = 1_000;
+/// What is failing for less long need not be judged without a new failure, in microseconds.
+const JUDGED_AFTER_US: i64 = 60 * 60 * 60 * 1_000_000;
+
+/// An endpoint that fails.
+#[derive(Debug, Clone)]
+pub(crate) struct EndpointFailures {
+    pub(crate) id: i64,
+    /// How often in a row.
+    pub(crate) count: i32,
+    pub(crate) failing: Failing,
+    /// The database's time.
+    pub(crate) now: OffsetDateTime,
+}
+
+impl Store {
+    /// Notes a failed attempt; `None` when the endpoint is deleted or disabled meanwhile.
+    pub(crate) async fn endpoint_failed(
+        &self,
+        id: i64,
+        error: &str,
+    ) -> Result<Option<EndpointFailures>, Error> {
+        let params: &[Param<'_>] = &[&id, &error, &self.clock.shift()];
+        let rows = self.query(&self.statements.endpoint_failed, params).await?;
+        rows.first().map(failures).transpose()
+    }
+
+    /// Warns about a failing endpoint or disables it, when it is time. Returns whether it is
+    /// disabled.
+    pub(crate) async fn judge_endpoint(&self, failures: &EndpointFailures) -> Result<bool, Error> {
+        let mut failing = failures.failing;
+        if failing.step(failures.now) != Step::Wait {
+            // While no engine ran, nobody could have had a success.
+            let first_at = failing.first_at;
+            let rests = self.time_at_rest(std::iter::once(first_at)).await?;
+            failing.first_at += rests.get(&first_at).copied().unwrap_or_default();
+        }
+        match failing.step(failures.now) {
+            Step::Wait => {}
+            Step::Warn(percent) => {
+                let params: &[Param<'_>] = &[&failures.id, &percent];
+                if !self.query(&self.statements.endpoint_warn, params).await?.is_empty() {
+                    tracing::warn!(endpoint = failures.id, percent, "an endpoint will be disabled");
+                    self.ring("owed").await?;
+                }
+            }
+            Step::Disable => {
+                let reason = "it failed for five days without a success";
+                return self.give_endpoint_up(failures.id, reason).await;
+            }
+        }
+        Ok(false)
+    }
+
+    /// Judges endpoints that have failed for long, also those that nobody calls any more.
+    pub(crate) async fn judge_endpoints(&self) -> Result<(), Error> {
+        let params: &[Param<'_>] = &[&self.clock.shift(), &JUDGED_AFTER_US, &JUDGED_MAX];
+        for row in self.query(&self.statements.endpoint_failing, params).await? {
+            self.judge_endpoint(&failures(&row)?).await?;
+        }
+        Ok(())
+    }
+
+    /// Disables an endpoint because it fails: somebody should know.
+    pub(crate) async fn give_endpoint_up(&self, id: i64, reason: &str) -> Result<bool, Error> {
+        self.end_endpoint(id, reason, None, true).await
+    }
+
+    /// Disables an endpoint because a person says so. Returns whether it was enabled.
+    pub(crate) async fn disable_endpoint(
+        &self,
+        id: i64,
+        reason: &str,
+        tenant: Option<&str>,
+    ) -> Result<bool, Error> {
+        self.end_endpoint(id, reason, tenant, false).await
+    }
+
+    /// Disables an endpoint and discards what waits for it.
+    async fn end_endpoint(
+        &self,
+        id: i64,
+        reason: &str,
+        tenant: Option<&str>,
+        is_given_up: bool,
+    ) -> Result<bool, Error> {
+        let params: &[Param<'_>] = &[&id, &reason, &self.clock.shift(), &tenant, &is_given_up];
+        let rows = self.query(&self.statements.endpoint_disable, params).await?;
+        let Some(row) = rows.first() else { return Ok(false) };
+        tracing::warn!(endpoint = id, reason, "an endpoint is disabled");
+        self.ring("owed").await?;
+        let tenant: String = row.try_get("tenant")?;
+        self.discard_deliveries(id, &tenant, &format!("the endpoint is disabled: {reason}"))
+            .await?;
+        Ok(true)
+    }
+
+    /// Discards the deliveries that wait for an endpoint.
+    pub(crate) async fn discard_deliveries(
+        &self,
+        id: i64,
+        tenant: &str,
+        reason: &str,
+    ) -> Result<(), Error> {
+        let started = Instant::now();
+        // What is left after that ends when its turn comes: its attempt finds no endpoint to call.
+        while started.elapsed().as_secs() < 5 {
+            let params: &[Param<'_>] = &[&id, &tenant, &reason, &BATCH, &self.clock.shift()];
+            let rows = self.query(&self.statements.endpoint_jobs_end, params).await?;
+            if one(&rows)?.try_get::<_, i64>("ended")? < BATCH {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn failures(row: &Row) -> Result<EndpointFailures, Error> {
+    Ok(EndpointFailures {
+        id: row.try_get("id")?,
+        count: row.try_get("failures")?,
+        failing: Failing {
+            first_at: row.try_get("failing_since")?,
+            last_at: row.try_get("last_failure_at")?,
+            warned: row.try_get("warned_percent")?,
+        },
+        now: row.try_get("now")?,
+    })
+}

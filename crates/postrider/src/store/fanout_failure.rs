@@ -1,0 +1,71 @@
+//! Table `fanout_failure`: events whose fan-out failed, and those that wait behind them.
+
+use std::time::Duration;
+
+use tokio_postgres::Row;
+
+use super::{Store, micros};
+use crate::Error;
+
+/// An owed event that failed before, claimed for one more try.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Failure {
+    pub(crate) seq: i64,
+    /// The number of this attempt, 1 for the first.
+    pub(crate) attempt: i32,
+}
+
+impl Store {
+    /// Has the first event of each key that is behind tried alone.
+    pub(crate) async fn part_behind(&self) -> Result<(), Error> {
+        self.query(&self.statements.behind_part, &[&self.clock.shift()]).await?;
+        Ok(())
+    }
+
+    /// Moves the next owed event above `bound` to the failures, its first attempt counted.
+    pub(crate) async fn suspect_next(
+        &self,
+        bound: i64,
+        wait: Duration,
+    ) -> Result<Option<Failure>, Error> {
+        let params: &[super::Param<'_>] = &[&bound, &micros(wait), &self.clock.shift()];
+        let rows = self.query(&self.statements.failure_suspect, params).await?;
+        rows.first().map(failure).transpose()
+    }
+
+    /// Claims the next failed event whose turn it is, but for those in `tried`, and counts the
+    /// attempt.
+    pub(crate) async fn claim_failure(
+        &self,
+        wait: Duration,
+        tried: &[i64],
+    ) -> Result<Option<Failure>, Error> {
+        let params: &[super::Param<'_>] = &[&micros(wait), &self.clock.shift(), &tried];
+        let rows = self.query(&self.statements.failure_claim, params).await?;
+        rows.first().map(failure).transpose()
+    }
+
+    /// Writes down why a try failed. Returns whether the event is poisoned now.
+    pub(crate) async fn note_failure(
+        &self,
+        failure: Failure,
+        error: &str,
+        attempts_max: i32,
+    ) -> Result<bool, Error> {
+        let shift = self.clock.shift();
+        let params: &[super::Param<'_>] =
+            &[&failure.seq, &failure.attempt, &error, &attempts_max, &shift];
+        let rows = self.query(&self.statements.failure_note, params).await?;
+        rows.first().map_or(Ok(false), |row| Ok(row.try_get("poisoned")?))
+    }
+
+    /// Gives an attempt back to events that failed for a reason that was not theirs.
+    pub(crate) async fn refund_failures(&self, seqs: &[i64]) -> Result<(), Error> {
+        self.query(&self.statements.failure_refund, &[&seqs]).await?;
+        Ok(())
+    }
+}
+
+fn failure(row: &Row) -> Result<Failure, Error> {
+    Ok(Failure { seq: row.try_get("seq")?, attempt: row.try_get("attempts")? })
+}

@@ -1,0 +1,52 @@
+//! Table `job`: taking back the jobs of lost sessions and lost claims.
+
+use std::time::Duration;
+
+use uuid::Uuid;
+
+use super::{Param, Store, micros};
+use crate::Error;
+
+impl Store {
+    /// Puts back what claims of this session took without an answer; `known` are the tokens of the
+    /// claims that were answered. Returns how many jobs went back.
+    pub(crate) async fn return_claims(&self, session: Uuid, known: &[i64]) -> Result<i64, Error> {
+        let params: &[Param<'_>] = &[&session, &known, &self.clock.shift()];
+        let rows = self.query(&self.statements.claims_return, params).await?;
+        let Some(row) = rows.first() else { return Ok(0) };
+        self.let_go(&row.try_get::<_, Vec<i64>>("tokens")?).await?;
+        Ok(row.try_get("jobs")?)
+    }
+
+    /// Takes jobs back from sessions that ended `lately`, up to `leases_max` leases at a time.
+    /// Returns how many leases were looked at and how many jobs were freed.
+    pub(crate) async fn rescue_jobs(
+        &self,
+        leases_max: i32,
+        lately: Duration,
+    ) -> Result<(usize, i64), Error> {
+        let lately = micros(lately);
+        if self.query(&self.statements.rescue_look, &[&lately]).await?.is_empty() {
+            return Ok((0, 0));
+        }
+        let params: &[Param<'_>] = &[&leases_max, &self.clock.shift(), &lately];
+        let rows = self.query(&self.statements.rescue_jobs, params).await?;
+        let Some(row) = rows.first() else { return Ok((0, 0)) };
+        let tokens: Vec<i64> = row.try_get("tokens")?;
+        self.let_go(&tokens).await?;
+        Ok((tokens.len(), row.try_get("rescued")?))
+    }
+
+    /// Frees the places of leases whose jobs were taken back, and deletes them.
+    async fn let_go(&self, tokens: &[i64]) -> Result<(), Error> {
+        if tokens.is_empty() {
+            return Ok(());
+        }
+        // Before the leases go, which tell of the lanes.
+        let rows = self.query(&self.statements.lease_lanes, &[&tokens]).await?;
+        let lanes: Result<Vec<i64>, Error> =
+            rows.iter().map(|row| Ok(row.try_get("id")?)).collect();
+        self.free_lanes(&lanes?).await?;
+        self.release_leases(tokens).await
+    }
+}

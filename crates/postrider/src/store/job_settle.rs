@@ -1,0 +1,173 @@
+//! Table `job`: writing the outcomes of attempts.
+//!
+//! A settle changes a job only while the job is held under the given token. A failed settle has
+//! changed nothing and may be repeated.
+
+use std::collections::HashSet;
+
+use serde_json::value::RawValue;
+use tokio_postgres::Row;
+use tokio_postgres::types::Json;
+use uuid::Uuid;
+
+use super::{Param, Store};
+use crate::sql::Statement;
+use crate::{Error, JobLease};
+
+/// A running job that goes back to pending.
+#[derive(Debug, Clone)]
+pub(crate) struct PendingAgain {
+    pub(crate) lease: JobLease,
+    pub(crate) delay_us: i64,
+    /// `retry`, `snoozed`, `unreached`, `released` or `unstarted`.
+    pub(crate) outcome: &'static str,
+    pub(crate) error: Option<String>,
+    /// Whether the handler may have settled the job itself, so that finding nothing is no surprise.
+    pub(crate) may_be_settled: bool,
+    /// What is kept with the attempt.
+    pub(crate) report: Option<Box<RawValue>>,
+    /// The lane that waits behind it from now on, because it failed for good.
+    pub(crate) blocks: Option<i64>,
+}
+
+/// A running job that ends without success.
+#[derive(Debug, Clone)]
+pub(crate) struct Ended {
+    pub(crate) lease: JobLease,
+    /// `discarded` or `cancelled`.
+    pub(crate) state: &'static str,
+    pub(crate) error: Option<String>,
+    /// As [`PendingAgain::may_be_settled`].
+    pub(crate) may_be_settled: bool,
+    /// As [`PendingAgain::report`].
+    pub(crate) report: Option<Box<RawValue>>,
+    /// The lane that waits for a person from now on.
+    pub(crate) parks: Option<i64>,
+}
+
+/// The head of a lane in order that failed for good.
+pub(super) struct FailedHead<'a> {
+    pub(super) lane: i64,
+    pub(super) job: i64,
+    /// `blocked` or `parked`.
+    pub(super) held: &'static str,
+    pub(super) error: &'a str,
+}
+
+impl Store {
+    /// Settles jobs as completed, and deletes those of the leases `over` that hold no job any more;
+    /// returns the ids that were settled. `lanes` are those that they are in.
+    pub(crate) async fn settle_completed(
+        &self,
+        session: Uuid,
+        done: &[(JobLease, Option<Box<RawValue>>)],
+        over: &[i64],
+        lanes: &[i64],
+    ) -> Result<HashSet<i64>, Error> {
+        let ids: Vec<i64> = done.iter().map(|(lease, _)| lease.job_id).collect();
+        let tokens: Vec<i64> = done.iter().map(|(lease, _)| lease.token).collect();
+        let shift = self.clock.shift();
+        let silent: [Param<'_>; 5] = [&ids, &tokens, &session, &shift, &over];
+        if done.iter().all(|(_, output)| output.is_none()) {
+            let rows = self.settle(&self.statements.settle_completed, &silent, lanes, &[]);
+            return settled(rows.await?);
+        }
+        let outputs: Vec<Option<Json<&RawValue>>> =
+            done.iter().map(|(_, output)| output.as_deref().map(Json)).collect();
+        let params = [&silent[..], &[&outputs]].concat();
+        settled(self.settle(&self.statements.settle_with_output, &params, lanes, &[]).await?)
+    }
+
+    /// Puts running jobs back; returns the ids that were.
+    pub(crate) async fn settle_pending(
+        &self,
+        session: Uuid,
+        back: &[PendingAgain],
+        lanes: &[i64],
+    ) -> Result<HashSet<i64>, Error> {
+        let ids: Vec<i64> = back.iter().map(|job| job.lease.job_id).collect();
+        let tokens: Vec<i64> = back.iter().map(|job| job.lease.token).collect();
+        let delays: Vec<i64> = back.iter().map(|job| job.delay_us).collect();
+        let outcomes: Vec<&str> = back.iter().map(|job| job.outcome).collect();
+        let errors: Vec<Option<&str>> = back.iter().map(|job| job.error.as_deref()).collect();
+        let (reports, shift) =
+            (reports(back.iter().map(|job| job.report.as_deref())), self.clock.shift());
+        let params: &[Param<'_>] =
+            &[&ids, &tokens, &delays, &outcomes, &errors, &session, &shift, &reports];
+        let blocked = back.iter().filter_map(|job| {
+            Some(FailedHead {
+                lane: job.blocks?,
+                job: job.lease.job_id,
+                held: "blocked",
+                error: job.error.as_deref().unwrap_or_default(),
+            })
+        });
+        let failed: Vec<FailedHead<'_>> = blocked.collect();
+        settled(self.settle(&self.statements.settle_pending, params, lanes, &failed).await?)
+    }
+
+    /// Ends running jobs without success; returns the ids that were.
+    pub(crate) async fn settle_ended(
+        &self,
+        session: Uuid,
+        ended: &[Ended],
+        lanes: &[i64],
+    ) -> Result<HashSet<i64>, Error> {
+        let ids: Vec<i64> = ended.iter().map(|job| job.lease.job_id).collect();
+        let tokens: Vec<i64> = ended.iter().map(|job| job.lease.token).collect();
+        let states: Vec<&str> = ended.iter().map(|job| job.state).collect();
+        let errors: Vec<Option<&str>> = ended.iter().map(|job| job.error.as_deref()).collect();
+        let reports = reports(ended.iter().map(|job| job.report.as_deref()));
+        let params: &[Param<'_>] =
+            &[&ids, &tokens, &states, &errors, &session, &self.clock.shift(), &reports];
+        let parked = ended.iter().filter_map(|job| {
+            Some(FailedHead {
+                lane: job.parks?,
+                job: job.lease.job_id,
+                held: "parked",
+                error: job.error.as_deref().unwrap_or_default(),
+            })
+        });
+        let failed: Vec<FailedHead<'_>> = parked.collect();
+        settled(self.settle(&self.statements.settle_discarded, params, lanes, &failed).await?)
+    }
+
+    /// Runs a settle. Where its jobs were in `lanes`, their places are free with it, and not
+    /// before.
+    pub(super) async fn settle(
+        &self,
+        statement: &Statement,
+        params: &[Param<'_>],
+        lanes: &[i64],
+        failed: &[FailedHead<'_>],
+    ) -> Result<Vec<Row>, Error> {
+        if lanes.is_empty() {
+            return self.query(statement, params).await;
+        }
+        let (lock, free) = (&self.statements.lanes_lock, &self.statements.lanes_free);
+        let shift = self.clock.shift();
+        let failed_lanes: Vec<i64> = failed.iter().map(|head| head.lane).collect();
+        let heads: Vec<i64> = failed.iter().map(|head| head.job).collect();
+        let held: Vec<&str> = failed.iter().map(|head| head.held).collect();
+        let errors: Vec<&str> = failed.iter().map(|head| head.error).collect();
+        let note: &[Param<'_>] = &[&failed_lanes, &heads, &held, &errors];
+        let (lanes, freed): (&[Param<'_>], &[Param<'_>]) = (&[&lanes], &[&lanes, &shift]);
+        let mut asked = vec![(statement, params), (lock, lanes)];
+        if !failed.is_empty() {
+            asked.push((&self.statements.lanes_fail, note));
+        }
+        asked.push((free, freed));
+        Ok(self.together(&asked).await?.into_iter().next().unwrap_or_default())
+    }
+}
+
+/// Reports as the statements take them.
+fn reports<'a>(
+    reports: impl Iterator<Item = Option<&'a RawValue>>,
+) -> Vec<Option<Json<&'a RawValue>>> {
+    reports.map(|report| report.map(Json)).collect()
+}
+
+fn settled(rows: Vec<Row>) -> Result<HashSet<i64>, Error> {
+    rows.iter().map(|row| Ok(row.try_get("id")?)).collect()
+}

@@ -1,0 +1,142 @@
+//! Tables `route` and `routing`: which types go to which subscriptions.
+//!
+//! Invariants: every change holds the routing lock exclusively, expands globs with the matcher of
+//! `postrider-core`, and increments the routing version if, and only if, something changed.
+
+use std::collections::{BTreeSet, HashSet};
+
+use postrider_core::{Glob, Globs};
+
+use super::event_type::{StoredType, stored_type};
+use super::subscription::StoredSubscription;
+use super::{LinkTransaction, Param, Store};
+use crate::{Error, ErrorKind};
+
+/// As many routes make a statement, so that its size does not grow with theirs; those of
+/// one subscription stay together.
+const CHUNK: usize = 5_000;
+
+/// Which types and subscriptions a transaction changed.
+#[derive(Debug, Default)]
+pub(super) struct Change {
+    pub(super) types: Vec<String>,
+    pub(super) subscriptions: HashSet<i32>,
+    /// How many of the subscriptions are new.
+    pub(super) created: usize,
+}
+
+impl Change {
+    fn is_empty(&self) -> bool {
+        self.types.is_empty() && self.subscriptions.is_empty()
+    }
+}
+
+impl Store {
+    /// The version of the routing, which grows with every change of types and subscriptions.
+    pub(crate) async fn routing_version(&self) -> Result<i64, Error> {
+        let rows = self.query(&self.statements.routing_version, &[]).await?;
+        let row = rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "routing has no row"))?;
+        Ok(row.try_get("version")?)
+    }
+
+    /// Waits for the routing lock, for twenty seconds at most.
+    pub(super) async fn lock_routing(
+        &self,
+        transaction: &LinkTransaction<'_>,
+    ) -> Result<(), Error> {
+        let locked = self.query_on(transaction, &self.statements.routing_lock, &[]).await;
+        locked.map(|_| ()).map_err(|error| match error.sqlstate() {
+            Some("55P03") => {
+                let message = "somebody else changes or uses types and subscriptions for too long";
+                Error::new(ErrorKind::Busy, message)
+                    .with_hint("try again; `postrider doctor` names who holds a transaction open")
+                    .with_source(error)
+            }
+            _ => error,
+        })
+    }
+
+    /// Inserts the routes of everything that changed, in statements of a bounded size.
+    async fn insert_routes(
+        &self,
+        transaction: &LinkTransaction<'_>,
+        change: &Change,
+        types: &[StoredType],
+        subscriptions: &[StoredSubscription],
+    ) -> Result<(), Error> {
+        let changed: HashSet<&str> = change.types.iter().map(String::as_str).collect();
+        let (mut names, mut ids): (Vec<&str>, Vec<i32>) = (Vec::new(), Vec::new());
+        for wanting in subscriptions {
+            let whole = change.subscriptions.contains(&wanting.id);
+            for declared in wanting.split(types).0 {
+                if whole || changed.contains(declared.name.as_str()) {
+                    names.push(declared.name.as_str());
+                    ids.push(wanting.id);
+                }
+            }
+            if names.len() >= CHUNK {
+                let params: &[Param<'_>] = &[&names, &ids];
+                self.query_on(transaction, &self.statements.route_insert, params).await?;
+                names.clear();
+                ids.clear();
+            }
+        }
+        let params: &[Param<'_>] = &[&names, &ids];
+        self.query_on(transaction, &self.statements.route_insert, params).await?;
+        Ok(())
+    }
+
+    /// Sets the globs in force, expands what changed into routes, and counts the change.
+    pub(super) async fn reroute(
+        &self,
+        transaction: &LinkTransaction<'_>,
+        mut change: Change,
+    ) -> Result<(Vec<StoredType>, Vec<StoredSubscription>), Error> {
+        let rows = self.query_on(transaction, &self.statements.type_list, &[]).await?;
+        let types = rows.iter().map(stored_type).collect::<Result<Vec<_>, _>>()?;
+        let mut stored = self.subscriptions_on(transaction).await?;
+        for subscription in &mut stored {
+            let globs = subscription.declared.union_globs(&subscription.registered);
+            let params: &[Param<'_>] = &[&subscription.id, &globs.to_texts()];
+            let statement = &self.statements.subscription_globs;
+            if globs != subscription.globs
+                && !self.query_on(transaction, statement, params).await?.is_empty()
+            {
+                change.subscriptions.insert(subscription.id);
+                subscription.globs = globs;
+            }
+        }
+        if change.is_empty() {
+            return Ok((types, stored));
+        }
+        let changed: Vec<i32> = change.subscriptions.iter().copied().collect();
+        let params: &[Param<'_>] = &[&change.types, &changed];
+        self.query_on(transaction, &self.statements.route_clear, params).await?;
+        self.insert_routes(transaction, &change, &types, &stored).await?;
+        self.add_types_to_endpoints(transaction, &change.types, &types).await?;
+        self.query_on(transaction, &self.statements.routing_bump, &[]).await?;
+        self.query_on(transaction, &self.statements.bell_ring, &[&"changed"]).await?;
+        Ok((types, stored))
+    }
+}
+
+/// The types that some of the globs match, each once. `types` are in order of their names, so only
+/// those are looked at that begin as a glob does.
+pub(super) fn matched<'a>(types: &'a [StoredType], globs: &Globs) -> Vec<&'a StoredType> {
+    let indexes: BTreeSet<usize> = globs.iter().flat_map(|glob| matched_by(types, glob)).collect();
+    indexes.into_iter().map(|index| &types[index]).collect()
+}
+
+/// The places of the types that a glob matches.
+pub(super) fn matched_by<'a>(
+    types: &'a [StoredType],
+    glob: &'a Glob,
+) -> impl Iterator<Item = usize> + 'a {
+    let wildcard = glob.as_str().find('*').unwrap_or(glob.as_str().len());
+    // `a.**` matches `a` too, so the dot before the wildcard is not asked for.
+    let prefix = glob.as_str()[..wildcard].trim_end_matches('.');
+    let first = types.partition_point(|declared| declared.name.as_str() < prefix);
+    (first..types.len())
+        .take_while(move |index| types[*index].name.as_str().starts_with(prefix))
+        .filter(move |index| glob.matches(&types[*index].name))
+}
