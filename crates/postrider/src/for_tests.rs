@@ -19,6 +19,9 @@ pub fn statements(schema: &Schema) -> Vec<(&'static str, String, &'static [Type]
     statements.all().into_iter().map(|s| (s.name, s.text.clone(), s.types)).collect()
 }
 
+/// The files in `sql/queries` that each statement is made of, without their extension.
+pub const STATEMENT_FILES: &[(&str, &[&str])] = crate::sql::FILES;
+
 /// What marks the connections of an engine or an administrator on this database.
 #[must_use]
 pub fn mark(database: &Database) -> String {

@@ -121,7 +121,7 @@ const FUNCTIONS: &[&str] = &[
 
 /// Asks for the statements that give roles what this version needs beyond the one before.
 const GRANTS: &str = concat!(
-    include_str!("../sql/queries/privileges.sql"),
+    include_str!("../sql/queries/privileges/privileges.sql"),
     include_str!("../sql/migrate/grants.sql")
 );
 

@@ -67,6 +67,7 @@ mod fanout_single;
 mod fixture;
 mod floor;
 mod gate;
+mod generated_sql;
 mod giving_way;
 mod half_open;
 mod handover;

@@ -1,0 +1,129 @@
+-- Generated for readers by the test `generated_sql`. Edit, in `queries`:
+--   fanout/fanout_claim.sql
+--   fanout/fanout_interest.sql
+--   fanout/fanout_plain.sql
+--   fanout/fanout_start.sql
+--   fanout/fanout_record_plain.sql
+--   fanout/fanout_done.sql
+--   fanout/fanout_started.sql
+
+-- Fan-out of a batch, first half: claim owed events and delete their marks.
+-- Called by the relay's pass, inside a transaction that holds the routing lock in share mode.
+-- $1 lower bound of seq, $2 most events, $3 clock shift in microseconds.
+-- Index: owed_pkey, from the bound on. No owed event above the bound: one row with zeros.
+with claimed as materialized (
+  select o.ctid as place from "postrider".owed o
+  where o.seq > $1
+  order by o.seq
+  limit (select least($2, r.batch_max) from "postrider".routing r)
+  for no key update skip locked
+), taken as (
+  -- A mark is never updated and is locked here, so its place in the table stays what it was.
+  delete from "postrider".owed o where o.ctid = any(array(select place from claimed))
+  returning o.seq, o.occurred_at
+), held_back as not materialized (
+  -- Nothing is in order here.
+  select null::bigint as seq where false
+),
+-- Fan-out, second part, after `taken (seq, occurred_at)`: the events, and who may want them.
+-- Indexes: event_is_one of the day's partition, a_type_routes_once, subscription_pkey.
+fact as materialized (
+  -- The whole event, so that nothing after this looks into its many partitions again: to open them is
+  -- most of what the fan-out of a single event costs.
+  select e.*, now() + $3 * interval '1 microsecond' as at
+  from taken t cross join lateral (
+    select * from "postrider".event e where e.seq = t.seq and e.occurred_at = t.occurred_at limit 1) e
+), types as materialized (
+  select distinct f.type from fact f
+), interest as materialized (
+  -- Of the types at hand alone, so that the join below is small whatever is declared.
+  select r.type, s.id as subscription_id, s.tenant, s.priority, s.coalesces, s.filter,
+    s.paused_at is not null as is_paused,
+    s.coalesces or s.filter is not null or s.lane_by is not null as is_special
+  from "postrider".route r
+  join "postrider".subscription s on s.id = r.subscription_id
+  where r.type = any(array(select type from types)) and s.deleted_at is null
+),
+-- Fan-out, third part, where no subscription at hand filters, coalesces or has lanes, which is the rule:
+-- each wants each event of its types. One that is special raises, and the caller comes again with the
+-- statement for those. A job's number is drawn here, so that the record needs no join with the jobs.
+kept as materialized (
+  select f.seq, f.seq as leader, nextval('"postrider".job_id_seq') as job_id, f.occurred_at,
+    f.at, f.tenant, i.subscription_id, i.priority, i.is_paused, null::text as failure
+  from fact f
+  join interest i on i.type = f.type
+  where (i.tenant is null or i.tenant = f.tenant)
+    and (select "postrider".refuse('PR090', 'subscription', 'a subscription filters, coalesces or has lanes: the relay comes again')::text
+      from interest s where s.is_special limit 1) is null
+), loose as not materialized (
+  select * from kept
+),
+-- Fan-out, fourth part, after `loose`: one job for each event and subscription that wants it. Some of
+-- them start at once in the process that asks, under a lease as if it had claimed them.
+-- $4 session, $5 subscriptions that it handles and waits for, $6 most jobs that it starts.
+-- Index: session_pkey. An ended session starts nothing.
+startable as materialized (
+  select k.job_id from loose k
+  where k.subscription_id = any($5) and not k.is_paused and k.seq = k.leader and k.failure is null
+    and exists (select from "postrider".session o where o.id = $4 and o.ended_at is null)
+  order by k.priority, k.job_id
+  limit $6
+), leased as (
+  insert into "postrider".lease (session_id, job_ids, claimed_at)
+  select $4, array_agg(s.job_id), now() from startable s having count(*) > 0
+  returning token
+), jobs as (
+  insert into "postrider".job (id, event_seq, event_occurred_at, due_at, created_at, subscription_id,
+    origin, priority, tenant, state, attempt, lease_token, started_at)
+  select k.job_id, k.seq, k.occurred_at, k.at, k.at,
+    k.subscription_id, 'fanout', k.priority, k.tenant,
+    case when s.job_id is null then 'pending' else 'running' end::"postrider".job_state,
+    (s.job_id is not null)::integer,
+    case when s.job_id is not null then (select token from leased) end,
+    case when s.job_id is not null then k.at end
+  from loose k
+  left join startable s on s.job_id = k.job_id
+  where k.seq = k.leader and k.failure is null
+),
+-- Fan-out, fifth part, after `jobs`, where nothing was filtered or coalesced: the record of who got which.
+failed_filters as (
+  select null::integer as subscription_id, null::text as last_error where false
+), recorded as (
+  insert into "postrider".fanout (seq, occurred_at, fanned_out_at, routing_version, subscription_ids,
+    job_ids)
+  select t.seq, t.occurred_at, now() + $3 * interval '1 microsecond',
+    (select version from "postrider".routing),
+    coalesce(array_agg(k.subscription_id) filter (where k.job_id is not null), '{}'),
+    coalesce(array_agg(k.job_id) filter (where k.job_id is not null), '{}')
+  from taken t
+  left join kept k on k.seq = t.seq
+  group by t.seq, t.occurred_at
+),
+-- Fan-out, sixth part, after `recorded`: what is to be told.
+-- Types that were recorded undeclared, as a setting permits, raise with some of their names in the hint: the
+-- caller declares them and comes again. What is told travels under the locks, so it is short. Waiting processes are told in the same statement, so that
+-- the transaction is one round trip; a notification queue that is half full is left alone.
+-- An event whose row is gone raises, so that its mark is not lost with it.
+answer as materialized (
+  select t.events, greatest(t.last_seq, h.last_seq) as last_seq, h.held_back,
+    (select count(*) from kept k where k.seq = k.leader and k.failure is null) as jobs,
+    exists (select from interest i where i.is_special) as has_special,
+    (select jsonb_object_agg(f.subscription_id, left(f.last_error, 200)) from (
+      select distinct on (subscription_id) * from failed_filters limit 10) f) as filter_errors,
+    case when t.events > 0 and pg_notification_queue_usage() < 0.5
+         then pg_notify('postrider_c99f30b6553dbaf5', 'fanned') end as told,
+    (select "postrider".refuse('PR008', 'type', 'types must be declared first', to_json(array_agg(f.type))::text)
+      from (
+        select f.type from types f
+        where not exists (select from "postrider".event_type t where t.type = f.type) limit 100) f
+      having count(*) > 0) as declared,
+    case when current_setting('postrider.routing', true) is distinct from 'shared' then "postrider".refuse(
+      'PR006', 'routing', 'a fan-out ran without the routing lock') end as locked,
+    case when (select count(*) from fact) < t.events then "postrider".refuse(
+      'PR006', 'event', 'an owed event has no row in event: its partition was dropped or its row deleted by hand') end as whole
+  from (select count(*) as events, max(seq) as last_seq from taken) t,
+    (select count(*) as held_back, max(seq) as last_seq from held_back) h
+)
+-- Fan-out, last part: the lease of the jobs that were started, if any, beside the answer. `lease_jobs` reads them
+-- once this is committed. Always one row.
+select answer.*, (select token from leased) as lease_token from answer

@@ -1,0 +1,37 @@
+-- Generated for readers by the test `generated_sql`. Edit, in `queries`:
+--   job/job_one.sql
+--   job/job_page.sql
+
+-- One job, first half. $1 clock shift in microseconds, $2 id.
+-- Indexes: the primary keys of job and job_history. No row: there is none, or it is forgotten.
+with page as (
+  select j.id, j.event_seq, j.event_occurred_at, j.state, j.due_at, j.started_at,
+    null::timestamptz as finished_at, j.created_at, j.subscription_id, j.attempt, j.extra_attempts,
+    j.origin, j.priority, j.tenant, j.last_error, null::jsonb as output, j.cancel_requested_at,
+    (select l.session_id from "postrider".lease l where l.token = j.lease_token) as session_id,
+    j.arguments, j.key, j.tick_at
+  from "postrider".job j where j.id = $2
+  union all
+  select h.id, h.event_seq, h.event_occurred_at, h.state, null, h.started_at, h.finished_at,
+    h.created_at, h.subscription_id, h.attempt, h.extra_attempts, h.origin, h.priority, h.tenant,
+    h.last_error, h.output, null, h.session_id, h.arguments, h.key, h.tick_at
+  from "postrider".job_history h where h.id = $2
+)
+-- Jobs, second half: what people see of the page. `shown` is the state with what a due time in the
+-- future makes of it.
+select p.id, p.state::text as state,
+  case when p.state <> 'pending' or p.due_at <= now() + $1 * interval '1 microsecond' then p.state::text
+       -- An attempt that reached nobody is not counted, and left its error.
+       when p.attempt = 0 and p.last_error is null then 'scheduled' else 'retryable' end as shown,
+  s.name as subscription, s.deleted_at is not null as subscription_deleted, s.queue,
+  p.origin::text as origin, p.tenant, p.priority, p.attempt,
+  least(s.max_attempts::bigint + p.extra_attempts, 2147483647)::integer as attempts_max, p.created_at, p.due_at, p.started_at,
+  p.finished_at, p.cancel_requested_at, p.event_seq, p.event_occurred_at, e.id as event_id,
+  e.type as event_type, e.subject, p.last_error, p.output, p.arguments, p.key, p.tick_at, coalesce(o.name, p.session_id::text) as worker
+from page p
+join "postrider".subscription s on s.id = p.subscription_id
+left join "postrider".session o on o.id = p.session_id
+left join lateral (
+  select v.id, v.type, v.subject from "postrider".event v
+  where v.seq = p.event_seq and v.occurred_at = p.event_occurred_at limit 1) e on true
+order by p.id desc

@@ -1,0 +1,66 @@
+-- Generated for readers by the test `generated_sql`. Edit, in `queries`:
+--   job/job_list.sql
+--   job/job_page.sql
+
+-- A page of jobs, newest first; first half. $1 clock shift in microseconds, $2 below this id,
+-- $3 stored states, $4 due: 'now', 'later', $5 tried before, $6 subscription, $7 queue, $8 tenant,
+-- all of them null for any; $9 most rows, $10 not below this id, or null.
+-- Indexes: the primary keys of job and job_history, backwards, until the page is full; running jobs are
+-- those that leases name.
+with interest as materialized (
+  select s.id from "postrider".subscription s
+  where ($6 is null or s.name = $6) and ($7 is null or s.queue = $7)
+), unfinished as (
+  select j.id, j.event_seq, j.event_occurred_at, j.state, j.due_at, j.started_at,
+    null::timestamptz as finished_at, j.created_at, j.subscription_id, j.attempt, j.extra_attempts,
+    j.origin, j.priority, j.tenant, j.last_error, null::jsonb as output, j.cancel_requested_at,
+    (select l.session_id from "postrider".lease l where l.token = j.lease_token) as session_id,
+    j.arguments, j.key, j.tick_at
+  from "postrider".job j
+  where ($2 is null or j.id < $2) and ($3 is null or j.state::text = any($3))
+    and ($4 is null or $4 = 'later' and j.due_at > now() + $1 * interval '1 microsecond'
+         or $4 = 'now' and j.due_at <= now() + $1 * interval '1 microsecond')
+    and ($5 is null or (j.attempt > 0 or j.last_error is not null) = $5)
+    and ($8 is null or j.tenant = $8)
+    and (($6 is null and $7 is null) or j.subscription_id = any(array(select id from interest)))
+    and ($3 is null or 'pending' = any($3) or 'running' = any($3))
+    and ($10 is null or j.id >= $10) and ($3 is distinct from '{running}'::text[]
+         or j.id = any(array(select unnest(l.job_ids) from "postrider".lease l)))
+  order by j.id desc limit $9
+), finished as (
+  select h.id, h.event_seq, h.event_occurred_at, h.state, null::timestamptz as due_at, h.started_at,
+    h.finished_at, h.created_at, h.subscription_id, h.attempt, h.extra_attempts, h.origin,
+    h.priority, h.tenant, h.last_error, h.output, null::timestamptz as cancel_requested_at,
+    h.session_id, h.arguments, h.key, h.tick_at
+  from "postrider".job_history h
+  where ($2 is null or h.id < $2)
+    -- Each state by its name, so that the partitions of others are not read.
+    and ($3 is null
+      or h.state = 'completed' and 'completed' = any($3)
+      or h.state = 'discarded' and 'discarded' = any($3)
+      or h.state = 'cancelled' and 'cancelled' = any($3))
+    and $4 is null and $5 is null and ($8 is null or h.tenant = $8)
+    and (($6 is null and $7 is null) or h.subscription_id = any(array(select id from interest)))
+    and ($10 is null or h.id >= $10)
+  order by h.id desc limit $9
+), page as (
+  select * from unfinished union all select * from finished order by id desc limit $9
+)
+-- Jobs, second half: what people see of the page. `shown` is the state with what a due time in the
+-- future makes of it.
+select p.id, p.state::text as state,
+  case when p.state <> 'pending' or p.due_at <= now() + $1 * interval '1 microsecond' then p.state::text
+       -- An attempt that reached nobody is not counted, and left its error.
+       when p.attempt = 0 and p.last_error is null then 'scheduled' else 'retryable' end as shown,
+  s.name as subscription, s.deleted_at is not null as subscription_deleted, s.queue,
+  p.origin::text as origin, p.tenant, p.priority, p.attempt,
+  least(s.max_attempts::bigint + p.extra_attempts, 2147483647)::integer as attempts_max, p.created_at, p.due_at, p.started_at,
+  p.finished_at, p.cancel_requested_at, p.event_seq, p.event_occurred_at, e.id as event_id,
+  e.type as event_type, e.subject, p.last_error, p.output, p.arguments, p.key, p.tick_at, coalesce(o.name, p.session_id::text) as worker
+from page p
+join "postrider".subscription s on s.id = p.subscription_id
+left join "postrider".session o on o.id = p.session_id
+left join lateral (
+  select v.id, v.type, v.subject from "postrider".event v
+  where v.seq = p.event_seq and v.occurred_at = p.event_occurred_at limit 1) e on true
+order by p.id desc

@@ -1,0 +1,116 @@
+-- Generated for readers by the test `generated_sql`. Edit, in `queries`:
+--   privileges/privileges.sql
+--   privileges/role_statements.sql
+
+-- The privileges that each role needs, and no others: the one list for whoever starts an engine,
+-- for the doctor, and for `postrider roles`. An operator's program serves the panel and the HTTP
+-- API beside an engine, or runs commands. What is not in the schema is no matter of privileges.
+-- Reads the catalog alone, and needs no right on the schema.
+with listed(role, kind, name, privileges) as (values
+  ('producer', 'function', 'enqueue', 'execute'),
+  ('producer', 'function', 'enqueue_many', 'execute'),
+  ('producer', 'function', 'lock_key', 'execute'),
+  ('producer', 'function', 'record', 'execute'),
+  ('producer', 'function', 'record_many', 'execute'),
+  ('consumer', 'function', 'first_time', 'execute'),
+  ('engine', 'table', 'alert', 'select, insert, update, delete'),
+  ('engine', 'table', 'endpoint', 'select, insert, update, delete'),
+  ('engine', 'table', 'endpoint_fanout', 'select, insert, update, delete'),
+  ('engine', 'table', 'endpoint_glob', 'select, insert, delete'),
+  ('engine', 'table', 'endpoint_secret', 'select, insert, update, delete'),
+  ('engine', 'table', 'endpoint_type', 'select, insert'),
+  ('engine', 'table', 'event', 'select'),
+  ('engine', 'table', 'event_default', 'select, delete'),
+  ('engine', 'table', 'event_type', 'select, insert, update'),
+  ('engine', 'table', 'fanout', 'select, insert'),
+  ('engine', 'table', 'fanout_default', 'select, delete'),
+  ('engine', 'table', 'fanout_failure', 'select, insert, update, delete'),
+  ('engine', 'table', 'function_set', 'select'),
+  ('engine', 'table', 'job', 'select, insert, update, delete'),
+  ('engine', 'table', 'job_attempt', 'select, insert'),
+  ('engine', 'table', 'job_attempt_default', 'select'),
+  ('engine', 'table', 'job_completed_default', 'select'),
+  ('engine', 'table', 'job_discarded', 'select'),
+  ('engine', 'table', 'job_discarded_default', 'select'),
+  ('engine', 'table', 'job_history', 'select, insert, delete'),
+  ('engine', 'table', 'lane', 'select, insert, update, delete'),
+  ('engine', 'table', 'lane_call', 'select, insert, update, delete'),
+  ('engine', 'table', 'lease', 'select, insert, delete'),
+  ('engine', 'table', 'migration', 'select'),
+  ('engine', 'table', 'owed', 'select, update, delete'),
+  ('engine', 'table', 'periodic', 'select, insert, update, delete'),
+  ('engine', 'table', 'periodic_tick', 'select, insert, delete'),
+  ('engine', 'table', 'queue', 'select, insert, update'),
+  ('engine', 'table', 'queue_share', 'select, insert, update, delete'),
+  ('engine', 'table', 'record_key', 'select, update, delete'),
+  ('engine', 'table', 'registration', 'select, insert, update, delete'),
+  ('engine', 'table', 'request_key', 'select, insert, update, delete'),
+  ('engine', 'table', 'route', 'select, insert, delete'),
+  ('engine', 'table', 'routing', 'select, update'),
+  ('engine', 'table', 'sample', 'select, insert, delete'),
+  ('engine', 'table', 'session', 'select, insert, update, delete'),
+  ('engine', 'table', 'setting', 'select, update'),
+  ('engine', 'table', 'subscription', 'select, insert, update'),
+  ('engine', 'table', 'unique_key', 'select, update, delete'),
+  ('engine', 'sequence', 'event_seq', 'select'),
+  ('engine', 'sequence', 'job_id_seq', 'usage, select'),
+  ('engine', 'function', 'complete', 'execute'),
+  ('engine', 'function', 'drop_event_day', 'execute'),
+  ('engine', 'function', 'drop_history_day', 'execute'),
+  ('engine', 'function', 'filter_verdict', 'execute'),
+  ('engine', 'function', 'lane_of', 'execute'),
+  ('engine', 'function', 'forget_inbox', 'execute'),
+  ('engine', 'function', 'make_partitions', 'execute'),
+  ('engine', 'function', 'notice', 'execute'),
+  ('engine', 'function', 'partitions_of', 'execute'),
+  ('engine', 'function', 'refuse', 'execute'),
+  ('engine', 'function', 'share_routing', 'execute'),
+  ('operator', 'table', 'access_key', 'select'),
+  ('operator', 'table', 'access_token', 'select, insert, update'),
+  ('operator', 'table', 'applied', 'select, insert, update, delete'),
+  ('operator', 'table', 'audit', 'select, insert'),
+  ('operator', 'table', 'watch', 'select'),
+  ('operator', 'table', 'web_session', 'select, insert, delete'),
+  ('operator', 'function', 'enqueue', 'execute'),
+  ('operator', 'function', 'enqueue_many', 'execute'),
+  ('operator', 'function', 'record', 'execute'),
+  ('operator', 'function', 'record_many', 'execute')
+), needed as (
+  select l.role, 'schema ' || '"postrider"' as object, n.oid, 'schema' as kind,
+    'usage' as privileges
+  from (select distinct role from listed) l
+  join pg_namespace n on n.oid = to_regnamespace('"postrider"')
+  union all
+  select l.role, l.kind || ' ' || '"postrider"' || '.' || quote_ident(l.name), c.oid, l.kind,
+    l.privileges
+  from listed l
+  join pg_class c on c.relname = l.name and c.relnamespace = to_regnamespace('"postrider"')
+  where l.kind <> 'function'
+  union all
+  select l.role, 'function ' || '"postrider"' || '.' || quote_ident(l.name)
+    || '(' || pg_get_function_identity_arguments(p.oid) || ')', p.oid, l.kind, l.privileges
+  from listed l
+  join pg_proc p on p.proname = l.name and p.pronamespace = to_regnamespace('"postrider"')
+  where l.kind = 'function'
+), of_role as (
+  select distinct n.object, n.oid, n.kind, n.privileges from needed n
+  where n.role = $1 or ($1 = 'operator' and n.role = 'engine')
+)
+-- The statements that make $2 a role of the kind $1, in their order: the role itself where there is
+-- none of this name, the schema for its owner, and what the others must be granted.
+select s.statement
+from (
+  select 0 as place, format('create role %I login', $2::text) as statement
+  where not exists (select from pg_roles r where r.rolname = $2)
+  union all
+  -- Who is no superuser makes schemas only for roles that he is a member of.
+  select 1, format('grant %I to %I', $2::text, current_user)
+  where $1 = 'owner' and to_regnamespace('"postrider"') is null
+    and not (select r.rolsuper from pg_roles r where r.rolname = current_user)
+  union all
+  select 2, format('create schema if not exists %s authorization %I', '"postrider"', $2::text)
+  where $1 = 'owner'
+  union all
+  select 3, format('grant %s on %s to %I', n.privileges, n.object, $2::text) from of_role n
+) s
+order by s.place, s.statement

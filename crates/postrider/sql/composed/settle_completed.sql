@@ -1,0 +1,39 @@
+-- Generated for readers by the test `generated_sql`. Edit, in `queries`:
+--   job/settle/settle_gone.sql
+--   job/settle/settle_silent.sql
+--   job/settle/settle_completed.sql
+
+-- Settles jobs whose handlers are done, first part: takes them out of `job`, and deletes the leases that
+-- hold no job any more, so that the usual batch is one statement and one wait for the disk.
+-- $1 job ids, $2 their tokens, $3 session, $4 clock shift in microseconds, $5 tokens of leases whose
+-- last jobs these may be. A lease that still holds a job stays.
+-- Indexes: job_pkey, lease_pkey. A token that is no longer the job's takes nothing.
+with pair as materialized (
+  select unnest($1) as id, unnest($2) as token
+), gone as (
+  delete from "postrider".job j
+  where j.id = any($1) and (j.id, j.lease_token) in (select id, token from pair)
+  returning j.id, j.event_seq, j.event_occurred_at, j.lease_token, j.started_at, j.created_at,
+    j.subscription_id, j.attempt, j.extra_attempts, j.origin, j.priority, j.tenant, j.last_error,
+    j.arguments, j.key, j.tick_at
+), released as (
+  delete from "postrider".lease l
+  where l.token = any($5) and not exists (
+    select from unnest(l.job_ids) h(id)
+    cross join lateral (select j.lease_token from "postrider".job j where j.id = h.id limit 1) j
+    where (h.id, l.token) not in (select id, token from pair) and j.lease_token = l.token)
+),
+-- Second part, when no handler returned anything: saves the join.
+done as (
+  select g.*, null::jsonb as output from gone g
+)
+-- Last part: writes the history. Returns the ids that were settled; one that is missing was stale.
+insert into "postrider".job_history
+  (id, event_seq, event_occurred_at, finished_at, started_at, created_at, session_id,
+   subscription_id, attempt, extra_attempts, state, origin, priority, tenant, last_error, output,
+   arguments, key, tick_at)
+select d.id, d.event_seq, d.event_occurred_at, now() + $4 * interval '1 microsecond', d.started_at,
+  d.created_at, $3, d.subscription_id, d.attempt, d.extra_attempts, 'completed', d.origin,
+  d.priority, d.tenant, d.last_error, d.output, d.arguments, d.key, d.tick_at
+from done d
+returning id

@@ -1,0 +1,683 @@
+-- Every table as the migrations leave it, without partitions, functions, triggers and privileges.
+-- Generated for readers by the test `generated_sql`; install with `postrider migrate`.
+
+CREATE TYPE exposure AS ENUM ('internal', 'external');
+
+CREATE TYPE job_state AS ENUM ('pending', 'running', 'completed', 'discarded', 'cancelled');
+
+CREATE TYPE job_origin AS ENUM ('fanout', 'replay', 'redeliver', 'test', 'enqueue');
+
+CREATE TYPE lane_held AS ENUM ('paused', 'failing', 'blocked', 'parked');
+
+CREATE DOMAIN event_subject AS text
+  CONSTRAINT subject_fits CHECK (octet_length(VALUE) >= 1 AND octet_length(VALUE) <= 1024);
+
+CREATE DOMAIN event_key AS text
+  CONSTRAINT key_fits CHECK (octet_length(VALUE) >= 1 AND octet_length(VALUE) <= 1024);
+
+CREATE DOMAIN event_tenant AS text
+  CONSTRAINT tenant_fits CHECK (octet_length(VALUE) <= 255);
+
+CREATE DOMAIN event_headers AS jsonb
+  CONSTRAINT headers_are_an_object CHECK (jsonb_typeof(VALUE) = 'object'::text);
+
+CREATE DOMAIN inbox_consumer AS text COLLATE "C"
+  CONSTRAINT consumer_is_well_formed CHECK (VALUE ~ '^[A-Za-z0-9._-]{1,128}$'::text);
+
+CREATE DOMAIN inbox_replay AS text COLLATE "C"
+  CONSTRAINT replay_is_short CHECK (octet_length(VALUE) <= 128);
+
+CREATE SEQUENCE event_seq;
+
+CREATE SEQUENCE job_id_seq;
+
+CREATE SEQUENCE inbox_floor;
+
+CREATE TABLE migration (
+  version integer NOT NULL,
+  name text NOT NULL,
+  applied_at timestamptz NOT NULL DEFAULT clock_timestamp(),
+  CONSTRAINT migration_pkey PRIMARY KEY (version)
+);
+
+CREATE TABLE function_set (
+  only_row boolean NOT NULL DEFAULT true,
+  revision integer NOT NULL,
+  schema_name text,
+  schema_version integer,
+  CONSTRAINT function_set_pkey PRIMARY KEY (only_row),
+  CONSTRAINT there_is_one_row CHECK (only_row)
+);
+
+CREATE TABLE setting (
+  only_row boolean NOT NULL DEFAULT true,
+  data_bytes_max integer NOT NULL DEFAULT 262144,
+  undeclared_types boolean NOT NULL DEFAULT false,
+  idempotency_window interval NOT NULL DEFAULT '7 days'::interval,
+  event_retention interval NOT NULL DEFAULT '7 days'::interval,
+  completed_retention interval NOT NULL DEFAULT '24:00:00'::interval,
+  discarded_retention interval NOT NULL DEFAULT '7 days'::interval,
+  alert_owed_max integer NOT NULL DEFAULT 1000,
+  alert_owed_age_max_s integer NOT NULL DEFAULT 300,
+  alert_discarded_max integer NOT NULL DEFAULT 0,
+  alert_held_max_s integer NOT NULL DEFAULT 300,
+  alert_notifications_max_percent integer NOT NULL DEFAULT 25,
+  alert_pinned_max integer NOT NULL DEFAULT 1000,
+  inbox_retention interval NOT NULL DEFAULT '30 days'::interval,
+  CONSTRAINT setting_pkey PRIMARY KEY (only_row),
+  CONSTRAINT alert_limits_are_sane CHECK (alert_owed_max >= 0 AND alert_owed_age_max_s >= 0 AND alert_discarded_max >= 0 AND alert_discarded_max <= 10000 AND alert_held_max_s >= 0 AND alert_notifications_max_percent >= 0 AND alert_notifications_max_percent <= 100 AND alert_pinned_max >= 0 AND alert_pinned_max <= 10000),
+  CONSTRAINT data_limit_is_sane CHECK (data_bytes_max >= 1024 AND data_bytes_max <= 67108864),
+  CONSTRAINT inbox_outlives_redelivery CHECK (inbox_retention >= (event_retention + discarded_retention) AND inbox_retention >= idempotency_window),
+  CONSTRAINT there_is_one_row CHECK (only_row),
+  CONSTRAINT times_are_positive CHECK (idempotency_window > '00:00:00'::interval AND event_retention > '00:00:00'::interval AND completed_retention > '00:00:00'::interval AND discarded_retention > '00:00:00'::interval)
+);
+
+CREATE TABLE event_type (
+  type text COLLATE "C" NOT NULL,
+  description text NOT NULL DEFAULT ''::text,
+  exposure exposure NOT NULL DEFAULT 'internal'::exposure,
+  version integer NOT NULL DEFAULT 1,
+  declared_at timestamptz NOT NULL DEFAULT clock_timestamp(),
+  schema jsonb,
+  schema_check text NOT NULL DEFAULT 'enforce'::text,
+  broken jsonpath,
+  texts jsonb,
+  rules jsonb,
+  CONSTRAINT event_type_pkey PRIMARY KEY (type),
+  CONSTRAINT rules_come_from_a_schema CHECK (schema IS NOT NULL AND schema_check <> 'off'::text OR num_nonnulls(broken, texts, rules) = 0),
+  CONSTRAINT schema_check_is_known CHECK (schema_check = ANY (ARRAY['off'::text, 'warn'::text, 'enforce'::text])),
+  CONSTRAINT type_is_well_formed CHECK (type ~ '^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$'::text AND octet_length(type) <= 255),
+  CONSTRAINT version_is_positive CHECK (version >= 1)
+);
+
+CREATE TABLE subscription (
+  id integer NOT NULL GENERATED ALWAYS AS IDENTITY,
+  name text COLLATE "C" NOT NULL,
+  globs text[] NOT NULL,
+  declared_globs text[] NOT NULL,
+  tenant text,
+  filter jsonpath,
+  sink text NOT NULL DEFAULT 'handler'::text,
+  coalesces boolean NOT NULL DEFAULT false,
+  queue text NOT NULL DEFAULT 'default'::text,
+  max_attempts integer NOT NULL DEFAULT 20,
+  backoff jsonb NOT NULL,
+  timeout_ms bigint NOT NULL DEFAULT 60000,
+  priority smallint NOT NULL DEFAULT 2,
+  version integer NOT NULL DEFAULT 1,
+  created_at timestamptz NOT NULL DEFAULT clock_timestamp(),
+  created_routing_version bigint NOT NULL,
+  paused_at timestamptz,
+  deleted_at timestamptz,
+  filter_error text,
+  filter_error_at timestamptz,
+  source text NOT NULL DEFAULT 'events'::text,
+  lane_by text,
+  lane_running_max integer,
+  lane_on_failure text,
+  lane_rate_jobs integer,
+  lane_rate_per_ms bigint,
+  settings jsonb NOT NULL DEFAULT '{}'::jsonb,
+  lanes_change_up_to bigint,
+  CONSTRAINT subscription_pkey PRIMARY KEY (id),
+  CONSTRAINT a_kind_filters_nothing CHECK (source <> 'enqueue'::text OR filter IS NULL AND tenant IS NULL AND NOT coalesces),
+  CONSTRAINT a_rate_is_whole CHECK ((lane_rate_jobs IS NULL) = (lane_rate_per_ms IS NULL) AND (lane_rate_jobs IS NULL OR lane_by IS NOT NULL) AND lane_rate_jobs >= 1 AND lane_rate_jobs <= 1000000 AND lane_rate_per_ms >= 1 AND lane_rate_per_ms <= 86400000),
+  CONSTRAINT attempts_are_bounded CHECK (max_attempts >= 1 AND max_attempts <= 1000),
+  CONSTRAINT filter_error_has_a_time CHECK ((filter_error IS NULL) = (filter_error_at IS NULL)),
+  CONSTRAINT globs_are_few CHECK ( CASE source WHEN 'enqueue'::text THEN cardinality(globs) = 0 AND cardinality(declared_globs) = 0 ELSE cardinality(globs) >= 1 AND cardinality(globs) <= 1000 AND cardinality(declared_globs) >= 1 AND cardinality(declared_globs) <= 100 END),
+  CONSTRAINT lane_by_is_known CHECK (lane_by = ANY (ARRAY['key'::text, 'tenant'::text, 'subscription'::text])),
+  CONSTRAINT lane_on_failure_is_known CHECK (lane_on_failure = ANY (ARRAY['block'::text, 'park'::text, 'skip'::text])),
+  CONSTRAINT lanes_have_a_limit CHECK ((lane_by IS NULL) = (lane_running_max IS NULL) AND lane_running_max >= 1 AND lane_running_max <= 1000),
+  CONSTRAINT name_is_well_formed CHECK (name ~ '^[A-Za-z0-9._-]{1,128}$'::text),
+  CONSTRAINT order_is_by_key_and_one_at_a_time CHECK (lane_on_failure IS NULL OR NOT coalesces AND NOT lane_by IS DISTINCT FROM 'key'::text AND NOT lane_running_max IS DISTINCT FROM 1),
+  CONSTRAINT priority_is_known CHECK (priority >= 1 AND priority <= 4),
+  CONSTRAINT queue_is_well_formed CHECK (queue ~ '^[A-Za-z0-9._-]{1,128}$'::text),
+  CONSTRAINT settings_are_an_object CHECK (jsonb_typeof(settings) = 'object'::text),
+  CONSTRAINT settings_are_bounded CHECK (length(settings::text) <= 100000),
+  CONSTRAINT sink_is_known CHECK (sink = ANY (ARRAY['handler'::text, 'webhook'::text, 'kafka'::text, 'nats'::text, 'rabbitmq'::text, 'redis'::text, 'mqtt'::text, 'sql'::text, 'pull'::text])),
+  CONSTRAINT source_is_known CHECK (source = ANY (ARRAY['events'::text, 'enqueue'::text])),
+  CONSTRAINT timeout_is_bounded CHECK (timeout_ms >= 1 AND timeout_ms <= 86400000),
+  CONSTRAINT version_is_positive CHECK (version >= 1)
+);
+CREATE UNIQUE INDEX subscription_name_is_unique ON subscription (name) WHERE deleted_at IS NULL;
+
+CREATE TABLE route (
+  type text COLLATE "C" NOT NULL,
+  subscription_id integer NOT NULL,
+  CONSTRAINT a_type_routes_once PRIMARY KEY (type, subscription_id),
+  CONSTRAINT route_subscription_id_fkey FOREIGN KEY (subscription_id) REFERENCES subscription(id)
+);
+CREATE INDEX route_of_subscription ON route (subscription_id);
+
+CREATE TABLE routing (
+  only_row boolean NOT NULL DEFAULT true,
+  version bigint NOT NULL DEFAULT 1,
+  batch_max integer NOT NULL DEFAULT 10000,
+  CONSTRAINT routing_pkey PRIMARY KEY (only_row),
+  CONSTRAINT batch_is_positive CHECK (batch_max >= 1 AND batch_max <= 10000),
+  CONSTRAINT there_is_one_row CHECK (only_row)
+);
+
+CREATE TABLE event (
+  seq bigint NOT NULL,
+  occurred_at timestamptz NOT NULL,
+  id uuid NOT NULL,
+  tenant event_tenant NOT NULL,
+  type text COLLATE "C" NOT NULL,
+  subject event_subject NOT NULL,
+  key event_key NOT NULL,
+  data jsonb,
+  body bytea,
+  content_type text,
+  headers event_headers,
+  CONSTRAINT event_is_one PRIMARY KEY (seq, occurred_at)
+) PARTITION BY RANGE (occurred_at);
+CREATE INDEX event_by_id ON ONLY event (id);
+
+CREATE TABLE record_key (
+  id uuid NOT NULL,
+  content_hash bytea NOT NULL,
+  seq bigint NOT NULL,
+  occurred_at timestamptz NOT NULL,
+  CONSTRAINT record_key_pkey PRIMARY KEY (id),
+  CONSTRAINT hash_is_sha256 CHECK (octet_length(content_hash) = 32)
+);
+CREATE INDEX record_key_age ON record_key (occurred_at);
+
+CREATE TABLE owed (
+  seq bigint NOT NULL,
+  occurred_at timestamptz NOT NULL,
+  CONSTRAINT owed_pkey PRIMARY KEY (seq)
+) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=20000, autovacuum_vacuum_cost_delay=0);
+
+CREATE TABLE fanout_failure (
+  seq bigint NOT NULL,
+  occurred_at timestamptz NOT NULL,
+  tenant text NOT NULL,
+  key text NOT NULL,
+  attempts integer NOT NULL DEFAULT 0,
+  retry_at timestamptz,
+  poisoned_at timestamptz,
+  last_error text,
+  is_behind boolean NOT NULL DEFAULT false,
+  type text COLLATE "C",
+  CONSTRAINT fanout_failure_pkey PRIMARY KEY (seq),
+  CONSTRAINT attempts_are_counted CHECK (attempts >= 0),
+  CONSTRAINT poison_has_a_reason CHECK (poisoned_at IS NULL OR last_error IS NOT NULL),
+  CONSTRAINT waits_or_is_poisoned CHECK ((retry_at IS NULL) <> (poisoned_at IS NULL)),
+  CONSTRAINT what_is_behind_waits CHECK (NOT is_behind OR retry_at = 'infinity'::timestamptz AND attempts = 0)
+);
+CREATE INDEX fanout_failure_due ON fanout_failure (retry_at) WHERE poisoned_at IS NULL;
+CREATE INDEX fanout_failure_of_key ON fanout_failure (tenant, key, seq);
+CREATE INDEX fanout_failure_behind ON fanout_failure (tenant, key, seq) WHERE is_behind;
+
+CREATE TABLE fanout (
+  seq bigint NOT NULL,
+  occurred_at timestamptz NOT NULL,
+  fanned_out_at timestamptz NOT NULL,
+  routing_version bigint NOT NULL,
+  skipped boolean NOT NULL DEFAULT false,
+  subscription_ids integer[] NOT NULL,
+  job_ids bigint[] NOT NULL,
+  coalesced_into bigint[],
+  CONSTRAINT an_event_is_fanned_out_once PRIMARY KEY (seq, occurred_at),
+  CONSTRAINT a_skipped_event_has_no_jobs CHECK (NOT skipped OR cardinality(job_ids) = 0),
+  CONSTRAINT each_subscription_got_a_job CHECK (cardinality(subscription_ids) = cardinality(job_ids) AND (coalesced_into IS NULL OR cardinality(coalesced_into) = cardinality(job_ids)))
+) PARTITION BY RANGE (occurred_at);
+
+CREATE TABLE session (
+  id uuid NOT NULL,
+  name text NOT NULL,
+  version text NOT NULL,
+  runs_relay boolean NOT NULL,
+  started_at timestamptz NOT NULL,
+  expires_at timestamptz NOT NULL,
+  ended_at timestamptz,
+  end_reason text,
+  floor bigint[],
+  CONSTRAINT session_pkey PRIMARY KEY (id),
+  CONSTRAINT an_end_has_a_reason CHECK ((ended_at IS NULL) = (end_reason IS NULL)),
+  CONSTRAINT end_reason_is_known CHECK (end_reason = ANY (ARRAY['stopped'::text, 'lost'::text]))
+);
+CREATE INDEX session_live ON session (expires_at) WHERE ended_at IS NULL;
+
+CREATE TABLE registration (
+  session_id uuid NOT NULL,
+  subscription_id integer NOT NULL,
+  globs text[] NOT NULL,
+  CONSTRAINT a_session_registers_once PRIMARY KEY (session_id, subscription_id),
+  CONSTRAINT registration_session_id_fkey FOREIGN KEY (session_id) REFERENCES session(id) ON DELETE CASCADE,
+  CONSTRAINT registration_subscription_id_fkey FOREIGN KEY (subscription_id) REFERENCES subscription(id)
+);
+
+CREATE TABLE lease (
+  token bigint NOT NULL GENERATED ALWAYS AS IDENTITY,
+  session_id uuid NOT NULL,
+  job_ids bigint[] NOT NULL,
+  claimed_at timestamptz NOT NULL,
+  lane_ids bigint[],
+  CONSTRAINT lease_pkey PRIMARY KEY (token),
+  CONSTRAINT lease_session_id_fkey FOREIGN KEY (session_id) REFERENCES session(id),
+  CONSTRAINT a_lease_holds_jobs CHECK (cardinality(job_ids) >= 1)
+) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=5000, toast_tuple_target=8160);
+CREATE INDEX lease_of_session ON lease (session_id);
+
+CREATE TABLE job (
+  id bigint NOT NULL DEFAULT nextval('job_id_seq'::regclass),
+  event_seq bigint,
+  event_occurred_at timestamptz,
+  due_at timestamptz NOT NULL,
+  lease_token bigint,
+  started_at timestamptz,
+  created_at timestamptz NOT NULL,
+  cancel_requested_at timestamptz,
+  subscription_id integer NOT NULL,
+  attempt integer NOT NULL DEFAULT 0,
+  extra_attempts integer NOT NULL DEFAULT 0,
+  state job_state NOT NULL DEFAULT 'pending'::job_state,
+  origin job_origin NOT NULL,
+  priority smallint NOT NULL,
+  tenant text NOT NULL,
+  last_error text,
+  arguments jsonb,
+  key text,
+  tick_at timestamptz,
+  lane_id bigint,
+  place bigint,
+  unreached_since timestamptz,
+  attempts_before integer,
+  CONSTRAINT job_pkey PRIMARY KEY (id),
+  CONSTRAINT a_delivery_has_an_event CHECK (origin = 'enqueue'::job_origin OR event_seq IS NOT NULL),
+  CONSTRAINT a_lease_iff_running CHECK ((state = 'running'::job_state) = (lease_token IS NOT NULL)),
+  CONSTRAINT a_place_is_in_a_lane CHECK (place IS NULL OR lane_id IS NOT NULL),
+  CONSTRAINT a_running_job_has_an_attempt CHECK (state <> 'running'::job_state OR attempt >= 1),
+  CONSTRAINT a_start_iff_running CHECK ((state = 'running'::job_state) = (started_at IS NOT NULL)),
+  CONSTRAINT an_event_is_named_whole CHECK ((event_seq IS NULL) = (event_occurred_at IS NULL)),
+  CONSTRAINT an_unfinished_job_is_pending_or_running CHECK (state = ANY (ARRAY['pending'::job_state, 'running'::job_state])),
+  CONSTRAINT arguments_are_an_enqueued_jobs CHECK (arguments IS NULL OR origin = 'enqueue'::job_origin AND event_seq IS NULL),
+  CONSTRAINT attempts_are_counted CHECK (attempt >= 0 AND extra_attempts >= '-1000'::integer),
+  CONSTRAINT key_fits CHECK (octet_length(key) >= 1 AND octet_length(key) <= 1024),
+  CONSTRAINT only_a_running_job_is_asked_to_stop CHECK (cancel_requested_at IS NULL OR state = 'running'::job_state),
+  CONSTRAINT priority_is_known CHECK (priority >= 1 AND priority <= 4)
+) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=20000, autovacuum_vacuum_cost_delay=0, fillfactor=45);
+CREATE INDEX job_due ON job (subscription_id, priority, due_at, id);
+CREATE INDEX job_due_in_lane ON job (lane_id, priority, due_at, id) WHERE lane_id IS NOT NULL AND place IS NULL;
+CREATE INDEX job_place_in_lane ON job (lane_id, place, id) WHERE place IS NOT NULL;
+CREATE INDEX job_of_endpoint ON job (lane_id, event_seq, id) WHERE lane_id IS NOT NULL AND event_seq IS NOT NULL AND key IS NOT NULL;
+CREATE INDEX job_to_stop ON job (id) WHERE cancel_requested_at IS NOT NULL;
+
+CREATE TABLE job_history (
+  id bigint NOT NULL,
+  event_seq bigint,
+  event_occurred_at timestamptz,
+  finished_at timestamptz NOT NULL,
+  started_at timestamptz,
+  created_at timestamptz NOT NULL,
+  session_id uuid,
+  subscription_id integer NOT NULL,
+  attempt integer NOT NULL,
+  extra_attempts integer NOT NULL,
+  state job_state NOT NULL,
+  origin job_origin NOT NULL,
+  priority smallint NOT NULL,
+  tenant text NOT NULL,
+  last_error text,
+  output jsonb,
+  arguments jsonb,
+  key text,
+  tick_at timestamptz,
+  attempts_before integer,
+  CONSTRAINT a_finished_job_is_one PRIMARY KEY (id, state, finished_at),
+  CONSTRAINT a_completed_job_was_started CHECK (state <> 'completed'::job_state OR started_at IS NOT NULL),
+  CONSTRAINT a_discarded_job_has_a_reason CHECK (state <> 'discarded'::job_state OR last_error IS NOT NULL),
+  CONSTRAINT history_holds_final_states CHECK (state = ANY (ARRAY['completed'::job_state, 'discarded'::job_state, 'cancelled'::job_state])),
+  CONSTRAINT only_completed_jobs_have_output CHECK (output IS NULL OR state = 'completed'::job_state)
+) PARTITION BY LIST (state);
+CREATE INDEX job_history_of_endpoint ON ONLY job_history (key, event_seq) WHERE key IS NOT NULL AND event_seq IS NOT NULL;
+
+CREATE TABLE job_attempt (
+  job_id bigint NOT NULL,
+  attempt integer NOT NULL,
+  started_at timestamptz NOT NULL,
+  finished_at timestamptz NOT NULL,
+  session_id uuid,
+  outcome text NOT NULL,
+  error text,
+  report jsonb,
+  CONSTRAINT a_failed_attempt_has_an_error CHECK ((outcome <> ALL (ARRAY['retry'::text, 'discarded'::text, 'lost'::text])) OR error IS NOT NULL),
+  CONSTRAINT outcome_is_known CHECK (outcome = ANY (ARRAY['retry'::text, 'snoozed'::text, 'discarded'::text, 'cancelled'::text, 'released'::text, 'lost'::text]))
+) PARTITION BY RANGE (finished_at);
+CREATE INDEX job_attempt_of_job ON ONLY job_attempt (job_id);
+
+CREATE TABLE unique_key (
+  hash bytea NOT NULL,
+  job_id bigint NOT NULL,
+  enqueued_at timestamptz NOT NULL,
+  looked_at timestamptz NOT NULL,
+  earlier_job_ids bigint[],
+  kept_until timestamptz,
+  ended_as job_state,
+  CONSTRAINT unique_key_pkey PRIMARY KEY (hash),
+  CONSTRAINT hash_is_sha256 CHECK (octet_length(hash) = 32)
+) WITH (fillfactor=70, autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=20000);
+CREATE INDEX unique_key_looked ON unique_key (looked_at);
+
+CREATE TABLE periodic (
+  id integer NOT NULL GENERATED ALWAYS AS IDENTITY,
+  name text COLLATE "C" NOT NULL,
+  kind text COLLATE "C" NOT NULL,
+  cron text NOT NULL,
+  time_zone text NOT NULL,
+  arguments jsonb NOT NULL,
+  priority smallint,
+  catch_up text NOT NULL,
+  catch_up_max integer NOT NULL,
+  version integer NOT NULL,
+  declared_at timestamptz NOT NULL,
+  paused_at timestamptz,
+  next_due_at timestamptz,
+  last_tick_at timestamptz,
+  last_job_id bigint,
+  last_state job_state,
+  last_finished_at timestamptz,
+  last_error text,
+  CONSTRAINT periodic_pkey PRIMARY KEY (id),
+  CONSTRAINT periodic_name_is_unique UNIQUE (name),
+  CONSTRAINT a_result_has_a_job CHECK (last_state IS NULL OR last_job_id IS NOT NULL),
+  CONSTRAINT catch_up_is_bounded CHECK (catch_up_max >= 1 AND catch_up_max <= 1000),
+  CONSTRAINT catch_up_is_known CHECK (catch_up = ANY (ARRAY['skip'::text, 'once'::text, 'all'::text])),
+  CONSTRAINT cron_is_short CHECK (octet_length(cron) >= 1 AND octet_length(cron) <= 255),
+  CONSTRAINT name_is_well_formed CHECK (name ~ '^[A-Za-z0-9._-]{1,128}$'::text),
+  CONSTRAINT priority_is_known CHECK (priority >= 1 AND priority <= 4),
+  CONSTRAINT time_zone_is_short CHECK (octet_length(time_zone) >= 1 AND octet_length(time_zone) <= 128),
+  CONSTRAINT version_is_positive CHECK (version >= 1)
+);
+CREATE INDEX periodic_due ON periodic (next_due_at) WHERE paused_at IS NULL;
+
+CREATE TABLE periodic_tick (
+  periodic_id integer NOT NULL,
+  tick_at timestamptz NOT NULL,
+  job_id bigint NOT NULL,
+  CONSTRAINT a_tick_is_enqueued_once PRIMARY KEY (periodic_id, tick_at),
+  CONSTRAINT periodic_tick_periodic_id_fkey FOREIGN KEY (periodic_id) REFERENCES periodic(id) ON DELETE CASCADE
+);
+
+CREATE TABLE watch (
+  id integer NOT NULL GENERATED ALWAYS AS IDENTITY,
+  schema_name text NOT NULL,
+  table_name text NOT NULL,
+  type text COLLATE "C" NOT NULL,
+  subject text NOT NULL,
+  key text,
+  tenant text NOT NULL,
+  columns text[] NOT NULL,
+  include text NOT NULL,
+  watched_at timestamptz NOT NULL DEFAULT clock_timestamp(),
+  bound text[],
+  named_only boolean NOT NULL DEFAULT false,
+  CONSTRAINT watch_pkey PRIMARY KEY (id),
+  CONSTRAINT a_table_is_watched_once_for_a_type UNIQUE (schema_name, table_name, type) DEFERRABLE,
+  CONSTRAINT columns_are_some CHECK (cardinality(columns) >= 1 AND cardinality(columns) <= 1600),
+  CONSTRAINT include_is_known CHECK (include = ANY (ARRAY['none'::text, 'new'::text, 'old'::text, 'both'::text]))
+);
+
+CREATE TABLE alert (
+  id bigint NOT NULL GENERATED ALWAYS AS IDENTITY,
+  cause text NOT NULL,
+  about text NOT NULL,
+  details jsonb NOT NULL,
+  raised_at timestamptz NOT NULL,
+  seen_at timestamptz NOT NULL,
+  cleared_at timestamptz,
+  told text,
+  CONSTRAINT alert_pkey PRIMARY KEY (id),
+  CONSTRAINT an_alert_is_seen_before_it_is_cleared CHECK (cleared_at >= seen_at),
+  CONSTRAINT cause_is_known CHECK (cause = ANY (ARRAY['backlog'::text, 'old_backlog'::text, 'poisoned_events'::text, 'discarded_jobs'::text, 'disabled_endpoint'::text, 'failing_endpoint'::text, 'held_snapshot'::text, 'notification_queue'::text, 'pinned_events'::text])),
+  CONSTRAINT details_are_an_object CHECK (jsonb_typeof(details) = 'object'::text),
+  CONSTRAINT told_is_known CHECK (told = ANY (ARRAY['raised'::text, 'cleared'::text]))
+);
+CREATE UNIQUE INDEX alert_is_raised_once ON alert (cause, about) WHERE cleared_at IS NULL;
+CREATE INDEX alert_cleared ON alert (cleared_at) WHERE cleared_at IS NOT NULL;
+
+CREATE TABLE sample (
+  at timestamptz NOT NULL,
+  recorded bigint NOT NULL,
+  enqueued bigint NOT NULL,
+  completed bigint NOT NULL,
+  failed bigint NOT NULL,
+  owed bigint NOT NULL,
+  owed_age_ms bigint,
+  unfinished bigint NOT NULL,
+  CONSTRAINT sample_pkey PRIMARY KEY (at)
+);
+
+CREATE TABLE lane (
+  id bigint NOT NULL,
+  subscription_id integer NOT NULL,
+  version bigint NOT NULL DEFAULT 1,
+  is_full boolean NOT NULL DEFAULT false,
+  in_order boolean NOT NULL DEFAULT false,
+  next_due_at timestamptz,
+  served_at timestamptz,
+  token_at timestamptz,
+  bucket_full_at timestamptz,
+  held_until timestamptz,
+  turn_at timestamptz GENERATED ALWAYS AS ( CASE WHEN next_due_at IS NOT NULL AND NOT is_full THEN GREATEST(next_due_at, served_at, token_at, held_until) ELSE NULL::timestamptz END) STORED,
+  running bigint[] NOT NULL DEFAULT '{}'::bigint[],
+  running_max integer,
+  rate_jobs integer,
+  rate_per_ms bigint,
+  held lane_held,
+  held_reason text,
+  held_job_id bigint,
+  held_at timestamptz,
+  tenant text,
+  key text,
+  CONSTRAINT lane_pkey PRIMARY KEY (id),
+  CONSTRAINT a_rate_is_whole CHECK ((rate_jobs IS NULL) = (rate_per_ms IS NULL) AND rate_jobs >= 1 AND rate_jobs <= 1000000 AND rate_per_ms >= 1 AND rate_per_ms <= 86400000),
+  CONSTRAINT a_run_in_order_is_short CHECK (NOT in_order OR cardinality(running) <= 16),
+  CONSTRAINT limit_is_sane CHECK (running_max >= 1 AND running_max <= 1000),
+  CONSTRAINT running_is_bounded CHECK (cardinality(running) <= 1000),
+  CONSTRAINT what_is_held_has_a_name CHECK ((held IS NULL) = (held_at IS NULL) AND (held IS NULL OR tenant IS NOT NULL AND key IS NOT NULL) AND (held_until IS NULL OR held IS NOT NULL))
+) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=5000, autovacuum_vacuum_cost_delay=0);
+CREATE INDEX lane_turn ON lane (subscription_id, turn_at) WHERE turn_at IS NOT NULL;
+CREATE INDEX lane_held ON lane (subscription_id, held_at) WHERE held IS NOT NULL;
+
+CREATE TABLE lane_call (
+  subscription_id integer NOT NULL,
+  lane_id bigint NOT NULL,
+  due_at timestamptz NOT NULL
+) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=20000, autovacuum_vacuum_cost_delay=0);
+CREATE INDEX lane_call_due ON lane_call (subscription_id, due_at);
+
+CREATE TABLE access_key (
+  is_the_only_one boolean NOT NULL DEFAULT true,
+  key bytea NOT NULL DEFAULT (uuid_send(gen_random_uuid()) || uuid_send(gen_random_uuid())) || uuid_send(gen_random_uuid()),
+  CONSTRAINT access_key_pkey PRIMARY KEY (is_the_only_one),
+  CONSTRAINT the_key_is_long CHECK (octet_length(key) >= 32),
+  CONSTRAINT there_is_one_key CHECK (is_the_only_one)
+);
+
+CREATE TABLE access_token (
+  id integer NOT NULL GENERATED ALWAYS AS IDENTITY,
+  name text COLLATE "C" NOT NULL,
+  role text NOT NULL,
+  hash bytea NOT NULL,
+  created_at timestamptz NOT NULL,
+  expires_at timestamptz NOT NULL,
+  revoked_at timestamptz,
+  used_at timestamptz,
+  CONSTRAINT access_token_pkey PRIMARY KEY (id),
+  CONSTRAINT a_token_is_known_by_its_hash UNIQUE (hash),
+  CONSTRAINT a_token_expires CHECK (expires_at > created_at AND expires_at <= (created_at + '3660 days'::interval)),
+  CONSTRAINT role_is_known CHECK (role = ANY (ARRAY['viewer'::text, 'operator'::text, 'admin'::text, 'producer'::text, 'consumer'::text])),
+  CONSTRAINT token_hash_is_sha256 CHECK (octet_length(hash) = 32),
+  CONSTRAINT token_name_is_short CHECK (octet_length(name) >= 1 AND octet_length(name) <= 128)
+);
+CREATE UNIQUE INDEX token_name_is_unique ON access_token (name) WHERE revoked_at IS NULL;
+
+CREATE TABLE web_session (
+  hash bytea NOT NULL,
+  token_id integer NOT NULL,
+  created_at timestamptz NOT NULL,
+  expires_at timestamptz NOT NULL,
+  CONSTRAINT web_session_pkey PRIMARY KEY (hash),
+  CONSTRAINT web_session_token_id_fkey FOREIGN KEY (token_id) REFERENCES access_token(id),
+  CONSTRAINT session_hash_is_sha256 CHECK (octet_length(hash) = 32)
+);
+CREATE INDEX web_session_expiry ON web_session (expires_at);
+
+CREATE TABLE audit (
+  id bigint NOT NULL GENERATED ALWAYS AS IDENTITY,
+  at timestamptz NOT NULL,
+  actor text NOT NULL,
+  via text NOT NULL,
+  action text NOT NULL,
+  target text NOT NULL,
+  CONSTRAINT audit_pkey PRIMARY KEY (id),
+  CONSTRAINT action_is_short CHECK (octet_length(action) >= 1 AND octet_length(action) <= 128),
+  CONSTRAINT actor_is_short CHECK (octet_length(actor) >= 1 AND octet_length(actor) <= 255),
+  CONSTRAINT target_is_short CHECK (octet_length(target) <= 4096),
+  CONSTRAINT via_is_known CHECK (via = ANY (ARRAY['cli'::text, 'api'::text, 'panel'::text, 'portal'::text, 'program'::text]))
+);
+CREATE INDEX audit_target ON audit (target, id);
+
+CREATE TABLE inbox (
+  day date NOT NULL,
+  id uuid NOT NULL,
+  consumer inbox_consumer NOT NULL,
+  replay inbox_replay NOT NULL,
+  CONSTRAINT an_event_is_first_once PRIMARY KEY (consumer, id, replay, day)
+) PARTITION BY RANGE (day);
+
+CREATE TABLE queue (
+  name text COLLATE "C" NOT NULL,
+  running_max integer,
+  paused_at timestamptz,
+  pull_waited_at timestamptz,
+  CONSTRAINT queue_pkey PRIMARY KEY (name),
+  CONSTRAINT limit_is_sane CHECK (running_max >= 1 AND running_max <= 100000),
+  CONSTRAINT queue_is_well_formed CHECK (name ~ '^[A-Za-z0-9._-]{1,128}$'::text)
+);
+
+CREATE TABLE queue_share (
+  queue text COLLATE "C" NOT NULL,
+  session_id uuid NOT NULL,
+  places integer NOT NULL,
+  CONSTRAINT a_session_has_one_share PRIMARY KEY (queue, session_id),
+  CONSTRAINT queue_share_queue_fkey FOREIGN KEY (queue) REFERENCES queue(name) ON DELETE CASCADE,
+  CONSTRAINT queue_share_session_id_fkey FOREIGN KEY (session_id) REFERENCES session(id) ON DELETE CASCADE,
+  CONSTRAINT places_are_counted CHECK (places >= 0)
+);
+
+CREATE TABLE endpoint (
+  id bigint NOT NULL GENERATED BY DEFAULT AS IDENTITY,
+  tenant event_tenant NOT NULL,
+  url text NOT NULL,
+  description text NOT NULL,
+  globs text[] NOT NULL,
+  subjects text[],
+  subject_patterns text[],
+  filter jsonpath,
+  format text NOT NULL,
+  header_names text[] NOT NULL,
+  headers_key_id text,
+  headers_sealed bytea,
+  permanent_statuses smallint[] NOT NULL,
+  running_max integer NOT NULL,
+  rate_jobs integer,
+  rate_per_ms bigint,
+  created_at timestamptz NOT NULL,
+  consented_at timestamptz,
+  disabled_at timestamptz,
+  disabled_reason text,
+  failing_since timestamptz,
+  last_failure_at timestamptz,
+  last_error text,
+  failures integer NOT NULL DEFAULT 0,
+  warned_percent smallint NOT NULL DEFAULT 0,
+  is_given_up boolean NOT NULL DEFAULT false,
+  allowed_per_minute integer,
+  CONSTRAINT endpoint_pkey PRIMARY KEY (id),
+  CONSTRAINT a_rate_is_whole CHECK ((rate_jobs IS NULL) = (rate_per_ms IS NULL)),
+  CONSTRAINT allowed_rate_is_sane CHECK (allowed_per_minute >= 1 AND allowed_per_minute <= 1000000),
+  CONSTRAINT description_fits CHECK (octet_length(description) <= 1024),
+  CONSTRAINT disabled_has_a_reason CHECK ((disabled_at IS NULL) = (disabled_reason IS NULL)),
+  CONSTRAINT failing_has_a_last_time CHECK ((failing_since IS NULL) = (last_failure_at IS NULL) AND (failing_since IS NULL) = (failures = 0)),
+  CONSTRAINT format_is_known CHECK (format = ANY (ARRAY['standard'::text, 'binary'::text, 'structured'::text])),
+  CONSTRAINT globs_are_few CHECK (cardinality(globs) >= 1 AND cardinality(globs) <= 100),
+  CONSTRAINT headers_are_sealed CHECK ((cardinality(header_names) > 0) = (headers_sealed IS NOT NULL) AND (headers_sealed IS NULL) = (headers_key_id IS NULL) AND cardinality(header_names) <= 20),
+  CONSTRAINT running_is_bounded CHECK (running_max >= 1 AND running_max <= 1000),
+  CONSTRAINT subjects_are_few CHECK (cardinality(subjects) >= 1 AND cardinality(subjects) <= 100),
+  CONSTRAINT subjects_have_patterns CHECK (NOT cardinality(subjects) IS DISTINCT FROM cardinality(subject_patterns)),
+  CONSTRAINT url_fits CHECK (octet_length(url) >= 1 AND octet_length(url) <= 4096),
+  CONSTRAINT warned_is_known CHECK (warned_percent = ANY (ARRAY[0, 50, 90]))
+);
+CREATE INDEX endpoint_of_tenant ON endpoint (tenant, id);
+CREATE INDEX endpoint_failing ON endpoint (failing_since) WHERE failing_since IS NOT NULL AND disabled_at IS NULL;
+CREATE INDEX endpoint_given_up ON endpoint (disabled_at) WHERE is_given_up;
+
+CREATE TABLE endpoint_glob (
+  tenant event_tenant NOT NULL,
+  glob text COLLATE "C" NOT NULL,
+  endpoint_id bigint NOT NULL,
+  CONSTRAINT an_endpoint_has_a_glob_once PRIMARY KEY (tenant, glob, endpoint_id),
+  CONSTRAINT endpoint_glob_endpoint_id_fkey FOREIGN KEY (endpoint_id) REFERENCES endpoint(id) ON DELETE CASCADE
+);
+CREATE INDEX endpoint_glob_of_endpoint ON endpoint_glob (endpoint_id);
+
+CREATE TABLE endpoint_type (
+  type text COLLATE "C" NOT NULL,
+  glob text COLLATE "C" NOT NULL,
+  CONSTRAINT a_glob_matches_a_type_once PRIMARY KEY (type, glob)
+);
+
+CREATE TABLE endpoint_secret (
+  id bigint NOT NULL GENERATED BY DEFAULT AS IDENTITY,
+  endpoint_id bigint NOT NULL,
+  key_id text NOT NULL,
+  sealed bytea NOT NULL,
+  public_key text,
+  created_at timestamptz NOT NULL,
+  expires_at timestamptz,
+  CONSTRAINT endpoint_secret_pkey PRIMARY KEY (id),
+  CONSTRAINT endpoint_secret_endpoint_id_fkey FOREIGN KEY (endpoint_id) REFERENCES endpoint(id) ON DELETE CASCADE
+);
+CREATE INDEX endpoint_secret_of_endpoint ON endpoint_secret (endpoint_id, id);
+CREATE UNIQUE INDEX one_secret_is_current ON endpoint_secret (endpoint_id) WHERE expires_at IS NULL;
+
+CREATE TABLE endpoint_fanout (
+  job_id bigint NOT NULL,
+  after_endpoint_id bigint NOT NULL,
+  CONSTRAINT endpoint_fanout_pkey PRIMARY KEY (job_id)
+);
+
+CREATE TABLE applied (
+  file text COLLATE "C" NOT NULL,
+  section text NOT NULL,
+  name text NOT NULL,
+  subscription_id integer,
+  periodic_id integer,
+  endpoint_id bigint,
+  watch_id integer,
+  applied_at timestamptz NOT NULL DEFAULT clock_timestamp(),
+  CONSTRAINT a_file_has_a_name_once PRIMARY KEY (file, section, name),
+  CONSTRAINT applied_endpoint_id_fkey FOREIGN KEY (endpoint_id) REFERENCES endpoint(id) ON DELETE CASCADE,
+  CONSTRAINT applied_periodic_id_fkey FOREIGN KEY (periodic_id) REFERENCES periodic(id) ON DELETE CASCADE,
+  CONSTRAINT applied_subscription_id_fkey FOREIGN KEY (subscription_id) REFERENCES subscription(id) ON DELETE CASCADE,
+  CONSTRAINT applied_watch_id_fkey FOREIGN KEY (watch_id) REFERENCES watch(id) ON DELETE CASCADE,
+  CONSTRAINT file_is_well_formed CHECK (file ~ '^[A-Za-z0-9._-]{1,128}$'::text),
+  CONSTRAINT it_is_one_thing CHECK (num_nonnulls(subscription_id, periodic_id, endpoint_id, watch_id) = 1)
+);
+
+CREATE TABLE request_key (
+  hash bytea NOT NULL,
+  request bytea NOT NULL,
+  made bigint,
+  at timestamptz NOT NULL,
+  result text,
+  CONSTRAINT request_key_pkey PRIMARY KEY (hash),
+  CONSTRAINT request_hashes_are_sha256 CHECK (octet_length(hash) = 32 AND octet_length(request) = 32),
+  CONSTRAINT result_is_known CHECK (result = ANY (ARRAY['inserted'::text, 'exists'::text, 'replaced'::text]))
+);
+CREATE INDEX request_key_age ON request_key (at);
