@@ -8,7 +8,7 @@ mod answers;
 mod api;
 mod base_path;
 mod browser;
-mod cases_b34;
+mod concurrent_starts;
 mod connecting;
 mod database_roles;
 mod doctor;

@@ -126,7 +126,7 @@ pub(crate) async fn events_arrive_in_order_with_their_attributes<R: Rig>() {
     assert!(!sink.check().await.unwrap().is_empty());
 }
 
-/// Case B19, through brokers: what a client library reads as a double must not become another
+/// What a client library reads as a double must not become another
 /// number.
 pub(crate) async fn the_same_digits_arrive_in_every_format<R: Rig>() {
     let numbers = "[9007199254740993, 18446744073709551615, \
@@ -158,7 +158,7 @@ pub(crate) async fn bytes_arrive_as_they_are<R: Rig>() {
     assert_eq!((received.content_type.as_str(), received.body), ("image/png", body));
 }
 
-/// Case B32, the half of the broker's limit: one event that is too large does not hold up the rest.
+/// One event that is too large does not hold up the rest.
 pub(crate) async fn one_event_that_is_too_large_fails_alone_and_for_good<R: Rig>() {
     let rig = R::new().await;
     let sink = rig.sink().open(&rig.settings(&rig.address())).unwrap();
@@ -245,7 +245,7 @@ pub(crate) async fn an_outage_uses_up_no_attempt_whether_the_broker_refuses_or_i
     assert!(arrived(&rig, 50).await.len() >= 50);
 }
 
-/// Case B31, at the consumer of a broker.
+/// Order by key holds at the consumer of a broker.
 pub(crate) async fn the_order_of_each_key_holds_with_three_relays_and_a_line_that_breaks<R: Rig>() {
     const EVENTS: i32 = 200;
     let (rig, proxy) = R::behind_proxy().await;

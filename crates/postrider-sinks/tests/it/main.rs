@@ -5,21 +5,21 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on may say so by panicking")]
 
-mod cases_b26;
-mod cases_b27;
-mod cases_b28;
-mod cases_b29;
-mod cases_b30;
 mod cluster;
 mod conformance;
 mod connecting;
 mod engine;
 mod kafka;
 mod mqtt;
+mod mqtt_disconnects;
 mod nats;
+mod nats_buffering;
 mod pages;
 mod rabbitmq;
+mod rabbitmq_blocked;
+mod rabbitmq_unroutable;
 mod redis;
+mod redis_trimming;
 mod restarts;
 mod server;
 mod sql;

@@ -1,5 +1,5 @@
 //! Brokers that end while events are on their way to them, and come again with what they have on
-//! disk: NATS in B28, RabbitMQ in B27, and here those that keep nothing unless told to.
+//! disk: here those that keep nothing unless told to.
 
 use std::collections::BTreeSet;
 

@@ -225,7 +225,7 @@ impl Stage {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn b38_a_consumer_killed_at_any_step_pays_once_and_enters_once_in_every_language() {
+async fn a_consumer_killed_at_any_step_pays_once_and_enters_once_in_every_language() {
     for command in commands().await {
         let mut stage = Stage::set(command).await;
         for (step, entries) in STEPS.into_iter().zip([0, 0, 0, 1]) {

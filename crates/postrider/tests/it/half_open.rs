@@ -46,7 +46,7 @@ async fn every_loop_gives_up_a_silent_line_and_nothing_is_lost_once_it_speaks_ag
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn b10_connections_that_stay_silent_for_good_are_replaced_by_new_ones() {
+async fn connections_that_stay_silent_for_good_are_replaced_by_new_ones() {
     let mut fixture = Fixture::new().await;
     // The engine's own connections go through a line that dies, those made later through another.
     let (dying, living) =

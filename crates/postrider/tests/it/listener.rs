@@ -66,7 +66,7 @@ async fn a_listener_that_is_terminated_comes_back_and_finds_what_was_rung_meanwh
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn b10_a_listener_whose_line_falls_silent_is_told_of_replaced_and_nothing_is_missed() {
+async fn a_listener_whose_line_falls_silent_is_told_of_replaced_and_nothing_is_missed() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;

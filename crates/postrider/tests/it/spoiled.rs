@@ -6,9 +6,9 @@ use std::process::{Command, Stdio};
 use postrider::Part;
 use postrider_testkit::wait_until;
 
-use crate::cases_b35::programs;
 use crate::fixture::{Fixture, PATIENCE, event_type};
 use crate::health::{wait_ill, wait_well};
+use crate::search_path::programs;
 use crate::support::{Seen, eager};
 
 /// Dumps the schema, drops it, and restores it once `between` is done. Its types have other numbers

@@ -1,0 +1,109 @@
+//! `Retry-After` in each form.
+//! A wait that the receiver asked for uses no attempt, and an endpoint that asks for ever is
+//! disabled after five days. How each text is read is tested where it is read.
+
+use crate::gate::Gate;
+use crate::webhooks::Stage;
+use crate::webhooks::receiver::{Receiver, with_headers};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_a_receiver_asks_for_delays_up_to_ten_hours_and_nonsense_does_not() {
+    let mut stage = Stage::new().await;
+    let asked = [
+        ("120", 120, 0),
+        // No sooner than the schedule says, which has 5 s for the first.
+        ("1", 5, 0),
+        ("9999999999", 36_000, 0),
+        ("0", 5, 1),
+        ("-5", 5, 1),
+        ("1.5", 5, 1),
+        ("soon", 5, 1),
+        ("", 5, 1),
+    ];
+    for (text, ..) in asked {
+        let receiver = Receiver::with(move |nth, _| {
+            let status = if nth % 2 == 0 { 429 } else { 503 };
+            let answer = with_headers(status, &format!("retry-after: {text}\r\n"));
+            async move { answer }
+        })
+        .await;
+        stage.endpoint_with(&receiver, |settings| settings.description = text.into()).await;
+    }
+    let engine = stage.engine().await;
+    stage.fixture.record("a.b", "x").await;
+    let answered = "select count(*) from postrider.job_attempt";
+    stage.fixture.wait_count(answered, 8).await;
+    engine.shutdown().await;
+    let sql = "select extract(epoch from j.due_at - a.finished_at)::float8, j.attempt
+        from postrider.endpoint e
+        join postrider.job j on j.key = e.id::text join postrider.job_attempt a on a.job_id = j.id
+        where e.description = $1";
+    for (text, seconds, attempts) in asked {
+        let row = stage.fixture.client.query_one(sql, &[&text]).await.unwrap();
+        let (wait, attempt): (f64, i32) = (row.get(0), row.get(1));
+        let seconds = f64::from(seconds);
+        assert!((seconds * 0.89..=seconds * 1.11).contains(&wait), "{text}: {wait}");
+        assert_eq!(attempt, attempts, "{text}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_answer_that_asks_for_nothing_shortens_no_wait_that_another_asked_for() {
+    let stage = Stage::new().await;
+    let gate = Gate::closed();
+    let passes = gate.clone();
+    let receiver = Receiver::with(move |nth, _| {
+        let gate = passes.clone();
+        async move {
+            if nth == 0 {
+                return with_headers(503, "retry-after: 120\r\n");
+            }
+            gate.pass().await;
+            with_headers(502, "")
+        }
+    })
+    .await;
+    stage.endpoint_with(&receiver, |settings| settings.running_max = 2).await;
+    let engine = stage.engine().await;
+    stage.fixture.record_many("a.b", "x", 2).await;
+    receiver.wait_for(2).await;
+    let held = "select count(*) from postrider.lane where held = 'failing'";
+    stage.fixture.wait_count(held, 1).await;
+    gate.open();
+    stage.fixture.wait_count("select count(*) from postrider.job_attempt", 2).await;
+    engine.shutdown().await;
+    let left = "select extract(epoch from held_until - now())::bigint from postrider.lane";
+    let left = stage.fixture.count(left).await;
+    assert!(left > 60, "the endpoint is left alone for {left} s more");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn b25_retry_after_holds_the_whole_endpoint_even_if_an_earlier_request_succeeds() {
+    let stage = Stage::new().await;
+    let gate = Gate::closed();
+    let passes = gate.clone();
+    let receiver = Receiver::with(move |nth, _| {
+        let gate = passes.clone();
+        async move {
+            if nth > 0 {
+                return with_headers(429, "retry-after: 3600\r\n");
+            }
+            gate.pass().await;
+            with_headers(200, "")
+        }
+    })
+    .await;
+    stage.endpoint_with(&receiver, |settings| settings.running_max = 2).await;
+    let failed_once = "update postrider.endpoint
+        set failing_since = now(), last_failure_at = now(), last_error = 'x', failures = 1";
+    stage.fixture.sql(failed_once).await;
+    let engine = stage.engine().await;
+    stage.fixture.record_many("a.b", "x", 3).await;
+    let held = "select count(*) from postrider.lane where held_until > now() + interval '50 min'";
+    stage.fixture.wait_count(held, 1).await;
+    gate.open();
+    let delivered = "select count(*) from postrider.job_history where key is not null";
+    stage.fixture.wait_count(delivered, 1).await;
+    engine.shutdown().await;
+    assert_eq!((stage.fixture.count(held).await, receiver.seen().len()), (1, 2));
+}

@@ -1,0 +1,113 @@
+//! Watched tables: triggers find nothing through a search_path, and survive a dump.
+
+use std::process::{Command, Stdio};
+
+use postrider::{Database, Schema, migrate};
+use postrider_testkit::{TestDatabase, TestServer};
+use tokio_postgres::Client;
+
+use crate::search_path::programs;
+
+const MADE: &str = r#"
+    insert into "Out-Box x".event_type (type) values ('a.b');
+    create schema app;
+    create table app."Order" (id int primary key, gone int, state text, note text);
+    alter table app."Order" drop gone;
+    select "Out-Box x".watch('app."Order"', 'a.b', 'order:{id}', '{state,note}', 'new')"#;
+
+/// Writes under a path without Postrider, and with tables and functions that are called as its own.
+const WRITTEN: &str = r#"
+    set search_path = ''; insert into app."Order" values (1, 'new');
+    set search_path = app; create temporary table event (x int);
+      create temporary table owed (x int);
+    create function app.format(text, anyelement) returns text language sql as 'select null::text';
+    set search_path = app, pg_catalog; update "Order" set state = 'paid'"#;
+
+async fn events(client: &Client) -> Vec<String> {
+    let sql =
+        r#"select data ->> 'op' || ' ' || (data -> 'new') from "Out-Box x".event order by seq"#;
+    client.query(sql, &[]).await.unwrap().iter().map(|row| row.get(0)).collect()
+}
+
+/// Migrates a database into the schema `Out-Box x` and watches a table of it.
+async fn watched(db: &TestDatabase) -> Client {
+    let mut client = Database::new(&db.url()).unwrap().connect().await.unwrap();
+    migrate::apply(&mut client, &Schema::new("Out-Box x").unwrap()).await.unwrap();
+    client.batch_execute(MADE).await.unwrap();
+    client
+}
+
+/// Dumps one database into another, each end with options of its own.
+async fn copy(
+    from: &TestDatabase,
+    dumping: &'static [&'static str],
+    to: &TestDatabase,
+    restoring: &'static [&'static str],
+) {
+    let programs = programs().unwrap();
+    let (from, to) = (from.url(), to.url());
+    tokio::task::spawn_blocking(move || {
+        let mut dump = Command::new(programs.join("pg_dump"))
+            .args(["--format=custom", "--dbname", &from])
+            .args(dumping)
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let restore = Command::new(programs.join("pg_restore"))
+            .args(["--exit-on-error", "--dbname", &to])
+            .args(restoring)
+            .stdin(dump.stdout.take().unwrap())
+            .output()
+            .unwrap();
+        assert!(dump.wait().unwrap().success());
+        assert!(restore.status.success(), "{}", String::from_utf8_lossy(&restore.stderr));
+    })
+    .await
+    .unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn watched_tables_record_under_any_path_and_after_a_restore_on_another_server() {
+    if programs().is_none() {
+        return;
+    }
+    let server = TestServer::own().await;
+    let (from, to) = (TestDatabase::create().await, TestDatabase::create_on(&server.url()).await);
+    let client = watched(&from).await;
+    client.batch_execute(WRITTEN).await.unwrap();
+    let recorded = events(&client).await;
+    assert_eq!(
+        recorded,
+        [r#"created {"note": null, "state": "new"}"#, r#"updated {"note": null, "state": "paid"}"#]
+    );
+    // A rename that nobody has told the watch of goes along.
+    let rename = r#"alter table app."Order" rename state to status"#;
+    client.batch_execute(rename).await.unwrap();
+    // The roles of the one server need not be on the other.
+    copy(&from, &[], &to, &["--no-owner"]).await;
+    let restored = to.client().await;
+    assert_eq!(events(&restored).await, recorded, "putting rows back is no change");
+    restored.batch_execute(r#"update app."Order" set status = 'sent'"#).await.unwrap();
+    let last = events(&restored).await.pop();
+    assert_eq!(last.as_deref(), Some(r#"updated {"note": null, "state": "sent"}"#));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rows_that_are_put_back_alone_are_no_events_only_with_the_triggers_disabled() {
+    if programs().is_none() {
+        return;
+    }
+    let (from, to) = (TestDatabase::create().await, TestDatabase::create().await);
+    let (client, restored) = (watched(&from).await, watched(&to).await);
+    let rows = r#"insert into app."Order" values (1, 'new'), (2, 'paid')"#;
+    client.batch_execute(rows).await.unwrap();
+    let only_rows: &[&str] = &["--data-only", "--schema=app"];
+    copy(&from, only_rows, &to, &["--data-only", "--disable-triggers"]).await;
+    let count = r#"select count(*) from app."Order""#;
+    assert_eq!(restored.query_one(count, &[]).await.unwrap().get::<_, i64>(0), 2);
+    assert!(events(&restored).await.is_empty());
+    let silently = r#"set session_replication_role = replica; delete from app."Order""#;
+    restored.batch_execute(silently).await.unwrap();
+    copy(&from, only_rows, &to, &["--data-only"]).await;
+    assert_eq!(events(&restored).await, events(&client).await, "as the docs warn");
+}
