@@ -1,42 +1,41 @@
-//! The engine: relay, workers and maintenance in the user's process.
+//! The engine: relay, worker and maintenance loops that run in the user's process.
 //!
-//! What it is: a few loops over one database. [`relay`] turns owed events into jobs, [`worker`]
-//! runs them, [`settle`] writes the outcomes down, [`keeper`] renews the lease, [`maintenance`]
-//! rescues and tidies, [`listener`] and [`bell`] wake and let sleep.
+//! [`relay`] turns owed events into jobs, [`worker`] runs the jobs, and [`settle`] writes their
+//! outcomes. [`heartbeat`] renews the session, [`maintenance`] rescues jobs and applies retention,
+//! and [`listener`] and [`wake_lock`] let idle loops sleep. While the database is down, every loop
+//! waits and retries; a loop exits only at shutdown.
 //!
-//! How it fails: a loop whose database is away waits and tries again; none of them ends before it
-//! is told to. Invariants: no connection is held while user code runs, except the one of a handler
-//! that works in a transaction of the engine; the pool is large enough for all that may hold one,
-//! or the engine does not start.
+//! No connection is held while user code runs, except by a handler that works in an engine
+//! transaction. The engine refuses to start unless the pool can serve all holders at once.
 
 mod alerts;
 mod attempt;
 mod await_handled;
-mod bell;
 mod builder;
-mod contact;
+mod capacity;
+mod connectivity;
 mod counts;
+mod dispatcher;
+mod dispatchers;
 mod functions;
 mod handler;
 mod handover;
 mod health;
+mod heartbeat;
 mod job;
-mod keeper;
+mod lifecycle;
 mod listener;
 mod maintenance;
 mod neighbours;
-mod outlet;
-mod outlets;
 mod periodic;
+mod prefetch;
 mod relay;
-mod room;
-mod run;
-mod running;
 mod session;
 mod settle;
 mod trace;
 mod unreached;
 mod wake;
+mod wake_lock;
 #[cfg(feature = "webhook")]
 mod webhooks;
 mod worker;
@@ -48,9 +47,9 @@ pub use handler::Delivery;
 pub(crate) use handler::Handler;
 pub use health::{Health, Part, Trouble};
 pub use job::Job;
-pub use running::{Handle, Observer};
+pub use lifecycle::{Handle, Observer};
 
-/// How many jobs of one queue a process runs at once unless told otherwise.
+/// The default number of jobs that a process runs concurrently per queue.
 pub(crate) const QUEUE_LIMIT_DEFAULT: usize = 50;
 
 /// The engine of Postrider: build it, start it, run it until shutdown.
@@ -80,15 +79,15 @@ pub(crate) const QUEUE_LIMIT_DEFAULT: usize = 50;
 pub struct Engine;
 
 impl Engine {
-    /// Starts to build an engine over `database`.
+    /// Returns a builder for an engine that uses `database`.
     #[must_use]
     pub fn builder(database: crate::Database) -> EngineBuilder {
         EngineBuilder::new(database)
     }
 }
 
-/// An error with its causes, joined by colons. What the server reported is told once: the driver's
-/// errors below only say it again.
+/// Formats an error and its causes, joined by colons. The causes of a server error are omitted,
+/// because the driver only repeats the server's message.
 pub(crate) fn chain(error: &crate::Error) -> String {
     let mut text = error.to_string();
     let mut source = std::error::Error::source(error);

@@ -60,7 +60,7 @@ statements! {
     alert_note: ["alert/alert_note"] (TEXT_ARRAY, TEXT_ARRAY, JSONB_ARRAY, INT8);
     alert_page: ["alert/alert_page"] (BOOL, INT8, INT8);
     alert_pinned: ["alert/alert_pinned"] (INT8);
-    alert_tell: ["alert/alert_tell"] (TEXT, INT8, INT8, TEXT, TEXT);
+    alert_enqueue: ["alert/alert_enqueue"] (TEXT, INT8, INT8, TEXT, TEXT);
 
     applied_list: ["applied/applied_list"] (TEXT);
     applied_put: ["applied/applied_put"] (TEXT, TEXT, TEXT, INT8);
@@ -78,7 +78,7 @@ statements! {
     delivery_put_off: ["delivery/delivery_put_off"] (INT8, INT8);
     delivery_why: ["delivery/delivery_why"] (INT8, UUID);
 
-    doctor_backlog: ["owed/floor_known", "doctor/doctor_backlog"] (INT8, INT8);
+    doctor_backlog: ["owed/watermark_checkpoint", "doctor/doctor_backlog"] (INT8, INT8);
     doctor_connections: ["doctor/doctor_connections"] (TEXT);
     doctor_horizon: ["doctor/doctor_horizon"] ();
     doctor_inbox: ["doctor/doctor_inbox"] (INT8, INT8);
@@ -107,22 +107,22 @@ statements! {
          BYTEA, INT2_ARRAY, INT4, INT4, INT8, BOOL, INT8, INT4);
     endpoint_read: ["endpoint/endpoint_read"] (INT8_ARRAY, INT8);
     endpoint_rewrap: ["endpoint/endpoint_rewrap"] (TEXT, INT8, BYTEA, TEXT, BYTEA);
-    endpoint_room_lock: ["endpoint/endpoint_room_lock"] (TEXT);
+    endpoint_quota_lock: ["endpoint/endpoint_quota_lock"] (TEXT);
     endpoint_sealed: ["endpoint/endpoint_sealed"] (TEXT, INT8);
     endpoint_secret_put: ["endpoint/endpoint_secret_put"]
         (INT8, INT8, TEXT, BYTEA, TEXT, INT8, INT8);
     endpoint_types_put: ["endpoint/endpoint_types_put"] (TEXT_ARRAY, TEXT_ARRAY);
     endpoint_warn: ["endpoint/endpoint_warn"] (INT8, INT2);
-    endpoint_well: ["endpoint/endpoint_well"] (INT8, INT4, INT8);
+    endpoint_recovered: ["endpoint/endpoint_recovered"] (INT8, INT4, INT8);
 
     event_find: ["event/event_find"] (UUID, INT8);
     event_jobs: ["event/event_jobs"] (INT8, TIMESTAMPTZ);
-    event_look: ["event/event_look"] (INT8, INT8);
+    event_scan_bound: ["event/event_scan_bound"] (INT8, INT8);
     event_page_any: ["event/event_list", "event/event_page"]
         (INT8, TEXT, TEXT, TEXT, TEXT, TIMESTAMPTZ, INT8, INT8);
     event_page_failed: ["event/event_list_failed", "event/event_page"]
         (INT8, TEXT, TEXT, TEXT, TEXT, TIMESTAMPTZ, INT8, INT8);
-    event_page_owed: ["owed/floor_known", "event/event_list_owed", "event/event_page"]
+    event_page_owed: ["owed/watermark_checkpoint", "event/event_list_owed", "event/event_page"]
         (INT8, TEXT, TEXT, TEXT, TEXT, TIMESTAMPTZ, INT8, INT8);
     event_read: ["event/event_read"] (INT8, TIMESTAMPTZ);
     event_requeue: ["event/event_requeue"] (INT8, INT8);
@@ -133,7 +133,7 @@ statements! {
     type_list: ["event_type/type_list"] ();
     type_page: ["event_type/type_page"] (TEXT, INT8);
 
-    bell_ring: ["fanout/bell_ring"] (TEXT);
+    notify: ["fanout/notify"] (TEXT);
     fanned_out: ["fanout/fanned_out"] (UUID_ARRAY);
     fanout_batch: [
         "fanout/fanout_claim", "fanout/fanout_interest", "fanout/fanout_plain",
@@ -181,37 +181,38 @@ statements! {
     bulk_cancel: ["job/bulk/bulk_unfinished", "job/bulk/bulk_cancel"]
         (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);
     /// As `bulk_count_finished`, of those that can come back.
-    bulk_count_able: ["job/bulk/bulk_finished", "job/bulk/bulk_able", "job/bulk/bulk_count_able"]
+    bulk_count_retryable: ["job/bulk/bulk_finished", "job/bulk/bulk_retryable",
+        "job/bulk/bulk_count_retryable"]
         (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);
     bulk_count_finished: ["job/bulk/bulk_finished", "job/bulk/bulk_count"]
         (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);
     bulk_count_unfinished: ["job/bulk/bulk_unfinished", "job/bulk/bulk_count"]
         (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);
-    bulk_hurry: ["job/bulk/bulk_unfinished", "job/bulk/bulk_hurry"]
+    bulk_run_now: ["job/bulk/bulk_unfinished", "job/bulk/bulk_run_now"]
         (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);
     bulk_move: ["job/bulk/bulk_unfinished", "job/bulk/bulk_move"]
         (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);
     bulk_purge: ["job/bulk/bulk_finished", "job/bulk/bulk_purge"]
         (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);
-    bulk_revive: ["job/bulk/bulk_finished", "job/bulk/bulk_able", "job/bulk/bulk_revive"]
+    bulk_retry: ["job/bulk/bulk_finished", "job/bulk/bulk_retryable", "job/bulk/bulk_retry"]
         (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);
     claim_jobs: ["job/claim_jobs"] (UUID, INT4_ARRAY, INT8, INT8, TIMESTAMPTZ_ARRAY);
     claims_return: ["job/claims_return"] (UUID, INT8_ARRAY, INT8);
     job_attempts: ["job/job_attempts"] (INT8, INT8);
     job_cancel: ["job/job_cancel"] (INT8, TEXT, INT8);
     job_end: ["job/job_end"] (INT8);
-    job_hurry: ["job/job_hurry"] (INT8, INT8);
+    job_run_now: ["job/job_run_now"] (INT8, INT8);
     job_last_id: ["job/job_last_id"] ();
-    job_look: ["job/job_look"] (INT8, TEXT_ARRAY, INT8);
+    job_scan_bound: ["job/job_scan_bound"] (INT8, TEXT_ARRAY, INT8);
     job_one: ["job/job_one", "job/job_page"] (INT8, INT8);
     job_page: ["job/job_list", "job/job_page"]
         (INT8, INT8, TEXT_ARRAY, TEXT, BOOL, TEXT, TEXT, TEXT, INT8, INT8);
     job_payloads: ["job/job_payloads"] (INT8_ARRAY, INT4);
-    job_revive: ["job/job_revive"] (INT8, INT8);
+    job_retry: ["job/job_retry"] (INT8, INT8);
     rescue_jobs: ["job/rescue_jobs"] (INT4, INT8, INT8);
-    rescue_look: ["job/rescue_look"] (INT8);
+    rescue_check: ["job/rescue_check"] (INT8);
     settle_completed: [
-        "job/settle/settle_gone", "job/settle/settle_silent", "job/settle/settle_completed"
+        "job/settle/settle_gone", "job/settle/settle_no_output", "job/settle/settle_completed"
     ] (INT8_ARRAY, INT8_ARRAY, UUID, INT8, INT8_ARRAY);
     settle_discarded: ["job/settle/settle_discarded"]
         (INT8_ARRAY, INT8_ARRAY, TEXT_ARRAY, TEXT_ARRAY, UUID, INT8, JSONB_ARRAY);
@@ -233,7 +234,7 @@ statements! {
     lanes_fail: ["lane/lanes_fail"] (INT8_ARRAY, INT8_ARRAY, TEXT_ARRAY, TEXT_ARRAY);
     lanes_forget: ["lane/lanes_forget"] (INT8);
     lanes_free: ["lane/lanes_free"] (INT8_ARRAY, INT8);
-    lanes_hear: ["lane/lanes_hear"] (INT4_ARRAY, INT8, TIMESTAMPTZ, TIMESTAMPTZ);
+    lanes_drain_calls: ["lane/lanes_drain_calls"] (INT4_ARRAY, INT8, TIMESTAMPTZ, TIMESTAMPTZ);
     lanes_known: ["lane/lanes_known"] (INT4_ARRAY);
     lanes_lock: ["lane/lanes_lock"] (INT8_ARRAY);
 
@@ -245,7 +246,7 @@ statements! {
     deleted_cancel: ["maintenance/deleted_cancel"] (INT8, INT8);
     event_day_drop: ["maintenance/event_day_drop"] (DATE, INT4);
     event_kept_forget: ["maintenance/event_kept_forget"] (INT8_ARRAY, TIMESTAMPTZ_ARRAY);
-    event_kept_look: ["maintenance/event_kept_look"] (INT8, INT8);
+    event_kept_scan: ["maintenance/event_kept_scan"] (INT8, INT8);
     history_day_drop: ["maintenance/history_day_drop"] (TEXT, DATE);
     inbox_forget: ["maintenance/inbox_forget"] (INT4, INT8);
     partitions_make: ["maintenance/partitions_make"] (INT4, INT8);
@@ -253,12 +254,12 @@ statements! {
     record_key_forget: ["maintenance/record_key_forget"] (INT8, INT8);
     unique_key_forget: ["maintenance/unique_key_forget"] (INT8, INT8);
 
-    floor_keep: ["owed/floor_keep"] (UUID, INT8_ARRAY);
-    floor_load: ["owed/floor_known", "owed/floor_load"] ();
-    floor_probe: ["owed/floor_probe"] ();
-    floor_search: ["owed/floor_search"] (INT8, INT8, INT8);
-    floor_settle: ["owed/floor_settle"] (INT8);
-    floor_walk: ["owed/floor_walk"] (INT8, INT8, INT8);
+    watermark_save: ["owed/watermark_save"] (UUID, INT8_ARRAY);
+    watermark_load: ["owed/watermark_checkpoint", "owed/watermark_load"] ();
+    watermark_probe: ["owed/watermark_probe"] ();
+    watermark_search: ["owed/watermark_search"] (INT8, INT8, INT8);
+    watermark_snapshot: ["owed/watermark_snapshot"] (INT8);
+    watermark_table_scan: ["owed/watermark_table_scan"] (INT8, INT8, INT8);
 
     clock: ["periodic/clock"] (INT8);
     periodic_delete: ["periodic/periodic_delete"] (TEXT);
@@ -280,10 +281,10 @@ statements! {
 
     pull_end: ["pull/pull_end"] (UUID_ARRAY);
     pull_held: ["pull/pull_held"] (INT8_ARRAY, INT8_ARRAY, UUID_ARRAY, TEXT);
-    pull_look: ["pull/pull_look"] (TEXT, INT8, TIMESTAMPTZ_ARRAY);
+    pull_check: ["pull/pull_check"] (TEXT, INT8, TIMESTAMPTZ_ARRAY);
     pull_renew: ["pull/pull_renew"] (UUID, TEXT, INT8);
 
-    drain_left: ["owed/floor_known", "queue/drain_left"] (TEXT, TEXT, INT8, INT8, INT8);
+    drain_left: ["owed/watermark_checkpoint", "queue/drain_left"] (TEXT, TEXT, INT8, INT8, INT8);
     queue_leave: ["queue/queue_leave"] (UUID, TEXT_ARRAY);
     queue_list: ["queue/queue_list"] ();
     queue_put: ["queue/queue_put"] (TEXT, BOOL, INT4, BOOL);
@@ -311,7 +312,7 @@ statements! {
 
     registration_put: ["session/registration_put"] (UUID, INT4, TEXT_ARRAY);
     registration_sinks: ["session/registration_sinks"] (UUID, INT4_ARRAY, TEXT_ARRAY);
-    session_bury: ["session/session_bury"] (TIMESTAMPTZ, INT8, TIMESTAMPTZ, INT8);
+    session_expire: ["session/session_expire"] (TIMESTAMPTZ, INT8, TIMESTAMPTZ, INT8);
     session_close: ["session/session_close"] (UUID);
     session_forget: ["session/session_forget"] ();
     session_live: ["session/session_live"] (UUID);
@@ -319,7 +320,7 @@ statements! {
     session_others: ["session/session_others"] (UUID, INT8);
     session_renew: ["session/session_renew"] (UUID, INT8);
     silent_end: ["session/silent_end"] (UUID_ARRAY);
-    time_at_rest: ["session/time_at_rest"] (TIMESTAMPTZ_ARRAY);
+    engine_downtime: ["session/engine_downtime"] (TIMESTAMPTZ_ARRAY);
 
     filter_error: ["subscription/filter_error"] (JSONB);
     filter_problem: ["subscription/filter_problem"] (TEXT, TEXT);

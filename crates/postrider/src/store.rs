@@ -3,17 +3,17 @@
 //! Each table has a file here and a folder in `sql/queries`. Tables with many statements have
 //! several files, whose names begin with the table's: `job_claim`, `job_settle`.
 //!
-//! How it fails: [`Error`] with the SQLSTATE. Invariants: no connection is kept across anything but
-//! statements; time is the database's, moved by [`Clock`] in tests alone.
+//! Methods fail with an [`Error`] that carries the SQLSTATE. A connection is held only while
+//! statements run. Time comes from the database, shifted by [`Clock`] only in tests.
 
 mod access_token;
 mod alert;
 mod applied;
 mod audit;
+mod connection;
 #[cfg(feature = "webhook")]
 mod delivery;
 mod doctor;
-pub(crate) mod due;
 #[cfg(feature = "webhook")]
 mod endpoint;
 #[cfg(feature = "webhook")]
@@ -38,7 +38,6 @@ mod job_rescue;
 mod job_settle;
 mod lane;
 mod lease;
-mod link;
 mod maintenance;
 mod owed;
 mod periodic;
@@ -49,6 +48,7 @@ mod queue;
 mod request_key;
 mod route;
 mod sample;
+pub(crate) mod scan_bounds;
 mod session;
 mod subscription;
 mod subscription_secret;
@@ -65,10 +65,12 @@ use futures_util::join;
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{GenericClient as _, Row};
 
+use connection::ConnectionPool;
+pub(crate) use connection::{Connection, PooledConnection, PooledTransaction};
 #[cfg(feature = "webhook")]
-pub(crate) use delivery::Again;
+pub(crate) use delivery::Redelivery;
 pub(crate) use doctor::{
-    Backlog, Connections, Holder, Locks, Memory, NetRows, Outage, ServerLook, SessionLook,
+    Backlog, Connections, Holder, Locks, Memory, Outage, PartitionInfo, ServerInfo, SessionInfo,
     SessionState, Vacuumed,
 };
 #[cfg(feature = "webhook")]
@@ -82,18 +84,16 @@ pub(crate) use functions::Callable;
 use guard::Guard;
 pub(crate) use job::FoundJob;
 pub(crate) use job_bulk::Jobs;
-pub(crate) use job_claim::{Claimed, Found, Terms, Tries};
+pub(crate) use job_claim::{AttemptBudget, ClaimPolicy, Claimed, Found};
 pub(crate) use job_settle::{Ended, PendingAgain};
 pub(crate) use lane::{HeldLane, LaneName};
 pub(crate) use lane::{InLane, LaneClaim};
 pub(crate) use lease::Taken;
-use link::Home;
-pub(crate) use link::{Connection, Link, LinkTransaction};
-pub(crate) use owed::{FloorLook, Marks};
+pub(crate) use owed::{OwedRows, Snapshot};
 pub(crate) use periodic::{DuePeriodic, Fired};
 pub(crate) use privileges::Lacking;
-pub(crate) use pull::{Chances, Pullable};
 use pull::{PULL_VERSION, PullBounds};
+pub(crate) use pull::{Pullable, RetryState};
 pub(crate) use queue::Share;
 pub(crate) use session::Renewed;
 pub(crate) use subscription::StoredSubscription;
@@ -102,13 +102,12 @@ use crate::connect::{Mark, Object, PoolError, TOO_MANY_CONNECTIONS};
 use crate::sql::{Statement, Statements};
 use crate::{Database, Error, ErrorKind, MasterKeys, Schema};
 
-/// How far the clock of Postrider is ahead of the database's: zero, except in tests that drive
-/// time.
+/// The offset of Postrider's clock from the database's; zero except in tests.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Clock(Arc<AtomicI64>);
 
 impl Clock {
-    /// The shift in microseconds, as the statements take it.
+    /// The offset in microseconds, as a statement parameter.
     pub(crate) fn shift(&self) -> i64 {
         self.0.load(Ordering::Relaxed)
     }
@@ -119,38 +118,38 @@ impl Clock {
     }
 }
 
-/// A duration as the statements take it.
+/// Converts a duration to a statement parameter in microseconds.
 pub(crate) fn micros(duration: Duration) -> i64 {
     i64::try_from(duration.as_micros()).unwrap_or(i64::MAX / 4)
 }
 
-/// What a store takes its connections for.
+/// How much state the store may keep on its connections.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum StatementMode {
-    /// Its own: settings are made once, and statements prepared once, so that the server keeps the
-    /// plan.
+    /// Dedicated connections: settings are applied and statements prepared once, so plans are
+    /// cached.
     Prepared,
-    /// Shared, as behind a pooler in transaction mode: settings are made for each transaction, and
-    /// statements parsed each time.
+    /// Behind a pooler in transaction mode: settings are applied per transaction, and statements
+    /// are parsed on every call.
     Unnamed,
-    /// Shared by statements, so that there are no transactions to make settings for.
+    /// Behind a pooler in statement mode: no transactions, and therefore no settings.
     Bare,
 }
 
-/// The pool and all that is needed to use it. Cheap to clone.
+/// The pool with its statements and settings. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Store {
-    home: Arc<Home>,
+    source: Arc<ConnectionPool>,
     pub(crate) schema: Schema,
     pub(crate) statements: Arc<Statements>,
     pub(crate) clock: Clock,
     mode: StatementMode,
-    /// How long the answer to one statement may take.
+    /// The response timeout of one statement.
     limit: Duration,
     guard: Guard,
-    /// What seals secrets in the settings of sinks.
+    /// The keys that encrypt secrets in sink settings.
     keys: Option<MasterKeys>,
-    /// From when on to look for what can be pulled.
+    /// The scan bounds of pull subscriptions.
     pulls: Arc<PullBounds>,
 }
 
@@ -163,7 +162,7 @@ pub(crate) type Param<'a> = &'a (dyn ToSql + Sync);
 impl Store {
     pub(crate) fn new(database: &Database, schema: &Schema) -> Result<Self, Error> {
         Ok(Self {
-            home: Arc::new(Home::new(database)?),
+            source: Arc::new(ConnectionPool::new(database)?),
             schema: schema.clone(),
             statements: Arc::new(Statements::new(schema)),
             clock: Clock::default(),
@@ -175,68 +174,74 @@ impl Store {
         })
     }
 
-    /// Takes its connections for shared ones: neither settings nor prepared statements last.
+    /// Configures the store for a pooler in transaction mode.
     pub(crate) fn unnamed_statements(mut self) -> Self {
         self.mode = StatementMode::Unnamed;
         self
     }
 
-    /// The same without transactions, for a pooler in statement mode.
+    /// Configures the store for a pooler in statement mode.
     pub(crate) fn bare_statements(mut self) -> Self {
         self.mode = StatementMode::Bare;
         self
     }
 
-    /// What marks the connections and the sessions of this process.
+    /// The tag that identifies this process's connections and sessions.
     pub(crate) fn mark(&self) -> Mark {
-        self.home.database.mark()
+        self.source.database.mark()
     }
 
-    /// The same for work that may take its time: ten times the limit on each answer.
+    /// Returns a store for slow work, with ten times the response timeout.
     pub(crate) fn patient(&self) -> Self {
         Self { limit: self.limit * 10, ..self.clone() }
     }
 
-    /// The same over `connections` that nobody else uses, each answer within `limit`.
+    /// Returns a store with a separate pool of `connections` and the response timeout `limit`.
     pub(crate) fn apart(&self, connections: usize, limit: Duration) -> Result<Self, Error> {
-        let database = self.home.database.clone().pool_size(connections);
-        Ok(Self { home: Arc::new(Home::new(&database)?), limit, ..self.clone() })
+        let database = self.source.database.clone().pool_size(connections);
+        Ok(Self { source: Arc::new(ConnectionPool::new(&database)?), limit, ..self.clone() })
     }
 
-    /// Closes the connections that nobody has used for `time`.
+    /// Closes connections that have been idle for `time`.
     pub(crate) fn drop_unused(&self, time: Duration) {
-        self.home.pool.retain(|_, metrics| metrics.last_used() < time);
+        self.source.pool.retain(|_, metrics| metrics.last_used() < time);
     }
 
-    /// A connection of the pool, with the settings that our statements rely on.
-    pub(crate) async fn connection(&self) -> Result<Link, Error> {
-        let (home, mut queue) = (&self.home, self.home.database.queue());
+    /// Checks out a connection with the settings that the statements rely on.
+    pub(crate) async fn connection(&self) -> Result<PooledConnection, Error> {
+        let (source, mut queue) = (&self.source, self.source.database.queue());
         let object = loop {
-            let had = home.pool.get().await;
+            let had = source.pool.get().await;
             if !matches!(&had, Err(error) if is_full(error)) || !queue.again().await {
-                break had.map_err(|error| self.not_had(error))?;
+                break had.map_err(|error| self.checkout_error(error))?;
             }
         };
         let is_new = Object::metrics(&object).recycle_count == 0;
         let is_shared = self.mode != StatementMode::Prepared;
-        let link = Link::new(Arc::clone(home), object, self.limit, self.guard.clone(), is_shared);
-        if is_new || home.database.settings_known().is_none() {
-            link.set_up().await?;
+        let connection = PooledConnection::new(
+            Arc::clone(source),
+            object,
+            self.limit,
+            self.guard.clone(),
+            is_shared,
+        );
+        if is_new || source.database.settings_known().is_none() {
+            connection.set_up().await?;
         }
-        Ok(link)
+        Ok(connection)
     }
 
-    /// Closes the connections that nobody uses at the moment: somebody else needs one.
+    /// Closes all idle connections, to free them on the server.
     pub(crate) fn close_idle(&self) {
-        self.home.pool.retain(|_, _| false);
+        self.source.pool.retain(|_, _| false);
     }
 
-    /// Why there is no connection.
-    fn not_had(&self, error: PoolError) -> Error {
+    /// Explains why the pool could not provide a connection.
+    fn checkout_error(&self, error: PoolError) -> Error {
         match error {
             PoolError::Backend(error) => error,
             PoolError::Timeout(TimeoutType::Wait) => {
-                let size = self.home.pool.status().max_size;
+                let size = self.source.pool.status().max_size;
                 Error::new(ErrorKind::Busy, format!("all {size} pooled connections are in use"))
                     .with_hint("raise the pool size, or run fewer handlers at once")
             }
@@ -244,14 +249,14 @@ impl Store {
         }
     }
 
-    /// Runs a statement on a connection of the pool, as a transaction of its own.
+    /// Runs a statement in its own transaction on a pooled connection.
     pub(crate) async fn query(
         &self,
         statement: &Statement,
         params: &[Param<'_>],
     ) -> Result<Vec<Row>, Error> {
         let answer = self.query_once(statement, params).await;
-        if is_spoiled(&answer) { self.query_once(statement, params).await } else { answer }
+        if is_invalidated(&answer) { self.query_once(statement, params).await } else { answer }
     }
 
     async fn query_once(
@@ -261,14 +266,14 @@ impl Store {
     ) -> Result<Vec<Row>, Error> {
         let mut connection = self.connection().await?;
         if !self.guard.wants_transaction() {
-            let asked = self.query_on(&connection, statement, params);
+            let request = self.query_on(&connection, statement, params);
             if self.mode != StatementMode::Unnamed {
-                return asked.await;
+                return request.await;
             }
-            // All of it travels together.
+            // Pipelined in one round trip.
             let (begun, rows, committed) = join!(
                 self.command(&connection, self.opening()),
-                asked,
+                request,
                 self.command(&connection, COMMIT)
             );
             begun?;
@@ -293,7 +298,7 @@ impl Store {
         self.run_ready(client, &ready, params).await
     }
 
-    /// The statement as it can be run on `client` without a further question to the server.
+    /// Prepares a statement if necessary, so that running it on `client` takes one round trip.
     pub(crate) async fn ready<'a, C: Connection>(
         &self,
         client: &C,
@@ -301,8 +306,8 @@ impl Store {
     ) -> Result<Ready<'a>, Error> {
         Ok(match self.mode {
             StatementMode::Prepared => {
-                let asked = client.prepare(&statement.text, statement.types);
-                Ready::Prepared(client.answer(asked).await?)
+                let request = client.prepare(&statement.text, statement.types);
+                Ready::Prepared(client.answer(request).await?)
             }
             StatementMode::Unnamed | StatementMode::Bare => Ready::Unnamed(statement),
         })
@@ -310,7 +315,7 @@ impl Store {
 
     /// The command that begins a transaction with the settings that our statements rely on.
     fn opening(&self) -> &str {
-        match self.home.database.settings_known() {
+        match self.source.database.settings_known() {
             Some(settings) if self.mode == StatementMode::Unnamed => settings.opening(),
             _ => BEGIN,
         }
@@ -324,7 +329,7 @@ impl Store {
         ready: &Ready<'_>,
         params: &[Param<'_>],
     ) -> Result<Vec<Row>, Error> {
-        let asked = async {
+        let request = async {
             match ready {
                 Ready::Prepared(prepared) => client.plain().query(prepared, params).await,
                 Ready::Unnamed(statement) => {
@@ -335,7 +340,7 @@ impl Store {
                 }
             }
         };
-        client.answer(asked).await
+        client.answer(request).await
     }
 
     /// Runs a command without parameters or rows. Sent when first polled.
@@ -344,23 +349,23 @@ impl Store {
     }
 }
 
-/// Whether the server has no connection to give.
+/// Whether the server has run out of connections.
 fn is_full(error: &PoolError) -> bool {
     let PoolError::Backend(error) = error else { return false };
     error.sqlstate() == Some(TOO_MANY_CONNECTIONS)
 }
 
-/// Whether something that was prepared on the connection is no longer good. It has cost that
-/// connection and changed nothing, so the same may be asked once more.
-fn is_spoiled<T>(answer: &Result<T, Error>) -> bool {
+/// Whether a prepared statement was invalidated. The call changed nothing and its connection was
+/// discarded, so the call can be retried.
+fn is_invalidated<T>(answer: &Result<T, Error>) -> bool {
     let Some(error) = answer.as_ref().err().filter(|error| error.is_of_prepared()) else {
         return false;
     };
-    tracing::debug!(%error, "a connection was spoiled; another one is asked");
+    tracing::debug!(%error, "a prepared statement was invalidated; reconnecting");
     true
 }
 
-/// A statement on its way to a connection.
+/// A statement that is ready to send on a connection.
 pub(crate) enum Ready<'a> {
     /// Prepared on that connection.
     Prepared(tokio_postgres::Statement),

@@ -45,7 +45,7 @@ pub const DELIVERY: &str = "webhook.delivery";
 /// The queue in which they run: its limit is how many requests a process has open at once.
 pub const QUEUE: &str = "webhook";
 /// That limit unless told otherwise. A slow endpoint takes a quarter of it at most.
-pub(crate) const PLACES_DEFAULT: usize = 200;
+pub(crate) const SLOTS_DEFAULT: usize = 200;
 
 /// How long a request may take, answer included, by default. Standard Webhooks recommends 15 to
 /// 30 seconds; the lower end lets a request finish within the 20 seconds of a shutdown.

@@ -16,7 +16,7 @@ const MAX_FUNCTION_LINES: usize = 70;
 pub(super) fn check(file: &File, source: &Source) -> Vec<Problem> {
     let mut problems = Vec::new();
     if !file.text.starts_with("//!") {
-        let message = "a file begins with `//!` and says what it is, how it fails, what holds";
+        let message = "a file begins with `//!` and states its purpose and invariants";
         problems.push(file.problem(1, message));
     }
     for (number, line) in file.lines() {

@@ -18,7 +18,7 @@ use super::output::{Output, safe};
 
 const AFTER_HELP: &str = "\
 It looks at the server, the line to it, the schema, the processes, the backlog and the upkeep of the
-tables, and rings once to measure how long a wake-up takes. Each finding is ok, a warning (it works,
+tables, and sends one notification to time a wake-up. Each finding is ok, a warning (it works,
 and somebody should look) or a problem (something does not work; exit code 1).
 
 Examples:

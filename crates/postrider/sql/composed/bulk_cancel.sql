@@ -2,12 +2,12 @@
 --   job/bulk/bulk_unfinished.sql
 --   job/bulk/bulk_cancel.sql
 
--- Jobs to act on in bulk, first half: a batch of unfinished ones, in the order of their ids, and those
--- of them that are meant. $1 above this id, $2 up to this id, $3 most rows to look at, $4 clock shift
--- in microseconds, $5 subscription, $6 tenant, $7 a part of the error text, $8 created before,
--- $9 states as people see them, all of these null for any; $10 a new due time, for a move.
+-- Bulk action, first half: scans a batch of unfinished jobs by id and selects the matching jobs.
+-- $1 above this id, $2 up to this id, $3 maximum rows to scan, $4 clock shift in microseconds;
+-- filters, each null for any: $5 subscription, $6 tenant, $7 part of the error text, $8 created
+-- before, $9 displayed states; $10 the new due time of a move.
 -- Index: job_pkey, a range.
-with looked as materialized (
+with scanned as materialized (
   select j.id, j.subscription_id, j.tenant, j.last_error, j.created_at,
     case when j.state <> 'pending' or j.due_at <= now() + $4 * interval '1 microsecond'
         then j.state::text
@@ -15,7 +15,7 @@ with looked as materialized (
   from "postrider".job j where j.id > $1 and j.id <= $2
   order by j.id limit $3
 ), picked as materialized (
-  select l.id, l.shown from looked l
+  select l.id, l.shown from scanned l
   where ($5 is null or l.subscription_id in (select s.id from "postrider".subscription s where s.name = $5))
     and ($6 is null or l.tenant = $6)
     and ($7 is null or position(lower($7) in lower(l.last_error)) > 0)
@@ -23,9 +23,10 @@ with looked as materialized (
     and ($10::timestamptz is null or true)
 )
 , held as materialized (
-  -- Second half: those that wait are called off, those that run are asked to stop. Which it is the
-  -- locked row says: one that waited when this began may have been claimed since. One that is
-  -- locked is left: a business transaction may hold it and ask for another of these.
+  -- Second half: cancels pending jobs and asks running jobs to stop. The state comes from the
+  -- locked row, because a job may have been claimed since the statement began. Locked jobs are
+  -- skipped: waiting could deadlock with a business transaction that holds one job and wants
+  -- another.
   select j.id, j.state from "postrider".job j where j.id = any(array(select id from picked))
   order by j.id for no key update skip locked
 ), gone as (
@@ -33,7 +34,7 @@ with looked as materialized (
   where j.id = h.id and h.state = 'pending'
   returning j.*
 ), asked as (
-  -- The CHECKs see the row as it was when the statement began before they see the locked one.
+  -- CHECKs run on the snapshot's version of the row before they run on the locked version.
   update "postrider".job j
   set cancel_requested_at = case j.state when 'running' then coalesce(j.cancel_requested_at, now()) end
   from held h
@@ -56,4 +57,4 @@ select max(l.id) as last_id, count(*) as looked_at,
   (select count(*) from gone) + (select count(*) from asked) as changed,
   array(select distinct lane_id from gone where lane_id is not null) as lanes,
   array(select p.id from picked p where p.id not in (select h.id from held h)) as held_by_others
-from looked l
+from scanned l

@@ -4,12 +4,12 @@
 
 -- Jobs to act on in bulk, first half: a batch of finished ones; parameters as in bulk_unfinished.
 -- Index: the primary key of job_history, a range in each partition.
-with looked as materialized (
+with scanned as materialized (
   select h.id, h.subscription_id, h.tenant, h.last_error, h.created_at, h.state::text as shown
   from "postrider".job_history h where h.id > $1 and h.id <= $2
   order by h.id limit $3
 ), picked as materialized (
-  select l.id, l.shown from looked l
+  select l.id, l.shown from scanned l
   where ($5 is null or l.subscription_id in (select s.id from "postrider".subscription s where s.name = $5))
     and ($6 is null or l.tenant = $6)
     and ($7 is null or position(lower($7) in lower(l.last_error)) > 0)
@@ -17,12 +17,12 @@ with looked as materialized (
     and ($4::bigint is null or true) and ($10::timestamptz is null or true)
 )
 , keyed as materialized (
-  -- Second half: they are forgotten before their retention is over. As when their day is dropped, a unique
-  -- key goes by how its job ended.
+  -- Second half: deletes the jobs ahead of their retention. A unique key is handled according to
+  -- its job's final state, as when a partition is dropped.
   select u.hash, u.job_id from "postrider".unique_key u
   where u.job_id = any(array(select id from picked)) and u.kept_until is not null
 ), locked as materialized (
-  -- One that is locked is left, with its job: a business transaction may hold it and ask for another of these.
+  -- A locked key is skipped with its job: waiting could deadlock with a business transaction.
   select u.job_id from "postrider".unique_key u where u.hash = any(array(select hash from keyed))
   order by u.hash for no key update skip locked
 ), changed as (
@@ -36,4 +36,4 @@ with looked as materialized (
 )
 select max(l.id) as last_id, count(*) as looked_at, (select count(*) from changed) as changed,
   array(select job_id from keyed except select job_id from locked) as held_by_others
-from looked l
+from scanned l

@@ -1,12 +1,15 @@
 -- Generated for readers by the test `generated_sql`. Edit, in `queries`:
---   owed/floor_known.sql
+--   owed/watermark_checkpoint.sql
 --   doctor/doctor_backlog.sql
 
--- What is known of the marks in `owed`, first part. Whoever counts or lists what is owed looks from
--- there on: the index entries of deleted marks stay while anybody holds vacuum up.
--- A relay kept the floor, up to which nothing was owed, and for each transaction that was open for long
--- its id and a number above which all of its marks lie. Once one has ended, marks may be there.
--- That holds in a copy of the database too, since it was written after what it tells of.
+-- First part: the saved checkpoint (`session.floor`). Queries that count or list owed events start
+-- there, to skip index entries that vacuum cannot remove yet.
+--
+-- The array holds the watermark, up to which nothing was owed, then the id of each long-running
+-- transaction with a lower bound for its rows. Once such a transaction finishes, owed rows may
+-- appear above its bound. A checkpoint is written after the facts that it describes, so it is valid
+-- in a copy of the database too.
+--
 -- Index: session_live, backwards. Always one row.
 with known as materialized (
   select coalesce(
@@ -15,16 +18,17 @@ with known as materialized (
     -- No relay runs.
     (select s.floor from "postrider".session s where s.floor is not null
      order by s.expires_at desc limit 1)) as numbers
-), floor as materialized (
+), watermark as materialized (
   select coalesce(least(k.numbers[1], (
     select min(k.numbers[p + 1]) from generate_series(2, cardinality(k.numbers), 2) p
     where pg_visible_in_snapshot(k.numbers[p]::text::xid8, pg_current_snapshot()))), 0) as seq
   from known k
 ),
--- How much is owed and failing, last part. $1 count at most, $2 clock shift in microseconds.
--- Indexes: owed_pkey from the floor on; fanout_failure is small. Counts are one over $1 when there is more.
+-- Last part: counts owed and failing events. A count is $1 + 1 if there are more.
+-- $1 count limit, $2 clock shift in microseconds.
+-- Indexes: owed_pkey from the watermark; fanout_failure is small.
 owed as materialized (
-  select o.seq, o.occurred_at from "postrider".owed o where o.seq > (select seq from floor)
+  select o.seq, o.occurred_at from "postrider".owed o where o.seq > (select seq from watermark)
   order by o.seq limit $1 + 1
 )
 select

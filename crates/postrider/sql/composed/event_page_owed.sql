@@ -1,13 +1,16 @@
 -- Generated for readers by the test `generated_sql`. Edit, in `queries`:
---   owed/floor_known.sql
+--   owed/watermark_checkpoint.sql
 --   event/event_list_owed.sql
 --   event/event_page.sql
 
--- What is known of the marks in `owed`, first part. Whoever counts or lists what is owed looks from
--- there on: the index entries of deleted marks stay while anybody holds vacuum up.
--- A relay kept the floor, up to which nothing was owed, and for each transaction that was open for long
--- its id and a number above which all of its marks lie. Once one has ended, marks may be there.
--- That holds in a copy of the database too, since it was written after what it tells of.
+-- First part: the saved checkpoint (`session.floor`). Queries that count or list owed events start
+-- there, to skip index entries that vacuum cannot remove yet.
+--
+-- The array holds the watermark, up to which nothing was owed, then the id of each long-running
+-- transaction with a lower bound for its rows. Once such a transaction finishes, owed rows may
+-- appear above its bound. A checkpoint is written after the facts that it describes, so it is valid
+-- in a copy of the database too.
+--
 -- Index: session_live, backwards. Always one row.
 with known as materialized (
   select coalesce(
@@ -16,23 +19,24 @@ with known as materialized (
     -- No relay runs.
     (select s.floor from "postrider".session s where s.floor is not null
      order by s.expires_at desc limit 1)) as numbers
-), floor as materialized (
+), watermark as materialized (
   select coalesce(least(k.numbers[1], (
     select min(k.numbers[p + 1]) from generate_series(2, cardinality(k.numbers), 2) p
     where pg_visible_in_snapshot(k.numbers[p]::text::xid8, pg_current_snapshot()))), 0) as seq
   from known k
 ),
--- A page of events, newest first; second part: from the owed ones. Index: owed_pkey, backwards to the floor.
+-- A page of events, newest first; second part: owed events.
+-- Index: owed_pkey, backwards to the watermark.
 listed as (
   select e.seq, e.occurred_at, e.id, e.tenant, e.type, e.subject, e.key,
     null::timestamptz as fanned_out_at, 'owed' as state, null::integer as attempts,
     null::text as last_error
   from "postrider".owed o
   join "postrider".event e on e.seq = o.seq and e.occurred_at = o.occurred_at
-  where o.seq > (select seq from floor)
+  where o.seq > (select seq from watermark)
 )
 -- A page of events, second half: the filters. $1 below this seq, $2 regular expression over the
--- type, $3 tenant, $4 subject, $5 state, $6 not before, all null for any; $7 most rows, $8 not below this seq, or null.
+-- type, $3 tenant, $4 subject, $5 state, $6 not before, all null for any; $7 maximum rows, $8 not below this seq, or null.
 select l.* from listed l
 where ($1 is null or l.seq < $1) and ($2 is null or l.type ~ $2) and ($3 is null or l.tenant = $3)
   and ($4 is null or l.subject = $4) and ($5 is null or l.state = $5)

@@ -8,11 +8,12 @@
 --   fanout/fanout_done.sql
 --   fanout/fanout_answer.sql
 
--- Fan-out of events that were set aside behind one of their key, first half: those whose turn has come.
--- Called by the relay's look where subscriptions are in order. Who holds the first event of a key has
--- the key: of two relays one passes it by. A failure of a type that goes to nobody in order holds no key.
--- $1 most keys, $2 most events, $3 clock shift in microseconds. Indexes: fanout_failure_behind, one
--- probe for each key; fanout_failure_of_key. None behind, or all still wait: one row with zeros.
+-- Fan-out, first part: claims events that no longer wait behind a failed event of their key.
+-- Locking a key's first event locks the key, so other relays skip it. A failed event blocks its key
+-- only if its type goes to an ordered subscription.
+-- $1 maximum keys, $2 maximum events, $3 clock shift in microseconds.
+-- Indexes: fanout_failure_behind, one probe per key; fanout_failure_of_key.
+-- Nothing to claim: one row of zeros.
 with recursive in_order as materialized (
   select distinct r.type from "postrider".subscription s
   join "postrider".route r on r.subscription_id = s.id
@@ -37,7 +38,7 @@ with recursive in_order as materialized (
   where f.seq = any(array(select seq from free)) and f.is_behind
   for no key update skip locked
 ), next as materialized (
-  -- Up to the next one of the key that fails itself.
+  -- Stop at the key's next failing event.
   select n.seq from locked l cross join lateral (
     select f.seq from "postrider".fanout_failure f
     where f.tenant = l.tenant and f.key = l.key and f.is_behind and f.seq < coalesce((
@@ -54,18 +55,18 @@ with recursive in_order as materialized (
   delete from "postrider".fanout_failure f where f.seq = any(array(select seq from next)) and f.is_behind
   returning f.seq, f.occurred_at
 ),
--- Fan-out, second part, after `taken (seq, occurred_at)`: the events, and who may want them.
+-- Fan-out, second part, after `taken (seq, occurred_at)`: the events and their candidate
+-- subscriptions.
 -- Indexes: event_is_one of the day's partition, a_type_routes_once, subscription_pkey.
 fact as materialized (
-  -- The whole event, so that nothing after this looks into its many partitions again: to open them is
-  -- most of what the fan-out of a single event costs.
+  -- Read the whole event once: opening its partitions is the main cost of a small fan-out.
   select e.*, now() + $3 * interval '1 microsecond' as at
   from taken t cross join lateral (
     select * from "postrider".event e where e.seq = t.seq and e.occurred_at = t.occurred_at limit 1) e
 ), types as materialized (
   select distinct f.type from fact f
 ), interest as materialized (
-  -- Of the types at hand alone, so that the join below is small whatever is declared.
+  -- Only this batch's types, so that the join stays small however many are declared.
   select r.type, s.id as subscription_id, s.tenant, s.priority, s.coalesces, s.filter,
     s.paused_at is not null as is_paused,
     s.coalesces or s.filter is not null or s.lane_by is not null as is_special
@@ -73,10 +74,10 @@ fact as materialized (
   join "postrider".subscription s on s.id = r.subscription_id
   where r.type = any(array(select type from types)) and s.deleted_at is null
 ),
--- Fan-out, third part, where subscriptions filter, coalesce or have lanes: which of them want which event.
+-- Fan-out, third part, with filters, coalescing or lanes: matches subscriptions to events.
 wanted as materialized (
-  -- `failure` is the text of a filter that failed; an event that a filter refused is not wanted.
-  -- A job's number is drawn here, so that the record below needs no join with the jobs.
+  -- `failure` is a filter's error; events that a filter rejects are dropped. Job ids are drawn
+  -- here, so that the `fanout` row needs no join with the jobs.
   select f.seq, f.occurred_at, f.at, f.tenant, f.subject, i.subscription_id, i.priority, i.coalesces,
     i.is_paused,
     case when i.filter is not null then
@@ -98,9 +99,9 @@ wanted as materialized (
   window latest as (
     partition by w.subscription_id, w.tenant, w.subject, w.failure is null order by w.seq desc)
 ),
--- Fan-out, still the third part, after `kept`: puts jobs into the lanes of their subscriptions, and calls those;
--- `loose` are the others. A lane need not be there, nor is one that is there waited for.
--- Index: subscription_pkey.
+-- Fan-out, third part continued, after `kept`: puts jobs into lanes and adds lane calls. `loose`
+-- holds the jobs without lanes. Lane rows are neither required nor locked. Index:
+-- subscription_pkey.
 laned as materialized (
   select k.*, case when s.lane_on_failure is not null then k.seq end as place,
     "postrider".lane_of(k.subscription_id, s.lane_by, k.tenant, f.key) as lane_id
@@ -129,7 +130,7 @@ jobs as (
   from loose k where k.seq = k.leader and k.failure is null
   returning 1
 ),
--- Fan-out, fifth part, after `jobs`: the record of who got which, and the jobs whose filter failed.
+-- Fan-out, fifth part, after `jobs`: writes the `fanout` rows, and the jobs whose filter failed.
 failed_filters as (
   insert into "postrider".job_history (id, event_seq, event_occurred_at, finished_at, created_at,
     subscription_id, attempt, extra_attempts, state, origin, priority, tenant, last_error)
@@ -150,11 +151,11 @@ failed_filters as (
   left join kept k on k.seq = t.seq
   group by t.seq, t.occurred_at
 ),
--- Fan-out, sixth part, after `recorded`: what is to be told.
--- Types that were recorded undeclared, as a setting permits, raise with some of their names in the hint: the
--- caller declares them and comes again. What is told travels under the locks, so it is short. Waiting processes are told in the same statement, so that
--- the transaction is one round trip; a notification queue that is half full is left alone.
--- An event whose row is gone raises, so that its mark is not lost with it.
+-- Fan-out, sixth part, after `recorded`: the summary, kept short because it is sent under locks.
+-- Undeclared types (which a setting permits) raise an error that lists some of them in its hint;
+-- the caller declares them and retries. A missing event row raises too, so that its owed row is not
+-- lost. Other processes are notified here to save a round trip, unless the notification queue is
+-- half full.
 answer as materialized (
   select t.events, greatest(t.last_seq, h.last_seq) as last_seq, h.held_back,
     (select count(*) from kept k where k.seq = k.leader and k.failure is null) as jobs,
@@ -162,7 +163,7 @@ answer as materialized (
     (select jsonb_object_agg(f.subscription_id, left(f.last_error, 200)) from (
       select distinct on (subscription_id) * from failed_filters limit 10) f) as filter_errors,
     case when t.events > 0 and pg_notification_queue_usage() < 0.5
-         then pg_notify('postrider_c99f30b6553dbaf5', 'fanned') end as told,
+         then pg_notify('postrider_c99f30b6553dbaf5', 'fanned') end as notified,
     (select "postrider".refuse('PR008', 'type', 'types must be declared first', to_json(array_agg(f.type))::text)
       from (
         select f.type from types f

@@ -7,10 +7,10 @@
 --   fanout/fanout_done.sql
 --   fanout/fanout_started.sql
 
--- Fan-out of a batch, first half: claim owed events and delete their marks.
--- Called by the relay's pass, inside a transaction that holds the routing lock in share mode.
--- $1 lower bound of seq, $2 most events, $3 clock shift in microseconds.
--- Index: owed_pkey, from the bound on. No owed event above the bound: one row with zeros.
+-- Fan-out of a batch, first part: claims events by deleting their owed rows. The caller holds the
+-- routing lock in share mode.
+-- $1 lower bound of seq, $2 maximum events, $3 clock shift in microseconds.
+-- Index: owed_pkey from the bound. Nothing to claim: one row of zeros.
 with claimed as materialized (
   select o.ctid as place from "postrider".owed o
   where o.seq > $1
@@ -18,25 +18,25 @@ with claimed as materialized (
   limit (select least($2, r.batch_max) from "postrider".routing r)
   for no key update skip locked
 ), taken as (
-  -- A mark is never updated and is locked here, so its place in the table stays what it was.
+  -- An owed row is never updated and is locked here, so its ctid is stable.
   delete from "postrider".owed o where o.ctid = any(array(select place from claimed))
   returning o.seq, o.occurred_at
 ), held_back as not materialized (
-  -- Nothing is in order here.
+  -- No subscription is ordered here.
   select null::bigint as seq where false
 ),
--- Fan-out, second part, after `taken (seq, occurred_at)`: the events, and who may want them.
+-- Fan-out, second part, after `taken (seq, occurred_at)`: the events and their candidate
+-- subscriptions.
 -- Indexes: event_is_one of the day's partition, a_type_routes_once, subscription_pkey.
 fact as materialized (
-  -- The whole event, so that nothing after this looks into its many partitions again: to open them is
-  -- most of what the fan-out of a single event costs.
+  -- Read the whole event once: opening its partitions is the main cost of a small fan-out.
   select e.*, now() + $3 * interval '1 microsecond' as at
   from taken t cross join lateral (
     select * from "postrider".event e where e.seq = t.seq and e.occurred_at = t.occurred_at limit 1) e
 ), types as materialized (
   select distinct f.type from fact f
 ), interest as materialized (
-  -- Of the types at hand alone, so that the join below is small whatever is declared.
+  -- Only this batch's types, so that the join stays small however many are declared.
   select r.type, s.id as subscription_id, s.tenant, s.priority, s.coalesces, s.filter,
     s.paused_at is not null as is_paused,
     s.coalesces or s.filter is not null or s.lane_by is not null as is_special
@@ -44,9 +44,9 @@ fact as materialized (
   join "postrider".subscription s on s.id = r.subscription_id
   where r.type = any(array(select type from types)) and s.deleted_at is null
 ),
--- Fan-out, third part, where no subscription at hand filters, coalesces or has lanes, which is the rule:
--- each wants each event of its types. One that is special raises, and the caller comes again with the
--- statement for those. A job's number is drawn here, so that the record needs no join with the jobs.
+-- Fan-out, third part, for the common case that no subscription filters, coalesces or has lanes.
+-- Otherwise it raises an error, and the caller retries with the special statement. Job ids are
+-- drawn here, so that the `fanout` row needs no join with the jobs.
 kept as materialized (
   select f.seq, f.seq as leader, nextval('"postrider".job_id_seq') as job_id, f.occurred_at,
     f.at, f.tenant, i.subscription_id, i.priority, i.is_paused, null::text as failure
@@ -58,9 +58,9 @@ kept as materialized (
 ), loose as not materialized (
   select * from kept
 ),
--- Fan-out, fourth part, after `loose`: one job for each event and subscription that wants it. Some of
--- them start at once in the process that asks, under a lease as if it had claimed them.
--- $4 session, $5 subscriptions that it handles and waits for, $6 most jobs that it starts.
+-- Fan-out, fourth part, after `loose`: one job per event and matching subscription. Some jobs are
+-- inserted as running, under a lease of the calling session.
+-- $4 session, $5 subscriptions for which the session is idle, $6 maximum jobs to start.
 -- Index: session_pkey. An ended session starts nothing.
 startable as materialized (
   select k.job_id from loose k
@@ -85,7 +85,7 @@ startable as materialized (
   left join startable s on s.job_id = k.job_id
   where k.seq = k.leader and k.failure is null
 ),
--- Fan-out, fifth part, after `jobs`, where nothing was filtered or coalesced: the record of who got which.
+-- Fan-out, fifth part, after `jobs`: writes the `fanout` rows, without filters or coalescing.
 failed_filters as (
   select null::integer as subscription_id, null::text as last_error where false
 ), recorded as (
@@ -99,11 +99,11 @@ failed_filters as (
   left join kept k on k.seq = t.seq
   group by t.seq, t.occurred_at
 ),
--- Fan-out, sixth part, after `recorded`: what is to be told.
--- Types that were recorded undeclared, as a setting permits, raise with some of their names in the hint: the
--- caller declares them and comes again. What is told travels under the locks, so it is short. Waiting processes are told in the same statement, so that
--- the transaction is one round trip; a notification queue that is half full is left alone.
--- An event whose row is gone raises, so that its mark is not lost with it.
+-- Fan-out, sixth part, after `recorded`: the summary, kept short because it is sent under locks.
+-- Undeclared types (which a setting permits) raise an error that lists some of them in its hint;
+-- the caller declares them and retries. A missing event row raises too, so that its owed row is not
+-- lost. Other processes are notified here to save a round trip, unless the notification queue is
+-- half full.
 answer as materialized (
   select t.events, greatest(t.last_seq, h.last_seq) as last_seq, h.held_back,
     (select count(*) from kept k where k.seq = k.leader and k.failure is null) as jobs,
@@ -111,7 +111,7 @@ answer as materialized (
     (select jsonb_object_agg(f.subscription_id, left(f.last_error, 200)) from (
       select distinct on (subscription_id) * from failed_filters limit 10) f) as filter_errors,
     case when t.events > 0 and pg_notification_queue_usage() < 0.5
-         then pg_notify('postrider_c99f30b6553dbaf5', 'fanned') end as told,
+         then pg_notify('postrider_c99f30b6553dbaf5', 'fanned') end as notified,
     (select "postrider".refuse('PR008', 'type', 'types must be declared first', to_json(array_agg(f.type))::text)
       from (
         select f.type from types f
@@ -124,6 +124,6 @@ answer as materialized (
   from (select count(*) as events, max(seq) as last_seq from taken) t,
     (select count(*) as held_back, max(seq) as last_seq from held_back) h
 )
--- Fan-out, last part: the lease of the jobs that were started, if any, beside the answer. `lease_jobs` reads them
--- once this is committed. Always one row.
+-- Fan-out, last part: the summary and the lease of any started jobs, which `lease_jobs` reads after
+-- the commit. Always one row.
 select answer.*, (select token from leased) as lease_token from answer

@@ -8,21 +8,23 @@
 --   fanout/fanout_done.sql
 --   fanout/fanout_started.sql
 
--- Fan-out of a batch, first half, where subscriptions are in order: as fanout_claim, but an event of
--- a type that goes to one of them is left alone while an earlier one of its key is owed and not in this
--- claim, since another relay may commit that later. Behind one of such a type whose fan-out fails it is
--- set aside.
--- Called by the relay's pass, inside a transaction that holds the routing lock in share mode.
--- $1 the bound from which to claim, and behind it what is known of the marks, as in `floor_known`:
--- who left some below the floor may have ended by now.
--- $2 most events, $3 clock shift in microseconds.
--- Indexes: owed_pkey, from the floor on; event_is_one of the day's partition, fanout_failure_of_key.
--- No owed event above the bound: one row with zeros.
+-- Fan-out of a batch, first part: claims events in key order across relays. The caller holds
+-- the routing lock in share mode.
+--
+-- Two relays could otherwise commit a key's later event first. An event whose type goes to an
+-- ordered subscription is therefore skipped while an earlier event of its key is owed outside this
+-- claim. If an earlier event of such a type is failing, the event moves to fanout_failure with
+-- `is_behind`, so that it does not clog later claims.
+--
+-- $1 lower bound of seq, followed by the checkpoint (see `watermark_checkpoint`), whose
+-- transactions may have finished by now; $2 maximum events, $3 clock shift in microseconds.
+-- Indexes: owed_pkey from the watermark, event_is_one of the day's partition,
+-- fanout_failure_of_key. Nothing to claim: one row of zeros.
 with in_order as materialized (
   select distinct r.type from "postrider".subscription s
   join "postrider".route r on r.subscription_id = s.id
   where s.lane_on_failure is not null and s.deleted_at is null
-), floor as materialized (
+), watermark as materialized (
   select least($1[2], min($1[p + 1])) as seq from generate_series(3, cardinality($1), 2) p
   where pg_visible_in_snapshot($1[p]::text::xid8, pg_current_snapshot())
 ), claimed as materialized (
@@ -37,9 +39,9 @@ with in_order as materialized (
     where v.seq = c.seq and v.occurred_at = c.occurred_at limit 1) e
   where (select count(*) from in_order) > 0 and e.type in (select type from in_order)
 ), others as materialized (
-  -- Visible and not ours: other relays hold them, or have just fanned them out.
+  -- Visible but not claimed: other relays hold these rows or have just fanned them out.
   select o.seq, o.occurred_at from "postrider".owed o
-  where o.seq > (select seq from floor) and o.seq < (select max(k.seq) from keyed k)
+  where o.seq > (select seq from watermark) and o.seq < (select max(k.seq) from keyed k)
     and not exists (select from claimed c where c.seq = o.seq)
 ), earlier as materialized (
   select e.tenant, e.key, min(o.seq) as seq from others o cross join lateral (
@@ -57,7 +59,7 @@ with in_order as materialized (
     order by f.seq limit 1) f
   where k.seq not in (select seq from held_back)
 ), removed as (
-  -- A mark is never updated and is locked here, so its place in the table stays what it was.
+  -- An owed row is never updated and is locked here, so its ctid is stable.
   delete from "postrider".owed o
   where o.ctid = any(array(
     select c.place from claimed c where c.seq not in (select seq from held_back)))
@@ -71,18 +73,18 @@ with in_order as materialized (
 ), taken as materialized (
   select r.seq, r.occurred_at from removed r where r.seq not in (select seq from behind)
 ),
--- Fan-out, second part, after `taken (seq, occurred_at)`: the events, and who may want them.
+-- Fan-out, second part, after `taken (seq, occurred_at)`: the events and their candidate
+-- subscriptions.
 -- Indexes: event_is_one of the day's partition, a_type_routes_once, subscription_pkey.
 fact as materialized (
-  -- The whole event, so that nothing after this looks into its many partitions again: to open them is
-  -- most of what the fan-out of a single event costs.
+  -- Read the whole event once: opening its partitions is the main cost of a small fan-out.
   select e.*, now() + $3 * interval '1 microsecond' as at
   from taken t cross join lateral (
     select * from "postrider".event e where e.seq = t.seq and e.occurred_at = t.occurred_at limit 1) e
 ), types as materialized (
   select distinct f.type from fact f
 ), interest as materialized (
-  -- Of the types at hand alone, so that the join below is small whatever is declared.
+  -- Only this batch's types, so that the join stays small however many are declared.
   select r.type, s.id as subscription_id, s.tenant, s.priority, s.coalesces, s.filter,
     s.paused_at is not null as is_paused,
     s.coalesces or s.filter is not null or s.lane_by is not null as is_special
@@ -90,10 +92,10 @@ fact as materialized (
   join "postrider".subscription s on s.id = r.subscription_id
   where r.type = any(array(select type from types)) and s.deleted_at is null
 ),
--- Fan-out, third part, where subscriptions filter, coalesce or have lanes: which of them want which event.
+-- Fan-out, third part, with filters, coalescing or lanes: matches subscriptions to events.
 wanted as materialized (
-  -- `failure` is the text of a filter that failed; an event that a filter refused is not wanted.
-  -- A job's number is drawn here, so that the record below needs no join with the jobs.
+  -- `failure` is a filter's error; events that a filter rejects are dropped. Job ids are drawn
+  -- here, so that the `fanout` row needs no join with the jobs.
   select f.seq, f.occurred_at, f.at, f.tenant, f.subject, i.subscription_id, i.priority, i.coalesces,
     i.is_paused,
     case when i.filter is not null then
@@ -115,9 +117,9 @@ wanted as materialized (
   window latest as (
     partition by w.subscription_id, w.tenant, w.subject, w.failure is null order by w.seq desc)
 ),
--- Fan-out, still the third part, after `kept`: puts jobs into the lanes of their subscriptions, and calls those;
--- `loose` are the others. A lane need not be there, nor is one that is there waited for.
--- Index: subscription_pkey.
+-- Fan-out, third part continued, after `kept`: puts jobs into lanes and adds lane calls. `loose`
+-- holds the jobs without lanes. Lane rows are neither required nor locked. Index:
+-- subscription_pkey.
 laned as materialized (
   select k.*, case when s.lane_on_failure is not null then k.seq end as place,
     "postrider".lane_of(k.subscription_id, s.lane_by, k.tenant, f.key) as lane_id
@@ -137,9 +139,9 @@ laned as materialized (
 ), loose as materialized (
   select k.* from kept k where not exists (select from laned l where l.job_id = k.job_id)
 ),
--- Fan-out, fourth part, after `loose`: one job for each event and subscription that wants it. Some of
--- them start at once in the process that asks, under a lease as if it had claimed them.
--- $4 session, $5 subscriptions that it handles and waits for, $6 most jobs that it starts.
+-- Fan-out, fourth part, after `loose`: one job per event and matching subscription. Some jobs are
+-- inserted as running, under a lease of the calling session.
+-- $4 session, $5 subscriptions for which the session is idle, $6 maximum jobs to start.
 -- Index: session_pkey. An ended session starts nothing.
 startable as materialized (
   select k.job_id from loose k
@@ -164,7 +166,7 @@ startable as materialized (
   left join startable s on s.job_id = k.job_id
   where k.seq = k.leader and k.failure is null
 ),
--- Fan-out, fifth part, after `jobs`: the record of who got which, and the jobs whose filter failed.
+-- Fan-out, fifth part, after `jobs`: writes the `fanout` rows, and the jobs whose filter failed.
 failed_filters as (
   insert into "postrider".job_history (id, event_seq, event_occurred_at, finished_at, created_at,
     subscription_id, attempt, extra_attempts, state, origin, priority, tenant, last_error)
@@ -185,11 +187,11 @@ failed_filters as (
   left join kept k on k.seq = t.seq
   group by t.seq, t.occurred_at
 ),
--- Fan-out, sixth part, after `recorded`: what is to be told.
--- Types that were recorded undeclared, as a setting permits, raise with some of their names in the hint: the
--- caller declares them and comes again. What is told travels under the locks, so it is short. Waiting processes are told in the same statement, so that
--- the transaction is one round trip; a notification queue that is half full is left alone.
--- An event whose row is gone raises, so that its mark is not lost with it.
+-- Fan-out, sixth part, after `recorded`: the summary, kept short because it is sent under locks.
+-- Undeclared types (which a setting permits) raise an error that lists some of them in its hint;
+-- the caller declares them and retries. A missing event row raises too, so that its owed row is not
+-- lost. Other processes are notified here to save a round trip, unless the notification queue is
+-- half full.
 answer as materialized (
   select t.events, greatest(t.last_seq, h.last_seq) as last_seq, h.held_back,
     (select count(*) from kept k where k.seq = k.leader and k.failure is null) as jobs,
@@ -197,7 +199,7 @@ answer as materialized (
     (select jsonb_object_agg(f.subscription_id, left(f.last_error, 200)) from (
       select distinct on (subscription_id) * from failed_filters limit 10) f) as filter_errors,
     case when t.events > 0 and pg_notification_queue_usage() < 0.5
-         then pg_notify('postrider_c99f30b6553dbaf5', 'fanned') end as told,
+         then pg_notify('postrider_c99f30b6553dbaf5', 'fanned') end as notified,
     (select "postrider".refuse('PR008', 'type', 'types must be declared first', to_json(array_agg(f.type))::text)
       from (
         select f.type from types f
@@ -210,6 +212,6 @@ answer as materialized (
   from (select count(*) as events, max(seq) as last_seq from taken) t,
     (select count(*) as held_back, max(seq) as last_seq from held_back) h
 )
--- Fan-out, last part: the lease of the jobs that were started, if any, beside the answer. `lease_jobs` reads them
--- once this is committed. Always one row.
+-- Fan-out, last part: the summary and the lease of any started jobs, which `lease_jobs` reads after
+-- the commit. Always one row.
 select answer.*, (select token from leased) as lease_token from answer

@@ -17,11 +17,10 @@ with page as (
     h.last_error, h.output, null, h.session_id, h.arguments, h.key, h.tick_at
   from "postrider".job_history h where h.id = $2
 )
--- Jobs, second half: what people see of the page. `shown` is the state with what a due time in the
--- future makes of it.
+-- Jobs, second half: the displayed columns. `shown` refines the state by the due time.
 select p.id, p.state::text as state,
   case when p.state <> 'pending' or p.due_at <= now() + $1 * interval '1 microsecond' then p.state::text
-       -- An attempt that reached nobody is not counted, and left its error.
+       -- An unreached attempt leaves an error without being counted.
        when p.attempt = 0 and p.last_error is null then 'scheduled' else 'retryable' end as shown,
   s.name as subscription, s.deleted_at is not null as subscription_deleted, s.queue,
   p.origin::text as origin, p.tenant, p.priority, p.attempt,

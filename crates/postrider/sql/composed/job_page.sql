@@ -4,7 +4,7 @@
 
 -- A page of jobs, newest first; first half. $1 clock shift in microseconds, $2 below this id,
 -- $3 stored states, $4 due: 'now', 'later', $5 tried before, $6 subscription, $7 queue, $8 tenant,
--- all of them null for any; $9 most rows, $10 not below this id, or null.
+-- all of them null for any; $9 maximum rows, $10 not below this id, or null.
 -- Indexes: the primary keys of job and job_history, backwards, until the page is full; running jobs are
 -- those that leases name.
 with interest as materialized (
@@ -46,11 +46,10 @@ with interest as materialized (
 ), page as (
   select * from unfinished union all select * from finished order by id desc limit $9
 )
--- Jobs, second half: what people see of the page. `shown` is the state with what a due time in the
--- future makes of it.
+-- Jobs, second half: the displayed columns. `shown` refines the state by the due time.
 select p.id, p.state::text as state,
   case when p.state <> 'pending' or p.due_at <= now() + $1 * interval '1 microsecond' then p.state::text
-       -- An attempt that reached nobody is not counted, and left its error.
+       -- An unreached attempt leaves an error without being counted.
        when p.attempt = 0 and p.last_error is null then 'scheduled' else 'retryable' end as shown,
   s.name as subscription, s.deleted_at is not null as subscription_deleted, s.queue,
   p.origin::text as origin, p.tenant, p.priority, p.attempt,

@@ -2,10 +2,9 @@
 --   privileges/privileges.sql
 --   privileges/privileges_missing.sql
 
--- The privileges that each role needs, and no others: the one list for whoever starts an engine,
--- for the doctor, and for `postrider roles`. An operator's program serves the panel and the HTTP
--- API beside an engine, or runs commands. What is not in the schema is no matter of privileges.
--- Reads the catalog alone, and needs no right on the schema.
+-- The minimal privileges of each role within the schema: the single list used by engine startup,
+-- the doctor and `postrider roles`. The operator role serves the panel and the HTTP API alongside
+-- an engine, or runs commands. Reads only the catalog, and needs no rights on the schema.
 with listed(role, kind, name, privileges) as (values
   ('producer', 'function', 'enqueue', 'execute'),
   ('producer', 'function', 'enqueue_many', 'execute'),
@@ -96,8 +95,8 @@ with listed(role, kind, name, privileges) as (values
   select distinct n.object, n.oid, n.kind, n.privileges from needed n
   where n.role = $1 or ($1 = 'operator' and n.role = 'engine')
 )
--- What the current role may not do although one of the kind $1 must: for each object one row with
--- the privileges it lacks, as a grant would name both. No row: all is granted.
+-- The privileges that the role kind $1 needs and the current role lacks: one row per object, in
+-- GRANT syntax. No row: nothing is missing.
 select n.object, string_agg(p.privilege, ', ' order by p.place) as privileges,
   quote_ident(current_user) as role
 from of_role n

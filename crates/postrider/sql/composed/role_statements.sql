@@ -2,10 +2,9 @@
 --   privileges/privileges.sql
 --   privileges/role_statements.sql
 
--- The privileges that each role needs, and no others: the one list for whoever starts an engine,
--- for the doctor, and for `postrider roles`. An operator's program serves the panel and the HTTP
--- API beside an engine, or runs commands. What is not in the schema is no matter of privileges.
--- Reads the catalog alone, and needs no right on the schema.
+-- The minimal privileges of each role within the schema: the single list used by engine startup,
+-- the doctor and `postrider roles`. The operator role serves the panel and the HTTP API alongside
+-- an engine, or runs commands. Reads only the catalog, and needs no rights on the schema.
 with listed(role, kind, name, privileges) as (values
   ('producer', 'function', 'enqueue', 'execute'),
   ('producer', 'function', 'enqueue_many', 'execute'),
@@ -96,14 +95,14 @@ with listed(role, kind, name, privileges) as (values
   select distinct n.object, n.oid, n.kind, n.privileges from needed n
   where n.role = $1 or ($1 = 'operator' and n.role = 'engine')
 )
--- The statements that make $2 a role of the kind $1, in their order: the role itself where there is
--- none of this name, the schema for its owner, and what the others must be granted.
+-- The statements, in order, that make $2 a role of the kind $1: creating the role if necessary,
+-- then creating the schema for an owner or granting privileges for other kinds.
 select s.statement
 from (
   select 0 as place, format('create role %I login', $2::text) as statement
   where not exists (select from pg_roles r where r.rolname = $2)
   union all
-  -- Who is no superuser makes schemas only for roles that he is a member of.
+  -- A non-superuser can create a schema only for a role that it is a member of.
   select 1, format('grant %I to %I', $2::text, current_user)
   where $1 = 'owner' and to_regnamespace('"postrider"') is null
     and not (select r.rolsuper from pg_roles r where r.rolname = current_user)

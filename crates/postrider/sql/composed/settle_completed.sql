@@ -1,13 +1,13 @@
 -- Generated for readers by the test `generated_sql`. Edit, in `queries`:
 --   job/settle/settle_gone.sql
---   job/settle/settle_silent.sql
+--   job/settle/settle_no_output.sql
 --   job/settle/settle_completed.sql
 
--- Settles jobs whose handlers are done, first part: takes them out of `job`, and deletes the leases that
--- hold no job any more, so that the usual batch is one statement and one wait for the disk.
--- $1 job ids, $2 their tokens, $3 session, $4 clock shift in microseconds, $5 tokens of leases whose
--- last jobs these may be. A lease that still holds a job stays.
--- Indexes: job_pkey, lease_pkey. A token that is no longer the job's takes nothing.
+-- Settles completed jobs, first part: deletes them from `job`, along with leases that are now
+-- empty, so that a typical batch needs one statement and one synchronous commit.
+-- $1 job ids, $2 tokens, $3 session, $4 clock shift in microseconds, $5 tokens of leases that may
+-- now be empty.
+-- Indexes: job_pkey, lease_pkey. A stale token has no effect.
 with pair as materialized (
   select unnest($1) as id, unnest($2) as token
 ), gone as (
@@ -27,7 +27,7 @@ with pair as materialized (
 done as (
   select g.*, null::jsonb as output from gone g
 )
--- Last part: writes the history. Returns the ids that were settled; one that is missing was stale.
+-- Last part: writes the history. Returns the ids settled; a missing id was stale.
 insert into "postrider".job_history
   (id, event_seq, event_occurred_at, finished_at, started_at, created_at, session_id,
    subscription_id, attempt, extra_attempts, state, origin, priority, tenant, last_error, output,

@@ -1,3 +1,3 @@
--- Begins a transaction whose every statement sees what is committed by then, whatever the database's
--- default is: what waits for a lock must see what its holder did.
+-- Begins a READ COMMITTED transaction regardless of the database's default, because a statement
+-- that follows a lock wait must see the holder's changes.
 start transaction isolation level read committed

@@ -1,3 +1,2 @@
--- Whether the connection lives, and whether its server takes writes: `on` when it takes none, as
--- after a failover.
+-- Whether the connection lives. Returns `on` if the server is read-only, as after a failover.
 show transaction_read_only

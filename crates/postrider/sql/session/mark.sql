@@ -1,3 +1,3 @@
--- Marks a connection as one of a process for as long as it is open: ids of the process's sessions begin with the same
--- number. So whoever ends a session can end what it has left open; see `silent_end.sql`.
+-- Tags a connection with its process's number, which also begins the ids of that process's
+-- sessions. `silent_end.sql` uses the tag to terminate the connections of an expired session.
 select pg_advisory_lock_shared({mark_class}, {mark})

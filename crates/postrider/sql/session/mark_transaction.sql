@@ -1,2 +1,2 @@
--- The same for one transaction, on a connection that others use after it.
+-- Tags one transaction on a shared connection; see `mark.sql`.
 select pg_advisory_xact_lock_shared({mark_class}, {mark})

@@ -1,2 +1,3 @@
--- Which server process answers. A simple statement, so that a pooler may give it to any.
+-- Identifies the backend. A backend that changes, or that also serves another connection, proves a
+-- pooler. Sent as a simple query, which a pooler may route to any backend.
 select pg_backend_pid()

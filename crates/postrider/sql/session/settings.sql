@@ -1,13 +1,16 @@
--- What our statements rely on, whatever the defaults of the server, the database and the role are:
--- `own` sets it for a connection of our own, `each` for one transaction on a connection that others
--- use after us, as behind a pooler. `isolation` is the role's own, for those whose code runs in our
--- transactions; `read_only` is `t` where a transaction must say that it writes. A server that is
--- read-only as a whole stays so: its disk may be full, or another server writes now. What the
--- server does not know is left out. Always one row. The first setting gives the others the time to
--- be read.
+-- The settings that our statements rely on. Defaults of the server, database and role are meant for
+-- applications, so every connection overrides them from this one list.
+--
+-- `own` applies the settings to a dedicated connection. `each` applies them to one transaction
+-- behind a pooler, where a plain SET would leak to other clients. `isolation` is the role's
+-- default, used only for user code in our transactions. `read_only` is `t` if transactions must
+-- request write access. A server-wide read-only setting is respected, because the disk may be full
+-- or another server may be the primary. Settings unknown to the server are omitted.
+--
+-- Always one row. The first setting keeps a short timeout from cancelling this query.
 set local statement_timeout = 0;
 select string_agg(format('set %s = %L', s.name, s.value), '; ') filter (where s.is_own)
-    -- Looked at on each connection: it may become a default while we run.
+    -- Checked on every connection, because the default can change at runtime.
     || '; select set_config(''default_transaction_read_only'', ''off'', false)
       where current_setting(''default_transaction_read_only'')::boolean and exists (
         select from pg_settings g where g.name = ''default_transaction_read_only''
@@ -20,31 +23,28 @@ from (
     where g.name = 'default_transaction_read_only' and g.setting = 'on'
       and g.source in ('database', 'user', 'database user')) as by_default) writes
 cross join lateral (values
-  -- Each wait has an end on our side, which then asks the server to call the statement off.
+  -- The client has its own timeouts and cancels the statement itself.
   ('statement_timeout', '0', true, true),
   ('lock_timeout', '0', true, true),
   ('transaction_timeout', '0', true, true),
   -- A process that is stopped in the middle of a transaction must not keep its locks.
   ('idle_in_transaction_session_timeout', '30s', true, true),
-  -- What waits for a lock must see what its holder did.
+  -- A statement that follows a lock wait must see the holder's changes.
   ('default_transaction_isolation', 'read committed', true, false),
-  -- A backslash in a text is a backslash.
+  -- Backslashes in string literals are not escapes.
   ('standard_conforming_strings', 'on', true, true),
-  -- A claim must be on the disk before its jobs start. Who waits for a standby too goes on doing
-  -- so.
+  -- A claim must be durable before its jobs start. Stricter levels are kept.
   ('synchronous_commit', 'local', current_setting('synchronous_commit') = 'off',
     current_setting('synchronous_commit') = 'off'),
-  -- Our statements touch few rows each; compiling one takes longer than running it, and the planner
-  -- would do so for those over tables that were never analyzed.
+  -- JIT compilation takes longer than our small statements run, and the planner would use it on
+  -- tables that were never analyzed.
   ('jit', 'off', true, true),
-  -- What they look up was written a moment ago and is in memory. With the default, PostgreSQL 17
-  -- and later plan to read all of a table that is still empty, and keep that plan while the table
-  -- grows.
+  -- Our rows are recent and cached. With the default, PostgreSQL 17 and later plan a sequential
+  -- scan of an empty table and keep that plan as the table grows.
   ('random_page_cost', '1.1', true, true),
-  -- To plan a statement each time may take longer than to run it.
+  -- Planning on every call can take longer than executing.
   ('plan_cache_mode', 'auto', true, false),
-  -- A connection that waits is not to be ended for it. When this end is gone without a word, the
-  -- server must learn of it soon.
+  -- Idle connections must stay open, but the server must soon notice a vanished client.
   ('idle_session_timeout', '0', true, false),
   ('tcp_keepalives_idle', '10', true, false),
   ('tcp_keepalives_interval', '5', true, false),

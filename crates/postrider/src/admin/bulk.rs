@@ -117,7 +117,7 @@ impl Admin {
         // Whoever was cut off before has told nobody.
         let may_wait = done.jobs > 0 || selection.after.is_some();
         if may_wait && matches!(action, BulkAction::Retry | BulkAction::Move { .. }) {
-            self.store.ring("due").await?;
+            self.store.notify("due").await?;
         }
         Ok(done)
     }

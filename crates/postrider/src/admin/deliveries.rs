@@ -14,7 +14,7 @@ use crate::model::event::EventRef;
 use crate::model::job::JobDetail;
 use crate::model::page::{Page, check_limit};
 use crate::model::request_key::RequestKey;
-use crate::store::Again;
+use crate::store::Redelivery;
 use crate::{Error, ErrorKind};
 
 /// So many endpoints are told of one event.
@@ -145,8 +145,8 @@ impl Endpoints {
 }
 
 /// One event for one endpoint, whatever it got.
-fn once_more((endpoint, event, since): (i64, i64, OffsetDateTime)) -> Again<'static> {
-    Again {
+fn once_more((endpoint, event, since): (i64, i64, OffsetDateTime)) -> Redelivery<'static> {
+    Redelivery {
         endpoint,
         since,
         which: "all",

@@ -140,9 +140,9 @@ async fn look(database: &Database, schema: &Schema, limits: Limits) -> Result<Ve
         _ => store.unnamed_statements(),
     };
     // Asked once before, so that what it takes to connect is not taken for a difference of clocks.
-    store.look_at_server().await?;
+    store.server_info().await?;
     let before = OffsetDateTime::now_utc();
-    let look = store.look_at_server().await?;
+    let look = store.server_info().await?;
     let after = OffsetDateTime::now_utc();
     let connections = store.connections(&name).await?;
     let mut findings = vec![
@@ -191,7 +191,7 @@ async fn inside(admin: &Admin) -> Result<Vec<Finding>, Error> {
     let owed = admin.store.backlog().await?;
     let sessions = admin.store.sessions().await?;
     let subscriptions = admin.subscriptions().await?;
-    let tables = admin.store.net_rows().await?;
+    let tables = admin.store.partitions().await?;
     let vacuumed = admin.store.vacuumed().await?;
     let mut findings = vec![
         backlog::processes(&sessions),

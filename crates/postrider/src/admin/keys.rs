@@ -216,7 +216,7 @@ impl Admin {
         }
         let store = self.acting_on_key("key.limit", key);
         store.put_lane(lane, running_max, rate).await?;
-        self.store.ring("changed").await
+        self.store.notify("changed").await
     }
 
     /// Lets a held key go on.
@@ -249,7 +249,7 @@ impl Admin {
             }
         }
         store.release_lane(lane, Some(&held.was)).await?;
-        self.store.ring("changed").await?;
+        self.store.notify("changed").await?;
         Ok(KeyReleased {
             was: Held::parse(&held.was),
             retried: failed.filter(|_| release == Release::Retry),

@@ -9,7 +9,7 @@ use time::OffsetDateTime;
 use super::Admin;
 use crate::Error;
 use crate::model::count::Count;
-use crate::store::{Holder, SessionLook, SessionState};
+use crate::store::{Holder, SessionInfo, SessionState};
 
 /// How the whole instance stands.
 #[derive(Debug, Clone, Serialize)]
@@ -98,15 +98,15 @@ impl From<Holder> for VacuumHolder {
     }
 }
 
-impl From<SessionLook> for Process {
-    fn from(look: SessionLook) -> Self {
+impl From<SessionInfo> for Process {
+    fn from(look: SessionInfo) -> Self {
         let state = match look.state {
             SessionState::Lives => ProcessState::Alive,
             SessionState::Late | SessionState::Holds => ProcessState::Dead,
             SessionState::Lost => ProcessState::Lost,
         };
         let over_ms = (state != ProcessState::Alive).then_some(look.over_ms);
-        let SessionLook { name, version, runs_relay, .. } = look;
+        let SessionInfo { name, version, runs_relay, .. } = look;
         Self { name, version, runs_relay, state, over_ms }
     }
 }

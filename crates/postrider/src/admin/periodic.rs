@@ -159,7 +159,7 @@ impl Admin {
             None => PeriodicRun::NotFound,
             Some(None) => PeriodicRun::KindGone,
             Some(Some(job_id)) => {
-                self.store.ring("due").await?;
+                self.store.notify("due").await?;
                 PeriodicRun::Enqueued(job_id)
             }
         })

@@ -22,7 +22,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::Admin;
-use crate::store::{Chances, Claimed, Ended, Found, PendingAgain, Pullable, micros};
+use crate::store::{Claimed, Ended, Found, PendingAgain, Pullable, RetryState, micros};
 use crate::{Error, ErrorKind, Event, Invalid, JobLease, OnFailure, SinkKind};
 
 /// The most events of one pull, and the most receipts of one answer.
@@ -92,7 +92,7 @@ impl Receipt {
 type Hold = (Uuid, JobLease);
 
 /// The events that clients hold, by the session of the pull, with what they have left.
-type Held = BTreeMap<Uuid, Vec<(JobLease, Chances)>>;
+type Held = BTreeMap<Uuid, Vec<(JobLease, RetryState)>>;
 
 impl fmt::Display for Receipt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -184,7 +184,7 @@ impl Admin {
 
     /// The subscription of this name, if clients may have its events: those whose sink is `pull`.
     async fn pullable(&self, name: &str) -> Result<Pullable, Error> {
-        let found = self.store.look_for_pull(name).await?;
+        let found = self.store.find_pullable(name).await?;
         let found = found.ok_or_else(|| super::subscriptions::missing(name))?;
         if found.sink == SinkKind::Pull.as_str() {
             return Ok(found);
@@ -283,7 +283,7 @@ impl Admin {
     /// # Errors
     /// As [`Admin::acknowledge`].
     pub async fn return_unseen(&self, receipts: &[Receipt]) -> Result<Vec<Told>, Error> {
-        let unseen = |lease, _: &Chances| {
+        let unseen = |lease, _: &RetryState| {
             let (delay_us, outcome, may_be_settled) = (0, "unstarted", false);
             let (error, report, blocks) = (None, None, None);
             let back =
@@ -297,7 +297,7 @@ impl Admin {
     async fn give_back(
         &self,
         receipts: &[Receipt],
-        decide: impl Fn(JobLease, &Chances) -> Refused,
+        decide: impl Fn(JobLease, &RetryState) -> Refused,
     ) -> Result<Vec<Told>, Error> {
         let mut taken = HashSet::new();
         for (session, held) in self.held(receipts).await? {
@@ -373,9 +373,9 @@ enum Refused {
 
 /// Decides what becomes of an event that a client could not handle, as for every worker: where it
 /// is in order, those behind it may have to wait.
-fn decide(lease: JobLease, left: &Chances, refusal: &Refusal) -> Refused {
+fn decide(lease: JobLease, left: &RetryState, refusal: &Refusal) -> Refused {
     let (error, may_be_settled, report) = (Some(storable(&refusal.error)), false, None);
-    let is_last = refusal.permanent || left.tries.left <= 0;
+    let is_last = refusal.permanent || left.budget.left <= 0;
     let in_order = left.lane.and_then(|lane| Some((lane.on_failure?, lane.id)));
     let lane_if = |then: OnFailure| in_order.filter(|(wanted, _)| is_last && *wanted == then);
     let blocks = lane_if(OnFailure::Block).map(|(_, lane)| lane);
@@ -383,8 +383,8 @@ fn decide(lease: JobLease, left: &Chances, refusal: &Refusal) -> Refused {
         let (state, parks) = ("discarded", lane_if(OnFailure::Park).map(|(_, lane)| lane));
         return Refused::Ended(Ended { lease, state, error, may_be_settled, report, parks });
     }
-    let step = if is_last { i32::MAX } else { left.tries.step };
-    let by_policy = || left.terms.backoff.delay(step, crate::jitter::chance());
+    let step = if is_last { i32::MAX } else { left.budget.step };
+    let by_policy = || left.policy.backoff.delay(step, crate::jitter::chance());
     let delay_us = micros(refusal.delay.unwrap_or_else(by_policy).min(LEASE_MAX));
     let outcome = "retry";
     let back = PendingAgain { lease, delay_us, outcome, error, may_be_settled, report, blocks };
@@ -392,14 +392,14 @@ fn decide(lease: JobLease, left: &Chances, refusal: &Refusal) -> Refused {
 }
 
 /// The lanes whose places are free when these events are answered for.
-fn lanes_of(held: &[(JobLease, Chances)]) -> Vec<i64> {
+fn lanes_of(held: &[(JobLease, RetryState)]) -> Vec<i64> {
     held.iter().filter_map(|(_, left)| Some(left.lane?.id)).collect()
 }
 
 /// Those of the events whose jobs were settled.
 fn among(
     session: Uuid,
-    held: &[(JobLease, Chances)],
+    held: &[(JobLease, RetryState)],
     settled: &HashSet<i64>,
 ) -> impl Iterator<Item = Hold> {
     let is_settled = |lease: &JobLease| settled.contains(&lease.job_id);

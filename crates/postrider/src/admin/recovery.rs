@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
 use super::endpoints::Endpoints;
-use crate::store::Again;
+use crate::store::Redelivery;
 use crate::webhook::refused;
 use crate::{Error, ErrorKind};
 
@@ -101,13 +101,17 @@ impl Endpoints {
             }
         };
         if events > 0 && !recovery.dry_run {
-            self.admin.store.ring("due").await?;
+            self.admin.store.notify("due").await?;
         }
         Ok(Recovering { events, next })
     }
 
     /// What the statement is told that sends again.
-    async fn again(&self, endpoint: i64, recovery: &Recovery) -> Result<Again<'static>, Error> {
+    async fn again(
+        &self,
+        endpoint: i64,
+        recovery: &Recovery,
+    ) -> Result<Redelivery<'static>, Error> {
         if let Some(reason) = self.get(endpoint).await?.disabled_reason {
             let message = format!("endpoint {endpoint} is disabled: {reason}");
             return Err(Error::new(ErrorKind::Conflict, message)
@@ -124,6 +128,6 @@ impl Endpoints {
             Recovered::All => "all",
         };
         let (since, only_counts) = (recovery.since, recovery.dry_run);
-        Ok(Again { endpoint, since, which, only_counts, apart, only_event: None })
+        Ok(Redelivery { endpoint, since, which, only_counts, apart, only_event: None })
     }
 }

@@ -194,7 +194,7 @@ impl Admin {
     pub async fn resume_subscription(&self, name: &str) -> Result<(), Error> {
         let store = self.acting_on("subscription.resume", name);
         self.found(store.pause_subscription(name, false).await?, name)?;
-        self.store.ring("changed").await
+        self.store.notify("changed").await
     }
 
     /// Deletes a subscription: it gets no more events, and its waiting jobs are cancelled by the

@@ -101,9 +101,9 @@ struct Ear {
 impl Ear {
     /// Has `other` say what this listens for.
     async fn call(&mut self, other: &Client) -> Result<(), Error> {
-        self.client.batch_execute(include_str!("../../sql/session/line_listen.sql")).await?;
+        self.client.batch_execute(include_str!("../../sql/session/probe_listen.sql")).await?;
         // What was heard up to here may have come with an answer.
         while self.heard.try_recv().is_ok() {}
-        Ok(other.batch_execute(include_str!("../../sql/session/line_tell.sql")).await?)
+        Ok(other.batch_execute(include_str!("../../sql/session/probe_notify.sql")).await?)
     }
 }

@@ -1,43 +1,43 @@
 //! The loop that takes samples and raises alerts.
 //!
-//! How it fails: a look that fails is taken again ten seconds later. Invariants: of all processes
-//! that look one takes each sample, and that one judges; every count it asks for has an end.
+//! Every process checks, but only one stores each sample, and that process evaluates the alerts.
+//! All counts are capped. A failed check is retried ten seconds later.
 
 use std::time::Duration;
 
 use serde_json::{Map, Value, json};
 use tokio::sync::watch;
 
-use super::health::{Part, Vitals};
+use super::health::{HealthRegistry, Part};
 use crate::Error;
 use crate::jitter::jittered;
 use crate::model::alert::{AlertCause, AlertLimits, Wrong};
 use crate::model::count::Count;
 use crate::store::{Backlog, Holder, Outage, Store};
 
-/// How often to look: as long as a sample stands for.
-const LOOK_EVERY: Duration = Duration::from_secs(10);
+/// The check interval, which equals the period of a sample.
+const CHECK_EVERY: Duration = Duration::from_secs(10);
 
-/// For how long a sink may be away.
+/// How long a sink may be unreachable before an alert is raised.
 const OUTAGE_MAX_MS: i64 = 5 * 60 * 1_000;
-/// How long it may be away before its deliveries fail for good.
+/// How long a sink may be unreachable before its deliveries fail permanently.
 const OUTAGE_END_MS: i64 = 5 * 24 * 60 * 60 * 1_000;
 
-/// How soon after the start to look first: a process that comes and goes has better things to do.
-const LOOK_FIRST: Duration = Duration::from_secs(2);
+/// The delay before the first check, which spares short-lived processes the work.
+const CHECK_FIRST: Duration = Duration::from_secs(2);
 
-/// Looks until `stop` turns true.
-pub(crate) async fn run(store: Store, vitals: Vitals, mut stop: watch::Receiver<bool>) {
-    let mut wait = LOOK_FIRST;
+/// Checks periodically until `stop` turns true.
+pub(crate) async fn run(store: Store, health: HealthRegistry, mut stop: watch::Receiver<bool>) {
+    let mut wait = CHECK_FIRST;
     while !*stop.borrow() {
         let turn = async {
             tokio::time::sleep(jittered(wait)).await;
-            let looked = look(&store, false).await;
-            vitals.note(Part::Alerts, &looked);
-            if let Err(error) = looked {
-                tracing::debug!(%error, "a look for alerts failed; it is taken again");
+            let checked = check(&store, false).await;
+            health.note(Part::Alerts, &checked);
+            if let Err(error) = checked {
+                tracing::debug!(%error, "checking for alerts failed; will retry");
             }
-            wait = LOOK_EVERY;
+            wait = CHECK_EVERY;
         };
         tokio::select! {
             () = turn => {}
@@ -46,22 +46,22 @@ pub(crate) async fn run(store: Store, vitals: Vitals, mut stop: watch::Receiver<
     }
 }
 
-/// Takes a sample, and judges if this process was the one to take it, or `always`.
-pub(crate) async fn look(store: &Store, always: bool) -> Result<(), Error> {
+/// Takes a sample. Evaluates the alerts if this process stored the sample or `always` is set.
+pub(crate) async fn check(store: &Store, always: bool) -> Result<(), Error> {
     let backlog = store.backlog().await?;
     let taken = store.take_sample(backlog.owed, backlog.oldest_age_ms).await?;
     if !taken && !always {
         return Ok(());
     }
     let limits = store.alert_limits().await?;
-    let mut wrong = of_backlog(&backlog, &limits);
-    wrong.extend(of_discarded(&store.discarded().await?, &limits));
-    wrong.extend(of_holders(&store.horizon_holders().await?, &limits));
-    wrong.extend(of_queue(store.look_at_server().await?.notification_queue_usage, &limits));
-    wrong.extend(of_pinned(store.pinned().await?, &limits));
-    wrong.extend(store.lost_endpoints().await?);
-    wrong.extend(of_outages(&store.outages().await?));
-    for turn in store.note_alerts(&wrong).await? {
+    let mut problems = of_backlog(&backlog, &limits);
+    problems.extend(of_discarded(&store.discarded().await?, &limits));
+    problems.extend(of_holders(&store.horizon_holders().await?, &limits));
+    problems.extend(of_queue(store.server_info().await?.notification_queue_usage, &limits));
+    problems.extend(of_pinned(store.pinned().await?, &limits));
+    problems.extend(store.lost_endpoints().await?);
+    problems.extend(of_outages(&store.outages().await?));
+    for turn in store.note_alerts(&problems).await? {
         let (cause, about) = (turn.cause, turn.about);
         if turn.raised {
             tracing::warn!(cause, about, "an alert was raised; see: postrider alerts list");
@@ -70,13 +70,13 @@ pub(crate) async fn look(store: &Store, always: bool) -> Result<(), Error> {
         }
     }
     #[cfg(feature = "webhook")]
-    if store.tell_alerts(crate::webhook::alerts::ALERT).await? > 0 {
-        store.ring("due").await?;
+    if store.enqueue_alerts(crate::webhook::alerts::ALERT).await? > 0 {
+        store.notify("due").await?;
     }
     Ok(())
 }
 
-fn wrong(cause: AlertCause, about: impl Into<String>, details: Value) -> Wrong {
+fn problem(cause: AlertCause, about: impl Into<String>, details: Value) -> Wrong {
     let details = match details {
         Value::Object(details) => details,
         _ => Map::new(),
@@ -84,7 +84,7 @@ fn wrong(cause: AlertCause, about: impl Into<String>, details: Value) -> Wrong {
     Wrong { cause, about: about.into(), details }
 }
 
-/// Whether a count that ends somewhere is over a limit. Beyond its end it is over any.
+/// Whether a count exceeds `limit`. A count that hit its cap exceeds every limit.
 fn over(count: Count, limit: i32) -> bool {
     !count.exact || count.at_least > i64::from(limit)
 }
@@ -94,15 +94,15 @@ fn of_backlog(backlog: &Backlog, limits: &AlertLimits) -> Vec<Wrong> {
     let Backlog { owed, poisoned, .. } = *backlog;
     if over(owed, limits.owed_max) {
         let details = json!({"owed": owed.at_least, "more": !owed.exact});
-        found.push(wrong(AlertCause::Backlog, "", details));
+        found.push(problem(AlertCause::Backlog, "", details));
     }
     let age_ms = backlog.oldest_age_ms.unwrap_or(0);
     if age_ms > i64::from(limits.owed_age_max_s) * 1_000 {
-        found.push(wrong(AlertCause::OldBacklog, "", json!({"owed_age_ms": age_ms})));
+        found.push(problem(AlertCause::OldBacklog, "", json!({"owed_age_ms": age_ms})));
     }
     if over(poisoned, 0) {
         let details = json!({"events": poisoned.at_least, "more": !poisoned.exact});
-        found.push(wrong(AlertCause::PoisonedEvents, "", details));
+        found.push(problem(AlertCause::PoisonedEvents, "", details));
     }
     found
 }
@@ -111,7 +111,7 @@ fn of_discarded(discarded: &[(String, Count)], limits: &AlertLimits) -> Vec<Wron
     let many = discarded.iter().filter(|(_, jobs)| over(*jobs, limits.discarded_max));
     many.map(|(name, jobs)| {
         let details = json!({"jobs": jobs.at_least, "more": !jobs.exact});
-        wrong(AlertCause::DiscardedJobs, name, details)
+        problem(AlertCause::DiscardedJobs, name, details)
     })
     .collect()
 }
@@ -128,7 +128,7 @@ fn of_holders(holders: &[Holder], limits: &AlertLimits) -> Vec<Wrong> {
             "transactions": holder.transactions,
         });
         let about = format!("{} {}", holder.kind, holder.name);
-        wrong(AlertCause::HeldSnapshot, about, details)
+        problem(AlertCause::HeldSnapshot, about, details)
     })
     .collect()
 }
@@ -142,20 +142,20 @@ fn of_outages(outages: &[Outage]) -> Vec<Wrong> {
             "lasts_ms": outage.lasts_ms,
             "percent": outage.lasts_ms * 100 / OUTAGE_END_MS,
         });
-        wrong(AlertCause::FailingEndpoint, outage.subscription.as_str(), details)
+        problem(AlertCause::FailingEndpoint, outage.subscription.as_str(), details)
     })
     .collect()
 }
 
 fn of_queue(usage: f64, limits: &AlertLimits) -> Option<Wrong> {
-    // A part of one, so it fits.
+    // `usage` is between 0 and 1, so the cast cannot overflow.
     let percent = (usage * 100.0).round() as i64;
     let details = json!({"used_percent": percent});
     (percent > i64::from(limits.notifications_max_percent))
-        .then(|| wrong(AlertCause::NotificationQueue, "", details))
+        .then(|| problem(AlertCause::NotificationQueue, "", details))
 }
 
 fn of_pinned(pinned: Count, limits: &AlertLimits) -> Option<Wrong> {
     let details = json!({"events": pinned.at_least, "more": !pinned.exact});
-    over(pinned, limits.pinned_max).then(|| wrong(AlertCause::PinnedEvents, "", details))
+    over(pinned, limits.pinned_max).then(|| problem(AlertCause::PinnedEvents, "", details))
 }

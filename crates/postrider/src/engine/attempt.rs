@@ -1,7 +1,7 @@
-//! One attempt: a handler run in a task of its own, watched by another.
+//! One attempt at a job: the handler runs in its own task, supervised by a second task.
 //!
-//! How it fails: a panic, a timeout, and being stopped are ends of the attempt like any other.
-//! Invariant: every attempt that started sends exactly one [`Finished`].
+//! Every started attempt sends exactly one [`Finished`], even if the handler panics, times out or
+//! is stopped.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
@@ -13,58 +13,58 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::{JoinError, JoinHandle};
 use tracing::{Instrument as _, Span};
 
-use super::handler::{Handler, Marks, TransactionHandler, Work};
-use super::keeper::InForce;
-use super::room::Room;
-use super::run::Run;
+use super::capacity::Capacity;
+use super::handler::{Handler, Signals, TransactionHandler, Work};
+use super::heartbeat::LeaseStatus;
+use super::prefetch::Prefetch;
 use super::unreached::Unreached;
 use crate::JobLease;
-use crate::store::{Claimed, InLane, Store, Terms, Tries};
+use crate::store::{AttemptBudget, ClaimPolicy, Claimed, InLane, Store};
 
-/// For how long a handler that is stopped is waited for: one that wants to be told, so that it can
-/// clean up; any whose key is in order, so that the next of the key does not run beside it; and any
-/// whose lease was lost, so that it does not run beside itself.
+/// How long to wait for a stopped handler to exit. The wait applies if the handler awaits the stop
+/// signal (so it can clean up), if its lane is ordered (so the key's next job does not overlap), or
+/// if the lease was lost (so the job does not run twice at once).
 pub(super) const STOP_GRACE: Duration = Duration::from_secs(5);
 
-/// What is needed to run one attempt.
+/// The inputs of one attempt.
 pub(crate) struct Attempt {
     pub(crate) handler: Handler,
     pub(crate) work: Work,
     /// The policy in force when the job was claimed.
-    pub(crate) terms: Arc<Terms>,
-    /// The lane that it is in.
+    pub(crate) policy: Arc<ClaimPolicy>,
+    /// The job's lane, if any.
     pub(crate) lane: Option<InLane>,
-    pub(crate) tries: Tries,
-    /// The room of the queue; the job's place is given back when it is settled.
-    pub(crate) room: Arc<Room>,
+    pub(crate) budget: AttemptBudget,
+    /// The capacity that holds the job's slot until the job is settled.
+    pub(crate) capacity: Arc<Capacity>,
     /// The count of unsettled jobs of the lease.
     pub(crate) lease_jobs: Arc<AtomicUsize>,
-    /// What is left of the run that it is of.
-    pub(crate) run: Option<Arc<Run>>,
-    /// Its place in the trace of its event.
+    /// The prefetched jobs that follow this job.
+    pub(crate) prefetch: Option<Arc<Prefetch>>,
+    /// The attempt's span in the event's trace.
     pub(crate) span: Span,
     /// The lease of the session.
-    pub(crate) in_force: InForce,
+    pub(crate) lease_status: LeaseStatus,
 }
 
 /// How an attempt ended.
 #[derive(Debug, Clone)]
 pub(crate) enum End {
-    /// The handler said so.
+    /// The handler returned an outcome.
     Outcome(Outcome),
-    /// The receiver had the event already, from an attempt whose answer was lost.
+    /// The receiver already had the event, from an attempt whose acknowledgement was lost.
     Duplicate,
-    /// It reached nobody, which is no fault of the job.
+    /// The receiver was unreachable, which is not the job's fault.
     Unreached(Unreached),
-    /// The job was called off, the process is stopping, or others may run the job.
+    /// The job was cancelled, the process is stopping, or another process may have taken the job.
     Stopped,
-    /// It was claimed with others of its key, and not started since: it was no attempt.
+    /// The job was prefetched but never started, so no attempt is counted.
     Unstarted,
 }
 
 impl End {
-    /// The end of an attempt that settled its job in its own transaction. It is true only if that
-    /// is gone; otherwise nothing is found to retry.
+    /// Adjusts the result of a handler that settled its job in its own transaction. Success becomes
+    /// a retry: if the transaction committed, the job is gone and the retry has no effect.
     pub(crate) fn after_settle(self) -> Self {
         match self {
             Self::Outcome(Outcome::Done(_)) => {
@@ -74,8 +74,7 @@ impl End {
         }
     }
 
-    /// A failure of an attempt that reached nobody, and waits for so long at least, is none of the
-    /// job's.
+    /// Reclassifies a failure as unreached if the handler reported that by setting `wait_min`.
     fn unless_reached(self, wait_min: Option<Duration>) -> Self {
         match (self, wait_min) {
             (Self::Outcome(Outcome::Retry(error)), Some(wait_min)) => {
@@ -85,7 +84,7 @@ impl End {
         }
     }
 
-    /// The word for traces.
+    /// The outcome's name in traces.
     pub(crate) fn as_str(&self) -> &'static str {
         match self {
             Self::Outcome(Outcome::Done(_)) | Self::Duplicate => "completed",
@@ -99,94 +98,100 @@ impl End {
     }
 }
 
-/// An attempt that ended and is to be settled.
+/// A finished attempt that awaits settling.
 pub(crate) struct Finished {
     pub(crate) lease: JobLease,
-    pub(crate) tries: Tries,
-    pub(crate) terms: Arc<Terms>,
+    pub(crate) budget: AttemptBudget,
+    pub(crate) policy: Arc<ClaimPolicy>,
     pub(crate) lane: Option<InLane>,
     pub(crate) end: End,
-    /// When it began.
+    /// When the attempt started.
     pub(crate) started: Instant,
-    /// How long it took.
+    /// The attempt's duration.
     pub(crate) took: Duration,
-    /// What is left of the run that it is of, if that goes on.
-    pub(crate) run: Option<Arc<Run>>,
-    /// Its place in the trace of its event.
+    /// The prefetched jobs that follow this job, if they may still start.
+    pub(crate) prefetch: Option<Arc<Prefetch>>,
+    /// The attempt's span in the event's trace.
     pub(crate) span: Span,
-    /// Whether the handler settled the job in its own transaction: if that committed, the job is
-    /// gone, and finding nothing to settle is no surprise.
+    /// Whether the handler settled the job in its own transaction. If that transaction committed,
+    /// the settler will not find the job.
     pub(crate) may_be_settled: bool,
-    /// What the handler said about an attempt that did not complete the job.
+    /// The handler's report on an attempt that did not complete the job.
     pub(crate) report: Option<Box<RawValue>>,
-    pub(crate) room: Arc<Room>,
+    pub(crate) capacity: Arc<Capacity>,
     pub(crate) lease_jobs: Arc<AtomicUsize>,
 }
 
 impl Finished {
-    /// The end of an attempt at a claimed job that no handler of this process runs.
-    pub(crate) fn of(job: &Claimed, end: End, room: Arc<Room>, jobs: &Arc<AtomicUsize>) -> Self {
+    /// Builds the result for a claimed job that is not passed to a handler.
+    pub(crate) fn of(
+        job: &Claimed,
+        end: End,
+        capacity: Arc<Capacity>,
+        jobs: &Arc<AtomicUsize>,
+    ) -> Self {
         Self {
             lease: job.lease,
-            tries: job.tries,
-            terms: Arc::clone(&job.terms),
+            budget: job.budget,
+            policy: Arc::clone(&job.policy),
             lane: job.lane,
             end,
             started: Instant::now(),
             took: Duration::ZERO,
-            run: None,
+            prefetch: None,
             span: Span::none(),
             may_be_settled: false,
             report: None,
-            room,
+            capacity,
             lease_jobs: Arc::clone(jobs),
         }
     }
 
-    /// Whether nothing but the lease keeps others from running it beside this process: it is in a
-    /// lane, or in a queue with a limit across all processes.
+    /// Whether the job must not outlive the lease: it is in a lane or in a queue with a global
+    /// limit.
     pub(crate) fn is_exclusive(&self) -> bool {
-        self.lane.is_some() || self.room.is_shared()
+        self.lane.is_some() || self.capacity.is_shared()
     }
 
-    /// Gives the room of the queue back. One that did not start had none.
-    pub(crate) fn free_room(&self) {
+    /// Releases the job's slot. An unstarted job never had a slot.
+    pub(crate) fn release_slot(&self) {
         if !matches!(self.end, End::Unstarted) {
-            self.room.give_back(1);
+            self.capacity.release(1);
         }
     }
 }
 
-/// Starts the attempt. Its handler is stopped when the returned sender is used, and at once when it
-/// is dropped; the attempt ends then, whether or not the handler notices.
+/// Starts the attempt. Sending on the returned channel stops the handler gracefully; dropping the
+/// sender aborts the handler. Either ends the attempt, even if the handler does not react.
 pub(crate) fn start(
     attempt: Attempt,
     store: Store,
     finished: mpsc::UnboundedSender<Finished>,
     ended: mpsc::UnboundedSender<JobLease>,
 ) -> oneshot::Sender<()> {
-    let Attempt { handler, work, terms, lane, tries, room, lease_jobs, run, .. } = attempt;
-    let (span, mut in_force) = (attempt.span, attempt.in_force);
-    let (lease, marks) = work.held();
-    let (timeout, background) = (terms.timeout, work.background());
+    let Attempt { handler, work, policy, lane, budget, capacity, lease_jobs, prefetch, .. } =
+        attempt;
+    let (span, mut lease_status) = (attempt.span, attempt.lease_status);
+    let (lease, signals) = work.held();
+    let (timeout, context) = (policy.timeout, work.context());
     let started = Instant::now();
     let mut running = run_handler(handler, work, (store, timeout), span.clone());
     let (stop, stopped) = oneshot::channel();
     tokio::spawn(async move {
-        // The next one must not run beside it: the next job of its key, or this job elsewhere.
+        // The handler must not overlap with the key's next job, or with a rerun of this job.
         let mut is_waited_for = lane.is_some_and(|lane| lane.on_failure.is_some());
         let end = tokio::select! {
             biased;
             joined = &mut running => end_of(joined),
-            asked = stopped => match asked {
-                Ok(()) => stop_handler(&mut running, &marks).await,
-                // The session is lost: others may run the job by now.
+            request = stopped => match request {
+                Ok(()) => stop_handler(&mut running, &signals).await,
+                // The session is lost: another process may already be running the job.
                 Err(_) => {
                     is_waited_for = true;
                     End::Stopped
                 }
             },
-            () = others_may_run(&mut in_force, lane, &room) => {
+            () = others_may_run(&mut lease_status, lane, &capacity) => {
                 is_waited_for = true;
                 End::Stopped
             }
@@ -197,50 +202,49 @@ pub(crate) fn start(
         };
         running.abort();
         if is_waited_for && !running.is_finished() {
-            // One that blocks its thread for longer is overtaken.
+            // A handler that blocks its thread beyond the grace period is abandoned.
             let _ = tokio::time::timeout(STOP_GRACE, &mut running).await;
         }
-        let may_be_settled = marks.is_completed();
-        let report = background.as_ref().and_then(|background| background.report.get().cloned());
-        let unreached = background.and_then(|background| background.unreached.get().copied());
+        let may_be_settled = signals.is_completed();
+        let report = context.as_ref().and_then(|context| context.report.get().cloned());
+        let unreached = context.and_then(|context| context.unreached.get().copied());
         let end = if may_be_settled { end.after_settle() } else { end.unless_reached(unreached) };
         let done = Finished {
             lease,
-            tries,
-            terms,
+            budget,
+            policy,
             lane,
             end,
             started,
             took: started.elapsed(),
-            run,
+            prefetch,
             span,
             may_be_settled,
             report,
-            room,
+            capacity,
             lease_jobs,
         };
-        // Both channels outlive every attempt unless the process is on its way out.
+        // Both channels outlive every attempt unless the process is exiting.
         let _ = finished.send(done);
         let _ = ended.send(lease);
     });
     stop
 }
 
-/// Ready when the lease has run out and the job is in a lane, or in a queue with a limit across all
-/// processes: nothing but the lease keeps others from running it beside this process. Any other job
-/// runs on, since an outage of the database must not undo its work.
-async fn others_may_run(in_force: &mut InForce, lane: Option<InLane>, room: &Room) {
+/// Resolves when the lease expires, if the job is in a lane or in a queue with a global limit: only
+/// the lease enforces those limits. Other jobs keep running, so that a database outage does not
+/// waste their work.
+async fn others_may_run(lease_status: &mut LeaseStatus, lane: Option<InLane>, capacity: &Capacity) {
     loop {
-        in_force.over().await;
-        if lane.is_some() || room.is_shared() {
+        lease_status.over().await;
+        if lane.is_some() || capacity.is_shared() {
             return;
         }
-        in_force.renewed().await;
+        lease_status.renewed().await;
     }
 }
 
-/// Runs a handler in a task of its own. One that works in a transaction of `store` may take so
-/// long.
+/// Spawns the handler. `longest` limits the transaction of a transactional handler.
 fn run_handler(
     handler: Handler,
     work: Work,
@@ -263,9 +267,9 @@ fn run_handler(
     }
 }
 
-/// Stops a handler: one that waits to be told has a while to end by itself.
-async fn stop_handler(running: &mut JoinHandle<Outcome>, marks: &Marks) -> End {
-    if marks.ask_to_stop()
+/// Stops a handler. A handler that awaits the stop signal gets a grace period to return.
+async fn stop_handler(running: &mut JoinHandle<Outcome>, signals: &Signals) -> End {
+    if signals.ask_to_stop()
         && let Ok(Ok(done @ Outcome::Done(_))) = tokio::time::timeout(STOP_GRACE, running).await
     {
         return End::Outcome(done);
@@ -273,7 +277,7 @@ async fn stop_handler(running: &mut JoinHandle<Outcome>, marks: &Marks) -> End {
     End::Stopped
 }
 
-/// How a handler that ended by itself ended.
+/// Converts the result of the handler's task.
 fn end_of(joined: Result<Outcome, JoinError>) -> End {
     match joined {
         Ok(outcome) => End::Outcome(outcome),
@@ -282,27 +286,27 @@ fn end_of(joined: Result<Outcome, JoinError>) -> End {
     }
 }
 
-/// Works in a transaction of the engine, which commits when that went well. The server ends one
-/// that is silent for longer than the work may take, as when the process was stopped.
+/// Runs `work` in an engine transaction and commits on success. The server aborts a transaction
+/// that stays idle for longer than the work may take, as happens when the process is frozen.
 pub(crate) async fn in_transaction(
     store: &Store,
     longest: Duration,
     work: impl AsyncFnOnce(&tokio_postgres::Transaction<'_>) -> Result<(), HandlerError>,
 ) -> Result<(), HandlerError> {
-    let mut link = store.connection().await?;
-    // Unless everything is answered in the end, the connection does not go back to the pool.
-    let transaction = link.lend(longest + STOP_GRACE).await?;
+    let mut connection = store.connection().await?;
+    // The connection returns to the pool only after a confirmed commit or rollback.
+    let transaction = connection.lend(longest + STOP_GRACE).await?;
     let done = work(&transaction).await;
     match done {
         Ok(()) => transaction.commit().await?,
         Err(error) => {
             if transaction.rollback().await.is_ok() {
-                link.is_given_back();
+                connection.mark_reusable();
             }
             return Err(error);
         }
     }
-    link.is_given_back();
+    connection.mark_reusable();
     Ok(())
 }
 
@@ -317,12 +321,12 @@ async fn complete_in(
     Ok(())
 }
 
-/// What a panic said.
+/// Extracts the message of a panic.
 fn panic_text(panic: JoinError) -> String {
     let payload = panic.into_panic();
-    let said = payload
+    let message = payload
         .downcast_ref::<&str>()
         .map(ToString::to_string)
         .or_else(|| payload.downcast_ref::<String>().cloned());
-    format!("the handler panicked: {}", said.as_deref().unwrap_or("without a text"))
+    format!("the handler panicked: {}", message.as_deref().unwrap_or("without a text"))
 }

@@ -1,8 +1,8 @@
-//! Waiting for what becomes of an event: read your own write.
+//! Waiting for the result of an event or job, so that callers can read their own writes.
 //!
-//! How it fails: [`Awaited::TimedOut`] is a value, not an error; more waiters than permitted are
-//! told so at once with [`ErrorKind::Busy`]. Invariants: all waiters of a process share its one
-//! listening connection; a waiter looks first and then waits, so that nothing is missed.
+//! A timeout is the value [`Awaited::TimedOut`], not an error. Waiters beyond the limit fail
+//! immediately with [`ErrorKind::Busy`]. All waiters share the process's listening connection, and
+//! each checks before it waits, so no change is missed.
 
 use std::time::Duration;
 
@@ -14,64 +14,65 @@ use super::Observer;
 use crate::model::awaited::{Awaited, JobEnd};
 use crate::{Error, ErrorKind, JobState};
 
-/// How often a waiter looks without being told: other processes settle without a word.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// The polling interval of a waiter. Other processes do not notify when they settle a job.
+const CHECK_EVERY: Duration = Duration::from_millis(100);
 
 impl Observer {
-    /// Waits until a job has ended, `timeout` at most. A job that a person brings back afterwards
-    /// has not ended any more.
+    /// Waits up to `timeout` for a job to finish. A job that an operator retries counts as
+    /// unfinished again.
     ///
     /// # Errors
-    /// [`ErrorKind::Busy`] when as many callers wait already as may; [`ErrorKind::NotFound`] when
-    /// the job is not there: its transaction was not committed, or it is over its retention.
+    /// [`ErrorKind::Busy`] if too many callers are waiting; [`ErrorKind::NotFound`] if the job was
+    /// never committed or is past its retention.
     pub async fn await_job(&self, id: i64, timeout: Duration) -> Result<Awaited<JobEnd>, Error> {
-        let _place = self.place()?;
-        let told = self.wakes.on_settled();
-        self.wait(told, timeout, || async move { self.store.job_end(id).await }).await
+        let _slot = self.waiter_slot()?;
+        let changes = self.wakes.on_settled();
+        self.wait(changes, timeout, || async move { self.store.job_end(id).await }).await
     }
 
-    /// Waits until all of the events are fanned out, `timeout` at most.
+    /// Waits up to `timeout` until all of the events are fanned out.
     ///
     /// # Errors
-    /// [`ErrorKind::Busy`] when as many callers wait already as may; [`ErrorKind::NotFound`] when
-    /// an event is not there: its transaction was not committed, or it is over its retention.
+    /// [`ErrorKind::Busy`] if too many callers are waiting; [`ErrorKind::NotFound`] if an event was
+    /// never committed or is past its retention.
     pub async fn await_fanout(
         &self,
         ids: &[Uuid],
         timeout: Duration,
     ) -> Result<Awaited<()>, Error> {
-        let _place = self.place()?;
-        let told = self.wakes.on_fanned();
-        self.wait(told, timeout, || async move {
+        let _slot = self.waiter_slot()?;
+        let changes = self.wakes.on_fanned();
+        self.wait(changes, timeout, || async move {
             let rows = self.store.query(&self.store.statements.fanned_out, &[&ids]).await?;
             let known: i64 = rows.first().map_or(Ok(0), |row| row.try_get("known"))?;
             let fanned: i64 = rows.first().map_or(Ok(0), |row| row.try_get("fanned"))?;
             let distinct = ids.iter().collect::<std::collections::HashSet<_>>().len();
-            let asked = i64::try_from(distinct).unwrap_or(i64::MAX);
-            if known < asked {
-                let message = format!("{} of {asked} events are not there", asked - known);
+            let expected = i64::try_from(distinct).unwrap_or(i64::MAX);
+            if known < expected {
+                let message = format!("{} of {expected} events are not there", expected - known);
                 return Err(Error::new(ErrorKind::NotFound, message)
                     .with_hint("commit the transaction that recorded them before you wait"));
             }
-            Ok((fanned == asked).then_some(()))
+            Ok((fanned == expected).then_some(()))
         })
         .await
     }
 
-    /// Waits until `subscription` has handled the event, `timeout` at most. Returns the final state
-    /// of its job, or `None` inside `Done` when the event was fanned out and did not go to it.
+    /// Waits up to `timeout` until `subscription` has handled the event. Returns the job's final
+    /// state, or `Done(None)` if the fan-out created no job for the subscription.
     ///
     /// # Errors
-    /// As [`Observer::await_fanout`]; [`ErrorKind::NotFound`] when there is no such subscription.
+    /// [`ErrorKind::Busy`] if too many callers are waiting; [`ErrorKind::NotFound`] if the event or
+    /// the subscription does not exist.
     pub async fn await_handled(
         &self,
         id: Uuid,
         subscription: &str,
         timeout: Duration,
     ) -> Result<Awaited<Option<JobState>>, Error> {
-        let _place = self.place()?;
-        let told = self.wakes.on_settled();
-        self.wait(told, timeout, || async move {
+        let _slot = self.waiter_slot()?;
+        let changes = self.wakes.on_settled();
+        self.wait(changes, timeout, || async move {
             let statement = &self.store.statements.handled;
             let rows = self.store.query(statement, &[&id, &subscription]).await?;
             let missing = |what: &str| Error::new(ErrorKind::NotFound, what.to_owned());
@@ -92,30 +93,31 @@ impl Observer {
         .await
     }
 
-    fn place(&self) -> Result<tokio::sync::SemaphorePermit<'_>, Error> {
+    fn waiter_slot(&self) -> Result<tokio::sync::SemaphorePermit<'_>, Error> {
         self.waiters.try_acquire().map_err(|_| {
             Error::new(ErrorKind::Busy, "as many callers wait already as may")
                 .with_hint("do not wait, or raise waiters_max")
         })
     }
 
-    /// Looks, and looks again whenever told, until `look` finds something or time is up.
-    async fn wait<T, Look: Future<Output = Result<Option<T>, Error>>>(
+    /// Repeats `check`, on every change and periodically, until it returns a value or time runs
+    /// out.
+    async fn wait<T, Check: Future<Output = Result<Option<T>, Error>>>(
         &self,
-        mut told: watch::Receiver<u64>,
+        mut changes: watch::Receiver<u64>,
         timeout: Duration,
-        look: impl Fn() -> Look,
+        check: impl Fn() -> Check,
     ) -> Result<Awaited<T>, Error> {
         let deadline = Instant::now() + timeout;
         loop {
-            told.mark_unchanged();
-            if let Some(found) = look().await? {
+            changes.mark_unchanged();
+            if let Some(found) = check().await? {
                 return Ok(Awaited::Done(found));
             }
-            let next = (Instant::now() + LOOK_EVERY).min(deadline);
-            let _ = tokio::time::timeout_at(next, told.changed()).await;
+            let next = (Instant::now() + CHECK_EVERY).min(deadline);
+            let _ = tokio::time::timeout_at(next, changes.changed()).await;
             if Instant::now() >= deadline {
-                return Ok(look().await?.map_or(Awaited::TimedOut, Awaited::Done));
+                return Ok(check().await?.map_or(Awaited::TimedOut, Awaited::Done));
             }
         }
     }

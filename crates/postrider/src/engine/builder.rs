@@ -1,8 +1,7 @@
-//! Builds an engine: what it declares, what it handles, and what it may use.
+//! The engine's builder: declarations, handlers and resource limits.
 //!
-//! How it fails: [`Error`] at start, before anything runs, for a configuration that cannot work.
-//! Invariant: a started engine has a current schema, its declarations in place, and a pool that is
-//! large enough.
+//! An unworkable configuration fails at start, before any loop runs. A started engine has a current
+//! schema, stored declarations and a sufficiently large pool.
 
 mod pool;
 
@@ -17,26 +16,26 @@ use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
 use super::handler::{BoxFuture, Delivery, Handler};
+use super::heartbeat::LEASE;
 use super::job::Job;
-use super::keeper::LEASE;
+use super::lifecycle::{self, Handle, Parts};
 use super::relay::RelayConfig;
-use super::running::{self, Handle, Parts};
 use crate::connect::Pooling;
 use crate::store::Store;
 use crate::{Database, Error, ErrorKind, MasterKeys, Periodic, Schema, admin, migrate};
 
-/// What is said when the way to the database keeps no sessions.
-const POOLED: &str = "a pooler in transaction mode is between: events are found by looking, not by \
-    being woken; name a direct way with session_database (--session-url), or say poll_only \
+/// The warning for a database that is behind a pooler in transaction mode.
+const POOLED: &str = "connected through a pooler in transaction mode, so events are found by \
+    polling; set session_database (--session-url) to a direct connection, or set poll_only \
     (--poll-only)";
 
-/// How long a start waits for a server that has no connection to give.
+/// How long startup waits for a server that has no free connections.
 const START_WAIT: Duration = Duration::from_secs(5 * 60);
 
 /// Builds an [`crate::Engine`].
 pub struct EngineBuilder {
     database: Database,
-    /// The direct way for what needs a session, when `database` leads through a pooler.
+    /// A direct connection for `LISTEN` and session locks, when `database` is behind a pooler.
     sessions: Option<Database>,
     schema: Schema,
     types: Vec<EventType>,
@@ -119,9 +118,9 @@ impl EngineBuilder {
         self
     }
 
-    /// Handles the events of a durable subscription inside a transaction of the engine, which
-    /// settles the delivery in it and commits: what the function writes there happens exactly
-    /// once. Each running handler holds one pooled connection.
+    /// Handles a subscription's events inside an engine transaction, which also settles the
+    /// delivery, so the handler's writes take effect exactly once. Each running handler holds one
+    /// pooled connection.
     ///
     /// ```no_run
     /// # fn example(builder: postrider::EngineBuilder) -> Result<(), postrider::Error> {
@@ -152,9 +151,9 @@ impl EngineBuilder {
         self
     }
 
-    /// Serves a kind of sink: the jobs of every live subscription that names it are sent from here,
-    /// also of those that are created or changed later. The crate `postrider-sinks` has sinks for
-    /// brokers. Each subscription has room of its own, so a slow sink slows no other.
+    /// Serves a kind of sink: this process delivers the jobs of every subscription to such a sink,
+    /// including subscriptions created or changed later. The crate `postrider-sinks` provides
+    /// broker sinks. Each subscription has its own capacity, so a slow sink delays no other.
     #[must_use]
     pub fn sink(mut self, sink: SinkType) -> Self {
         self.sinks.retain(|known| known.kind != sink.kind);
@@ -162,8 +161,7 @@ impl EngineBuilder {
         self
     }
 
-    /// Opens secrets in the settings of sinks with these keys. The keys of webhooks do so too, and
-    /// need not be given twice.
+    /// Sets the keys that decrypt secrets in sink settings. Defaults to the webhook master keys.
     #[must_use]
     pub fn master_keys(mut self, keys: MasterKeys) -> Self {
         self.keys = Some(keys);
@@ -240,9 +238,8 @@ impl EngineBuilder {
         self
     }
 
-    /// Sends webhooks from this process: turns events into deliveries to endpoints, and delivers.
-    /// How many requests are open at once is the limit of the queue `webhook`, 200 unless set
-    /// otherwise. Without a master key in `webhooks` nothing is sent.
+    /// Sends webhooks from this process. The limit of the queue `webhook` (200 by default) caps the
+    /// number of concurrent requests. Nothing is sent to endpoints without a master key.
     #[cfg(feature = "webhook")]
     #[must_use]
     pub fn webhooks(mut self, webhooks: crate::webhook::Webhooks) -> Self {
@@ -264,15 +261,15 @@ impl EngineBuilder {
         self
     }
 
-    /// Names this process in the list of sessions. Defaults to the host name and process id, joined
-    /// by a colon; what stands before the colon tells which processes share a host.
+    /// Names this process in the list of sessions. Defaults to `host:pid`. Processes whose names
+    /// match up to the colon are assumed to share a host.
     #[must_use]
     pub fn name(mut self, name: impl Into<String>) -> Self {
         self.name = Some(name.into());
         self
     }
 
-    /// Runs no relay in this process: others must.
+    /// Disables the relay in this process. Another process must run a relay.
     #[must_use]
     pub fn without_relay(mut self) -> Self {
         self.relay = None;
@@ -292,8 +289,8 @@ impl EngineBuilder {
         self
     }
 
-    /// Sets how long a failed fan-out of one event waits before its next attempt; doubled for each
-    /// further one. Defaults to 2 seconds.
+    /// Sets the delay before an event's failed fan-out is retried. The delay doubles with each
+    /// attempt. Defaults to 2 seconds.
     #[must_use]
     pub fn relay_retry_wait(mut self, wait: Duration) -> Self {
         if let Some(relay) = &mut self.relay {
@@ -302,7 +299,7 @@ impl EngineBuilder {
         self
     }
 
-    /// Sets how often relay and worker look without being woken. Defaults to 1 second.
+    /// Sets how often the relay and the worker scan without being notified. Defaults to 1 second.
     #[must_use]
     pub fn poll_interval(mut self, every: Duration) -> Self {
         self.poll = every.max(Duration::from_millis(1));
@@ -312,35 +309,36 @@ impl EngineBuilder {
         self
     }
 
-    /// Neither listens nor keeps session locks and prepared statements, so that everything works
-    /// behind a pooler in transaction mode; events are then found by polling. An engine that finds
-    /// such a pooler at its start says so and does the same. With a direct way beside the pooler,
-    /// [`EngineBuilder::session_database`] is better.
+    /// Finds events by polling, without `LISTEN`, session locks or prepared statements, so that the
+    /// engine works behind a pooler in transaction mode. An engine that detects such a pooler at
+    /// start logs a warning and switches to polling. If a direct connection is available, prefer
+    /// [`EngineBuilder::session_database`].
     #[must_use]
     pub fn poll_only(mut self) -> Self {
         self.poll_only = true;
         self
     }
 
-    /// Listens and keeps session locks on direct connections to `database`, at most two of them;
-    /// the database that the engine was built with may then be behind a pooler in transaction mode,
-    /// and everything else goes through it. Both must lead to the same database.
+    /// Uses up to two direct connections to `database` for `LISTEN` and session locks. All other
+    /// traffic uses the engine's main database, which may then be behind a pooler in transaction
+    /// mode. Both must refer to the same database.
     #[must_use]
     pub fn session_database(mut self, database: Database) -> Self {
         self.sessions = Some(database);
         self
     }
 
-    /// Sets how long this process may be silent before its jobs are given to others, at least one
-    /// second. Defaults to 15 seconds; it is renewed at a third of it. It is also how long this
-    /// process waits before it takes the jobs of others that are silent, so give all the same.
+    /// Sets how long this process may miss heartbeats before other processes take its jobs.
+    /// Defaults to 15 seconds; the minimum is one second. The lease is renewed three times per
+    /// period. This process waits equally long before taking over jobs, so use one value
+    /// everywhere.
     #[must_use]
     pub fn lease(mut self, lease: Duration) -> Self {
         self.lease = lease.max(Duration::from_secs(1));
         self
     }
 
-    /// Sets how long running handlers may take to finish at a stop. Defaults to 20 seconds.
+    /// Sets how long running handlers may take to finish at shutdown. Defaults to 20 seconds.
     #[must_use]
     pub fn drain_limit(mut self, limit: Duration) -> Self {
         self.drain_limit = limit;
@@ -354,28 +352,27 @@ impl EngineBuilder {
         self
     }
 
-    /// Brings the schema up to date at start. Without it, a schema that is missing or older is an
-    /// error that says so.
+    /// Migrates the schema at start. Otherwise a missing or outdated schema is an error.
     #[must_use]
     pub fn migrate_on_start(mut self) -> Self {
         self.migrate = true;
         self
     }
 
-    /// Checks everything, declares types and subscriptions, and starts the loops.
+    /// Validates the configuration, declares types and subscriptions, and starts the loops.
     ///
     /// # Errors
-    /// [`ErrorKind::Configuration`] for what cannot work: two handlers for one subscription, a pool
-    /// too small (the message has the sum); [`ErrorKind::Schema`] for a schema that is missing,
-    /// older or newer; [`ErrorKind::Unreachable`] when the database does not answer.
+    /// [`ErrorKind::Configuration`] for an unworkable setup, such as two handlers for one
+    /// subscription or too small a pool; [`ErrorKind::Schema`] for a missing or incompatible
+    /// schema; [`ErrorKind::Unreachable`] if the database does not respond.
     pub async fn start(mut self) -> Result<Handle, Error> {
         if let Some(problem) = self.problem.take() {
             return Err(problem);
         }
         self.check_subscriptions()?;
-        let function_places = self.check_pool()?;
+        let function_slots = self.check_pool()?;
         self.check_schema().await?;
-        // One connection of the pool is kept for the renewals of the lease.
+        // One connection is reserved for the heartbeat.
         let shared = self.database.clone().pool_size(self.database.pool_size_max() - 1);
         let mut store = Store::new(&shared, &self.schema)?.with_keys(self.keys.take());
         if self.poll_only || self.sessions.is_some() {
@@ -394,15 +391,15 @@ impl EngineBuilder {
         for periodic in &self.periodic {
             admin::periodic::declare(&store, periodic).await?;
         }
-        running::start(Parts {
+        lifecycle::start(Parts {
             store,
             sessions: self.sessions.unwrap_or(self.database.clone()).marked_as(&self.database),
             subscriptions,
             handlers,
             sinks: self.sinks,
-            function_places,
+            function_slots,
             queues: self.queues,
-            name: self.name.unwrap_or_else(running::process_name),
+            name: self.name.unwrap_or_else(lifecycle::process_name),
             relay: self.relay,
             listens: !self.poll_only,
             poll: self.poll,
@@ -415,8 +412,8 @@ impl EngineBuilder {
         .await
     }
 
-    /// Adds the handlers that tell of alerts and that deliver to endpoints. Returns whether there
-    /// is one of the latter.
+    /// Adds the handlers for alerts and endpoint deliveries. Returns whether deliveries are
+    /// enabled.
     #[cfg(feature = "webhook")]
     fn add_webhooks(&mut self, store: &Store) -> bool {
         use super::webhooks::{alerts, deliver};
@@ -430,8 +427,8 @@ impl EngineBuilder {
             return false;
         }
         let limit = self.queues.entry(webhook::QUEUE.to_owned());
-        let places = *limit.or_insert(webhook::PLACES_DEFAULT);
-        let handler = deliver::Deliverer::handler(store.clone(), webhooks, places);
+        let slots = *limit.or_insert(webhook::SLOTS_DEFAULT);
+        let handler = deliver::Deliverer::handler(store.clone(), webhooks, slots);
         self.subscriptions.push((webhook::policy::kind().into_subscription(), handler));
         true
     }
@@ -454,7 +451,7 @@ impl EngineBuilder {
         Ok(())
     }
 
-    /// Looks at the schema, and at whether the way to it keeps sessions.
+    /// Checks the schema version and detects a pooler.
     async fn check_schema(&mut self) -> Result<(), Error> {
         let mut client = self.database.clone().full_wait(START_WAIT).connect_when_free().await?;
         if self.migrate {

@@ -1,6 +1,4 @@
-//! What one engine has done since it started, for metrics.
-//!
-//! How it fails: it does not. Invariant: the numbers only grow.
+//! Monotonic counters of one engine, for metrics.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -9,34 +7,34 @@ use postrider_core::Outcome;
 
 use super::attempt::End;
 
-/// The upper ends of the buckets of [`Counts::attempt_buckets`], in milliseconds.
+/// The upper bounds of [`Counts::attempt_buckets`], in milliseconds.
 pub const ATTEMPT_BUCKETS_MS: [u64; 10] =
     [1, 5, 25, 100, 500, 1_000, 5_000, 15_000, 60_000, 300_000];
 
-/// What one engine has done since it started.
+/// An engine's totals since it started.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Counts {
-    /// Events that it fanned out.
+    /// Events fanned out.
     pub fanned_out: u64,
-    /// Attempts whose handler was done.
+    /// Attempts that succeeded.
     pub completed: u64,
-    /// Those of them whose event a broker had already, from an attempt whose answer was lost.
+    /// Successful attempts whose event the broker already had from an unacknowledged attempt.
     pub duplicates: u64,
-    /// Attempts that failed, whether they are tried again or were the last.
+    /// Attempts that failed, whether or not the job is retried.
     pub failed: u64,
-    /// Attempts whose handler asked for another time.
+    /// Attempts that the handler snoozed.
     pub snoozed: u64,
-    /// Attempts that were called off or stopped with the process.
+    /// Attempts that were cancelled or interrupted by shutdown.
     pub stopped: u64,
-    /// How many attempts took at most as long as the same entry of [`ATTEMPT_BUCKETS_MS`] and
-    /// longer than the one before; the last entry counts those that took longer than all.
+    /// A non-cumulative histogram of attempt durations, with the inclusive bounds
+    /// [`ATTEMPT_BUCKETS_MS`]. The last entry counts attempts above the largest bound.
     pub attempt_buckets: [u64; 11],
-    /// How long all attempts took together, in milliseconds.
+    /// The total duration of all attempts, in milliseconds.
     pub attempt_ms: u64,
 }
 
-/// The numbers while they grow.
+/// The live counters behind [`Counts`].
 #[derive(Debug, Default)]
 pub(crate) struct Counters {
     fanned_out: AtomicU64,
@@ -53,13 +51,13 @@ impl Counters {
     }
 
     pub(crate) fn ended(&self, end: &End, took: Duration) {
-        let place = match end {
+        let index = match end {
             End::Outcome(Outcome::Done(_)) | End::Duplicate => 0,
             End::Outcome(Outcome::Retry(_) | Outcome::Discard(_)) | End::Unreached(_) => 1,
             End::Outcome(Outcome::Snooze(_)) => 2,
             End::Stopped | End::Unstarted => 3,
         };
-        self.ended[place].fetch_add(1, Ordering::Relaxed);
+        self.ended[index].fetch_add(1, Ordering::Relaxed);
         self.duplicates.fetch_add(u64::from(matches!(end, End::Duplicate)), Ordering::Relaxed);
         let took_us = took.as_micros() as u64;
         let fits = |most: &u64| took_us <= most * 1000;
@@ -68,7 +66,7 @@ impl Counters {
         self.attempt_us.fetch_add(took_us, Ordering::Relaxed);
     }
 
-    pub(crate) fn look(&self) -> Counts {
+    pub(crate) fn snapshot(&self) -> Counts {
         let value = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
         let [completed, failed, snoozed, stopped] = self.ended.each_ref().map(value);
         Counts {
@@ -96,7 +94,7 @@ mod tests {
         counters.ended(&End::Stopped, Duration::from_secs(3600));
         counters.ended(&End::Duplicate, Duration::from_millis(5));
         counters.fanned_out(3);
-        let counts = counters.look();
+        let counts = counters.snapshot();
         assert_eq!((counts.completed, counts.failed, counts.snoozed, counts.stopped), (2, 1, 0, 1));
         assert_eq!(counts.duplicates, 1);
         assert_eq!(counts.attempt_buckets, [0, 2, 1, 0, 0, 0, 0, 0, 0, 0, 1]);

@@ -1,10 +1,12 @@
-//! Functions of the database that take events: the way of one subscription's jobs into one.
+//! The SQL sink: passes a subscription's events to a database function.
 //!
-//! How it fails: what a function raises is the error of the attempt, and all that it did is undone.
-//! An attempt that did not get as far as the function, because the database is away, is none.
-//! Invariants: a function works in the transaction that settles its job, so each event has its
-//! effect once; the jobs of a subscription go one after another, each with the whole time of its
-//! policy; no more connections are held than the pool was checked for.
+//! The function runs in the transaction that settles the job, so each event takes effect once.
+//! Settling needs the lease, which sinks never see, so the engine makes the call itself instead of
+//! using `Sink::deliver`. A subscription's jobs run one at a time, each with its full timeout, and
+//! calls use only the connections that the pool check left spare.
+//!
+//! An exception rolls the function's work back and fails the attempt. If the function could not be
+//! called at all, the attempt is not counted.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,20 +17,20 @@ use serde_json::value::RawValue;
 use tokio::sync::{Semaphore, mpsc};
 
 use super::attempt::{End, Finished, in_transaction};
-use super::outlet::{Ends, Post, Rest};
+use super::dispatcher::{Cooldown, Ends, Submission};
 use super::unreached::Unreached;
 use crate::store::{Callable, Store};
 use crate::{Error, JobLease, Recorder};
 
-/// What all calls of a process share.
+/// State shared by all SQL sinks of a process.
 pub(crate) struct Calls {
     pub(crate) store: Store,
     pub(crate) recorder: Arc<Recorder>,
     /// The connections that functions may hold at once.
-    pub(crate) places: Semaphore,
+    pub(crate) slots: Semaphore,
 }
 
-/// The task of an outlet into a function.
+/// The dispatcher task of a SQL sink.
 pub(crate) struct Caller {
     pub(crate) function: SqlFunction,
     pub(crate) calls: Arc<Calls>,
@@ -36,54 +38,58 @@ pub(crate) struct Caller {
 }
 
 impl Caller {
-    pub(crate) async fn run(self, mut posted: mpsc::UnboundedReceiver<Post>, rest: Arc<Rest>) {
-        // Looked up once; anew after each failure, which may be that it is another by now.
+    pub(crate) async fn run(
+        self,
+        mut submitted: mpsc::UnboundedReceiver<Submission>,
+        cooldown: Arc<Cooldown>,
+    ) {
+        // Cached, and resolved again after a failure in case the function was replaced.
         let mut known = None;
-        while let Some(mut post) = posted.recv().await {
-            // The time of the attempt begins with its turn.
-            let place = tokio::select! {
+        while let Some(mut submission) = submitted.recv().await {
+            // The attempt's timeout starts only once it has a slot.
+            let slot = tokio::select! {
                 biased;
-                _ = &mut post.stopped => None,
-                place = self.calls.places.acquire() => place.ok(),
+                _ = &mut submission.stopped => None,
+                slot = self.calls.slots.acquire() => slot.ok(),
             };
-            let mut in_force = self.ends.in_force.clone();
-            let Some(_place) = place.filter(|_| !in_force.is_over()) else {
-                self.ends.end(post.unsettled, End::Stopped);
+            let mut lease_status = self.ends.lease_status.clone();
+            let Some(_slot) = slot.filter(|_| !lease_status.is_over()) else {
+                self.ends.end(submission.unsettled, End::Stopped);
                 continue;
             };
-            let Post { outgoing, unsettled, stopped } = post;
-            let (timeout, is_settled) = (unsettled.terms.timeout, AtomicBool::new(false));
+            let Submission { outgoing, unsettled, stopped } = submission;
+            let (timeout, is_settled) = (unsettled.policy.timeout, AtomicBool::new(false));
             let is_called = AtomicBool::new(false);
             let failed = |error: String| match is_called.load(Ordering::Acquire) {
                 true => End::Outcome(Outcome::Retry(error)),
                 false => End::Unreached(Unreached::outage(error)),
             };
-            let (held, marks) = ((unsettled.lease, timeout), (&is_called, &is_settled));
+            let (held, flags) = ((unsettled.lease, timeout), (&is_called, &is_settled));
             let end = tokio::select! {
                 biased;
-                called = self.call(&outgoing, held, &mut known, marks) => match called {
+                called = self.call(&outgoing, held, &mut known, flags) => match called {
                     Ok(()) => End::Outcome(Outcome::Done(None)),
                     Err(error) => failed(error.to_string()),
                 },
                 _ = stopped => End::Stopped,
-                () = in_force.over_for(unsettled.is_exclusive()) => End::Stopped,
+                () = lease_status.over_for(unsettled.is_exclusive()) => End::Stopped,
                 () = tokio::time::sleep(timeout) => {
                     failed(format!("the function took longer than {} ms", timeout.as_millis()))
                 }
             };
-            let is_well = matches!(end, End::Outcome(Outcome::Done(_)));
-            if !is_well {
+            let succeeded = matches!(end, End::Outcome(Outcome::Done(_)));
+            if !succeeded {
                 known = None;
             }
-            rest.note(is_well);
+            cooldown.note(succeeded);
             let may_be_settled = is_settled.load(Ordering::Acquire);
             let end = if may_be_settled { end.after_settle() } else { end };
             self.ends.end(Finished { may_be_settled, ..unsettled }, end);
         }
     }
 
-    /// Has the function take an event and settles its job, in one transaction that may take so
-    /// long. Marks that it is called, and that the job is settled.
+    /// Calls the function and settles the job in one transaction, limited by `longest`. The two
+    /// flags record how far the attempt got.
     async fn call(
         &self,
         outgoing: &Outgoing,
@@ -99,7 +105,7 @@ impl Caller {
         };
         in_transaction(&self.calls.store, longest, async |transaction| {
             is_called.store(true, Ordering::Release);
-            let output = callable.call(transaction, &event).await.map_err(told)?;
+            let output = callable.call(transaction, &event).await.map_err(handler_error)?;
             let output = output.map(RawValue::from_string).transpose()?;
             let recorder = &self.calls.recorder;
             recorder.complete(&mut &*transaction, lease, output.as_deref()).await?;
@@ -110,7 +116,7 @@ impl Caller {
     }
 }
 
-/// What the function said, once.
-fn told(error: Error) -> HandlerError {
+/// Converts the function's error into a retryable handler error.
+fn handler_error(error: Error) -> HandlerError {
     HandlerError::retry(super::chain(&error))
 }

@@ -1,8 +1,7 @@
-//! Handlers: what a subscriber does with a delivery, and what it is given.
+//! Handlers and the values passed to them.
 //!
-//! How it fails: a handler's error, panic or timeout is the end of one attempt, never of the
-//! process. Invariant: a handler sees each delivery under exactly one lease; what it writes in its
-//! own transaction together with [`Delivery::complete`] happens exactly once.
+//! A handler's error, panic or timeout ends the attempt, never the process. Each attempt runs under
+//! exactly one lease. Writes committed together with [`Delivery::complete`] happen exactly once.
 
 use std::future::Future;
 use std::pin::Pin;
@@ -17,39 +16,39 @@ use tokio::sync::watch;
 use tokio_postgres::Transaction as PgTransaction;
 
 use super::job::Job;
-use crate::store::{Terms, Tries};
+use crate::store::{AttemptBudget, ClaimPolicy};
 use crate::{Error, JobLease, Recorder, Transaction};
 
-/// A future on the heap.
+/// A boxed future.
 pub(crate) type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
-/// What a handler is to do.
+/// The input of a handler.
 #[derive(Debug, Clone)]
 pub(crate) enum Work {
-    /// An event on its way to a subscription.
+    /// An event for a subscription.
     Delivery(Delivery),
     /// A job that an application enqueued.
     Job(Job<Box<RawValue>>),
 }
 
 impl Work {
-    /// The lease, and what handler and engine tell each other.
-    pub(crate) fn held(&self) -> (JobLease, Arc<Marks>) {
+    /// The job's lease and signals.
+    pub(crate) fn held(&self) -> (JobLease, Arc<Signals>) {
         match self {
-            Self::Delivery(delivery) => (delivery.lease, Arc::clone(&delivery.marks)),
-            Self::Job(job) => (job.lease, Arc::clone(&job.marks)),
+            Self::Delivery(delivery) => (delivery.lease, Arc::clone(&delivery.signals)),
+            Self::Job(job) => (job.lease, Arc::clone(&job.signals)),
         }
     }
 
-    /// What is known beside the event of a delivery.
-    pub(crate) fn background(&self) -> Option<Arc<Background>> {
+    /// The job context, if this is a delivery.
+    pub(crate) fn context(&self) -> Option<Arc<JobContext>> {
         match self {
-            Self::Delivery(delivery) => Some(Arc::clone(&delivery.background)),
+            Self::Delivery(delivery) => Some(Arc::clone(&delivery.context)),
             Self::Job(_) => None,
         }
     }
 
-    /// Settles it inside `transaction`.
+    /// Settles the job inside `transaction`.
     pub(crate) async fn complete_with<T: Transaction>(
         &self,
         transaction: &mut T,
@@ -62,69 +61,69 @@ impl Work {
     }
 }
 
-/// What a handler and the engine tell each other while it runs.
+/// Signals between a running handler and the engine.
 #[derive(Debug, Default)]
-pub(crate) struct Marks {
+pub(crate) struct Signals {
     completed: AtomicBool,
     stops: watch::Sender<bool>,
 }
 
-impl Marks {
+impl Signals {
     /// Notes that the handler settled its job in its own transaction.
     pub(crate) fn complete(&self) {
         self.completed.store(true, Ordering::Release);
     }
 
-    /// Whether it did.
+    /// Whether the handler settled its job in its own transaction.
     pub(crate) fn is_completed(&self) -> bool {
         self.completed.load(Ordering::Acquire)
     }
 
-    /// Tells the handler to stop. Returns whether it waits to be told.
+    /// Signals the handler to stop. Returns whether the handler is awaiting the signal.
     pub(crate) fn ask_to_stop(&self) -> bool {
         self.stops.send_replace(true);
         self.stops.receiver_count() > 0
     }
 
-    /// Ready when the handler is to stop.
+    /// Resolves when the handler should stop.
     pub(crate) async fn stop_requested(&self) {
-        // The sender lives as long as `self`, so the wait ends with the word alone.
+        // The sender lives as long as `self`, so only the signal ends the wait.
         let _ = self.stops.subscribe().wait_for(|stops| *stops).await;
     }
 }
 
-/// What handlers of the engine's own need beside the event.
+/// Job details that the built-in handlers need in addition to the event.
 #[derive(Debug)]
 #[cfg_attr(not(feature = "webhook"), allow(dead_code, reason = "only webhooks read all of it"))]
-pub(crate) struct Background {
+pub(crate) struct JobContext {
     pub(crate) subscription_id: i32,
-    /// What the job says it is for, apart from its event.
+    /// The job's own key, such as the endpoint of a webhook delivery.
     pub(crate) key: Option<String>,
-    pub(crate) tries: Tries,
-    pub(crate) terms: Arc<Terms>,
-    /// What came of an attempt that did not complete the job; kept with the attempt.
+    pub(crate) budget: AttemptBudget,
+    pub(crate) policy: Arc<ClaimPolicy>,
+    /// The report to store with an attempt that did not complete the job.
     pub(crate) report: OnceLock<Box<RawValue>>,
-    /// Set when the attempt reached nobody: the shortest wait that was asked for.
+    /// Set if the receiver was unreachable: the minimum delay before the next attempt.
     pub(crate) unreached: OnceLock<Duration>,
 }
 
-/// A handler without its types.
+/// A type-erased handler.
 #[derive(Clone)]
 pub(crate) enum Handler {
-    /// Gets the work and answers with an outcome.
+    /// Takes the work and returns an outcome.
     Plain(Arc<dyn Fn(Work) -> BoxFuture<'static, Outcome> + Send + Sync>),
     /// Works in a transaction of the engine, which settles the job and commits.
     InTransaction(Arc<TransactionHandler>),
 }
 
-/// How a handler in a transaction of the engine ends: with an output, or an error.
+/// The result of a transactional handler: an optional output, or an error.
 pub(crate) type InTransactionEnd = Result<Option<Box<RawValue>>, HandlerError>;
 
 /// The function of a handler that works in a transaction of the engine.
 pub(crate) type TransactionHandler =
     dyn for<'a> Fn(Work, &'a PgTransaction<'a>) -> BoxFuture<'a, InTransactionEnd> + Send + Sync;
 
-/// The error for a job that is not what its handler is for, and never will be.
+/// The permanent error for a delivery passed to a job handler, or the reverse.
 fn misplaced(what: &str) -> HandlerError {
     HandlerError::permanent(format!("the job is no {what}, which its handler is for"))
 }
@@ -190,14 +189,14 @@ impl Handler {
         }))
     }
 
-    /// Whether it holds a pooled connection while it runs.
+    /// Whether the handler holds a pooled connection while it runs.
     pub(crate) fn holds_connection(&self) -> bool {
         matches!(self, Self::InTransaction(_))
     }
 }
 
-/// The job with its arguments as the type that its handler takes. Arguments of another form are an
-/// error that is tried again: during a deployment another process may know them.
+/// Deserializes the job's arguments. A mismatch is retryable, because during a deployment another
+/// process may understand them.
 fn typed<A: DeserializeOwned>(work: Work) -> Result<Job<A>, HandlerError> {
     let Work::Job(job) = work else { return Err(misplaced("enqueued job")) };
     let arguments = serde_json::from_str(job.arguments.get()).map_err(|error| {
@@ -206,7 +205,7 @@ fn typed<A: DeserializeOwned>(work: Work) -> Result<Job<A>, HandlerError> {
     Ok(job.with(arguments))
 }
 
-/// One event on its way to one subscription, as its handler gets it.
+/// An event delivered to a subscription's handler.
 #[derive(Debug, Clone)]
 pub struct Delivery {
     /// The event.
@@ -215,13 +214,13 @@ pub struct Delivery {
     pub subscription: Arc<str>,
     /// The number of this attempt, 1 for the first.
     pub attempt: i32,
-    /// Whether this delivery repeats the past: a replay or a person's redelivery.
+    /// Whether this is a replay or a manual redelivery.
     pub is_replay: bool,
     /// The job and the token under which it is held.
     pub lease: JobLease,
-    pub(crate) background: Arc<Background>,
+    pub(crate) context: Arc<JobContext>,
     recorder: Arc<Recorder>,
-    marks: Arc<Marks>,
+    signals: Arc<Signals>,
 }
 
 impl Delivery {
@@ -231,16 +230,16 @@ impl Delivery {
         attempt: i32,
         is_replay: bool,
         lease: JobLease,
-        background: Arc<Background>,
+        context: Arc<JobContext>,
         recorder: Arc<Recorder>,
     ) -> Self {
-        let marks = Arc::default();
-        Self { event, subscription, attempt, is_replay, lease, background, recorder, marks }
+        let signals = Arc::default();
+        Self { event, subscription, attempt, is_replay, lease, context, recorder, signals }
     }
 
-    /// Ready when this attempt is to end early: the job was cancelled, or the process stops and the
-    /// time to finish is over. A handler that waits for it has 5 s from then to clean up and to
-    /// return; any other is stopped at its next `await`. What it returns counts if that is success.
+    /// Resolves when the attempt should end early, because the job was cancelled or the drain limit
+    /// of a shutdown has passed. A handler that awaits this signal has 5 s to clean up and return,
+    /// and a success still counts. Other handlers are aborted at their next `await`.
     ///
     /// ```no_run
     /// # async fn work() {}
@@ -253,16 +252,16 @@ impl Delivery {
     /// }
     /// ```
     pub async fn stop_requested(&self) {
-        self.marks.stop_requested().await;
+        self.signals.stop_requested().await;
     }
 
-    /// Settles this delivery inside `transaction`, in which the handler has done its work: when it
-    /// commits, both are there; when it does not, neither is. Call it last, then commit, then
-    /// return; the returned outcome no longer matters.
+    /// Settles this delivery inside the handler's `transaction`, so that the work and the
+    /// completion commit atomically. Call this last, then commit and return; the returned outcome
+    /// no longer matters.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Stale`] when the lease was lost meanwhile. The transaction is aborted
-    /// then and cannot commit; return the error.
+    /// [`crate::ErrorKind::Stale`] if the lease was lost. The transaction is then aborted and
+    /// cannot commit; return the error.
     ///
     /// ```no_run
     /// # async fn example(delivery: postrider::Delivery, client: &mut tokio_postgres::Client)
@@ -279,17 +278,17 @@ impl Delivery {
         self.complete_with(transaction, None).await
     }
 
-    /// As [`Delivery::complete`], with an output that is kept with the job.
+    /// Settles this delivery like [`Delivery::complete`] and stores `output` with the job.
     ///
     /// # Errors
-    /// As [`Delivery::complete`].
+    /// [`crate::ErrorKind::Stale`] if the lease was lost.
     pub async fn complete_with<T: Transaction>(
         &self,
         transaction: &mut T,
         output: Option<&RawValue>,
     ) -> Result<(), Error> {
         self.recorder.complete(transaction, self.lease, output).await?;
-        self.marks.complete();
+        self.signals.complete();
         Ok(())
     }
 }

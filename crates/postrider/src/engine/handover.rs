@@ -1,14 +1,13 @@
-//! The way of a job from a fan-out straight into the worker of the same process.
+//! Passes jobs from a fan-out directly to the worker of the same process.
 //!
-//! A relay that finds room in its own process has the fan-out make some of its jobs as running
-//! ones, under a lease of that process's session, and hands them to the worker: a claim less
-//! between the commit of an event and its handler. It does so only where the worker waits, so that
-//! no job that was due before is overtaken.
+//! If the local worker is idle, the fan-out inserts some jobs as already running, under a lease of
+//! the local session, and hands them over in memory. That saves a wake-up and a claim between an
+//! event's commit and its handler. Only queues whose last claim found nothing take part, so no
+//! older job is overtaken.
 //!
-//! How it fails: when the answer of such a fan-out is lost, jobs may run under the session that
-//! nobody knows of; the worker is told and puts them back, as after a claim of its own. Invariants:
-//! room is taken before the fan-out and given back for what it did not start; while a fan-out may
-//! start jobs, the worker puts none back.
+//! Slots are reserved before the fan-out, and unused slots are released afterwards. If the response
+//! is lost, the session may hold jobs that the worker never received, and the worker returns them
+//! as it does after a lost claim. That recovery never overlaps with a fan-out that may start jobs.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -16,116 +15,116 @@ use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::{OwnedMutexGuard, mpsc};
 use uuid::Uuid;
 
-use super::room::Room;
+use super::capacity::Capacity;
 use crate::store::Claimed;
 
-/// Most jobs that one fan-out starts: it waits for the disk then, and what is more than a few may
-/// as well be claimed.
+/// The maximum number of jobs that one fan-out starts. Starting jobs forces a synchronous commit,
+/// and larger numbers are claimed just as efficiently.
 const START_MAX: usize = 64;
 
-/// A queue with the subscriptions whose jobs may be started in it.
-pub(crate) type OpenQueue = (Arc<Room>, Vec<i32>);
+/// A queue's capacity and the subscriptions whose jobs may start there.
+pub(crate) type OpenQueue = (Arc<Capacity>, Vec<i32>);
 
-/// Where the relay and the worker of a process meet.
+/// State shared by the relay and the worker of a process.
 #[derive(Debug, Default)]
 pub(crate) struct Handover {
-    desk: Mutex<Option<Desk>>,
-    /// Whether jobs may run that the worker does not know of.
+    worker: Mutex<Option<WorkerSide>>,
+    /// Whether the session may hold jobs that the worker never received.
     answer_lost: AtomicBool,
-    /// Held while a fan-out may start jobs, and while the worker puts back what it does not know.
+    /// Held while a fan-out may start jobs, and while the worker returns lost claims.
     order: Arc<tokio::sync::Mutex<()>>,
 }
 
-/// The worker's side.
+/// The worker that currently accepts jobs.
 #[derive(Debug)]
-struct Desk {
+struct WorkerSide {
     session: Uuid,
     queues: Vec<OpenQueue>,
     jobs: mpsc::UnboundedSender<Vec<Claimed>>,
 }
 
 impl Handover {
-    /// The worker of `session` takes jobs from now on; they come out of the returned receiver.
+    /// Registers the worker of `session`. Jobs arrive on the returned receiver.
     pub(crate) fn open(
         &self,
         session: Uuid,
         queues: Vec<OpenQueue>,
     ) -> mpsc::UnboundedReceiver<Vec<Claimed>> {
         let (jobs, handed) = mpsc::unbounded_channel();
-        *self.desk() = Some(Desk { session, queues, jobs });
+        *self.worker() = Some(WorkerSide { session, queues, jobs });
         handed
     }
 
-    /// The worker of `session` takes no more.
+    /// Unregisters the worker of `session`.
     pub(crate) fn close(&self, session: Uuid) {
-        let mut desk = self.desk();
-        if desk.as_ref().is_some_and(|desk| desk.session == session) {
-            *desk = None;
+        let mut worker = self.worker();
+        if worker.as_ref().is_some_and(|worker| worker.session == session) {
+            *worker = None;
         }
     }
 
-    /// The session of the worker that takes jobs at the moment.
+    /// The session of the registered worker.
     pub(crate) fn session(&self) -> Option<Uuid> {
-        self.desk().as_ref().map(|desk| desk.session)
+        self.worker().as_ref().map(|worker| worker.session)
     }
 
-    /// Takes room for a fan-out, if the worker waits for jobs.
+    /// Reserves slots for a fan-out, if the worker is waiting for jobs.
     pub(crate) fn offer(self: &Arc<Self>) -> Option<Offer> {
-        let desk = self.desk();
-        let desk = desk.as_ref()?;
+        let worker = self.worker();
+        let worker = worker.as_ref()?;
         let order = Arc::clone(&self.order).try_lock_owned().ok()?;
-        let waiting = desk.queues.iter().filter(|(room, _)| room.is_drained());
+        let waiting = worker.queues.iter().filter(|(capacity, _)| capacity.is_drained());
         let taken: Vec<Taken> = waiting
-            .map(|(room, subscriptions)| Taken {
-                places: room.take_half(START_MAX),
-                room: Arc::clone(room),
+            .map(|(capacity, subscriptions)| Taken {
+                slots: capacity.take_half(START_MAX),
+                capacity: Arc::clone(capacity),
                 subscriptions: subscriptions.clone(),
             })
-            .filter(|taken| taken.places > 0)
+            .filter(|taken| taken.slots > 0)
             .collect();
-        // The limit is one for all queues, so each must have room for it.
-        let most = taken.iter().map(|taken| taken.places).min()?;
+        // The statement takes a single limit, which must fit every queue.
+        let most = taken.iter().map(|taken| taken.slots).min()?;
         Some(Offer {
-            session: desk.session,
+            session: worker.session,
             most: i64::try_from(most).unwrap_or(0),
             subscriptions: taken.iter().flat_map(|taken| taken.subscriptions.clone()).collect(),
             taken,
-            jobs: desk.jobs.clone(),
+            jobs: worker.jobs.clone(),
             handover: Arc::clone(self),
             is_answered: false,
             _order: order,
         })
     }
 
-    /// Whether jobs may run that the worker does not know of; asked once.
+    /// Returns and clears the flag that a fan-out's response was lost.
     pub(crate) fn answer_was_lost(&self) -> bool {
         self.answer_lost.swap(false, Ordering::AcqRel)
     }
 
-    /// While this is held, no fan-out starts jobs; `None` while one does.
+    /// Keeps fan-outs from starting jobs while the guard lives. `None` if an offer is outstanding.
     pub(crate) fn try_hold(&self) -> Option<OwnedMutexGuard<()>> {
         Arc::clone(&self.order).try_lock_owned().ok()
     }
 
-    fn desk(&self) -> std::sync::MutexGuard<'_, Option<Desk>> {
-        self.desk.lock().unwrap_or_else(PoisonError::into_inner)
+    fn worker(&self) -> std::sync::MutexGuard<'_, Option<WorkerSide>> {
+        self.worker.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// Room that was taken in one queue.
+/// Slots reserved in one queue.
 #[derive(Debug)]
 struct Taken {
-    room: Arc<Room>,
+    capacity: Arc<Capacity>,
     subscriptions: Vec<i32>,
-    places: usize,
+    slots: usize,
 }
 
-/// Room for jobs that a fan-out may start. Dropped without an answer, it tells the worker that jobs
-/// may run that nobody knows of.
+/// Slots for the jobs that a fan-out may start. Dropping the offer without calling
+/// [`Offer::hand_over`] tells the worker that the response was lost.
 #[derive(Debug)]
 pub(crate) struct Offer {
     pub(crate) session: Uuid,
-    /// Most jobs that may be started, of `subscriptions` alone.
+    /// The maximum number of jobs to start, all from `subscriptions`.
     pub(crate) most: i64,
     pub(crate) subscriptions: Vec<i32>,
     taken: Vec<Taken>,
@@ -136,22 +135,22 @@ pub(crate) struct Offer {
 }
 
 impl Offer {
-    /// Whether one event finds room, whichever of the subscriptions want it.
-    pub(crate) fn has_room_for_an_event(&self) -> bool {
+    /// Whether there are enough slots for an event that matches every subscription.
+    pub(crate) fn has_capacity_for_an_event(&self) -> bool {
         usize::try_from(self.most).is_ok_and(|most| most >= self.subscriptions.len())
     }
 
-    /// Hands over what was started, which may be nothing.
+    /// Passes the started jobs, if any, to the worker and releases the unused slots.
     pub(crate) fn hand_over(mut self, started: Vec<Claimed>) {
         self.is_answered = true;
         for taken in &mut self.taken {
             let is_here = |job: &&Claimed| taken.subscriptions.contains(&job.subscription_id);
-            let unused = taken.places.saturating_sub(started.iter().filter(is_here).count());
-            taken.room.give_back(unused);
-            taken.places = 0;
+            let unused = taken.slots.saturating_sub(started.iter().filter(is_here).count());
+            taken.capacity.release(unused);
+            taken.slots = 0;
         }
         if !started.is_empty() {
-            // A worker that is gone has a session that ends, and its jobs are rescued.
+            // If the worker is gone, its session ends and the jobs are rescued.
             let _ = self.jobs.send(started);
         }
     }
@@ -160,7 +159,7 @@ impl Offer {
 impl Drop for Offer {
     fn drop(&mut self) {
         for taken in &self.taken {
-            taken.room.give_back(taken.places);
+            taken.capacity.release(taken.slots);
         }
         if !self.is_answered {
             self.handover.answer_lost.store(true, Ordering::Release);
@@ -172,10 +171,10 @@ impl Drop for Offer {
 mod tests {
     use super::*;
 
-    fn drained(limit: usize) -> Arc<Room> {
-        let room = Arc::new(Room::new(limit, Arc::default()));
-        room.set_drained(true);
-        room
+    fn drained(limit: usize) -> Arc<Capacity> {
+        let capacity = Arc::new(Capacity::new(limit, Arc::default()));
+        capacity.set_drained(true);
+        capacity
     }
 
     #[test]
@@ -183,7 +182,7 @@ mod tests {
         let handover = Arc::new(Handover::default());
         assert!(handover.offer().is_none(), "no worker takes jobs");
         let (wide, narrow, busy) =
-            (drained(100), drained(7), Arc::new(Room::new(9, Arc::default())));
+            (drained(100), drained(7), Arc::new(Capacity::new(9, Arc::default())));
         let queues =
             vec![(Arc::clone(&wide), vec![1, 2]), (Arc::clone(&narrow), vec![3]), (busy, vec![4])];
         let session = Uuid::from_u128(7);
@@ -192,21 +191,21 @@ mod tests {
         assert_eq!((offer.most, offer.subscriptions.clone()), (3, vec![1, 2, 3]));
         assert!(handover.offer().is_none(), "one at a time");
         assert_eq!((wide.take(200), narrow.take(200)), (50, 4), "claims have the other half");
-        wide.give_back(50);
-        narrow.give_back(4);
+        wide.release(50);
+        narrow.release(4);
         offer.hand_over(Vec::new());
         assert_eq!((wide.take(200), narrow.take(200)), (100, 7));
-        assert!(handover.offer().is_none(), "nothing has room");
+        assert!(handover.offer().is_none(), "no slot is free");
         assert!(!handover.answer_was_lost());
-        wide.give_back(100);
-        narrow.give_back(7);
+        wide.release(100);
+        narrow.release(7);
         handover.close(Uuid::from_u128(8));
         drop(handover.offer().expect("another session's end closes nothing"));
         assert!(handover.answer_was_lost(), "dropped without an answer");
         assert!(!handover.answer_was_lost());
         assert_eq!((wide.take(200), narrow.take(200)), (100, 7));
         handover.close(session);
-        narrow.give_back(7);
+        narrow.release(7);
         assert!(handover.offer().is_none());
     }
 }

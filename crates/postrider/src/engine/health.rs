@@ -1,6 +1,4 @@
-//! How the loops of an engine are doing: which of them cannot do its work at the moment, and why.
-//!
-//! How it fails: it does not. Invariant: a loop that failed is in trouble until it succeeds.
+//! The health of the engine's loops. A loop is failing from its first error to its next success.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,7 +7,7 @@ use std::time::{Instant, SystemTime};
 
 use crate::{Error, ErrorKind};
 
-/// A part of the engine that works by itself.
+/// An independently running part of the engine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum Part {
@@ -17,19 +15,20 @@ pub enum Part {
     Relay,
     /// Claims jobs for the handlers of this process.
     Claims,
-    /// Writes the outcomes of handlers down.
+    /// Writes the outcomes of attempts.
     Settles,
-    /// Renews the lease of this process. Without it nothing starts, and others may have its jobs.
+    /// Renews this process's lease. Once it expires, no job starts and other processes may take
+    /// over.
     Lease,
-    /// Takes jobs of dead processes back.
+    /// Recovers the jobs of dead processes.
     Rescue,
-    /// Makes partitions and drops what is over its retention.
+    /// Creates partitions and drops data that is past its retention.
     Housekeeping,
     /// Takes samples and raises alerts.
     Alerts,
     /// Turns events into deliveries to endpoints.
     Endpoints,
-    /// Hears of new events. Without it they are found by looking.
+    /// Receives notifications. While the listener is down, events are found by polling.
     Listener,
 }
 
@@ -39,7 +38,7 @@ impl Part {
         Self::ALL.into_iter().chain([Self::Endpoints])
     }
 
-    /// The parts but for [`Part::Endpoints`]; see [`Part::all`].
+    /// Every part except [`Part::Endpoints`]; see [`Part::all`].
     pub const ALL: [Self; 8] = [
         Self::Relay,
         Self::Claims,
@@ -75,26 +74,26 @@ impl fmt::Display for Part {
     }
 }
 
-/// A part that cannot do its work at the moment. It goes on trying.
+/// A part that is currently failing. The part keeps retrying.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Trouble {
-    /// Which part it is.
+    /// The failing part.
     pub part: Part,
-    /// Since when it has failed without a success, by the clock of this process.
+    /// When the failures began, by this process's clock.
     pub since: SystemTime,
-    /// What went wrong last.
+    /// The most recent error.
     pub error: String,
 }
 
-/// How an engine is doing, from [`crate::Observer::health`].
+/// The health of an engine, from [`crate::Observer::health`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Health {
-    /// The parts that cannot do their work at the moment; empty when all is well.
+    /// The failing parts; empty if the engine is healthy.
     pub troubles: Vec<Trouble>,
 }
 
 impl Health {
-    /// Whether every part does its work.
+    /// Whether every part is working.
     ///
     /// ```
     /// assert!(postrider::Health::default().is_well());
@@ -104,71 +103,71 @@ impl Health {
         self.troubles.is_empty()
     }
 
-    /// Whether a part cannot do its work at the moment.
+    /// Whether `part` is currently failing.
     #[must_use]
     pub fn is_in_trouble(&self, part: Part) -> bool {
         self.troubles.iter().any(|trouble| trouble.part == part)
     }
 }
 
-/// What the loops of one engine say about themselves.
+/// The registry in which the engine's loops report their status.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Vitals(Arc<Mutex<Known>>);
+pub(crate) struct HealthRegistry(Arc<Mutex<State>>);
 
 #[derive(Debug, Default)]
-struct Known {
+struct State {
     troubles: BTreeMap<Part, Trouble>,
-    /// When the database could not be reached last.
+    /// When the database was last unreachable.
     away_at: Option<Instant>,
 }
 
-impl Vitals {
-    /// Takes note of how a part fared.
+impl HealthRegistry {
+    /// Records a part's success or failure.
     pub(crate) fn note<T>(&self, part: Part, outcome: &Result<T, Error>) {
         match outcome {
-            Ok(_) => self.well(part),
+            Ok(_) => self.set_ok(part),
             Err(error) => self.failed(part, error),
         }
     }
 
-    /// The part could not do its work because of this.
+    /// Records a failure, and whether it indicates a database outage.
     pub(crate) fn failed(&self, part: Part, error: &Error) {
         if error.kind() == ErrorKind::Unreachable {
-            let mut known = self.lock();
-            // Others may have a line of their own, which can be down for days.
+            let mut state = self.lock();
+            // Other parts may use a separate connection that stays down for days.
             let is_for_work = matches!(part, Part::Claims | Part::Settles | Part::Lease);
-            if is_for_work || !known.troubles.contains_key(&part) {
-                known.away_at = Some(Instant::now());
+            if is_for_work || !state.troubles.contains_key(&part) {
+                state.away_at = Some(Instant::now());
             }
         }
-        self.ill(part, super::chain(error));
+        self.set_failing(part, super::chain(error));
     }
 
-    /// Whether the database could not be reached at some time since then.
+    /// Whether the database was unreachable at any time since `moment`.
     pub(crate) fn was_away_since(&self, moment: Instant) -> bool {
         self.lock().away_at.is_some_and(|away_at| away_at >= moment)
     }
 
-    /// The part did its work.
-    pub(crate) fn well(&self, part: Part) {
+    /// Marks a part as working.
+    pub(crate) fn set_ok(&self, part: Part) {
         if self.lock().troubles.remove(&part).is_some() {
-            tracing::info!(part = part.as_str(), "at work again");
+            tracing::info!(part = part.as_str(), "working again");
         }
     }
 
-    /// The part could not do its work.
-    pub(crate) fn ill(&self, part: Part, error: String) {
+    /// Marks a part as failing.
+    pub(crate) fn set_failing(&self, part: Part, error: String) {
         let troubles = &mut self.lock().troubles;
-        let since = troubles.get(&part).map_or_else(SystemTime::now, |known| known.since);
+        let since = troubles.get(&part).map_or_else(SystemTime::now, |state| state.since);
         troubles.insert(part, Trouble { part, since, error });
     }
 
-    pub(crate) fn look(&self) -> Health {
+    pub(crate) fn snapshot(&self) -> Health {
         Health { troubles: self.lock().troubles.values().cloned().collect() }
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, Known> {
-        // A map of texts is whole whoever panicked beside it.
+    fn lock(&self) -> std::sync::MutexGuard<'_, State> {
+        // A panic cannot leave the map inconsistent.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -179,30 +178,30 @@ mod tests {
 
     #[test]
     fn trouble_lasts_from_the_first_failure_to_the_next_success_and_tells_the_last_error() {
-        let vitals = Vitals::default();
-        assert!(vitals.look().is_well());
-        vitals.ill(Part::Relay, "one".into());
-        let first = vitals.look().troubles;
-        vitals.ill(Part::Relay, "two".into());
-        let second = vitals.look();
+        let health = HealthRegistry::default();
+        assert!(health.snapshot().is_well());
+        health.set_failing(Part::Relay, "one".into());
+        let first = health.snapshot().troubles;
+        health.set_failing(Part::Relay, "two".into());
+        let second = health.snapshot();
         assert_eq!((second.troubles[0].since, second.troubles.len()), (first[0].since, 1));
         assert_eq!(second.troubles[0].error, "two");
         assert!(second.is_in_trouble(Part::Relay) && !second.is_in_trouble(Part::Lease));
-        vitals.well(Part::Relay);
-        assert!(vitals.look().is_well());
+        health.set_ok(Part::Relay);
+        assert!(health.snapshot().is_well());
     }
 
     #[test]
     fn it_is_known_when_the_database_was_away() {
-        let (vitals, before) = (Vitals::default(), Instant::now());
-        vitals.failed(Part::Relay, &Error::new(ErrorKind::Database, "refused"));
-        assert!(!vitals.was_away_since(before));
+        let (health, before) = (HealthRegistry::default(), Instant::now());
+        health.failed(Part::Relay, &Error::new(ErrorKind::Database, "refused"));
+        assert!(!health.was_away_since(before));
         let gone = Error::new(ErrorKind::Unreachable, "gone");
-        vitals.failed(Part::Relay, &gone);
-        assert!(!vitals.was_away_since(before), "it has failed for long, for reasons of its own");
-        vitals.failed(Part::Claims, &gone);
-        vitals.well(Part::Claims);
-        assert!(vitals.was_away_since(before));
-        assert!(!vitals.was_away_since(Instant::now() + std::time::Duration::from_secs(1)));
+        health.failed(Part::Relay, &gone);
+        assert!(!health.was_away_since(before), "it has failed for long, for reasons of its own");
+        health.failed(Part::Claims, &gone);
+        health.set_ok(Part::Claims);
+        assert!(health.was_away_since(before));
+        assert!(!health.was_away_since(Instant::now() + std::time::Duration::from_secs(1)));
     }
 }

@@ -1,14 +1,14 @@
-//! An enqueued job as its handler gets it.
+//! The value passed to the handler of an enqueued job.
 //!
-//! How it fails: as a delivery: an error, panic or timeout ends one attempt. Invariant: what a
-//! handler writes in its own transaction together with [`Job::complete`] happens exactly once.
+//! An error, panic or timeout ends one attempt. Writes committed together with [`Job::complete`]
+//! happen exactly once.
 
 use std::sync::Arc;
 
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
 
-use super::handler::Marks;
+use super::handler::Signals;
 use crate::{Error, JobLease, Recorder, Transaction};
 
 /// One job that an application or a periodic job enqueued, with arguments of the type `A`.
@@ -18,18 +18,18 @@ pub struct Job<A> {
     pub arguments: A,
     /// The kind.
     pub kind: Arc<str>,
-    /// Its owner; empty when there is only one.
+    /// The owning tenant; empty in a single-tenant application.
     pub tenant: String,
-    /// What it is about, where that was said.
+    /// The key given when the job was enqueued, if any.
     pub key: Option<String>,
-    /// The tick of the periodic job that enqueued it, where one did.
+    /// The scheduled time, if a periodic job enqueued this job.
     pub tick_at: Option<OffsetDateTime>,
     /// The number of this attempt, 1 for the first.
     pub attempt: i32,
     /// The job and the token under which it is held.
     pub lease: JobLease,
     pub(super) recorder: Arc<Recorder>,
-    pub(super) marks: Arc<Marks>,
+    pub(super) signals: Arc<Signals>,
 }
 
 impl<A> Job<A> {
@@ -39,21 +39,21 @@ impl<A> Job<A> {
         self.lease.job_id
     }
 
-    /// Ready when this attempt is to end early; see [`crate::Delivery::stop_requested`].
+    /// Resolves when the attempt should end early; see [`crate::Delivery::stop_requested`].
     pub async fn stop_requested(&self)
     where
         A: Sync,
     {
-        self.marks.stop_requested().await;
+        self.signals.stop_requested().await;
     }
 
-    /// Settles this job inside `transaction`, in which the handler has done its work: when it
-    /// commits, both are there; when it does not, neither is. Call it last, then commit, then
-    /// return; the returned outcome no longer matters.
+    /// Settles this job inside the handler's `transaction`, so that the work and the completion
+    /// commit atomically. Call this last, then commit and return; the returned outcome no longer
+    /// matters.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Stale`] when the lease was lost meanwhile. The transaction is aborted
-    /// then and cannot commit; return the error.
+    /// [`crate::ErrorKind::Stale`] if the lease was lost. The transaction is then aborted and
+    /// cannot commit; return the error.
     ///
     /// ```no_run
     /// # async fn example(job: postrider::Job<i64>, client: &mut tokio_postgres::Client)
@@ -72,10 +72,10 @@ impl<A> Job<A> {
         self.complete_with(transaction, None).await
     }
 
-    /// As [`Job::complete`], with an output that is kept with the job.
+    /// Settles this job like [`Job::complete`] and stores `output` with the job.
     ///
     /// # Errors
-    /// As [`Job::complete`].
+    /// [`crate::ErrorKind::Stale`] if the lease was lost.
     pub async fn complete_with<T: Transaction>(
         &self,
         transaction: &mut T,
@@ -85,11 +85,11 @@ impl<A> Job<A> {
         A: Sync,
     {
         self.recorder.complete(transaction, self.lease, output).await?;
-        self.marks.complete();
+        self.signals.complete();
         Ok(())
     }
 
-    /// The same job with other arguments.
+    /// Replaces the arguments.
     pub(super) fn with<B>(self, arguments: B) -> Job<B> {
         Job {
             arguments,
@@ -100,7 +100,7 @@ impl<A> Job<A> {
             attempt: self.attempt,
             lease: self.lease,
             recorder: self.recorder,
-            marks: self.marks,
+            signals: self.signals,
         }
     }
 }

@@ -1,10 +1,12 @@
-//! The one listening connection of a process.
+//! The process's single `LISTEN` connection.
 //!
-//! How it fails: a connection that ends, or that does not answer its heartbeat in time, is
-//! replaced; meanwhile the relay does not sleep on the bell and the sweep finds what is owed.
-//! Invariants: LISTEN comes first and the catch-up look after it; the connection counts as up only
-//! once something was heard on it, since behind a pooler in transaction mode nothing ever is; it is
-//! never inside a transaction, and never kept to a server that takes no writes.
+//! Behind a pooler in transaction mode, `LISTEN` succeeds but delivers nothing. The process
+//! therefore notifies itself and treats the listener as up only when that notification arrives. The
+//! catch-up scan always follows `LISTEN`, and the connection never opens a transaction.
+//!
+//! The connection is replaced if it closes, misses a heartbeat, or leads to a read-only server,
+//! such as the old primary after a failover. Meanwhile the relay polls and does not use the wake
+//! lock.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -16,19 +18,19 @@ use tokio::time::timeout;
 use tokio_postgres::Client;
 
 use super::health::Part;
-use super::wake::{Wakes, Word};
+use super::wake::{Notification, Wakes};
 use crate::connect::{Notice, TOO_MANY_CONNECTIONS, only_text};
 use crate::store::Store;
 use crate::{Database, Error, ErrorKind};
 
-/// How often the connection is asked whether it lives, and how long it may take to answer. A
-/// half-open socket is noticed after at most the sum; a connection that ends, at once.
+/// The interval and timeout of the liveness check. A half-open socket is detected within their sum,
+/// a closed connection immediately.
 const HEARTBEAT: Duration = Duration::from_secs(5);
 const HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(5);
-/// What is said when nothing is heard.
-const UNHEARD: &str = "nothing is heard on the listening connection; polling. Is a pooler in \
-    transaction mode between, or is the notification queue of the server half full?";
-/// The waits between attempts to connect again.
+/// The warning for a listener that does not receive its own notification.
+const NO_NOTIFICATIONS: &str = "the listener receives no notifications; polling. Is it behind a \
+    pooler in transaction mode, or is the notification queue of the server half full?";
+/// The bounds of the reconnect backoff.
 const RECONNECT_MIN: Duration = Duration::from_millis(200);
 const RECONNECT_MAX: Duration = Duration::from_secs(5);
 
@@ -37,21 +39,21 @@ pub(crate) async fn run(
     database: Database,
     store: Store,
     wakes: Arc<Wakes>,
-    on_duty: Arc<AtomicBool>,
+    is_leader: Arc<AtomicBool>,
     mut stop: watch::Receiver<bool>,
 ) {
     let mut wait = RECONNECT_MIN;
     while !*stop.borrow() {
         let ended = tokio::select! {
-            ended = listen(&database, &store, &wakes, &on_duty, &mut wait) => ended,
+            ended = listen(&database, &store, &wakes, &is_leader, &mut wait) => ended,
             _ = stop.wait_for(|stop| *stop) => break,
         };
         wakes.set_listening(false);
         if let Err(error) = ended {
             tracing::warn!(%error, "the listening connection is down; polling until it is back");
-            wakes.vitals.failed(Part::Listener, &error);
+            wakes.health.failed(Part::Listener, &error);
             if error.sqlstate() == Some(TOO_MANY_CONNECTIONS) {
-                // The pool may have them all.
+                // Our own pool may be holding all available connections.
                 store.close_idle();
                 wait = RECONNECT_MIN;
             }
@@ -64,17 +66,18 @@ pub(crate) async fn run(
     wakes.set_listening(false);
 }
 
-/// One connection from LISTEN to its end.
+/// Listens on one connection until that connection fails.
 async fn listen(
     database: &Database,
     store: &Store,
     wakes: &Arc<Wakes>,
-    on_duty: &Arc<AtomicBool>,
+    is_leader: &Arc<AtomicBool>,
     wait: &mut Duration,
 ) -> Result<(), Error> {
-    let (told, duty) = (Arc::clone(wakes), Arc::clone(on_duty));
+    let (shared_wakes, leader) = (Arc::clone(wakes), Arc::clone(is_leader));
     let database = database.clone().with_purpose("listen");
-    let connect = database.connect_with(move |notice: Notice| hear(&notice, &told, &duty));
+    let connect = database
+        .connect_with(move |notice: Notice| on_notification(&notice, &shared_wakes, &leader));
     let (client, driver) = connect.await?;
     let mut driver = tokio::spawn(driver);
     let listen = store
@@ -88,12 +91,12 @@ async fn listen(
     };
     answered(&driver, set_up).await?;
     *wait = RECONNECT_MIN;
-    // What was said before LISTEN took hold was not heard: look at everything once.
+    // Notifications sent before LISTEN took effect are lost, so wake every loop once.
     wakes.everything();
     loop {
         if !wakes.is_listening() {
-            // Heard by ourselves, it says that whatever is said will be.
-            store.ring("hello").await?;
+            // Receiving this proves that notifications get through.
+            store.notify("hello").await?;
         }
         tokio::select! {
             () = tokio::time::sleep(HEARTBEAT) => {}
@@ -103,14 +106,14 @@ async fn listen(
         }
         answered(&driver, takes_writes(&client)).await?;
         if !wakes.is_listening() {
-            tracing::warn!("{UNHEARD}");
-            wakes.vitals.ill(Part::Listener, UNHEARD.to_owned());
+            tracing::warn!("{NO_NOTIFICATIONS}");
+            wakes.health.set_failing(Part::Listener, NO_NOTIFICATIONS.to_owned());
         }
     }
 }
 
-/// Asks whether the connection lives, and refuses a server that takes no writes: what is recorded
-/// elsewhere is not told there.
+/// Checks that the connection is alive and the server is writable. A read-only server does not
+/// deliver the primary's notifications.
 async fn takes_writes(client: &Client) -> Result<(), Error> {
     let read_only = only_text(client, include_str!("../../sql/session/heartbeat.sql")).await?;
     if read_only.as_deref() == Some("on") {
@@ -120,7 +123,7 @@ async fn takes_writes(client: &Client) -> Result<(), Error> {
     Ok(())
 }
 
-/// Waits for an answer as long as one may take, then gives the connection up.
+/// Awaits a response, and closes the connection on timeout.
 async fn answered(
     driver: &JoinHandle<()>,
     answer: impl Future<Output = Result<(), Error>>,
@@ -140,29 +143,29 @@ fn silent() -> Error {
 }
 
 /// Acts on one notification.
-fn hear(notice: &Notice, wakes: &Wakes, on_duty: &AtomicBool) {
-    match Word::parse(&notice.payload) {
-        // Only the relay on duty sleeps on the bell; the others would only stand in its way.
-        Some(Word::Owed) if on_duty.load(Ordering::Acquire) => wakes.relay.notify_one(),
+fn on_notification(notice: &Notice, wakes: &Wakes, is_leader: &AtomicBool) {
+    match Notification::parse(&notice.payload) {
+        // Wake only the leader; followers would just compete with it.
+        Some(Notification::Owed) if is_leader.load(Ordering::Acquire) => wakes.relay.notify_one(),
         // The relay wakes too, so that further writers stay silent for a while.
-        Some(Word::Enqueued) => {
+        Some(Notification::Enqueued) => {
             wakes.work.notify_one();
-            if on_duty.load(Ordering::Acquire) {
+            if is_leader.load(Ordering::Acquire) {
                 wakes.relay.notify_one();
             }
         }
-        Some(Word::Due) => wakes.work.notify_one(),
-        Some(Word::Fanned) => wakes.fanned(),
-        Some(Word::Help) => wakes.relay.notify_one(),
-        Some(Word::Changed) => wakes.everything(),
-        Some(Word::Hello) => {
-            // A relay that rests without the bell may take it now.
+        Some(Notification::Due) => wakes.work.notify_one(),
+        Some(Notification::Fanned) => wakes.fanned(),
+        Some(Notification::Help) => wakes.relay.notify_one(),
+        Some(Notification::Changed) => wakes.everything(),
+        Some(Notification::Hello) => {
+            // A polling relay can now use the wake lock.
             if !wakes.is_listening() {
                 wakes.set_listening(true);
                 wakes.relay.notify_one();
             }
-            wakes.vitals.well(Part::Listener);
+            wakes.health.set_ok(Part::Listener);
         }
-        Some(Word::Owed) | None => {}
+        Some(Notification::Owed) | None => {}
     }
 }

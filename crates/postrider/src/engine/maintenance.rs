@@ -1,8 +1,7 @@
-//! What must be done now and then: rescue, partitions, retention, deleted subscriptions.
+//! Periodic maintenance: rescue, partitions, retention and cleanup of deleted subscriptions.
 //!
-//! How it fails: a step that fails is logged and tried again at its next turn; no step depends on
-//! another. Invariants: every step is safe to run in several processes at once and does a bounded
-//! amount of work; nothing here waits for a lock of a writer longer than 50 ms.
+//! Steps are independent, bounded, and safe to run in several processes at once. A failed step is
+//! logged and retried in the next round. No step waits more than 50 ms for a writer's lock.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,37 +10,37 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::contact::Contact;
-use super::health::{Part, Vitals};
+use super::connectivity::Connectivity;
+use super::health::{HealthRegistry, Part};
 use crate::Error;
 use crate::jitter::jittered;
 use crate::store::Store;
 
-/// How soon after the start jobs of dead processes are looked for.
+/// The delay before the first rescue.
 const RESCUE_FIRST: Duration = Duration::from_millis(100);
-/// How often.
+/// The interval between rescues.
 const RESCUE_EVERY: Duration = Duration::from_secs(2);
-/// How often partitions and retention are looked after.
+/// The interval between rounds of housekeeping.
 const HOUSEKEEPING_EVERY: Duration = Duration::from_secs(300);
-/// How soon after the start: a process that comes and goes has better things to do.
+/// The delay before the first round, which spares short-lived processes the work.
 const HOUSEKEEPING_FIRST: Duration = Duration::from_secs(2);
-/// How soon when there is more to do, or a step failed.
+/// The delay after a round that failed or left work undone.
 const HOUSEKEEPING_AGAIN: Duration = Duration::from_secs(10);
-/// Which sessions are looked at each time; all are only now and then.
+/// Every rescue covers the sessions that ended within this time; older ones only occasionally.
 const ENDED_LATELY: Duration = Duration::from_secs(120);
 /// Longer than any session is remembered.
 const EVER: Duration = Duration::from_secs(365 * 24 * 60 * 60);
-/// Most leases that one rescue statement looks at.
+/// The maximum number of leases per rescue statement.
 const RESCUE_LEASES_MAX: i32 = 50;
 
-/// Rescues until `stop` turns true. Apart from housekeeping, which may take its time.
+/// Rescues jobs until `stop` turns true. Runs separately because housekeeping can be slow.
 pub(crate) async fn run_rescue(
     store: Store,
-    contact: Arc<Contact>,
-    vitals: Vitals,
+    connectivity: Arc<Connectivity>,
+    health: HealthRegistry,
     mut stop: watch::Receiver<bool>,
 ) {
-    // One loop after another: those that begin together take a connection each.
+    // Staggered, because loops that start together would each open a connection.
     tokio::time::sleep(RESCUE_FIRST).await;
     let mut all_at = Instant::now();
     while !*stop.borrow() {
@@ -49,10 +48,10 @@ pub(crate) async fn run_rescue(
         if is_for_all {
             all_at = Instant::now() + ENDED_LATELY / 2;
         }
-        let rescued = rescue(&store, &contact, is_for_all).await;
-        vitals.note(Part::Rescue, &rescued);
+        let rescued = rescue(&store, &connectivity, is_for_all).await;
+        health.note(Part::Rescue, &rescued);
         if let Err(error) = rescued {
-            tracing::warn!(%error, "jobs of dead processes could not be looked for");
+            tracing::warn!(%error, "could not rescue the jobs of dead processes");
         }
         tokio::select! {
             () = tokio::time::sleep(jittered(RESCUE_EVERY)) => {}
@@ -61,11 +60,10 @@ pub(crate) async fn run_rescue(
     }
 }
 
-/// Keeps house until `stop` turns true; a step under way is dropped then, and its transaction with
-/// it.
+/// Runs housekeeping until `stop` turns true, which rolls back the step in progress.
 pub(crate) async fn run_housekeeping(
     store: Store,
-    vitals: Vitals,
+    health: HealthRegistry,
     mut stop: watch::Receiver<bool>,
 ) {
     let mut wait = HOUSEKEEPING_FIRST;
@@ -73,11 +71,11 @@ pub(crate) async fn run_housekeeping(
         let turn = async {
             tokio::time::sleep(jittered(wait)).await;
             let kept = store.housekeeping().await;
-            vitals.note(Part::Housekeeping, &kept);
+            health.note(Part::Housekeeping, &kept);
             let is_done = matches!(kept, Ok(true));
             wait = if is_done { HOUSEKEEPING_EVERY } else { HOUSEKEEPING_AGAIN };
             if let Err(error) = kept {
-                tracing::debug!(%error, "housekeeping did not finish; it is tried again");
+                tracing::debug!(%error, "housekeeping did not finish; will retry");
             }
         };
         tokio::select! {
@@ -87,23 +85,26 @@ pub(crate) async fn run_housekeeping(
     }
 }
 
-/// Ends sessions that were silent for a whole lease while this process reached the database, and
-/// takes their jobs back; those of sessions that ended earlier, too, when it is `for_all`. Returns
-/// how many jobs were freed.
-pub(crate) async fn rescue(store: &Store, contact: &Contact, for_all: bool) -> Result<i64, Error> {
-    let buried = match contact.unbroken() {
-        Some(unbroken) => store.bury_sessions(&unbroken).await?,
+/// Expires sessions that missed heartbeats for a whole lease while this process was connected, and
+/// rescues their jobs. `for_all` includes sessions that ended long ago. Returns the number of jobs.
+pub(crate) async fn rescue(
+    store: &Store,
+    connectivity: &Connectivity,
+    for_all: bool,
+) -> Result<i64, Error> {
+    let expired = match connectivity.connected() {
+        Some(connected) => store.expire_sessions(&connected).await?,
         None => Vec::new(),
     };
-    for (_, name) in &buried {
+    for (_, name) in &expired {
         tracing::warn!(name, "a process died or hangs; its jobs are taken back");
     }
-    // First, since what it has left open may have locked its jobs and lanes.
-    let lost: Vec<Uuid> = buried.iter().map(|(id, _)| *id).collect();
+    // Terminate their connections first: open transactions may hold locks on jobs and lanes.
+    let lost: Vec<Uuid> = expired.iter().map(|(id, _)| *id).collect();
     match store.end_silent(&lost).await {
         Ok(0) => {}
-        Ok(connections) => tracing::warn!(connections, "ended what silent processes left open"),
-        Err(error) => tracing::warn!(%error, "what silent processes left open may hold locks"),
+        Ok(connections) => tracing::warn!(connections, "terminated unresponsive connections"),
+        Err(error) => tracing::warn!(%error, "could not terminate unresponsive connections"),
     }
     let (lately, mut rescued) = (if for_all { EVER } else { ENDED_LATELY }, 0);
     loop {
@@ -113,7 +114,7 @@ pub(crate) async fn rescue(store: &Store, contact: &Contact, for_all: bool) -> R
             break;
         }
     }
-    if !buried.is_empty() {
+    if !expired.is_empty() {
         store.narrow_globs().await?;
     }
     if rescued > 0 {

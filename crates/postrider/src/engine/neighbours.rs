@@ -1,11 +1,11 @@
-//! Whether the other relays on this host are alive.
+//! Checks whether the other relays on this host are alive.
 //!
-//! A supervisor may restart a process within a second of its death, long before its session misses
-//! a renewal. What killed it may be an event that is next in line, so the relay that starts wants
-//! to know. A session is named after its host and process id; a process that is gone gives it away.
+//! A supervisor may restart a process long before the old session misses a heartbeat. The new relay
+//! needs to know about the crash, because the next owed event may have caused it. Session names
+//! contain the host and process id, so the operating system can be asked.
 //!
-//! How it fails: where it cannot tell, the answer is that it may have died, which costs one careful
-//! batch. Invariant: a relay of this very process is never taken for dead while it runs.
+//! In doubt, a neighbour is presumed dead, which only costs one batch of event-by-event fan-out. A
+//! running relay of this same process is never presumed dead.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -14,7 +14,7 @@ use uuid::Uuid;
 /// The sessions of the engines in this process.
 static OURS: Mutex<Vec<Uuid>> = Mutex::new(Vec::new());
 
-/// Marks a session as one of this process for as long as it is kept.
+/// Registers a session as belonging to this process until dropped.
 #[derive(Debug)]
 pub(crate) struct Presence(Uuid);
 
@@ -37,8 +37,8 @@ pub(crate) fn may_have_died(neighbours: &[(Uuid, String)]) -> bool {
     neighbours.iter().any(|(session, name)| !ours.contains(session) && !is_running(name))
 }
 
-/// Whether the process that a session is named after runs. A process id that was used again, as the
-/// first one of a container is, is our own: then the former owner is gone.
+/// Whether the process in a session's name is running. If the id is our own, it was reused (as PID
+/// 1 is in a container) and its previous owner is gone.
 fn is_running(name: &str) -> bool {
     let Some(id) = name.split_once(':').and_then(|(_, id)| id.parse::<u32>().ok()) else {
         return false;
@@ -46,10 +46,10 @@ fn is_running(name: &str) -> bool {
     id != std::process::id() && !is_gone(id)
 }
 
-/// Whether there is no such process any more, or only its exit code that nobody has asked for yet.
+/// Whether the process has exited, even if it remains as a zombie.
 fn is_gone(id: u32) -> bool {
     let Ok(stat) = std::fs::read_to_string(format!("/proc/{id}/stat")) else { return true };
-    // The state follows the name of the program, which is in parentheses and may hold some itself.
+    // The state follows the parenthesized program name, which may itself contain parentheses.
     let state = stat.rsplit(')').next().unwrap_or_default().trim_start();
     state.starts_with(['Z', 'X'])
 }
@@ -64,7 +64,7 @@ mod tests {
 
     #[test]
     fn a_process_that_is_gone_may_have_died_and_one_that_runs_has_not() {
-        // The largest process id that Linux gives out is smaller.
+        // Above the largest process id on Linux.
         assert!(may_have_died(&neighbour("here:4194305")));
         assert_eq!(may_have_died(&neighbour("here:1")), !cfg!(target_os = "linux"));
     }

@@ -1,8 +1,9 @@
-//! The loop that enqueues the jobs of periodic jobs. It runs beside each relay.
+//! The loop that enqueues periodic jobs. Every process with a relay runs it.
 //!
-//! How it fails: a look that fails is taken again a second later; a schedule that cannot be read
-//! keeps no other from its turn. Invariants: due times are judged by the database's clock; a tick
-//! gets one job across all processes, because the database refuses the second.
+//! A schedule's row holds its next tick. The process that finds the tick due, by the database's
+//! clock, computes the following tick and stores it together with the job in one statement. The
+//! database rejects a second job for the same tick. A failed check is retried a second later, and
+//! an unparsable schedule does not block the others.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,28 +16,28 @@ use crate::jitter::jittered;
 use crate::periodic::schedule::Schedule;
 use crate::store::{DuePeriodic, Fired, Store};
 
-/// How soon after the start due schedules are looked for.
-const LOOK_FIRST: Duration = Duration::from_millis(200);
-/// How often due schedules are looked for: how late a tick may get its job.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// The delay before the first check.
+const CHECK_FIRST: Duration = Duration::from_millis(200);
+/// The check interval, which bounds how late a tick's job is enqueued.
+const CHECK_EVERY: Duration = Duration::from_secs(1);
 
-/// Looks until `stop` turns true.
+/// Checks periodically until `stop` turns true.
 pub(crate) async fn run(store: Store, wakes: Arc<Wakes>, mut stop: watch::Receiver<bool>) {
-    // After the rescue: loops that begin together take a connection each.
-    tokio::time::sleep(LOOK_FIRST).await;
+    // Staggered after the rescue, because loops that start together would each open a connection.
+    tokio::time::sleep(CHECK_FIRST).await;
     while !*stop.borrow() {
-        if let Err(error) = look(&store, &wakes).await {
-            tracing::warn!(error = &error as &dyn std::error::Error, "a look for ticks failed");
+        if let Err(error) = check(&store, &wakes).await {
+            tracing::warn!(error = &error as &dyn std::error::Error, "checking schedules failed");
         }
         tokio::select! {
-            () = tokio::time::sleep(jittered(LOOK_EVERY)) => {}
+            () = tokio::time::sleep(jittered(CHECK_EVERY)) => {}
             _ = stop.wait_for(|stop| *stop) => {}
         }
     }
 }
 
 /// Fires every schedule that is due, and keeps the results of earlier jobs.
-pub(crate) async fn look(store: &Store, wakes: &Wakes) -> Result<(), Error> {
+pub(crate) async fn check(store: &Store, wakes: &Wakes) -> Result<(), Error> {
     store.note_periodic().await?;
     let mut fired = false;
     for due in store.due_periodic().await? {
@@ -44,7 +45,7 @@ pub(crate) async fn look(store: &Store, wakes: &Wakes) -> Result<(), Error> {
     }
     if fired {
         wakes.work.notify_one();
-        store.ring("due").await?;
+        store.notify("due").await?;
     }
     Ok(())
 }
@@ -57,14 +58,14 @@ async fn fire(store: &Store, due: &DuePeriodic) -> Result<Fired, Error> {
     let plan = match read {
         Ok(plan) => plan,
         Err(error) => {
-            // Another version of the program, which could read it, may serve it.
+            // Another version of the program may be able to parse and fire the schedule.
             tracing::warn!(name = due.name, %error, "the schedule cannot be read");
             return Ok(Fired::Taken);
         }
     };
     let fired = store.fire_periodic(due, &plan).await?;
     if fired == Fired::NoKind {
-        tracing::warn!(name = due.name, "the kind of a periodic job is deleted; its ticks pass");
+        tracing::warn!(name = due.name, "the kind of a periodic job is deleted; skipping ticks");
     }
     Ok(fired)
 }

@@ -1,14 +1,15 @@
-//! The relay: the loop that claims owed events and turns each into jobs.
+//! The relay: the loop that claims owed events and turns them into jobs.
 //!
-//! How it fails: a pass that fails is tried again after 2 s, doubling to 60 s; then row by row, so
-//! that one bad event holds up no other ([`recovery`]). Invariants: what is owed is found by
-//! looking at owed rows, never by a cursor; the bounds in [`floor`] only save time, and whatever
-//! they say, the whole table is read now and then; the relay sleeps only after a full look that
-//! found nothing.
+//! Work is found by scanning owed rows, never by a cursor. The bounds in [`watermark`] only save
+//! time: the whole table is still read periodically, and the relay sleeps only after a full scan
+//! that found nothing.
+//!
+//! A failed pass is retried after 2 s, doubling up to 60 s. The retry goes event by event, so that
+//! one bad event blocks no others ([`recovery`]).
 
-mod floor;
 mod recovery;
 mod single;
+mod watermark;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -18,55 +19,54 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use self::floor::{Claim, Floor};
 use self::recovery::Cause;
-use super::bell::Bell;
+use self::watermark::{Claim, Watermark};
 use super::handover::Offer;
 use super::health::Part;
 use super::neighbours;
 use super::wake::Wakes;
+use super::wake_lock::WakeLock;
 use crate::jitter::jittered;
 use crate::store::{Claimed, Fanned, Store};
 use crate::{Database, Error, EventType};
 
-/// How long the relay stays awake after the last event before it tries to sleep: going to sleep
-/// makes writers ring, which costs them more than a few looks cost the relay.
+/// How long the relay stays awake after the last event. Sleeping makes writers notify, which costs
+/// them more than a few extra scans cost the relay.
 const LINGER: Duration = Duration::from_millis(10);
-/// How long after the start of a pass that found some events, though less than a batch, the next
-/// one starts at the soonest. A pass costs the server nearly the same for one event as for ten, and
-/// what it takes the writers lack. An event that finds the relay asleep or at rest is not kept.
+/// The minimum interval between passes after a partial batch. A pass costs the server nearly as
+/// much for one event as for ten, at the writers' expense. An idle relay still reacts immediately.
 const PACE_MIN: Duration = Duration::from_millis(10);
-/// The same on a busy server, where a pass takes long: four times as long as it took, at most this.
+/// On a busy server the interval grows to four times the duration of a pass, up to this limit.
 const PACE_MAX: Duration = Duration::from_millis(40);
-/// The same for a relay that is off duty and was not asked for help: what is owed is found by the
-/// one on duty, and a look beside it costs the writers as much as one of its own.
-const PACE_OFF_DUTY: Duration = Duration::from_millis(200);
-/// How long it waits before it asks for the bell again while a silent writer is open.
-const BELL_AGAIN: Duration = Duration::from_millis(50);
-/// How often the relay on duty asks the others for help, at most.
+/// The interval for a follower that was not asked for help. The leader finds the events anyway, and
+/// a follower's scans cost the writers just as much.
+const PACE_FOLLOWER: Duration = Duration::from_millis(200);
+/// The delay before retrying the wake lock while a silent writer's transaction is open.
+const WAKE_LOCK_AGAIN: Duration = Duration::from_millis(50);
+/// The minimum interval between requests for help from other relays.
 const HELP_EVERY: Duration = Duration::from_millis(50);
-/// How long the relay fans out without a pause before it looks after failed events and the stop.
-const LOOK_MAX: Duration = Duration::from_secs(1);
-/// For how many batches after one for a subscription that filters, coalesces or has lanes another
-/// is expected: the fan-out that looks for them costs a quarter more, one that meets them
-/// unprepared is undone.
+/// How long the relay fans out continuously before it attends to failed events.
+const SCAN_MAX: Duration = Duration::from_secs(1);
+/// A subscription is *special* if it filters, coalesces or has lanes. After meeting one, the relay
+/// uses the special fan-out for this many batches. That statement costs a quarter more, but the
+/// plain statement has to roll back when it meets such a subscription.
 const SPECIAL_FOR: u32 = 20;
-/// The waits after failed passes.
+/// The bounds of the backoff after a failed pass.
 const BACKOFF_MIN: Duration = Duration::from_secs(2);
 const BACKOFF_MAX: Duration = Duration::from_secs(60);
 
-/// How the relay is set up.
+/// The relay's settings.
 #[derive(Debug, Clone)]
 pub(crate) struct RelayConfig {
-    /// Most events of one fan-out transaction.
+    /// The maximum number of events per fan-out transaction.
     pub(crate) batch_max: i32,
-    /// How often a relay that sleeps looks without being woken.
+    /// How often a sleeping relay scans without being notified.
     pub(crate) sweep: Duration,
-    /// Whether it may listen and lock; otherwise it only sweeps.
+    /// Whether `LISTEN` and session locks are available; otherwise the relay only polls.
     pub(crate) uses_sessions: bool,
     /// How often the fan-out of one event is tried before it is poisoned.
     pub(crate) attempts_max: i32,
-    /// The wait after the first failed attempt of one event; doubled for each further one.
+    /// The delay after an event's first failed attempt, doubled for each further attempt.
     pub(crate) retry_wait: Duration,
 }
 
@@ -75,29 +75,28 @@ pub(crate) struct Relay {
     store: Store,
     config: RelayConfig,
     wakes: Arc<Wakes>,
-    bell: Bell,
-    floor: Floor,
-    /// How many events are still to be fanned out one by one, because a relay may have died of one.
+    wake_lock: WakeLock,
+    watermark: Watermark,
+    /// The number of events still to fan out singly, because one of them may have crashed a relay.
     suspects: i32,
-    /// Whether the bell was refused at the last try, and nothing happened since.
-    bell_refused: bool,
-    /// How events failed in the outage that goes on, until one succeeds.
+    /// Whether the last request for the wake lock failed and no event has arrived since.
+    wake_lock_refused: bool,
+    /// The error of the current outage; cleared when an event succeeds.
     outage: Option<Cause>,
-    /// Attempts to give back to events: taken in an outage, which may have stopped us from saying
-    /// so.
+    /// Events whose attempt has yet to be refunded, for example because the database is down.
     refunds: Vec<i64>,
-    /// Until when no other pass starts, if the last one found some events and less than a batch.
+    /// The earliest start of the next pass, after a partial batch.
     rests_until: Option<Instant>,
-    /// How many fan-outs succeeded since a pass failed or failures were judged: while some do, a
-    /// failure is the event's own.
+    /// Successful fan-outs since the last failed pass or round of retries. While some events
+    /// succeed, a failure is blamed on its event.
     succeeded: usize,
     last_help: Instant,
-    /// For how many more batches a subscription is expected that filters, coalesces or has lanes.
+    /// The number of batches that will still use the special fan-out.
     special_for: u32,
-    /// Whether one was ever met: events may have been set aside behind others of their key.
+    /// Whether a special subscription was ever met, so events may be waiting behind a failure.
     has_met_special: bool,
-    /// Whether an event woke it from its sleep, and nothing was fanned out since.
-    is_rung: bool,
+    /// Whether a notification woke the relay and no pass has run since.
+    was_notified: bool,
 }
 
 impl Relay {
@@ -106,18 +105,19 @@ impl Relay {
         config: RelayConfig,
         wakes: Arc<Wakes>,
         database: Database,
-        on_duty: Arc<AtomicBool>,
+        is_leader: Arc<AtomicBool>,
     ) -> Self {
-        let bell = Bell::new(database, &store.schema, Arc::clone(&store.statements), on_duty);
+        let wake_lock =
+            WakeLock::new(database, &store.schema, Arc::clone(&store.statements), is_leader);
         let last_help = Instant::now();
         Self {
             store,
             config,
             wakes,
-            bell,
-            floor: Floor::default(),
+            wake_lock,
+            watermark: Watermark::default(),
             suspects: 0,
-            bell_refused: false,
+            wake_lock_refused: false,
             outage: None,
             refunds: Vec::new(),
             rests_until: None,
@@ -125,7 +125,7 @@ impl Relay {
             last_help,
             special_for: 0,
             has_met_special: false,
-            is_rung: false,
+            was_notified: false,
         }
     }
 
@@ -142,16 +142,16 @@ impl Relay {
         }
         let mut backoff = BACKOFF_MIN;
         while !*stop.borrow() {
-            match self.look(&stop).await {
+            match self.scan(&stop).await {
                 Ok(true) => {
                     backoff = BACKOFF_MIN;
-                    self.wakes.vitals.well(Part::Relay);
+                    self.wakes.health.set_ok(Part::Relay);
                 }
                 Ok(false) => {
                     backoff = BACKOFF_MIN;
-                    self.wakes.vitals.well(Part::Relay);
+                    self.wakes.health.set_ok(Part::Relay);
                     tokio::select! {
-                        () = self.rest() => {}
+                        () = self.idle() => {}
                         _ = stop.wait_for(|stop| *stop) => {}
                     }
                 }
@@ -162,13 +162,13 @@ impl Relay {
                         wait_ms = wait.as_millis(),
                         "a relay pass failed"
                     );
-                    self.wakes.vitals.failed(Part::Relay, &error);
+                    self.wakes.health.failed(Part::Relay, &error);
                     if error.is_of_the_server() {
-                        // The locks may be on a server that is no longer the one.
-                        self.bell.forget();
+                        // After a failover, the locks may be on the old primary.
+                        self.wake_lock.forget();
                     }
-                    self.bell.leave().await;
-                    self.floor.forget();
+                    self.wake_lock.release().await;
+                    self.watermark.forget();
                     self.succeeded = 0;
                     tokio::select! {
                         () = tokio::time::sleep(wait) => {}
@@ -180,30 +180,30 @@ impl Relay {
                 }
             }
         }
-        self.bell.forget();
+        self.wake_lock.forget();
     }
 
-    /// Whether another relay may have died lately, perhaps of an event that is next in line.
+    /// Whether another relay may have crashed recently, possibly because of an owed event.
     async fn others_may_have_died(&self, session: Uuid, lease: Duration) -> Result<bool, Error> {
         let (died, neighbours) = self.store.other_relays(session, lease).await?;
         Ok(died || neighbours::may_have_died(&neighbours))
     }
 
-    /// Fans out what is owed, then the failures whose turn it is. Returns whether more is owed:
-    /// under a load that never ends, failures get their turn and a stop is noticed all the same.
-    async fn look(&mut self, stop: &watch::Receiver<bool>) -> Result<bool, Error> {
-        self.give_back().await?;
+    /// Fans out owed events for a limited time, then retries due failures, so that sustained load
+    /// starves neither retries nor shutdown. Returns whether more events are owed.
+    async fn scan(&mut self, stop: &watch::Receiver<bool>) -> Result<bool, Error> {
+        self.flush_refunds().await?;
         while self.suspects > 0 && !*stop.borrow() {
             self.try_suspects(stop).await?;
         }
-        let until = Instant::now() + LOOK_MAX;
+        let until = Instant::now() + SCAN_MAX;
         let mut more = true;
         while more && Instant::now() < until && !*stop.borrow() {
             self.keep_pace().await;
             more = self.pass().await? > 0;
-            // Awake: whoever records from now on need not ring. After the pass, not before it, so
-            // that the event that woke us is not kept waiting.
-            self.bell.leave().await;
+            // Writers can stop notifying now. Releasing after the pass avoids delaying the event
+            // that woke the relay.
+            self.wake_lock.release().await;
         }
         self.try_failures(stop).await?;
         if self.has_met_special {
@@ -212,36 +212,36 @@ impl Relay {
         Ok(more)
     }
 
-    /// Lets more events come together after a pass that found few.
+    /// Lets events accumulate after a partial batch.
     async fn keep_pace(&mut self) {
         let Some(until) = self.rests_until.take() else { return };
         tokio::time::sleep_until(until).await;
-        if self.plays_the_bell() && !self.bell.is_on_duty().await {
-            let _ = tokio::time::timeout(PACE_OFF_DUTY, self.wakes.relay.notified()).await;
+        if self.may_lead() && !self.wake_lock.try_lead().await {
+            let _ = tokio::time::timeout(PACE_FOLLOWER, self.wakes.relay.notified()).await;
         }
     }
 
-    /// Whether it may be on duty: locks are for connections that keep their session, as one that
-    /// hears does.
-    fn plays_the_bell(&self) -> bool {
+    /// Whether this relay may lead. Session locks need a real session, which a working listener
+    /// proves.
+    fn may_lead(&self) -> bool {
         self.config.uses_sessions && self.wakes.is_listening()
     }
 
-    /// One batch. Returns how many events it fanned out or had to leave for later.
+    /// Runs one batch. Returns the number of events fanned out or held back.
     async fn pass(&mut self) -> Result<i64, Error> {
-        self.floor.begin(&self.store).await?;
-        if self.special_for > 0 && self.floor.must_search() {
-            // Claims of events in order would do so themselves, each of them.
-            self.floor.search(&self.store).await?;
+        self.watermark.begin(&self.store).await?;
+        if self.special_for > 0 && self.watermark.must_search() {
+            // Search once now; otherwise every ordered claim would repeat the search.
+            self.watermark.search(&self.store).await?;
             return Ok(1);
         }
-        let claim = self.floor.claim(self.config.batch_max);
+        let claim = self.watermark.claim(self.config.batch_max);
         let started = Instant::now();
-        if std::mem::take(&mut self.is_rung)
+        if std::mem::take(&mut self.was_notified)
             && !claim.is_late
             && self.fan_out_single(claim.above).await?
         {
-            // It rang for this one; others may have come with it.
+            // Other events may have committed along with this one.
             return Ok(1);
         }
         let mut fanned = self.fan_out(claim).await?;
@@ -258,21 +258,21 @@ impl Relay {
         } else if fanned.events > 0 {
             self.special_for = self.special_for.saturating_sub(1);
         }
-        self.floor.passed(claim, &fanned, started.elapsed());
+        self.watermark.passed(claim, &fanned, started.elapsed());
         if fanned.events > 0 {
-            // Before anything else is asked of the database: somebody waits for the jobs.
+            // Signal before any further query, because workers are waiting for the jobs.
             self.wakes.fanned();
             self.wakes.counters.fanned_out(fanned.events);
         }
         let session = self.wakes.handover.session();
-        self.floor.advance(&self.store, session, self.special_for > 0).await?;
+        self.watermark.advance(&self.store, session, self.special_for > 0).await?;
         let is_full = fanned.events >= i64::from(self.config.batch_max);
         let pace = (started.elapsed() * 4).clamp(PACE_MIN, PACE_MAX);
         self.rests_until =
             (fanned.events + fanned.held_back > 0 && !is_full).then_some(started + pace);
         if fanned.events > 0 {
             self.succeeded += 1;
-            self.bell_refused = false;
+            self.wake_lock_refused = false;
             tracing::debug!(events = fanned.events, jobs = fanned.jobs, "fanned out");
             if is_full {
                 self.ask_for_help().await?;
@@ -283,29 +283,29 @@ impl Relay {
                 "the filter of a subscription failed; see `postrider subscriptions list`"
             );
         }
-        // Nothing above the hint says nothing about what lies below it: take the full look now.
+        // Events may still lie below the scan position, so run a full scan now.
         let found = fanned.events + fanned.held_back;
-        if found == 0 && self.floor.leaves_some() {
-            self.floor.drop_hint();
+        if found == 0 && self.watermark.leaves_some() {
+            self.watermark.reset_position();
             return Box::pin(self.pass()).await;
         }
         Ok(found)
     }
 
-    /// Fans a batch out, starting jobs in the worker of this process when that waits for some.
+    /// Fans out a batch, and starts jobs directly if the local worker is idle.
     async fn fan_out(&self, claim: Claim) -> Result<Fanned, Error> {
-        let known = (self.special_for > 0).then(|| self.floor.numbers());
+        let checkpoint = (self.special_for > 0).then(|| self.watermark.numbers());
         let Some(offer) = self.wakes.handover.offer() else {
-            return self.store.fan_out_batch((claim.above, claim.most), known).await;
+            return self.store.fan_out_batch((claim.above, claim.most), checkpoint).await;
         };
-        // Without a good answer nobody knows what was committed: dropped, the offer tells.
+        // On error the commit is in doubt; dropping the offer tells the worker.
         let (fanned, token) = self
             .store
             .fan_out_and_start(
                 (claim.above, claim.most),
                 offer.session,
                 (&offer.subscriptions, offer.most),
-                known,
+                checkpoint,
             )
             .await?;
         let started = match token {
@@ -325,53 +325,52 @@ impl Relay {
         Ok(())
     }
 
-    /// Tells the relays that are off duty that there is more than one can do.
+    /// Wakes the followers to help with a backlog.
     async fn ask_for_help(&mut self) -> Result<(), Error> {
         if self.last_help.elapsed() < HELP_EVERY || !self.config.uses_sessions {
             return Ok(());
         }
         self.last_help = Instant::now();
-        self.store.ring("help").await
+        self.store.notify("help").await
     }
 
-    /// Waits for the next reason to look. May be dropped at any point: the bell is then let go by
-    /// the next look.
-    async fn rest(&mut self) {
-        self.bell.leave().await;
-        let search = self.floor.until_search().unwrap_or(Duration::MAX);
+    /// Waits until the next scan is needed. Cancel-safe: the next scan releases the wake lock.
+    async fn idle(&mut self) {
+        self.wake_lock.release().await;
+        let search = self.watermark.until_search().unwrap_or(Duration::MAX);
         let sweep = jittered(self.config.sweep).min(search);
         if !self.config.uses_sessions {
             tokio::time::sleep(sweep).await;
             return;
         }
-        if !self.plays_the_bell() || !self.bell.is_on_duty().await {
+        if !self.may_lead() || !self.wake_lock.try_lead().await {
             let _ = tokio::time::timeout(sweep, self.wakes.relay.notified()).await;
             return;
         }
-        // With a silent writer open for long, one look for each try is enough.
-        if !self.bell_refused && !self.linger().await {
+        // While a silent writer stays open, one scan per attempt is enough.
+        if !self.wake_lock_refused && !self.linger().await {
             return;
         }
-        match self.bell.take().await {
+        match self.wake_lock.acquire().await {
             Ok(true) => {
-                self.bell_refused = false;
-                self.sleep_on_bell(sweep).await;
+                self.wake_lock_refused = false;
+                self.sleep_with_wake_lock(sweep).await;
             }
-            // A silent writer is open. Whoever rang meanwhile left a permit with the wake-up.
+            // A silent writer is open. A notification that came meanwhile has left a permit.
             Ok(false) => {
-                self.bell_refused = true;
-                let _ = tokio::time::timeout(BELL_AGAIN, self.wakes.relay.notified()).await;
+                self.wake_lock_refused = true;
+                let _ = tokio::time::timeout(WAKE_LOCK_AGAIN, self.wakes.relay.notified()).await;
             }
-            // Whatever is wrong with it, connecting anew at once would be a loop.
+            // Reconnecting immediately would spin.
             Err(error) => {
-                tracing::debug!(%error, "could not take the bell");
+                tracing::debug!(%error, "could not acquire the wake lock");
                 let wait = sweep.min(BACKOFF_MIN);
                 let _ = tokio::time::timeout(wait, self.wakes.relay.notified()).await;
             }
         }
     }
 
-    /// Stays awake a little. Returns whether it stayed quiet.
+    /// Stays awake briefly. Returns whether no event arrived.
     async fn linger(&mut self) -> bool {
         let until = Instant::now() + LINGER;
         while Instant::now() < until {
@@ -383,35 +382,35 @@ impl Relay {
         true
     }
 
-    /// Looks once. Returns whether nothing was owed; a look that failed is taken again by the
-    /// caller of [`Relay::rest`], with nothing taken for granted.
+    /// Scans once and returns whether nothing was owed. An error resets the watermark, and the
+    /// caller of [`Relay::idle`] scans again.
     async fn is_quiet(&mut self) -> bool {
         match self.pass().await {
             Ok(fanned) => fanned == 0,
             Err(error) => {
-                tracing::debug!(%error, "a look before sleep failed");
-                self.floor.forget();
+                tracing::debug!(%error, "the scan before sleeping failed");
+                self.watermark.forget();
                 false
             }
         }
     }
 
-    /// The bell is held: one last full look, then sleep until rung or until the sweep.
-    async fn sleep_on_bell(&mut self, sweep: Duration) {
-        self.floor.look_everywhere();
+    /// Runs a last full scan under the wake lock, then sleeps until notified or the next poll.
+    async fn sleep_with_wake_lock(&mut self, sweep: Duration) {
+        self.watermark.force_full_scan();
         if self.is_quiet().await && self.wakes.is_listening() {
-            let sweep = sweep.min(self.floor.until_search().unwrap_or(Duration::MAX));
+            let sweep = sweep.min(self.watermark.until_search().unwrap_or(Duration::MAX));
             let woken = tokio::time::timeout(sweep, self.wakes.relay.notified()).await;
-            self.is_rung = woken.is_ok();
+            self.was_notified = woken.is_ok();
         }
     }
 }
 
-/// Hands over what a fan-out started. When that could not be read, the offer is dropped and tells
-/// the worker, which puts it back.
+/// Hands the started jobs to the worker. If reading them failed, dropping the offer makes the
+/// worker return them to pending.
 fn hand_over(offer: Offer, started: Result<Vec<Claimed>, Error>) {
     match started {
         Ok(started) => offer.hand_over(started),
-        Err(error) => tracing::debug!(%error, "the jobs that a fan-out started were not read"),
+        Err(error) => tracing::debug!(%error, "could not read the jobs that a fan-out started"),
     }
 }

@@ -1,10 +1,10 @@
-//! The sessions of a process, one after another.
+//! Runs the successive sessions of a process.
 //!
-//! How it fails: when the database says that the session has ended, its handlers are stopped, what
-//! they say is refused, and a new session is opened. An outage of the database ends none: see
-//! [`super::keeper`]. Invariants: the lease is renewed until the last outcome is written, or until
-//! the process stops while the database is away; a new session begins when the handlers of the one
-//! before are gone, as far as they can be stopped.
+//! When the database reports that a session has ended, its handlers are stopped and their outcomes
+//! rejected. A new session opens once those handlers have exited, as far as they can be stopped. An
+//! outage alone never ends a session; see [`super::heartbeat`].
+//!
+//! At shutdown the lease is renewed until the last outcome is written, unless the database is down.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -16,10 +16,10 @@ use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::contact::Contact;
+use super::connectivity::Connectivity;
 use super::handler::Handler;
 use super::health::Part;
-use super::keeper::{InForce, Keeper};
+use super::heartbeat::{Heartbeat, LeaseStatus};
 use super::neighbours::Presence;
 use super::wake::Wakes;
 use super::worker::{Registered, Stop, Worker, WorkerConfig};
@@ -32,36 +32,36 @@ const SESSION_AGAIN: Duration = Duration::from_secs(1);
 /// How a session ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Ended {
-    /// It was told to stop.
+    /// Shutdown was requested.
     Stopped,
-    /// The database says that it has ended, or its worker is gone.
+    /// The database ended the session, or the worker exited.
     Lost,
 }
 
-/// What the sessions of one engine share.
+/// State shared by all sessions of an engine.
 pub(super) struct Sessions {
     pub(super) store: Store,
-    /// For the renewals of the lease alone.
+    /// The heartbeat's dedicated store.
     pub(super) renewals: Store,
     pub(super) subscriptions: Vec<Subscription>,
     pub(super) handlers: Vec<Handler>,
     pub(super) sinks: Vec<SinkType>,
-    pub(super) function_places: usize,
+    pub(super) function_slots: usize,
     pub(super) queues: HashMap<String, usize>,
     pub(super) name: String,
     pub(super) runs_relay: bool,
     pub(super) poll: Duration,
     pub(super) drain_limit: Duration,
-    pub(super) contact: Arc<Contact>,
+    pub(super) connectivity: Arc<Connectivity>,
     pub(super) wakes: Arc<Wakes>,
 }
 
 /// An open session with the handlers that it registered.
 pub(super) struct Session {
     pub(super) id: Uuid,
-    /// No later than its lease began.
+    /// An instant no later than the start of the lease.
     opened_at: Instant,
-    /// Tells the other engines of this process that this one runs.
+    /// Shows other engines in this process that the session is alive.
     _presence: Presence,
     config: Arc<WorkerConfig>,
 }
@@ -71,9 +71,9 @@ impl Sessions {
     pub(super) async fn open(&self) -> Result<Session, Error> {
         let (id, opened_at) = (self.store.mark().session_id(), Instant::now());
         let presence = Presence::of(id);
-        let lease = self.contact.lease();
-        let heard = self.store.open_session(id, &self.name, self.runs_relay, lease).await?;
-        self.contact.heard(heard);
+        let lease = self.connectivity.lease();
+        let renewal = self.store.open_session(id, &self.name, self.runs_relay, lease).await?;
+        self.connectivity.renewed(renewal);
         let declared = match self.subscriptions.is_empty() {
             true => Vec::new(),
             false => self.store.declare(&[], &self.subscriptions, Some(id)).await?.subscription_ids,
@@ -83,7 +83,7 @@ impl Sessions {
             .into_iter()
             .zip(self.subscriptions.iter().zip(&self.handlers))
             .map(|(id, (subscription, handler))| {
-                // A newer version of the code, or a person, may have named another queue.
+                // Newer code or an operator may have changed the queue.
                 let queue = stored.iter().find(|known| known.id == id).map_or_else(
                     || subscription.policy.queue.clone(),
                     |known| known.declared.policy.queue.clone(),
@@ -97,7 +97,7 @@ impl Sessions {
             queues: self.queues.clone(),
             registered,
             sinks: self.sinks.clone(),
-            function_places: self.function_places,
+            function_slots: self.function_slots,
             poll: self.poll,
             drain_limit: self.drain_limit,
         };
@@ -113,7 +113,7 @@ impl Sessions {
             }
             session = loop {
                 let opened = self.open().await;
-                self.wakes.vitals.note(Part::Lease, &opened);
+                self.wakes.health.note(Part::Lease, &opened);
                 match opened {
                     Ok(session) => break session,
                     Err(error) => tracing::warn!(%error, "no new session could be opened yet"),
@@ -125,7 +125,7 @@ impl Sessions {
             };
         }
         let closed = self.store.close_session(session.id).await;
-        // What this session kept in force for its own sake alone ends with it.
+        // Drop the globs that only this session still needed.
         let narrowed = if closed.is_ok() { self.store.narrow_globs().await } else { closed };
         if let Err(error) = narrowed {
             tracing::debug!(%error, "the session could not be closed; its lease will run out");
@@ -142,36 +142,36 @@ impl Sessions {
     /// Runs one session to its end: claims until told to stop, then drains, renewing all along.
     async fn run_one(&self, session: &Session, mut stop: watch::Receiver<bool>) -> Ended {
         let (cancelled, cancelled_jobs) = mpsc::unbounded_channel();
-        let (stop_keeper, keeper_stops) = watch::channel(false);
+        let (stop_heartbeat, heartbeat_stops) = watch::channel(false);
         let (stop_this, this_stops) = watch::channel(Stop::Not);
-        let (told, mut in_force) = InForce::new();
-        let keeper = Keeper::new(
+        let (status_sender, mut lease_status) = LeaseStatus::new();
+        let heartbeat = Heartbeat::new(
             self.renewals.clone(),
             (session.id, session.opened_at),
-            Arc::clone(&self.contact),
+            Arc::clone(&self.connectivity),
             Arc::clone(&self.wakes),
             cancelled,
-            told,
+            status_sender,
         );
-        let mut keeper = Owned(tokio::spawn(keeper.run(keeper_stops)));
+        let mut heartbeat = Owned(tokio::spawn(heartbeat.run(heartbeat_stops)));
         let (worker, settling) = Worker::new(
             self.store.clone(),
             session.id,
             Arc::clone(&session.config),
             Arc::clone(&self.wakes),
-            in_force.clone(),
+            lease_status.clone(),
         );
         let mut working = Owned(tokio::spawn(worker.run(this_stops, cancelled_jobs)));
-        // Until it is told to stop, the keeper ends for a lost session alone.
+        // Before shutdown, the heartbeat exits only if the session is lost.
         let (mut lost, mut worker_ended) = (false, false);
         tokio::select! {
-            _ = &mut keeper.0 => lost = true,
+            _ = &mut heartbeat.0 => lost = true,
             _ = &mut working.0 => worker_ended = true,
             _ = stop.wait_for(|stop| *stop) => {}
         }
         if worker_ended {
-            // By a panic only: its jobs must not stay under a lease that goes on being renewed.
-            tracing::error!("the worker ended unasked; a new session starts");
+            // The worker panicked. Its jobs must not stay under a lease that is still renewed.
+            tracing::error!("the worker exited unexpectedly; opening a new session");
             self.end(session.id).await;
             return Ended::Lost;
         }
@@ -179,29 +179,29 @@ impl Sessions {
             stop_this.send_replace(Stop::Gracefully);
             tokio::select! {
                 _ = &mut working.0 => {}
-                _ = &mut keeper.0 => lost = true,
+                _ = &mut heartbeat.0 => lost = true,
             }
         }
         if lost {
             stop_this.send_replace(Stop::SessionLost);
-            // What it ran must be gone before the next session may start the same jobs.
+            // The handlers must exit before the next session can start the same jobs.
             let _ = (&mut working.0).await;
             return Ended::Lost;
         }
         // The settler ends when the last outcome is written or known to be stale.
         tokio::select! {
             _ = settling => {}
-            _ = &mut keeper.0 => lost = true,
-            () = in_force.over() => tracing::warn!(
-                "stopping while the database is away: what could not be written runs again"
+            _ = &mut heartbeat.0 => lost = true,
+            () = lease_status.over() => tracing::warn!(
+                "stopping while the database is down; unsettled jobs will run again"
             ),
         }
-        stop_keeper.send_replace(true);
+        stop_heartbeat.send_replace(true);
         if lost { Ended::Lost } else { Ended::Stopped }
     }
 }
 
-/// A task that ends with its owner.
+/// A task that is aborted when dropped.
 struct Owned<T>(JoinHandle<T>);
 
 impl<T> Drop for Owned<T> {

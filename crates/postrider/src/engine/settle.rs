@@ -1,10 +1,11 @@
-//! The settler: writes the outcomes of attempts down, many at a time.
+//! The settler, which writes the outcomes of attempts in batches.
 //!
-//! How it fails: a settle that fails is tried again until it goes through or the session has ended,
-//! however long the database is away. An outcome that the database refuses is set aside and tried
-//! again later, so that it holds up no other. A handler that fails while the database is away uses
-//! up no attempt. Invariants: an outcome is written only under the token of its claim; a stale one
-//! is dropped with a word in the log; a run goes on only after the settle of its last job.
+//! An outcome is written only under the token of its claim; a stale outcome is logged and dropped.
+//! A failed write is retried until it succeeds or the session ends, however long an outage lasts.
+//! An outcome that the database rejects is deferred so that it blocks no others.
+//!
+//! A handler that fails during a database outage uses up no attempt. A prefetched job starts only
+//! after its predecessor is settled.
 
 mod sorted;
 mod write;
@@ -23,14 +24,14 @@ use uuid::Uuid;
 use self::sorted::{Outage, Sorted};
 use super::attempt::{End, Finished};
 use super::health::Part;
-use super::run::{self, Run};
+use super::prefetch::{self, Prefetch};
 use super::wake::Wakes;
 use crate::store::Store;
 use crate::{Error, ErrorKind};
 
-/// Most outcomes of one statement.
+/// The maximum number of outcomes per statement.
 const SETTLE_MAX: usize = 500;
-/// The waits between attempts to settle.
+/// The bounds of the backoff after a failed write.
 const AGAIN_MIN: Duration = Duration::from_millis(100);
 const AGAIN_MAX: Duration = Duration::from_secs(5);
 /// The longest snooze: a year, so that no time overflows.
@@ -41,14 +42,14 @@ pub(crate) struct Settler {
     store: Store,
     session: Uuid,
     wakes: Arc<Wakes>,
-    /// Where the worker hears of runs that go on.
-    onward: mpsc::UnboundedSender<Arc<Run>>,
-    /// What the database refuses for the time being, and when to try it again.
+    /// Tells the worker which prefetches may start their next job.
+    onward: mpsc::UnboundedSender<Arc<Prefetch>>,
+    /// Outcomes that the database rejected, and when to retry them.
     aside: Vec<Finished>,
     aside_again_at: Instant,
 }
 
-/// What became of a batch.
+/// The jobs of a batch that could not be settled.
 #[derive(Default)]
 struct Settled {
     /// The jobs that this process no longer held.
@@ -62,7 +63,7 @@ impl Settler {
         store: Store,
         session: Uuid,
         wakes: Arc<Wakes>,
-        onward: mpsc::UnboundedSender<Arc<Run>>,
+        onward: mpsc::UnboundedSender<Arc<Prefetch>>,
     ) -> Self {
         let (aside, aside_again_at) = (Vec::new(), Instant::now());
         Self { store, session, wakes, onward, aside, aside_again_at }
@@ -89,66 +90,66 @@ impl Settler {
         }
         for attempt in &self.aside {
             let job = attempt.lease.job_id;
-            tracing::error!(job, "its outcome could not be written; it runs again elsewhere");
+            tracing::error!(job, "could not write the outcome; the job will run again");
         }
     }
 
-    /// Counts attempts that ended, and ends the runs that do not go on.
+    /// Counts the finished attempts, and ends the prefetches that cannot continue.
     fn note_ends(&self, batch: &mut Vec<Finished>) {
         for attempt in batch.iter_mut() {
             if matches!(attempt.end, End::Unstarted) {
                 continue;
             }
             self.wakes.counters.ended(&attempt.end, attempt.took);
-            // The span ends here: the settle is not the attempt.
+            // Close the span now: settling is not part of the attempt.
             attempt.span.record("outcome", attempt.end.as_str());
             attempt.span = Span::none();
         }
-        run::end_broken(batch);
+        prefetch::end_broken(batch);
     }
 
-    /// Settles a batch and lets go of what it held, or sets it aside.
+    /// Settles a batch, releases its slots, and defers rejected outcomes.
     async fn settle_all(&mut self, batch: &mut Vec<Finished>) {
         let settled = self.settle(batch).await;
-        let (mut unstarted, mut is_room) = (Vec::new(), false);
+        let (mut unstarted, mut freed_slot) = (Vec::new(), false);
         for mut attempt in batch.drain(..) {
             if settled.refused.contains(&attempt.lease.job_id) {
                 self.aside.push(attempt);
                 continue;
             }
-            let run = attempt.run.take();
+            let prefetch = attempt.prefetch.take();
             if settled.stale.contains(&attempt.lease.job_id) {
-                unstarted.extend(run.iter().flat_map(|run| run.end()));
-            } else if let Some(run) = run
-                && self.onward.send(run).is_ok()
+                unstarted.extend(prefetch.iter().flat_map(|prefetch| prefetch.end()));
+            } else if let Some(prefetch) = prefetch
+                && self.onward.send(prefetch).is_ok()
             {
-                // The next one takes the place over.
+                // The next prefetched job inherits the slot.
                 continue;
             }
-            attempt.free_room();
-            is_room = true;
+            attempt.release_slot();
+            freed_slot = true;
         }
         if !unstarted.is_empty() {
             self.settle(&unstarted).await;
         }
         if self.aside.is_empty() {
-            self.wakes.vitals.well(Part::Settles);
+            self.wakes.health.set_ok(Part::Settles);
         } else if !settled.refused.is_empty() {
             self.aside_again_at = Instant::now() + AGAIN_MAX;
         }
         self.wakes.settled();
-        if is_room {
+        if freed_slot {
             self.wakes.work.notify_one();
         }
     }
 
-    /// Settles a batch, again and again until it is done or the session is over.
+    /// Settles a batch, retrying until it succeeds or the session has ended.
     async fn settle(&self, batch: &[Finished]) -> Settled {
-        // Jobs that leave their lane are apart: their settle frees places too, which the others do
-        // not pay for. A job whose run goes on leaves its place there to the next one.
+        // Jobs that leave a lane are written separately, so other jobs do not pay for freeing lane
+        // slots. A job with a prefetched successor passes its lane slot on instead.
         let (in_lanes, loose): (Vec<_>, Vec<_>) =
-            batch.iter().partition(|attempt| attempt.lane.is_some() && attempt.run.is_none());
-        // A lease may have jobs in both; it ends with those that are written last.
+            batch.iter().partition(|attempt| attempt.lane.is_some() && attempt.prefetch.is_none());
+        // A lease with jobs in both groups is released with the group written last.
         let tokens: HashSet<i64> = in_lanes.iter().map(|attempt| attempt.lease.token).collect();
         let outage = self.outage(batch).await;
         let (mut loose, mut in_lanes) =
@@ -170,11 +171,11 @@ impl Settler {
                 error = &error as &dyn std::error::Error,
                 "outcomes could not be written yet"
             );
-            self.wakes.vitals.failed(Part::Settles, &error);
+            self.wakes.health.failed(Part::Settles, &error);
             tokio::time::sleep(wait).await;
             wait = (wait * 2).min(AGAIN_MAX);
             if error.kind() == ErrorKind::Unreachable {
-                // That may be why handlers failed.
+                // The outage may also be the reason that handlers failed.
                 let outage = self.outage(batch).await;
                 loose.sort_again(batch, &outage);
                 in_lanes.sort_again(batch, &outage);
@@ -199,7 +200,7 @@ impl Settler {
         self.write(in_lanes).await
     }
 
-    /// What is known of outages that attempts of this batch met.
+    /// Determines which attempts of the batch were affected by an outage, and for how long.
     async fn outage(&self, batch: &[Finished]) -> Outage {
         let mut outage = Outage::default();
         for attempt in batch {
@@ -207,7 +208,7 @@ impl Settler {
             match attempt.end {
                 End::Unreached(_) => _ = outage.unreached_for.insert(job, Duration::ZERO),
                 End::Outcome(Outcome::Retry(_))
-                    if self.wakes.vitals.was_away_since(attempt.started) =>
+                    if self.wakes.health.was_away_since(attempt.started) =>
                 {
                     outage.unreached_for.insert(job, Duration::ZERO);
                     outage.without_database.insert(job);
@@ -219,9 +220,9 @@ impl Settler {
         if !jobs.is_empty() {
             match self.store.unreached_for(&jobs).await {
                 Ok(known) => outage.unreached_for.extend(known),
-                // They wait as after the first attempt, and the next one asks again.
+                // Use the first backoff step; the next attempt queries again.
                 Err(error) => {
-                    tracing::debug!(%error, "how long jobs have reached nobody is not known");
+                    tracing::debug!(%error, "could not read the duration of the outage");
                 }
             }
         }
@@ -229,7 +230,7 @@ impl Settler {
     }
 }
 
-/// The leases of which these attempts are the last. Nobody else counts them down.
+/// The leases whose last unsettled jobs are in `batch`. Only the settler decrements these counts.
 fn leases_that_end(batch: &[Finished]) -> Vec<i64> {
     let mut here: HashMap<i64, (usize, usize)> = HashMap::new();
     for attempt in batch {

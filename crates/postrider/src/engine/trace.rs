@@ -1,8 +1,10 @@
-//! The spans of deliveries, for whoever exports them.
+//! Tracing spans for deliveries.
 //!
-//! How it fails: it does not; an event without a trace has none. Invariants: without a subscriber
-//! for [`TARGET`] nothing is computed and the event is passed on as it was recorded; with one, what
-//! a handler or a sink sends on names the attempt as its parent.
+//! The library implements W3C Trace Context and leaves exporting to the program. Span ids are
+//! derived from the caller's span, the job and the lease, so every process computes the same ids.
+//!
+//! With a subscriber for [`TARGET`], the header passed to a handler or sink names the attempt as
+//! its parent. Without a subscriber or a trace, nothing is computed and the event is unchanged.
 
 use postrider_core::TraceContext;
 use time::OffsetDateTime;
@@ -14,11 +16,11 @@ use crate::store::{Claimed, Found};
 /// `parent_id` as numbers of W3C Trace Context. Subscribe at level TRACE.
 pub(crate) const TARGET: &str = "postrider::trace";
 
-/// Opens the span of an attempt, if its event has a trace that is kept and somebody exports it.
+/// Opens an attempt's span, if the event's trace is sampled and a subscriber exists.
 ///
-/// Above the attempts of a job is one span, from the recording to the first of them; its id comes
-/// from the job, so that retries in other processes find it. The id of an attempt comes from its
-/// lease and not from its number, which a snoozed attempt leaves to the next one.
+/// A job's attempts share a parent span that lasts from recording to the first attempt. Its id
+/// derives from the job, so retries in other processes find it. An attempt's id derives from the
+/// lease, because attempt numbers repeat after a snooze.
 pub(crate) fn enter(job: &mut Claimed, subscription: &str) -> Span {
     if !tracing::enabled!(target: TARGET, tracing::Level::TRACE) {
         return Span::none();
@@ -32,43 +34,43 @@ pub(crate) fn enter(job: &mut Claimed, subscription: &str) -> Span {
     let delivery = caller.below(job.lease.job_id.cast_unsigned());
     let this = delivery.below(job.lease.token.cast_unsigned());
     *header = this.to_string();
-    let place = Place { caller, delivery, subscription, event_type: &event.event_type };
+    let context = SpanContext { caller, delivery, subscription, event_type: &event.event_type };
     if job.attempt == 1 {
-        // A job is due from when it is made, unless its first attempt was put off since.
+        // The due time equals the creation time, unless the first attempt was postponed.
         let made_at = (job.origin == "fanout").then_some(job.due_at);
-        place.tell_of_delivery(job.lease.job_id, event.occurred_at, made_at);
+        context.emit_delivery(job.lease.job_id, event.occurred_at, made_at);
     }
     tracing::trace_span!(
         target: TARGET,
         "attempt",
-        trace_id = place.trace_id(),
+        trace_id = context.trace_id(),
         span_id = this.span_id(),
         parent_id = delivery.span_id(),
         subscription,
-        event_type = place.event_type,
+        event_type = context.event_type,
         job = job.lease.job_id,
         attempt = job.attempt,
         outcome = tracing::field::Empty,
     )
 }
 
-/// Where the spans of a job are.
-struct Place<'a> {
+/// The position of a job's spans in the trace.
+struct SpanContext<'a> {
     caller: TraceContext,
-    /// The span above its attempts.
+    /// The parent span of the attempts.
     delivery: TraceContext,
     subscription: &'a str,
     event_type: &'a str,
 }
 
-impl Place<'_> {
+impl SpanContext<'_> {
     fn trace_id(&self) -> String {
         format!("{:032x}", self.caller.trace_id())
     }
 
-    /// What is over when the first attempt begins: the way from the recording to it, and within
-    /// that the fan-out, which ended when the job was made. Both are closed at once.
-    fn tell_of_delivery(&self, job: i64, from: OffsetDateTime, made_at: Option<OffsetDateTime>) {
+    /// Emits the two spans that precede the first attempt: `deliver`, from recording until now, and
+    /// its child `fanout`, which ended when the job was created.
+    fn emit_delivery(&self, job: i64, from: OffsetDateTime, made_at: Option<OffsetDateTime>) {
         let _ = tracing::trace_span!(
             target: TARGET,
             "deliver",

@@ -1,47 +1,49 @@
-//! Attempts that reached nobody: when the next one is due, and when it is over.
+//! The retry schedule for attempts whose receiver was unreachable.
 //!
-//! What it is: a receiver that is away is not the events' fault, so such an attempt is not counted.
-//! It is logged with its error, and the job keeps since when it has reached nobody.
+//! An outage is not the event's fault, so such an attempt is not counted. It is logged with its
+//! error as `snoozed`, an outcome that released programs know, and `job.unreached_since` records
+//! the start of the outage. Under any policy, delays grow to at least a minute to keep the log
+//! short. After five days the job fails permanently.
 //!
-//! How it fails: it does not. Invariants: whatever the policy, waits grow to a minute at least, so
-//! that a long outage leaves few attempts in the log; a job that has reached nobody for five days
-//! has failed for good.
+//! A sink reports an event as unreached if it has no connection or the broker has no destination
+//! for the event. A connection that breaks mid-batch proves nothing, since an event may be the
+//! cause; it counts as an outage only if reconnecting fails too.
 
 use std::time::Duration;
 
 use postrider_core::Backoff;
 
-/// For how long a job may reach nobody. Time in which no process ran is not counted.
+/// How long a job's receiver may be unreachable, excluding time in which no engine ran.
 const LIMIT: Duration = Duration::from_secs(5 * 24 * 60 * 60);
-/// The longest wait while a broker is away: so soon all goes on when it is back.
+/// The longest delay during a broker outage, which bounds the time to resume afterwards.
 const OUTAGE_WAIT_MAX: Duration = Duration::from_secs(60);
-/// How many steps of a policy are looked at: as many as a list may have.
+/// The number of backoff steps considered, which is the maximum length of a backoff list.
 const STEPS_MAX: i32 = 100;
 
-/// An attempt that reached nobody.
+/// An attempt whose receiver was unreachable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Unreached {
-    /// Why, for a person to read.
+    /// The error message.
     pub(crate) error: String,
-    /// The shortest wait until the next attempt, which the receiver may have asked for.
+    /// The minimum delay before the next attempt, possibly requested by the receiver.
     pub(crate) wait_min: Duration,
-    /// The longest.
+    /// The maximum delay before the next attempt.
     pub(crate) wait_max: Duration,
 }
 
 impl Unreached {
-    /// Because a broker is away.
+    /// A broker outage.
     pub(crate) fn outage(error: String) -> Self {
         Self { error, wait_min: Duration::ZERO, wait_max: OUTAGE_WAIT_MAX }
     }
 
-    /// For a reason that may be that of this job alone, which comes again as the policy says.
+    /// A cause that may affect only this job, which is retried on its policy's schedule.
     pub(crate) fn by_policy(error: String, wait_min: Duration) -> Self {
         Self { error, wait_min, wait_max: Duration::MAX }
     }
 
-    /// The wait after attempt number `attempt` of a job that has reached nobody for `so_far`: that
-    /// of the step to which the policy would have come by then. None: it has failed for good.
+    /// The next delay for a job that has been unreached for `so_far`: the backoff step that the
+    /// policy would have reached by now, counting from `attempt`. `None` means permanent failure.
     pub(crate) fn wait(
         &self,
         backoff: &Backoff,
@@ -53,7 +55,7 @@ impl Unreached {
         let (mut step, mut waited) = (attempt, Duration::ZERO);
         for _ in 0..STEPS_MAX {
             waited += backoff.delay(step, 0.0).min(self.wait_max);
-            // Chance may have made each wait a tenth shorter.
+            // Jitter may have shortened each delay by a tenth.
             if waited.mul_f64(0.85) > so_far {
                 break;
             }
@@ -69,7 +71,7 @@ impl Unreached {
 mod tests {
     use super::*;
 
-    /// The waits of an outage that does not end, and how long it was in the end.
+    /// The delays during an endless outage, and their total.
     fn waits(unreached: &Unreached, backoff: &Backoff, chance: f64) -> (Vec<f64>, Duration) {
         let (mut waits, mut so_far) = (Vec::new(), Duration::ZERO);
         while let Some(wait) = unreached.wait(backoff, 1, so_far, chance) {
@@ -93,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn a_job_without_a_place_on_the_other_side_waits_by_the_steps_of_its_policy() {
+    fn a_job_without_a_destination_waits_by_the_steps_of_its_policy() {
         let hours = |hours: u64| Duration::from_secs(hours * 60 * 60);
         let steps = [Duration::from_secs(5), Duration::from_secs(300), hours(2), hours(10)];
         let backoff = Backoff::list(steps).expect("valid");

@@ -1,7 +1,7 @@
-//! How the tasks of one process wake each other, and what they say of themselves.
+//! Wake-ups and status shared by the tasks of one engine.
 //!
-//! How it fails: it does not; a wake-up that comes too early is kept, one that is lost is made up
-//! for by the sweep. Invariant: a notification is a hint and carries no data.
+//! Notifications carry no data. An early wake-up is remembered, and polling makes up for a lost
+//! one.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,30 +10,30 @@ use tokio::sync::{Notify, watch};
 
 use super::counts::Counters;
 use super::handover::Handover;
-use super::health::Vitals;
+use super::health::HealthRegistry;
 
 /// The wake-ups of one engine.
 #[derive(Debug)]
 pub(crate) struct Wakes {
-    /// Something may be owed.
+    /// Wakes the relay: events may be owed.
     pub(crate) relay: Notify,
-    /// Something may be due.
+    /// Wakes the worker: jobs may be due.
     pub(crate) work: Notify,
-    /// Counts the fan-outs that this process heard of; waiting callers look again at each.
+    /// Counts the fan-outs seen by this process; waiters check again on each.
     fanned: watch::Sender<u64>,
     /// Counts the settles of this process.
     settled: watch::Sender<u64>,
-    /// Whether what is said is heard on the listening connection.
+    /// Whether the listener is receiving notifications.
     listening: watch::Sender<bool>,
-    /// Whether types or subscriptions are said to have changed.
+    /// Whether types or subscriptions may have changed.
     changed: AtomicBool,
-    /// Whether subscriptions or queues may have been changed since the worker asked.
+    /// Whether subscriptions or queues may have changed since the worker last read them.
     rules_changed: AtomicBool,
-    /// Where a fan-out leaves the jobs that it started here.
+    /// Passes jobs from the relay directly to the worker.
     pub(crate) handover: Arc<Handover>,
-    /// How each of them fares.
-    pub(crate) vitals: Vitals,
-    /// What they have done.
+    /// The health of the loops.
+    pub(crate) health: HealthRegistry,
+    /// The engine's metrics.
     pub(crate) counters: Counters,
 }
 
@@ -48,33 +48,33 @@ impl Wakes {
             changed: AtomicBool::new(false),
             rules_changed: AtomicBool::new(true),
             handover: Arc::default(),
-            vitals: Vitals::default(),
+            health: HealthRegistry::default(),
             counters: Counters::default(),
         }
     }
 
-    /// A fan-out was committed somewhere.
+    /// Signals that some process committed a fan-out.
     pub(crate) fn fanned(&self) {
         self.fanned_and_started();
         self.work.notify_one();
     }
 
-    /// The same of one whose jobs were all started here: there is nothing to claim.
+    /// Signals a fan-out whose jobs all started here, leaving nothing to claim.
     pub(crate) fn fanned_and_started(&self) {
         self.fanned.send_modify(|count| *count = count.wrapping_add(1));
     }
 
-    /// Jobs were settled here.
+    /// Signals that this process settled jobs.
     pub(crate) fn settled(&self) {
         self.settled.send_modify(|count| *count = count.wrapping_add(1));
     }
 
-    /// Whether types or subscriptions were said to have changed since this was last asked.
+    /// Returns and clears the flag that types or subscriptions may have changed.
     pub(crate) fn has_changed(&self) -> bool {
         self.changed.swap(false, Ordering::AcqRel)
     }
 
-    /// Everything may have changed: look at all of it.
+    /// Wakes every loop and marks all cached settings as stale.
     pub(crate) fn everything(&self) {
         self.changed.store(true, Ordering::Release);
         self.rules_changed.store(true, Ordering::Release);
@@ -83,28 +83,28 @@ impl Wakes {
         self.settled();
     }
 
-    /// Whether subscriptions or queues may have been changed since this was asked last.
+    /// Returns and clears the flag that subscriptions or queues may have changed.
     pub(crate) fn rules_changed(&self) -> bool {
         self.rules_changed.swap(false, Ordering::AcqRel)
     }
 
-    /// Told of every fan-out from now on.
+    /// Subscribes to future fan-outs.
     pub(crate) fn on_fanned(&self) -> watch::Receiver<u64> {
         self.fanned.subscribe()
     }
 
-    /// Told of every settle from now on.
+    /// Subscribes to future settles.
     pub(crate) fn on_settled(&self) -> watch::Receiver<u64> {
         self.settled.subscribe()
     }
 
-    /// Ready when the listening connection, which is down, is up again: the database is back.
+    /// Resolves when the listener reconnects, or never if the listener is already up.
     pub(crate) async fn listening_again(&self) {
         let mut listening = self.listening.subscribe();
         if *listening.borrow_and_update() {
             return std::future::pending().await;
         }
-        // The sender lives as long as this.
+        // The sender lives as long as `self`.
         let _ = listening.wait_for(|listening| *listening).await;
     }
 
@@ -119,27 +119,27 @@ impl Wakes {
     }
 }
 
-/// The word of a notification.
+/// The payload of a notification.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Word {
+pub(crate) enum Notification {
     /// An event was recorded while a relay slept.
     Owed,
     /// A job was enqueued while a relay slept.
     Enqueued,
-    /// Jobs may have been enqueued in silence while the relay on duty was awake.
+    /// Jobs may have been enqueued without a notification while the leader was awake.
     Due,
     /// A relay committed a fan-out.
     Fanned,
-    /// The relay on duty has more than it can do.
+    /// A relay has a backlog and wants the followers to help.
     Help,
-    /// Types, subscriptions or routes changed, or a person put an event back.
+    /// Types, subscriptions or routes changed, or an operator requeued an event.
     Changed,
-    /// A process asks whether it hears: who hears this does.
+    /// A probe; receiving it proves that the listener works.
     Hello,
 }
 
-impl Word {
-    /// Reads a payload; words of newer versions are nobody's business.
+impl Notification {
+    /// Parses a payload, ignoring unknown payloads from newer versions.
     pub(crate) fn parse(payload: &str) -> Option<Self> {
         match payload {
             "owed" => Some(Self::Owed),

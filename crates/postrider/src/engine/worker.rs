@@ -1,13 +1,12 @@
-//! The worker: claims jobs under the process's session, runs their handlers, has them settled.
+//! The worker: claims jobs under the process's session, runs their handlers, and passes the
+//! outcomes to the settler.
 //!
-//! How it fails: a claim that fails is tried again after a moment; a handler that panics, fails or
-//! runs too long ends its attempt. Invariants: a job runs only while its queue has room, and its
-//! room is free again only when its outcome is settled or known to be stale; only subscriptions
-//! that this process registered a handler for are claimed.
+//! Only subscriptions that this process serves are claimed. A job holds a slot of its queue until
+//! its outcome is settled or known to be stale. A failed claim is retried after a short delay.
 
-mod answers;
 mod finish;
 mod lanes;
+mod lost_claims;
 mod rules;
 mod sinks;
 mod turns;
@@ -24,29 +23,29 @@ use uuid::Uuid;
 
 use self::turns::Turns;
 use super::attempt::{End, Finished};
+use super::capacity::{Capacity, Queues};
+use super::dispatcher::Ends;
+use super::dispatchers::{Dispatchers, Kind};
 use super::functions::Calls;
-use super::handler::{Background, Delivery, Handler, Work};
+use super::handler::{Delivery, Handler, JobContext, Work};
 use super::health::Part;
+use super::heartbeat::LeaseStatus;
 use super::job::Job;
-use super::keeper::InForce;
-use super::outlet::Ends;
-use super::outlets::{Kind, Outlets};
-use super::room::{Queues, Room};
-use super::run::{Run, Runs};
+use super::prefetch::{Prefetch, Prefetches};
 use super::settle::Settler;
 use super::wake::Wakes;
 use super::{attempt, trace};
 use crate::jitter::jittered;
-use crate::store::due::Bounds;
-use crate::store::{Claimed, Found, Store, due};
+use crate::store::scan_bounds::Bounds;
+use crate::store::{Claimed, Found, Store, scan_bounds};
 use crate::{JobLease, Recorder};
 
-/// Most jobs of one claim: more would make the lease row and the transaction long.
+/// The maximum number of jobs per claim, which keeps the lease row and the transaction small.
 const CLAIM_MAX: usize = 500;
 /// How long to wait after a claim that failed.
 const CLAIM_AGAIN: Duration = Duration::from_millis(500);
-/// How soon a look everywhere follows one that was bounded and found nothing, at the soonest.
-const LOOK_AGAIN: Duration = Duration::from_millis(1);
+/// The minimum delay between an empty bounded scan and the following full scan.
+const SCAN_AGAIN: Duration = Duration::from_millis(1);
 
 /// A subscription that this process handles.
 #[derive(Clone)]
@@ -54,7 +53,7 @@ pub(crate) struct Registered {
     pub(crate) name: Arc<str>,
     /// The queue that the subscription named when the session was opened.
     pub(crate) queue: String,
-    /// Whether that is not the queue that this code declares.
+    /// Whether that queue differs from the queue that this code declares.
     pub(crate) queue_is_foreign: bool,
     pub(crate) handler: Handler,
 }
@@ -62,13 +61,13 @@ pub(crate) struct Registered {
 /// A queue of this process.
 #[derive(Debug)]
 struct Queue {
-    room: Arc<Room>,
+    capacity: Arc<Capacity>,
     subscriptions: Vec<i32>,
     bounds: Bounds,
-    lanes: lanes::Known,
+    lanes: lanes::LaneState,
 }
 
-/// Everything that does not change while the engine runs.
+/// The worker's fixed configuration.
 pub(crate) struct WorkerConfig {
     /// Limits by queue name.
     pub(crate) queues: HashMap<String, usize>,
@@ -76,11 +75,11 @@ pub(crate) struct WorkerConfig {
     pub(crate) registered: HashMap<i32, Registered>,
     /// The kinds of sinks whose subscriptions this process serves.
     pub(crate) sinks: Vec<SinkType>,
-    /// How many functions of the database may run for sinks at once.
-    pub(crate) function_places: usize,
-    /// How often to look for due jobs without being woken.
+    /// The maximum number of concurrent SQL sink calls.
+    pub(crate) function_slots: usize,
+    /// How often to scan for due jobs without being notified.
     pub(crate) poll: Duration,
-    /// How long running handlers may take to finish at a stop.
+    /// How long running handlers may take to finish at shutdown.
     pub(crate) drain_limit: Duration,
 }
 
@@ -92,37 +91,36 @@ pub(crate) struct Worker {
     wakes: Arc<Wakes>,
     recorder: Arc<Recorder>,
     queues: Vec<Queue>,
-    /// The places in the queues of its handlers and sinks.
-    places: Queues,
-    outlets: Outlets,
-    /// A handler that is told to stop may clean up; one whose sender is dropped ends at once.
+    /// The slots of the queues that handlers and sinks use.
+    slots: Queues,
+    dispatchers: Dispatchers,
+    /// Stop channels by job. Sending lets the handler clean up; dropping aborts it.
     running: HashMap<i64, (JobLease, oneshot::Sender<()>)>,
     finished: mpsc::UnboundedSender<Finished>,
     ended: mpsc::UnboundedReceiver<JobLease>,
     ended_sender: mpsc::UnboundedSender<JobLease>,
-    /// Runs whose next job may start.
-    onward: mpsc::UnboundedReceiver<Arc<Run>>,
-    runs: Runs,
-    /// The tokens of the claims that were answered, each with its count of unsettled jobs.
+    /// Prefetches whose next job may start.
+    onward: mpsc::UnboundedReceiver<Arc<Prefetch>>,
+    prefetches: Prefetches,
+    /// The tokens of confirmed claims, each with its count of unsettled jobs.
     leases: Vec<(i64, Arc<AtomicUsize>)>,
-    /// Whether the answer of a claim may have been lost, so that jobs run here that nobody knows
-    /// of.
+    /// Whether a claim's response may have been lost, leaving unknown jobs under this session.
     answer_lost: bool,
-    /// When to look for such jobs once more.
+    /// When to check for such jobs a second time.
     lost_again_at: Option<Instant>,
     /// Jobs that the relay of this process started.
     handed: mpsc::UnboundedReceiver<Vec<Claimed>>,
-    /// When to ask again what people may have changed; `None` when it is not known.
-    ask_again_at: Option<Instant>,
+    /// When to reload lane and queue settings; `None` if they are not loaded.
+    refresh_at: Option<Instant>,
     turns: Turns,
-    /// The lease of the session: nothing starts without it.
-    in_force: InForce,
+    /// No job starts while the session's lease is expired.
+    lease_status: LeaseStatus,
 }
 
-/// When to look for jobs again.
+/// When to scan for jobs again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Next {
-    /// There may be more at once.
+    /// Immediately, because more jobs may be due.
     Now,
     /// Within this time, or the poll interval if that is shorter.
     Within(Duration),
@@ -131,9 +129,9 @@ enum Next {
 /// Why a worker stops.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Stop {
-    /// Go on.
+    /// Keep running.
     Not,
-    /// Claim nothing more, let handlers finish for a while, put the rest back.
+    /// Stop claiming, let handlers drain, and return unfinished jobs to pending.
     Gracefully,
     /// The session is lost: stop the handlers, settle nothing.
     SessionLost,
@@ -146,18 +144,18 @@ impl Worker {
         session: Uuid,
         config: Arc<WorkerConfig>,
         wakes: Arc<Wakes>,
-        in_force: InForce,
+        lease_status: LeaseStatus,
     ) -> (Self, tokio::task::JoinHandle<()>) {
         let (finished, settle_these) = mpsc::unbounded_channel();
         let (ended_sender, ended) = mpsc::unbounded_channel();
-        let (go_on, onward) = mpsc::unbounded_channel();
-        let settler = Settler::new(store.clone(), session, Arc::clone(&wakes), go_on);
+        let (start_next, onward) = mpsc::unbounded_channel();
+        let settler = Settler::new(store.clone(), session, Arc::clone(&wakes), start_next);
         let settling = tokio::spawn(settler.run(settle_these));
         let mut queues: HashMap<&str, (usize, Vec<i32>)> = HashMap::new();
         for (id, registered) in &config.registered {
             let name = registered.queue.as_str();
-            // A queue that another version of the code named was not counted against the pool at
-            // start, so handlers that hold a connection run one at a time there.
+            // The pool check did not cover a queue named by another version of the code, so
+            // handlers that hold a connection run one at a time there.
             let limit = match registered.queue_is_foreign && registered.handler.holds_connection() {
                 true => 1,
                 false => config.queues.get(name).copied().unwrap_or(super::QUEUE_LIMIT_DEFAULT),
@@ -166,26 +164,25 @@ impl Worker {
             queue.0 = queue.0.min(limit);
             queue.1.push(*id);
         }
-        let mut places = Queues::default();
+        let mut slots = Queues::default();
         let queue = |(name, (limit, subscriptions)): (&str, (usize, Vec<i32>))| Queue {
-            room: Arc::new(Room::new(limit, places.of(name))),
+            capacity: Arc::new(Capacity::new(limit, slots.of(name))),
             subscriptions,
             bounds: Bounds::default(),
-            lanes: lanes::Known::default(),
+            lanes: lanes::LaneState::default(),
         };
         let queues: Vec<Queue> = queues.into_iter().map(queue).collect();
         let open =
-            queues.iter().map(|queue| (Arc::clone(&queue.room), queue.subscriptions.clone()));
+            queues.iter().map(|queue| (Arc::clone(&queue.capacity), queue.subscriptions.clone()));
         let handed = wakes.handover.open(session, open.collect());
         let recorder = Arc::new(Recorder::new(&store.schema));
-        let (finished_too, ended_too) = (finished.clone(), ended_sender.clone());
-        let ends = Ends { finished: finished_too, ended: ended_too, in_force: in_force.clone() };
+        let ends = Ends::new(&finished, &ended_sender, &lease_status);
         let calls = Calls {
             store: store.clone(),
             recorder: Arc::clone(&recorder),
-            places: Semaphore::new(config.function_places),
+            slots: Semaphore::new(config.function_slots),
         };
-        let outlets = Outlets::new(&config.sinks, ends, calls);
+        let dispatchers = Dispatchers::new(&config.sinks, ends, calls);
         let worker = Self {
             store,
             session,
@@ -193,21 +190,21 @@ impl Worker {
             wakes,
             recorder,
             queues,
-            places,
-            outlets,
+            slots,
+            dispatchers,
             running: HashMap::new(),
             finished,
             ended,
             ended_sender,
             onward,
-            runs: Runs::default(),
+            prefetches: Prefetches::default(),
             leases: Vec::new(),
             answer_lost: false,
             lost_again_at: None,
             handed,
-            ask_again_at: None,
+            refresh_at: None,
             turns: Turns::default(),
-            in_force,
+            lease_status,
         };
         (worker, settling)
     }
@@ -219,23 +216,23 @@ impl Worker {
         mut cancelled: mpsc::UnboundedReceiver<Vec<i64>>,
     ) {
         while *stop.borrow() == Stop::Not {
-            if self.in_force.is_over() {
-                // Nothing starts until it is renewed, and then we are woken.
+            if self.lease_status.is_over() {
+                // No job starts until the heartbeat renews the lease and wakes the worker.
                 self.rest(self.config.poll, &mut stop, &mut cancelled).await;
                 continue;
             }
             let filled = tokio::select! {
                 filled = self.fill() => filled,
-                // What a claim brings now is rescued with the session.
+                // The jobs of an interrupted claim are rescued with the session.
                 _ = stop.wait_for(|stop| *stop == Stop::SessionLost) => break,
             };
-            self.wakes.vitals.note(Part::Claims, &filled);
+            self.wakes.health.note(Part::Claims, &filled);
             let wait = match filled {
                 Ok(Next::Now) => Duration::ZERO,
-                Ok(Next::Within(look)) => jittered(self.config.poll).min(look),
+                Ok(Next::Within(next_scan)) => jittered(self.config.poll).min(next_scan),
                 Err(error) => {
                     self.queues.iter_mut().for_each(Queue::forget_bounds);
-                    self.outlets.kinds.iter_mut().for_each(Kind::forget_bounds);
+                    self.dispatchers.kinds.iter_mut().for_each(Kind::forget_bounds);
                     tracing::warn!(error = &error as &dyn std::error::Error, "a claim failed");
                     CLAIM_AGAIN
                 }
@@ -271,7 +268,7 @@ impl Worker {
                 () = &mut woken => return,
                 () = &mut timeout => return,
                 Some(jobs) = self.handed.recv() => self.start_handed(jobs),
-                Some(run) = self.onward.recv() => self.go_on(&run),
+                Some(prefetch) = self.onward.recv() => self.start_next(&prefetch),
                 Some(jobs) = cancelled.recv() => self.cancel(&jobs),
                 Some(lease) = self.ended.recv() => self.forget(lease),
                 _ = stop.wait_for(|stop| *stop != Stop::Not) => return,
@@ -279,92 +276,92 @@ impl Worker {
         }
     }
 
-    /// Claims for every queue with room. Returns when to look again, unless woken.
+    /// Claims for every queue with free slots. Returns when to scan again.
     async fn fill(&mut self) -> Result<Next, crate::Error> {
-        let (mut more, mut look) = (false, Duration::MAX);
+        let (mut more, mut next_scan) = (false, Duration::MAX);
         while let Ok(jobs) = self.handed.try_recv() {
             self.start_handed(jobs);
         }
-        while let Ok(run) = self.onward.try_recv() {
-            self.go_on(&run);
+        while let Ok(prefetch) = self.onward.try_recv() {
+            self.start_next(&prefetch);
         }
         self.return_lost_claims().await?;
-        self.ask_for_rules().await?;
+        self.refresh_rules().await?;
         let Turns { lanes_first, sinks_first, .. } = self.turns.next();
-        let mut more_for_sinks = sinks_first && self.fill_outlets(&mut look).await?;
+        let mut more_for_sinks = sinks_first && self.fill_dispatchers(&mut next_scan).await?;
         for index in 0..self.queues.len() {
             if lanes_first {
-                more |= self.fill_from_lanes(index, &mut look).await?;
+                more |= self.fill_from_lanes(index, &mut next_scan).await?;
             }
-            more |= self.fill_queue(index, &mut look).await?;
+            more |= self.fill_queue(index, &mut next_scan).await?;
             if !lanes_first {
-                more |= self.fill_from_lanes(index, &mut look).await?;
+                more |= self.fill_from_lanes(index, &mut next_scan).await?;
             }
         }
-        let more = more && self.queues.iter().any(|queue| !queue.room.is_full());
+        let more = more && self.queues.iter().any(|queue| !queue.capacity.is_full());
         if !sinks_first {
-            more_for_sinks = self.fill_outlets(&mut look).await?;
+            more_for_sinks = self.fill_dispatchers(&mut next_scan).await?;
         }
-        Ok(if more || more_for_sinks { Next::Now } else { Next::Within(look) })
+        Ok(if more || more_for_sinks { Next::Now } else { Next::Within(next_scan) })
     }
 
-    /// Claims for a queue with room. Returns whether there may be more.
+    /// Claims jobs without lanes for one queue. Returns whether more may be due.
     async fn fill_queue(
         &mut self,
         index: usize,
-        look: &mut Duration,
+        next_scan: &mut Duration,
     ) -> Result<bool, crate::Error> {
         if self.queues[index].lanes.all {
             return Ok(false);
         }
-        let room = Arc::clone(&self.queues[index].room);
-        let places = room.take(CLAIM_MAX);
-        if places == 0 {
-            // What waits may be due before anything that is fanned out now.
-            room.set_drained(false);
+        let capacity = Arc::clone(&self.queues[index].capacity);
+        let slots = capacity.take(CLAIM_MAX);
+        if slots == 0 {
+            // Older jobs may be waiting, and a handover must not overtake them.
+            capacity.set_drained(false);
             return Ok(false);
         }
         let subscriptions = self.queues[index].subscriptions.clone();
         let mut bounds = std::mem::take(&mut self.queues[index].bounds);
-        let claimed = self.claim(&subscriptions, &mut bounds, places, look).await;
+        let claimed = self.claim(&subscriptions, &mut bounds, slots, next_scan).await;
         self.queues[index].bounds = bounds;
-        let taken = claimed.as_ref().map_or(0, Vec::len).min(places);
-        room.give_back(places - taken);
-        self.turns.took(&room, taken);
+        let taken = claimed.as_ref().map_or(0, Vec::len).min(slots);
+        capacity.release(slots - taken);
+        self.turns.took(&capacity, taken);
         let claimed = claimed?;
-        room.set_drained(claimed.is_empty());
+        capacity.set_drained(claimed.is_empty());
         let more = !claimed.is_empty();
         self.start_all(index, claimed);
         Ok(more)
     }
 
-    /// Claims up to `most` jobs of one of `subscriptions`. `look` becomes the time until the next
-    /// full look when that is sooner.
+    /// Claims up to `most` jobs from one of `subscriptions`. May shorten `next_scan` to the time
+    /// until the next full scan.
     async fn claim(
         &mut self,
         subscriptions: &[i32],
         bounds: &mut Bounds,
         most: usize,
-        look: &mut Duration,
+        next_scan: &mut Duration,
     ) -> Result<Vec<Claimed>, crate::Error> {
-        // Set until the jobs are here: a claim may be committed and its answer lost.
+        // Stays set on error, because the claim may have committed anyway.
         let lost_before = std::mem::replace(&mut self.answer_lost, true);
-        let (from, asked_at) = (bounds.next(), Instant::now());
+        let (from, sent_at) = (bounds.next(), Instant::now());
         let taken = self.store.claim_jobs(self.session, subscriptions, most, &from).await?;
         let claimed = self.store.read_taken(taken).await?;
         self.answer_lost = lost_before;
-        // While more waits than one claim takes, what commits out of turn can wait for a full look.
-        let slack = if claimed.len() < most { due::SLACK } else { Duration::ZERO };
+        // Under a backlog, jobs that commit out of order can wait for a full scan.
+        let slack = if claimed.len() < most { scan_bounds::SLACK } else { Duration::ZERO };
         let head = claimed.iter().min_by_key(|job| job.due_at);
         let head = head.map(|job| (job.priority, job.due_at - slack));
-        bounds.looked(from, asked_at.elapsed(), head);
-        if claimed.is_empty() && !Bounds::was_everywhere(&from) {
-            *look = (*look).min(bounds.until_full_look().max(LOOK_AGAIN));
+        bounds.record_scan(from, sent_at.elapsed(), head);
+        if claimed.is_empty() && !Bounds::was_full_scan(&from) {
+            *next_scan = (*next_scan).min(bounds.until_full_scan().max(SCAN_AGAIN));
         }
         Ok(claimed)
     }
 
-    /// Remembers the lease of jobs that were claimed together, and counts those that are unsettled.
+    /// Tracks the lease of a claim and returns its counter of unsettled jobs.
     fn leased(&mut self, claimed: &[Claimed]) -> Arc<AtomicUsize> {
         let jobs = Arc::new(AtomicUsize::new(claimed.len()));
         if let Some(first) = claimed.first() {
@@ -373,7 +370,7 @@ impl Worker {
         jobs
     }
 
-    /// Starts what one claim of a queue brought, whose places are taken.
+    /// Starts the jobs of one claim, whose slots are already taken.
     fn start_all(&mut self, index: usize, claimed: Vec<Claimed>) {
         let lease_jobs = self.leased(&claimed);
         for job in claimed {
@@ -381,7 +378,7 @@ impl Worker {
         }
     }
 
-    /// Starts what a fan-out of this process brought.
+    /// Starts the jobs that the local relay handed over.
     fn start_handed(&mut self, handed: Vec<Claimed>) {
         let lease_jobs = self.leased(&handed);
         for job in handed {
@@ -392,13 +389,13 @@ impl Worker {
         }
     }
 
-    /// Starts the handler of a claimed job, whose place is taken.
+    /// Starts the handler of a claimed job, whose slot is already taken.
     fn start(
         &mut self,
         queue: usize,
         mut job: Claimed,
         lease_jobs: &Arc<AtomicUsize>,
-        run: Option<Arc<Run>>,
+        prefetch: Option<Arc<Prefetch>>,
     ) {
         let Some(registered) = self.config.registered.get(&job.subscription_id).cloned() else {
             // Claims name the registered subscriptions only.
@@ -406,32 +403,32 @@ impl Worker {
             return;
         };
         let lease = job.lease;
-        let room = Arc::clone(&self.queues[queue].room);
-        if self.in_force.is_over() {
-            let unstarted = Finished::of(&job, End::Stopped, room, lease_jobs);
+        let capacity = Arc::clone(&self.queues[queue].capacity);
+        if self.lease_status.is_over() {
+            let unstarted = Finished::of(&job, End::Stopped, capacity, lease_jobs);
             // The settler lives as long as the worker.
-            let _ = self.finished.send(Finished { run, ..unstarted });
+            let _ = self.finished.send(Finished { prefetch, ..unstarted });
             return;
         }
-        let (tries, is_replay) = (job.tries, job.is_replay());
+        let (budget, is_replay) = (job.budget, job.is_replay());
         let span = trace::enter(&mut job, &registered.name);
         let work = match job.found {
             Ok(found) => {
-                let background = Arc::new(Background {
+                let context = Arc::new(JobContext {
                     subscription_id: job.subscription_id,
                     key: job.key.clone(),
-                    tries,
-                    terms: Arc::clone(&job.terms),
+                    budget,
+                    policy: Arc::clone(&job.policy),
                     report: OnceLock::new(),
                     unreached: OnceLock::new(),
                 });
-                self.work(found, &registered.name, job.attempt, lease, is_replay, background)
+                self.work(found, &registered.name, job.attempt, lease, is_replay, context)
             }
             Err(ref error) => {
                 let end = End::Outcome(Outcome::Discard(super::chain(error)));
                 // The settler lives as long as the worker.
-                let unread = Finished::of(&job, end, room, lease_jobs);
-                let _ = self.finished.send(Finished { run, ..unread });
+                let unread = Finished::of(&job, end, capacity, lease_jobs);
+                let _ = self.finished.send(Finished { prefetch, ..unread });
                 return;
             }
         };
@@ -439,14 +436,14 @@ impl Worker {
             attempt::Attempt {
                 handler: registered.handler,
                 work,
-                terms: job.terms,
+                policy: job.policy,
                 lane: job.lane,
-                tries,
-                room,
+                budget,
+                capacity,
                 lease_jobs: Arc::clone(lease_jobs),
-                run,
+                prefetch,
                 span,
-                in_force: self.in_force.clone(),
+                lease_status: self.lease_status.clone(),
             },
             self.store.clone(),
             self.finished.clone(),
@@ -455,7 +452,7 @@ impl Worker {
         self.running.insert(lease.job_id, (lease, stop));
     }
 
-    /// What the handler is given.
+    /// Builds the handler's input.
     fn work(
         &self,
         found: Found,
@@ -463,13 +460,13 @@ impl Worker {
         attempt: i32,
         lease: JobLease,
         is_replay: bool,
-        background: Arc<Background>,
+        context: Arc<JobContext>,
     ) -> Work {
         let (name, recorder) = (Arc::clone(name), Arc::clone(&self.recorder));
         match found {
             Found::Event(event) => {
                 let delivery =
-                    Delivery::new(event, name, attempt, is_replay, lease, background, recorder);
+                    Delivery::new(event, name, attempt, is_replay, lease, context, recorder);
                 Work::Delivery(delivery)
             }
             Found::Enqueued(job) => Work::Job(Job {
@@ -481,7 +478,7 @@ impl Worker {
                 attempt,
                 lease,
                 recorder,
-                marks: Arc::default(),
+                signals: Arc::default(),
             }),
         }
     }

@@ -4,23 +4,23 @@ use std::time::Duration;
 
 use time::OffsetDateTime;
 
-/// What the server said of itself when it renewed a lease.
+/// The server's timestamps from one renewal of a lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Heard {
-    /// When that was, by its clock.
+pub(crate) struct Renewal {
+    /// The time of the renewal.
     pub(crate) at: OffsetDateTime,
-    /// When it was started.
+    /// When the server was started.
     pub(crate) server_started_at: OffsetDateTime,
 }
 
-/// A time without a break, by the clock of the database.
+/// A period of uninterrupted renewals, by the database's clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Unbroken {
-    /// When the first renewal of it arrived.
+pub(crate) struct ConnectedPeriod {
+    /// The time of the period's first renewal.
     pub(crate) since: OffsetDateTime,
-    pub(crate) last: Heard,
-    /// How long the silence of others must last: the lease of this process.
+    pub(crate) last: Renewal,
+    /// This process's lease, which is how long other sessions must have missed heartbeats.
     pub(crate) lease: Duration,
-    /// How long after the last renewal the next one is late.
+    /// How long after the last renewal the next counts as late.
     pub(crate) late: Duration,
 }

@@ -7,20 +7,20 @@ use crate::model::access::{Holder, NewToken, TokenInfo};
 use crate::{Error, ErrorKind};
 
 impl Store {
-    /// The key of the hashes.
+    /// The key used to hash tokens.
     pub(crate) async fn access_key(&self) -> Result<Vec<u8>, Error> {
         let rows = self.query(&self.statements.access_key, &[]).await?;
         let none = || Error::new(ErrorKind::Bug, "the key of the tokens is gone");
         Ok(rows.first().ok_or_else(none)?.try_get("key")?)
     }
 
-    /// Whether no token was ever made.
+    /// Whether no token has ever been created.
     pub(crate) async fn access_is_open(&self) -> Result<bool, Error> {
         let rows = self.query(&self.statements.access_is_open, &[]).await?;
         rows.first().map_or(Ok(false), |row| Ok(row.try_get("is_open")?))
     }
 
-    /// Makes a token, unless one of its name is in force.
+    /// Creates a token, unless an active token has the same name.
     pub(crate) async fn insert_token(&self, new: &NewToken) -> Result<Option<TokenInfo>, Error> {
         let lifetime = i64::try_from(new.lifetime.as_secs()).unwrap_or(i64::MAX);
         let hash: &[u8] = &new.hash;
@@ -30,7 +30,7 @@ impl Store {
         rows.first().map(token).transpose()
     }
 
-    /// A page of tokens, and one more when there is another page.
+    /// A page of tokens, plus an extra row if another page follows.
     pub(crate) async fn tokens(
         &self,
         before: Option<i64>,
@@ -40,13 +40,13 @@ impl Store {
         rows.iter().map(token).collect()
     }
 
-    /// Revokes a token. Returns whether one of this name was in force.
+    /// Revokes a token. Returns whether an active token had this name.
     pub(crate) async fn revoke_token(&self, name: &str) -> Result<bool, Error> {
         let params: &[Param<'_>] = &[&name, &self.clock.shift()];
         Ok(!self.query(&self.statements.token_revoke, params).await?.is_empty())
     }
 
-    /// Whose token has this hash, if it is in force.
+    /// The holder of the active token with this hash.
     pub(crate) async fn find_token(&self, hash: &[u8]) -> Result<Option<Holder>, Error> {
         let params: &[Param<'_>] = &[&hash, &self.clock.shift()];
         let rows = self.query(&self.statements.token_find, params).await?;

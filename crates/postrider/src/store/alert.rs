@@ -7,25 +7,25 @@ use crate::model::alert::{Alert, AlertCause, AlertLimits, Wrong, sentence};
 use crate::model::count::{COUNT_MAX, Count};
 use crate::{Error, ErrorKind};
 
-/// Of so many subscriptions at most the discarded jobs are told apart.
+/// The maximum number of subscriptions reported for discarded jobs.
 const SUBSCRIPTIONS_MAX: i32 = 100;
 
-/// So many endpoints in trouble are alerts of their own, the newest.
+/// The maximum number of failing endpoints that get their own alert, newest first.
 const ENDPOINTS_MAX: i64 = 100;
-/// So many alerts are told with one statement; the next look goes on.
+/// The maximum number of alert jobs per statement; the next check continues.
 #[cfg(feature = "webhook")]
-const TOLD_MAX: i64 = 100;
+const ENQUEUE_MAX: i64 = 100;
 
-/// An alert that began or ended.
+/// An alert that was raised or cleared.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Turn {
+pub(crate) struct Transition {
     pub(crate) raised: bool,
     pub(crate) cause: String,
     pub(crate) about: String,
 }
 
 impl Store {
-    /// From when on something is an alert.
+    /// The alert thresholds.
     pub(crate) async fn alert_limits(&self) -> Result<AlertLimits, Error> {
         let row = self.only_row(&self.statements.alert_limits, &[]).await?;
         Ok(AlertLimits {
@@ -38,7 +38,7 @@ impl Store {
         })
     }
 
-    /// Sets from when on something is an alert.
+    /// Sets the alert thresholds.
     pub(crate) async fn set_alert_limits(&self, limits: &AlertLimits) -> Result<(), Error> {
         let params: &[Param<'_>] = &[
             &limits.owed_max,
@@ -61,7 +61,7 @@ impl Store {
             .collect()
     }
 
-    /// The endpoints that were disabled because they failed, or will be.
+    /// The endpoints that were disabled for failing, or soon will be.
     pub(crate) async fn lost_endpoints(&self) -> Result<Vec<Wrong>, Error> {
         let rows = self.query(&self.statements.alert_endpoints, &[&ENDPOINTS_MAX]).await?;
         let wrong = |row: &tokio_postgres::Row| {
@@ -85,23 +85,23 @@ impl Store {
         rows.iter().map(wrong).collect()
     }
 
-    /// Makes a job for each turn of an alert that the operator's webhook was not told of, if a
-    /// process tells it. Returns how many.
+    /// Enqueues a job for each transition not yet sent to the operator's webhook, provided a live
+    /// process handles such jobs. Returns the number of jobs.
     #[cfg(feature = "webhook")]
-    pub(crate) async fn tell_alerts(&self, kind: &str) -> Result<usize, Error> {
-        let (place, schema) = (self.home.database.place(), self.schema.name());
-        let params: &[Param<'_>] = &[&kind, &TOLD_MAX, &self.clock.shift(), &place, &schema];
-        Ok(self.query(&self.statements.alert_tell, params).await?.len())
+    pub(crate) async fn enqueue_alerts(&self, kind: &str) -> Result<usize, Error> {
+        let (place, schema) = (self.source.database.place(), self.schema.name());
+        let params: &[Param<'_>] = &[&kind, &ENQUEUE_MAX, &self.clock.shift(), &place, &schema];
+        Ok(self.query(&self.statements.alert_enqueue, params).await?.len())
     }
 
-    /// How many events are kept beyond their day.
+    /// The number of events kept beyond their retention.
     pub(crate) async fn pinned(&self) -> Result<Count, Error> {
         let row = self.only_row(&self.statements.alert_pinned, &[&COUNT_MAX]).await?;
         Ok(Count::of(row.try_get("events")?))
     }
 
-    /// Writes down what stands; what was not found for a minute is cleared. Returns what changed.
-    pub(crate) async fn note_alerts(&self, wrong: &[Wrong]) -> Result<Vec<Turn>, Error> {
+    /// Records the current problems and clears alerts not seen for a minute. Returns the changes.
+    pub(crate) async fn note_alerts(&self, wrong: &[Wrong]) -> Result<Vec<Transition>, Error> {
         let causes: Vec<&str> = wrong.iter().map(|wrong| wrong.cause.as_str()).collect();
         let abouts: Vec<&str> = wrong.iter().map(|wrong| wrong.about.as_str()).collect();
         let details: Vec<Value> =
@@ -111,18 +111,22 @@ impl Store {
         rows.iter()
             .map(|row| {
                 let raised = row.try_get::<_, &str>("change")? == "raised";
-                Ok(Turn { raised, cause: row.try_get("cause")?, about: row.try_get("about")? })
+                Ok(Transition {
+                    raised,
+                    cause: row.try_get("cause")?,
+                    about: row.try_get("about")?,
+                })
             })
             .collect()
     }
 
-    /// The alerts that stand, and those that were cleared if they are asked for.
+    /// The active alerts, and optionally the cleared alerts.
     pub(crate) async fn alerts(&self, cleared: bool, limit: i64) -> Result<Vec<Alert>, Error> {
         let rows = self.query(&self.statements.alert_list, &[&cleared, &limit]).await?;
         rows.iter().map(alert).collect()
     }
 
-    /// The alerts before one, newest first.
+    /// A page of alerts, newest first.
     pub(crate) async fn alert_page(
         &self,
         cleared: bool,

@@ -1,13 +1,11 @@
-//! What is kept about files that were applied.
-//!
-//! How it fails: the database's error. Invariant: a note goes with the thing that it is about.
+//! Table `applied`: the objects that each plan file created. A row is deleted with its object.
 
 use super::{Param, Store};
 use crate::Error;
 use crate::model::applied::Applied;
 
 impl Store {
-    /// What a file made and what still stands.
+    /// The existing objects that a file created.
     pub(crate) async fn applied(&self, file: &str) -> Result<Vec<Applied>, Error> {
         let rows = self.query(&self.statements.applied_list, &[&file]).await?;
         let applied = rows.iter().map(|row| {
@@ -20,18 +18,18 @@ impl Store {
         applied.collect()
     }
 
-    /// Notes that a file made something.
+    /// Records that a file created an object.
     pub(crate) async fn note_applied(&self, file: &str, made: &Applied) -> Result<(), Error> {
         let params: &[Param<'_>] = &[&file, &made.section, &made.name, &made.id];
         self.query(&self.statements.applied_put, params).await.map(|_| ())
     }
 
-    /// Notes in the transaction that makes it that a file made an endpoint, so that no second run
-    /// makes another.
+    /// Records a file's endpoint in the transaction that creates the endpoint, so that a second run
+    /// cannot create a duplicate.
     #[cfg(feature = "webhook")]
     pub(super) async fn note_endpoint(
         &self,
-        transaction: &super::LinkTransaction<'_>,
+        transaction: &super::PooledTransaction<'_>,
         file: &str,
         name: &str,
         id: i64,

@@ -7,13 +7,13 @@ use crate::Error;
 use crate::model::audit::{AuditEntry, AuditFilter};
 
 impl Store {
-    /// Makes the transaction one that is noted.
+    /// Forces an audit entry for the transaction.
     pub(crate) async fn mark_change(&self) -> Result<(), Error> {
         self.query(&self.statements.audit_mark, &[]).await?;
         Ok(())
     }
 
-    /// A page of the audit log, and one more when there is another page.
+    /// A page of the audit log, plus an extra row if another page follows.
     pub(crate) async fn audit(&self, filter: &AuditFilter) -> Result<Vec<AuditEntry>, Error> {
         let limit = filter.limit + 1;
         let params: &[Param<'_>] = &[&filter.before, &filter.actor, &filter.target, &limit];

@@ -17,27 +17,27 @@ use crate::model::request_key::RequestKey;
 use crate::webhook::{DELIVERY, Endpoint};
 use crate::{Error, ErrorKind, JobState};
 
-/// Which deliveries are sent again, and how.
-pub(crate) struct Again<'a> {
+/// The selection and pacing of a redelivery.
+pub(crate) struct Redelivery<'a> {
     pub(crate) endpoint: i64,
     pub(crate) since: OffsetDateTime,
     /// `missing`, `discarded` or `all`.
     pub(crate) which: &'a str,
     pub(crate) only_counts: bool,
-    /// How far apart they are due.
+    /// The interval between the due times of the new deliveries.
     pub(crate) apart: Duration,
-    /// This event alone.
+    /// Restricts the redelivery to one event.
     pub(crate) only_event: Option<i64>,
 }
 
-/// What one batch of them came to.
-pub(crate) struct AgainBatch {
+/// The result of one batch of a redelivery.
+pub(crate) struct RedeliveryBatch {
     pub(crate) looked_at: i64,
     pub(crate) last_seq: Option<i64>,
     pub(crate) meant: i64,
 }
 
-/// What a delivery that was sent again came to. The place here is what is kept under the key.
+/// The results of a redelivery. The index into this array is stored under the idempotency key.
 static KEPT: [Recalled; 4] = [
     Recalled::SentAgain,
     Recalled::Retried(Retried::DueNow),
@@ -46,7 +46,7 @@ static KEPT: [Recalled; 4] = [
 ];
 
 impl Store {
-    /// The id of the kind of jobs that deliveries are.
+    /// The id of the job kind of deliveries.
     pub(crate) async fn delivery_kind(&self) -> Result<i32, Error> {
         let known = self.subscriptions().await?;
         let kind = known.iter().find(|known| known.declared.name == DELIVERY);
@@ -55,7 +55,7 @@ impl Store {
         })
     }
 
-    /// Deliveries of an endpoint, those of the newest events first.
+    /// An endpoint's deliveries, newest event first.
     pub(crate) async fn deliveries(
         &self,
         endpoint: &Endpoint,
@@ -69,7 +69,7 @@ impl Store {
         rows.iter().map(delivered).collect()
     }
 
-    /// Which endpoint a delivery is for, with its tenant and event; `None` when it is none.
+    /// A delivery's endpoint, tenant and event; `None` if the job is not a delivery.
     pub(crate) async fn delivery_owner(
         &self,
         job: i64,
@@ -84,54 +84,54 @@ impl Store {
         )))
     }
 
-    /// Sends a batch of events to an endpoint again, those after `after`; `sent` were before them.
+    /// Redelivers the batch of events that follows `after`. `sent` counts the earlier deliveries.
     pub(crate) async fn send_again(
         &self,
-        again: &Again<'_>,
+        redelivery: &Redelivery<'_>,
         after: i64,
         most: i64,
         sent: i64,
-    ) -> Result<AgainBatch, Error> {
+    ) -> Result<RedeliveryBatch, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
-        let batch = self.send_again_in(&transaction, again, (after, most), sent).await?;
+        let batch = self.send_again_in(&transaction, redelivery, (after, most), sent).await?;
         transaction.commit().await?;
         Ok(batch)
     }
 
-    /// The same in a transaction that has the routing lock in share mode.
+    /// Redelivers a batch in the caller's transaction, which must share the routing lock.
     pub(super) async fn send_again_in(
         &self,
-        transaction: &super::LinkTransaction<'_>,
-        again: &Again<'_>,
+        transaction: &super::PooledTransaction<'_>,
+        redelivery: &Redelivery<'_>,
         (after, most): (i64, i64),
         sent: i64,
-    ) -> Result<AgainBatch, Error> {
-        let apart = micros(again.apart);
+    ) -> Result<RedeliveryBatch, Error> {
+        let apart = micros(redelivery.apart);
         let first = apart.saturating_mul(sent);
         let params: &[Param<'_>] = &[
-            &again.endpoint,
-            &again.since,
+            &redelivery.endpoint,
+            &redelivery.since,
             &after,
             &most,
-            &again.which,
-            &again.only_counts,
+            &redelivery.which,
+            &redelivery.only_counts,
             &first,
             &apart,
             &self.clock.shift(),
-            &again.only_event,
+            &redelivery.only_event,
         ];
         let rows = self.query_on(transaction, &self.statements.delivery_again, params).await?;
         let row = one(&rows)?;
-        Ok(AgainBatch {
+        Ok(RedeliveryBatch {
             looked_at: row.try_get("looked_at")?,
             last_seq: row.try_get("last_seq")?,
             meant: row.try_get("meant")?,
         })
     }
 
-    /// What became of an event at the endpoints that ask for its type, `limit` of them at most.
+    /// An event's deliveries to at most `limit` of the endpoints that subscribe to its type.
     pub(crate) async fn deliveries_of_event(
         &self,
         seq: i64,
@@ -153,30 +153,30 @@ impl Store {
         rows.iter().map(receiver).collect()
     }
 
-    /// What stands between an event and an endpoint.
+    /// The reasons why an event was not delivered to an endpoint.
     pub(crate) async fn delivery_why(&self, id: i64, event: Uuid) -> Result<Option<Row>, Error> {
         let rows = self.query(&self.statements.delivery_why, &[&id, &event]).await?;
         Ok(rows.into_iter().next())
     }
 
-    /// For how long a delivery has been there, and how often its receiver asked to wait.
+    /// A delivery's age, and how often its receiver has postponed it.
     pub(crate) async fn delivery_put_off(&self, job: i64) -> Result<(Duration, i32), Error> {
         let params: &[Param<'_>] = &[&job, &self.clock.shift()];
         let rows = self.query(&self.statements.delivery_put_off, params).await?;
-        // Somebody else settled it: whatever is said of it now comes too late.
+        // The job was settled elsewhere, so this attempt's outcome will be stale anyway.
         let Some(row) = rows.first() else { return Ok((Duration::ZERO, 0)) };
         let (age_us, times): (i64, i64) = (row.try_get("age_us")?, row.try_get("times")?);
         let age = Duration::from_micros(u64::try_from(age_us).unwrap_or(0));
         Ok((age, i32::try_from(times).unwrap_or(i32::MAX)))
     }
 
-    /// Sends a delivery again: one that waits now, one that was given up with new attempts, one
-    /// that was delivered once more, as `again` says. With a key, however often the request is
-    /// repeated.
+    /// Resends a delivery: a pending delivery becomes due now, a discarded delivery gets fresh
+    /// attempts, and a completed delivery is repeated as `redelivery` specifies. Idempotent with a
+    /// key.
     pub(crate) async fn recall(
         &self,
         job: i64,
-        again: &Again<'_>,
+        redelivery: &Redelivery<'_>,
         key: Option<&RequestKey>,
     ) -> Result<Recalled, Error> {
         let mut connection = self.connection().await?;
@@ -189,7 +189,7 @@ impl Store {
         }
         let recalled = match self.retry_job_in(&transaction, job).await? {
             Retried::Conflict(JobState::Completed) => {
-                let sent = self.send_again_in(&transaction, again, (0, 1), 0).await?;
+                let sent = self.send_again_in(&transaction, redelivery, (0, 1), 0).await?;
                 if sent.meant > 0 { Recalled::SentAgain } else { Recalled::NotWanted }
             }
             retried => Recalled::Retried(retried),
@@ -199,7 +199,7 @@ impl Store {
             if let Some(key) = key {
                 self.keep_request_key(&transaction, key, made).await?;
             }
-            self.query_on(&transaction, &self.statements.bell_ring, &[&"changed"]).await?;
+            self.query_on(&transaction, &self.statements.notify, &[&"changed"]).await?;
             transaction.commit().await?;
         }
         Ok(recalled)

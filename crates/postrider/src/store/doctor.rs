@@ -1,7 +1,4 @@
-//! The doctor's queries about the server and the schema.
-//!
-//! How it fails: the database's error. Invariants: every count ends at [`COUNT_MAX`]; nothing is
-//! changed.
+//! The doctor's read-only queries about the server and the schema. Counts stop at [`COUNT_MAX`].
 
 use std::time::Duration;
 
@@ -13,29 +10,29 @@ use crate::model::count::{COUNT_MAX, Count};
 use crate::sql::Statement;
 use crate::{Error, ErrorKind};
 
-/// So many sinks that are away are told, those for longest.
+/// The maximum number of sink outages reported, longest first.
 const OUTAGES_MAX: i64 = 100;
 
-/// A slot or standby holds back from this many transactions on, since nobody knows since when.
+/// Replication slots and standbys have no start time, so their age is judged in transactions.
 const LONG_HELD_TRANSACTIONS: i64 = 100_000;
 
-/// What the server says about itself and about this connection.
+/// Facts about the server and this connection.
 #[derive(Debug, Clone)]
-pub(crate) struct ServerLook {
+pub(crate) struct ServerInfo {
     pub(crate) version: String,
     pub(crate) number: i32,
     pub(crate) in_recovery: bool,
     pub(crate) read_only: bool,
     pub(crate) now: OffsetDateTime,
-    /// The port that the server listens on; none over a socket of the file system.
+    /// The server's port; `None` on a Unix socket.
     pub(crate) port: Option<i32>,
     pub(crate) notification_queue_usage: f64,
     pub(crate) role: String,
-    /// Whether sessions of other roles are shown to this one.
+    /// Whether this role can see the sessions of other roles.
     pub(crate) sees_all_sessions: bool,
 }
 
-/// The connections of the server, and Postrider's own among them.
+/// The server's connections, and Postrider's share of them.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Connections {
     pub(crate) most: i64,
@@ -43,13 +40,13 @@ pub(crate) struct Connections {
     pub(crate) working: i64,
     pub(crate) listening: i64,
     pub(crate) locking: i64,
-    /// How many of how many the role has, where it has a limit of its own.
+    /// The role's connection count and limit, if it has a limit.
     pub(crate) of_role: Option<(i64, i64)>,
-    /// The same of the database.
+    /// The database's connection count and limit, if it has a limit.
     pub(crate) of_database: Option<(i64, i64)>,
 }
 
-/// How much is owed and failing.
+/// The numbers of owed and failing events.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Backlog {
     pub(crate) owed: Count,
@@ -58,7 +55,7 @@ pub(crate) struct Backlog {
     pub(crate) poisoned: Count,
 }
 
-/// How long the inbox remembers, against what may still be delivered.
+/// The inbox's retention, compared with the age of undelivered events.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Memory {
     pub(crate) remembered_ms: i64,
@@ -66,18 +63,18 @@ pub(crate) struct Memory {
     pub(crate) oldest_age_ms: Option<i64>,
 }
 
-/// How many locks there may be.
+/// The demand for locks and the server's limit.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Locks {
-    /// A statement that is planned anew takes so many.
+    /// The number of locks that a replanned statement takes.
     pub(crate) of_statement: i64,
     /// Postrider's own connections.
     pub(crate) connections: i64,
-    /// The server has room for so many.
-    pub(crate) room: i64,
+    /// The size of the server's lock table.
+    pub(crate) capacity: i64,
 }
 
-/// A subscription whose sink reaches nobody.
+/// A subscription whose sink is unreachable.
 #[derive(Debug, Clone)]
 pub(crate) struct Outage {
     pub(crate) subscription: String,
@@ -86,39 +83,39 @@ pub(crate) struct Outage {
     pub(crate) lasts_ms: i64,
 }
 
-/// How a session stands.
+/// The state of a session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SessionState {
-    /// It is renewed in time.
+    /// Renewed on time.
     Lives,
-    /// Its lease ran out, and nobody has ended it.
+    /// Past its lease, but not yet expired by another process.
     Late,
-    /// It is over, and its jobs are not taken back yet.
+    /// Ended, with jobs that await rescue.
     Holds,
-    /// It was lost lately.
+    /// Recently lost.
     Lost,
 }
 
-/// A session that matters.
+/// A session that the doctor reports.
 #[derive(Debug, Clone)]
-pub(crate) struct SessionLook {
+pub(crate) struct SessionInfo {
     pub(crate) name: String,
     pub(crate) version: String,
     pub(crate) runs_relay: bool,
     pub(crate) state: SessionState,
-    /// How long ago its lease ran out or it was ended; negative while it lives.
+    /// The time since the session's lease ran out or it ended; negative while it is alive.
     pub(crate) over_ms: i64,
 }
 
 /// The partitions of one table.
 #[derive(Debug, Clone)]
-pub(crate) struct NetRows {
+pub(crate) struct PartitionInfo {
     pub(crate) table: String,
     pub(crate) days_ahead: i32,
-    pub(crate) in_net: Count,
+    pub(crate) in_default: Count,
 }
 
-/// Who holds the vacuum horizon back.
+/// A session, transaction, slot or standby that holds back the vacuum horizon.
 #[derive(Debug, Clone)]
 pub(crate) struct Holder {
     /// `session`, `prepared`, `slot` or `standby`.
@@ -133,7 +130,7 @@ pub(crate) struct Holder {
 }
 
 impl Holder {
-    /// Whether it has held the horizon back for as long as `limit`.
+    /// Whether the horizon has been held back for at least `limit`.
     pub(crate) fn holds_for(&self, limit: Duration) -> bool {
         match self.held_ms {
             Some(ms) => u128::try_from(ms).is_ok_and(|ms| ms >= limit.as_millis()),
@@ -150,15 +147,15 @@ pub(crate) struct Vacuumed {
     pub(crate) vacuumed_ms: Option<i64>,
     pub(crate) enabled: bool,
     pub(crate) server_enabled: bool,
-    /// How many dead rows there may be before it comes.
+    /// The number of dead rows that triggers autovacuum.
     pub(crate) threshold: i64,
 }
 
 impl Store {
-    /// Asks the server about itself.
-    pub(crate) async fn look_at_server(&self) -> Result<ServerLook, Error> {
+    /// Reads the server's version, settings and status.
+    pub(crate) async fn server_info(&self) -> Result<ServerInfo, Error> {
         let row = self.only_row(&self.statements.doctor_server, &[]).await?;
-        Ok(ServerLook {
+        Ok(ServerInfo {
             version: row.try_get("version")?,
             number: row.try_get("number")?,
             in_recovery: row.try_get("in_recovery")?,
@@ -171,7 +168,7 @@ impl Store {
         })
     }
 
-    /// Counts connections; Postrider's own begin with `name`.
+    /// Counts connections. Postrider's application names begin with `name`.
     pub(crate) async fn connections(&self, name: &str) -> Result<Connections, Error> {
         let row = self.only_row(&self.statements.doctor_connections, &[&name]).await?;
         let limit = |used: &str, most: &str| {
@@ -189,17 +186,17 @@ impl Store {
         })
     }
 
-    /// How many locks there may be; Postrider's own connections begin with `name`.
+    /// Reads the demand for locks. Postrider's application names begin with `name`.
     pub(crate) async fn locks(&self, name: &str) -> Result<Locks, Error> {
         let row = self.only_row(&self.statements.doctor_locks, &[&name]).await?;
         Ok(Locks {
             of_statement: row.try_get("of_statement")?,
             connections: row.try_get("connections")?,
-            room: row.try_get("room")?,
+            capacity: row.try_get("capacity")?,
         })
     }
 
-    /// How much is owed and failing.
+    /// Counts owed and failing events.
     pub(crate) async fn backlog(&self) -> Result<Backlog, Error> {
         let params: &[Param<'_>] = &[&COUNT_MAX, &self.clock.shift()];
         let row = self.only_row(&self.statements.doctor_backlog, params).await?;
@@ -211,7 +208,7 @@ impl Store {
         })
     }
 
-    /// How long the inbox remembers, against what may still be delivered.
+    /// Reads the inbox's retention and the age of the oldest undelivered event.
     pub(crate) async fn memory(&self) -> Result<Memory, Error> {
         let params: &[Param<'_>] = &[&COUNT_MAX, &self.clock.shift()];
         let row = self.only_row(&self.statements.doctor_inbox, params).await?;
@@ -220,7 +217,7 @@ impl Store {
         Ok(Memory { remembered_ms, oldest_age_ms })
     }
 
-    /// The subscriptions whose sinks reach nobody, those for longest first.
+    /// The subscriptions whose sinks are unreachable, longest outage first.
     pub(crate) async fn outages(&self) -> Result<Vec<Outage>, Error> {
         let params: &[Param<'_>] = &[&self.clock.shift(), &OUTAGES_MAX];
         let rows = self.query(&self.statements.doctor_outages, params).await?;
@@ -235,8 +232,8 @@ impl Store {
         rows.iter().map(read).collect()
     }
 
-    /// The sessions that matter, the newest first.
-    pub(crate) async fn sessions(&self) -> Result<Vec<SessionLook>, Error> {
+    /// The live, late, unrescued and recently lost sessions, newest first.
+    pub(crate) async fn sessions(&self) -> Result<Vec<SessionInfo>, Error> {
         let rows = self.query(&self.statements.doctor_sessions, &[]).await?;
         rows.iter()
             .map(|row| {
@@ -246,7 +243,7 @@ impl Store {
                     "holds" => SessionState::Holds,
                     _ => SessionState::Lost,
                 };
-                Ok(SessionLook {
+                Ok(SessionInfo {
                     name: row.try_get("name")?,
                     version: row.try_get("version")?,
                     runs_relay: row.try_get("runs_relay")?,
@@ -258,20 +255,20 @@ impl Store {
     }
 
     /// The partitions of each table.
-    pub(crate) async fn net_rows(&self) -> Result<Vec<NetRows>, Error> {
+    pub(crate) async fn partitions(&self) -> Result<Vec<PartitionInfo>, Error> {
         let rows = self.query(&self.statements.doctor_partitions, &[&COUNT_MAX]).await?;
         rows.iter()
             .map(|row| {
-                Ok(NetRows {
+                Ok(PartitionInfo {
                     table: row.try_get("parent")?,
                     days_ahead: row.try_get("days_ahead")?,
-                    in_net: Count::of(row.try_get("in_net")?),
+                    in_default: Count::of(row.try_get("in_default")?),
                 })
             })
             .collect()
     }
 
-    /// Who holds the vacuum horizon back, the oldest first.
+    /// The holders of the vacuum horizon, oldest first.
     pub(crate) async fn horizon_holders(&self) -> Result<Vec<Holder>, Error> {
         let rows = self.query(&self.statements.doctor_horizon, &[]).await?;
         rows.iter()
@@ -306,7 +303,7 @@ impl Store {
             .collect()
     }
 
-    /// The row of a statement that always returns one.
+    /// Runs a statement that always returns exactly one row.
     pub(super) async fn only_row(
         &self,
         statement: &Statement,

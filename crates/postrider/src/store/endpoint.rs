@@ -1,7 +1,6 @@
 //! Tables `endpoint` and `endpoint_secret`: reading endpoints, and rotating the master key.
 //!
-//! How it fails: the database's error; a change that failed has changed nothing. Invariant: what is
-//! sealed is bound to its tenant and row, also after it was wrapped anew.
+//! A sealed value is bound to its tenant and row, even after it is rewrapped.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -18,12 +17,12 @@ use crate::webhook::{
 };
 use crate::{Error, ErrorKind};
 
-/// Most seals that are looked at together.
+/// The maximum number of sealed values per batch.
 const SEALED_BATCH: i64 = 500;
 
 impl Store {
-    /// Declares what all endpoints share: their subscription, the kind of their deliveries, and the
-    /// types that tell of endpoints in trouble.
+    /// Declares the subscription and job kind that all endpoints share, and the event types that
+    /// report failing endpoints.
     pub(crate) async fn set_up_endpoints(&self) -> Result<(), Error> {
         let known = self.subscriptions().await?;
         if known.iter().any(|known| known.declared.name == FANOUT) {
@@ -57,7 +56,7 @@ impl Store {
         Ok((row.try_get("endpoint_id")?, row.try_get("secret_id")?))
     }
 
-    /// Endpoints with what is sealed, newest first.
+    /// Lists endpoints with their sealed values, newest first.
     pub(crate) async fn endpoints(
         &self,
         tenant: Option<&str>,
@@ -82,8 +81,8 @@ impl Store {
         open_headers(row, webhooks, id, row.try_get("tenant")?)
     }
 
-    /// Wraps what is sealed under other master keys, a batch at a time. Returns how many were
-    /// changed, and whether there may be more.
+    /// Rewraps one batch of values sealed under older master keys. Returns the number changed and
+    /// whether more may remain.
     pub(crate) async fn rewrap(&self, keys: &MasterKeys) -> Result<(i64, bool), Error> {
         let params: &[Param<'_>] = &[&keys.current_id(), &SEALED_BATCH];
         let rows = self.query(&self.statements.endpoint_sealed, params).await?;
@@ -103,8 +102,8 @@ impl Store {
         Ok((changed, i64::try_from(rows.len()).unwrap_or(0) == SEALED_BATCH))
     }
 
-    /// Endpoints as they are called, by id. One that cannot be opened comes with the reason; one
-    /// that is missing is deleted.
+    /// Loads and decrypts endpoints by id. An endpoint that cannot be decrypted maps to its error;
+    /// a deleted endpoint is absent.
     pub(crate) async fn endpoints_to_call(
         &self,
         ids: &[i64],
@@ -157,7 +156,7 @@ pub(super) fn one(rows: &[Row]) -> Result<&Row, Error> {
     rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "a statement returned no row"))
 }
 
-/// What the seal of a signing secret, or of the headers of an endpoint, is bound to.
+/// The associated data that binds a sealed secret or sealed headers to their row.
 pub(crate) fn place_of(kind: &str, tenant: &str, id: i64) -> String {
     format!("{kind} {id} {tenant}")
 }
@@ -196,7 +195,7 @@ fn loaded(row: &Row, webhooks: &Webhooks) -> Result<Loaded, Error> {
     })
 }
 
-/// The headers that an endpoint brought along, opened.
+/// Decrypts an endpoint's custom headers.
 pub(super) fn open_headers(
     row: &Row,
     webhooks: &Webhooks,

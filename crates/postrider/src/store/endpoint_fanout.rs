@@ -8,20 +8,20 @@ use super::endpoint::one;
 use super::{Param, Store};
 use crate::Error;
 
-/// What one pass of the expansion did.
+/// The result of one expansion pass.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Expanded {
     pub(crate) events: i64,
     pub(crate) deliveries: i64,
     /// Whether an event has more endpoints than the pass took.
     pub(crate) has_more: bool,
-    /// The priority of the first event, and since when its turn was.
+    /// The priority and due time of the first event's job.
     pub(crate) head: Option<(i16, OffsetDateTime)>,
 }
 
 impl Store {
-    /// Turns up to `events` jobs that stand for all endpoints into deliveries, up to `endpoints`
-    /// for each event. Looks at those due since `from`, which has a time for each priority.
+    /// Expands up to `events` fan-out jobs into at most `endpoints` deliveries each, scanning from
+    /// the bounds `from`.
     pub(crate) async fn expand_endpoints(
         &self,
         events: i32,
@@ -41,7 +41,7 @@ impl Store {
         })
     }
 
-    /// Puts off the job whose expansion fails.
+    /// Postpones the job whose expansion fails.
     pub(crate) async fn put_off_expansion(&self, error: &str) -> Result<(), Error> {
         let error = postrider_core::text::storable(error);
         let params: &[Param<'_>] = &[&error, &self.clock.shift()];

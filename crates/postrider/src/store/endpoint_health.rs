@@ -12,18 +12,18 @@ use super::{Param, Store};
 use crate::Error;
 use crate::webhook::health::{Failing, Step};
 
-/// Most failing endpoints that one turn of housekeeping judges.
+/// The maximum number of failing endpoints evaluated per round of housekeeping.
 const JUDGED_MAX: i64 = 1_000;
-/// Most deliveries that are discarded in one statement.
+/// The maximum number of deliveries discarded per statement.
 const BATCH: i64 = 1_000;
-/// What is failing for less long need not be judged without a new failure, in microseconds.
+/// Housekeeping skips endpoints that have been failing for less than this, in microseconds.
 const JUDGED_AFTER_US: i64 = 60 * 60 * 60 * 1_000_000;
 
 /// An endpoint that fails.
 #[derive(Debug, Clone)]
 pub(crate) struct EndpointFailures {
     pub(crate) id: i64,
-    /// How often in a row.
+    /// The number of consecutive failures.
     pub(crate) count: i32,
     pub(crate) failing: Failing,
     /// The database's time.
@@ -42,14 +42,14 @@ impl Store {
         rows.first().map(failures).transpose()
     }
 
-    /// Warns about a failing endpoint or disables it, when it is time. Returns whether it is
+    /// Warns about or disables an endpoint that has failed long enough. Returns whether it is
     /// disabled.
     pub(crate) async fn judge_endpoint(&self, failures: &EndpointFailures) -> Result<bool, Error> {
         let mut failing = failures.failing;
         if failing.step(failures.now) != Step::Wait {
-            // While no engine ran, nobody could have had a success.
+            // Time in which no engine ran does not count, because no delivery could succeed.
             let first_at = failing.first_at;
-            let rests = self.time_at_rest(std::iter::once(first_at)).await?;
+            let rests = self.engine_downtime(std::iter::once(first_at)).await?;
             failing.first_at += rests.get(&first_at).copied().unwrap_or_default();
         }
         match failing.step(failures.now) {
@@ -58,7 +58,7 @@ impl Store {
                 let params: &[Param<'_>] = &[&failures.id, &percent];
                 if !self.query(&self.statements.endpoint_warn, params).await?.is_empty() {
                     tracing::warn!(endpoint = failures.id, percent, "an endpoint will be disabled");
-                    self.ring("owed").await?;
+                    self.notify("owed").await?;
                 }
             }
             Step::Disable => {
@@ -69,7 +69,7 @@ impl Store {
         Ok(false)
     }
 
-    /// Judges endpoints that have failed for long, also those that nobody calls any more.
+    /// Evaluates long-failing endpoints, including those that no longer get deliveries.
     pub(crate) async fn judge_endpoints(&self) -> Result<(), Error> {
         let params: &[Param<'_>] = &[&self.clock.shift(), &JUDGED_AFTER_US, &JUDGED_MAX];
         for row in self.query(&self.statements.endpoint_failing, params).await? {
@@ -78,12 +78,12 @@ impl Store {
         Ok(())
     }
 
-    /// Disables an endpoint because it fails: somebody should know.
+    /// Disables an endpoint because of its failures, which raises an alert.
     pub(crate) async fn give_endpoint_up(&self, id: i64, reason: &str) -> Result<bool, Error> {
         self.end_endpoint(id, reason, None, true).await
     }
 
-    /// Disables an endpoint because a person says so. Returns whether it was enabled.
+    /// Disables an endpoint on request. Returns whether it was enabled.
     pub(crate) async fn disable_endpoint(
         &self,
         id: i64,
@@ -93,7 +93,7 @@ impl Store {
         self.end_endpoint(id, reason, tenant, false).await
     }
 
-    /// Disables an endpoint and discards what waits for it.
+    /// Disables an endpoint and discards its pending deliveries.
     async fn end_endpoint(
         &self,
         id: i64,
@@ -105,14 +105,14 @@ impl Store {
         let rows = self.query(&self.statements.endpoint_disable, params).await?;
         let Some(row) = rows.first() else { return Ok(false) };
         tracing::warn!(endpoint = id, reason, "an endpoint is disabled");
-        self.ring("owed").await?;
+        self.notify("owed").await?;
         let tenant: String = row.try_get("tenant")?;
         self.discard_deliveries(id, &tenant, &format!("the endpoint is disabled: {reason}"))
             .await?;
         Ok(true)
     }
 
-    /// Discards the deliveries that wait for an endpoint.
+    /// Discards an endpoint's pending deliveries.
     pub(crate) async fn discard_deliveries(
         &self,
         id: i64,
@@ -120,7 +120,7 @@ impl Store {
         reason: &str,
     ) -> Result<(), Error> {
         let started = Instant::now();
-        // What is left after that ends when its turn comes: its attempt finds no endpoint to call.
+        // Any remaining delivery is discarded when its attempt finds the endpoint unavailable.
         while started.elapsed().as_secs() < 5 {
             let params: &[Param<'_>] = &[&id, &tenant, &reason, &BATCH, &self.clock.shift()];
             let rows = self.query(&self.statements.endpoint_jobs_end, params).await?;

@@ -1,34 +1,33 @@
-//! The lanes of endpoints: their limits, and the time until which a failing endpoint is left alone.
+//! The lanes of endpoints: their limits, and the hold on a failing endpoint.
 //!
-//! How it fails: the database's error; a change that failed has changed nothing. Invariants: the
-//! lane is changed while the row of its endpoint is locked, so it says what the row says; after a
-//! hold one request at a time finds out whether the endpoint is back.
+//! A lane changes only while its endpoint's row is locked, so the two always agree. A failing
+//! endpoint's lane has one slot, so after a hold a single request probes whether it has recovered.
 
 use postrider_core::Rate;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 
-use super::{LinkTransaction, Param, Store};
+use super::{Param, PooledTransaction, Store};
 use crate::Error;
 use crate::sql::Statement;
 use crate::webhook::{EndpointSettings, allowed_rate};
 
-/// Why a lane is held here. A person holds it for other reasons, which go before this one.
+/// The hold reason used here. An operator's hold takes precedence.
 const FAILING: &str = "failing";
 
-/// What the lane of an endpoint depends on.
+/// The endpoint settings that determine its lane.
 #[derive(Debug, Clone)]
 pub(super) struct EndpointLane {
     tenant: String,
     key: String,
     is_failing: bool,
     running_max: i32,
-    /// What the endpoint asks for, as far as its receiver allows it.
+    /// The endpoint's rate, capped by the rate that its receiver allows.
     rate: Option<Rate>,
 }
 
 impl EndpointLane {
-    /// That of a new endpoint, whose receiver allows `per_minute` requests a minute, or any number.
+    /// The lane of a new endpoint whose receiver allows `per_minute` requests, or any number.
     pub(super) fn new(
         id: i64,
         tenant: &str,
@@ -40,7 +39,7 @@ impl EndpointLane {
         Self { tenant, key, is_failing, running_max: settings.running_max, rate }
     }
 
-    /// Reads it from a row of `endpoint_lock`, `endpoint_well` or `endpoint_enable`.
+    /// Reads a row of `endpoint_lock`, `endpoint_recovered` or `endpoint_enable`.
     pub(super) fn of(row: &Row) -> Result<Self, Error> {
         let own = row.try_get::<_, Option<i32>>("rate_jobs")?.zip(row.try_get("rate_per_ms")?);
         let own = own.map(|(jobs, per_ms)| Rate { jobs, per_ms });
@@ -53,24 +52,24 @@ impl EndpointLane {
         })
     }
 
-    /// The same with other limits.
+    /// Replaces the limits.
     pub(super) fn with(&self, settings: &EndpointSettings, per_minute: Option<i32>) -> Self {
         let rate = allowed_rate(settings.rate, per_minute);
         Self { running_max: settings.running_max, rate, ..self.clone() }
     }
 
-    /// Whether the limits are those that every endpoint has: then its lane need not say so.
+    /// Whether the limits are the defaults, which the lane need not store.
     pub(super) fn is_plain(&self) -> bool {
         self.running_max == 1 && self.rate.is_none()
     }
 }
 
 impl Store {
-    /// Puts the limits of a locked endpoint into its lane. `kind` is the id of the kind of jobs
-    /// that deliveries are. While the endpoint fails, the kind's own limit holds: one at a time.
+    /// Copies a locked endpoint's limits to its lane. `kind` is the id of the delivery job kind,
+    /// whose limit of one request applies while the endpoint is failing.
     pub(super) async fn put_endpoint_lane(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         kind: i32,
         lane: &EndpointLane,
     ) -> Result<(), Error> {
@@ -81,8 +80,8 @@ impl Store {
         Ok(())
     }
 
-    /// Leaves a failing endpoint alone until a time; `reason` is for people. Changes nothing when
-    /// it works again by now.
+    /// Holds a failing endpoint until the given time, with a readable `reason`. Does nothing if the
+    /// endpoint has recovered meanwhile.
     pub(crate) async fn hold_endpoint(
         &self,
         kind: i32,
@@ -104,13 +103,13 @@ impl Store {
         transaction.commit().await
     }
 
-    /// Notes that an endpoint works again: what waits for it goes on at once.
-    pub(crate) async fn endpoint_is_well(&self, kind: i32, id: i64) -> Result<(), Error> {
+    /// Records that an endpoint has recovered, and resumes its deliveries immediately.
+    pub(crate) async fn endpoint_recovered(&self, kind: i32, id: i64) -> Result<(), Error> {
         let params: &[Param<'_>] = &[&id, &kind, &self.clock.shift()];
-        self.free_endpoint(kind, &self.statements.endpoint_well, params).await
+        self.free_endpoint(kind, &self.statements.endpoint_recovered, params).await
     }
 
-    /// Enables an endpoint, if there is one.
+    /// Enables an endpoint, if it exists.
     pub(crate) async fn enable_endpoint(
         &self,
         kind: i32,
@@ -120,8 +119,7 @@ impl Store {
         self.free_endpoint(kind, &self.statements.endpoint_enable, &[&id, &tenant]).await
     }
 
-    /// Deletes an endpoint, and takes the limits and the hold of its lane back. Returns whether
-    /// there was one.
+    /// Deletes an endpoint and clears its lane's limits and hold. Returns whether it existed.
     pub(crate) async fn delete_endpoint(
         &self,
         id: i64,
@@ -129,7 +127,7 @@ impl Store {
     ) -> Result<bool, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
-        // The statement after that of the lock sees what the lock waited for.
+        // Lock in a separate statement, so that the next sees the previous holder's changes.
         self.query_on(&transaction, &self.statements.endpoint_lock, &[&id]).await?;
         let params: &[Param<'_>] = &[&id, &tenant, &self.clock.shift()];
         let gone = self.query_on(&transaction, &self.statements.endpoint_delete, params).await?;
@@ -137,7 +135,7 @@ impl Store {
         Ok(!gone.is_empty())
     }
 
-    /// Runs a statement after which an endpoint fails no more, and gives its lane back what it had.
+    /// Runs a statement that clears an endpoint's failures, then restores its lane.
     async fn free_endpoint(
         &self,
         kind: i32,

@@ -1,15 +1,14 @@
-//! Making and changing endpoints.
+//! Creating and updating endpoints.
 //!
-//! How it fails: the database's error; a change that failed has changed nothing. Invariants: a
-//! change is made to what stands when it is stored, under the lock of the endpoint's row, and never
-//! brings back one that was deleted; what is sealed is bound to its tenant and row.
+//! An update is atomic, applies to the current row under its lock, and never restores a deleted
+//! endpoint. A sealed value is bound to its tenant and row.
 
 use std::time::Duration;
 
 use super::endpoint::{one, open_headers, place_of, stored_endpoint};
 use super::endpoint_lane::EndpointLane;
 use super::event_type::StoredType;
-use super::{LinkTransaction, Param, Store, micros};
+use super::{Param, PooledTransaction, Store, micros};
 use crate::model::request_key::RequestKey;
 use crate::webhook::{Consent, EndpointSettings, Headers, MasterKeys, Webhooks};
 use crate::{Error, ErrorKind};
@@ -19,39 +18,39 @@ pub(crate) struct EndpointPut<'a> {
     pub(crate) id: i64,
     pub(crate) tenant: &'a str,
     pub(crate) settings: &'a EndpointSettings,
-    /// What its receiver agreed to, where it was asked.
+    /// The receiver's consent, if it was requested.
     pub(crate) consent: Option<Consent>,
-    /// The file that makes it, and its name there.
+    /// The plan file that creates the endpoint, and the endpoint's name in that file.
     pub(crate) file: Option<(&'a str, &'a str)>,
-    /// The request that makes it, if that may be repeated.
+    /// The idempotency key of the request.
     pub(crate) request: Option<&'a RequestKey>,
-    /// How many its tenant may have that were made in the portal.
+    /// The tenant's limit on endpoints created in the portal.
     pub(crate) of_portal_max: Option<i64>,
 }
 
 /// A change of an endpoint.
 pub(crate) struct EndpointChange<'a> {
     pub(crate) id: i64,
-    /// What was set when the change was thought of.
+    /// The settings on which the caller based the change.
     pub(crate) before: &'a EndpointSettings,
-    /// The same with the change.
+    /// The settings with the change applied.
     pub(crate) after: &'a EndpointSettings,
-    /// What whoever makes it knows of the values of headers.
+    /// The caller's access to the header values.
     pub(crate) headers: Headers,
-    /// What the receiver at a new URL agreed to, where it was asked.
+    /// The consent of the receiver at a new URL, if it was requested.
     pub(crate) consent: Option<Consent>,
 }
 
-/// A secret on its way into the table.
+/// A secret to store.
 pub(crate) struct SecretPut<'a> {
     pub(crate) id: i64,
     pub(crate) text: &'a str,
     pub(crate) public_key: Option<String>,
-    /// How long the one before signs too.
+    /// How long the previous secret keeps signing.
     pub(crate) overlap: Duration,
 }
 
-/// What an endpoint's row is to say.
+/// The values to write to an endpoint's row.
 struct EndpointRow<'a> {
     id: i64,
     tenant: &'a str,
@@ -62,15 +61,15 @@ struct EndpointRow<'a> {
 }
 
 impl Store {
-    /// Stores a new endpoint with its secret. Returns the one that the same request made before, if
-    /// it did: then nothing is stored.
+    /// Stores a new endpoint with its secret. A repeated request stores nothing and returns the
+    /// endpoint that the first request created.
     pub(crate) async fn put_endpoint(
         &self,
         put: &EndpointPut<'_>,
         secret: &SecretPut<'_>,
         webhooks: &Webhooks,
     ) -> Result<Option<i64>, Error> {
-        // The kind first: who has a connection asks for no other, since a pool has an end.
+        // Query the kind first: taking a second connection while holding one could deadlock.
         let (keys, kind) = (webhooks.keys()?, self.delivery_kind().await?);
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
@@ -81,9 +80,9 @@ impl Store {
             self.keep_request_key(&transaction, request, put.id).await?;
         }
         if let Some(most) = put.of_portal_max {
-            self.check_room_for_endpoint(&transaction, put.tenant, most).await?;
+            self.check_endpoint_quota(&transaction, put.tenant, most).await?;
         }
-        // No type is declared meanwhile that the globs would match.
+        // Keeps matching types from being declared concurrently.
         self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
         let (id, tenant, settings) = (put.id, put.tenant, put.settings);
         let per_minute = put.consent.and_then(|consent| consent.per_minute);
@@ -103,16 +102,16 @@ impl Store {
         Ok(None)
     }
 
-    /// Refuses a further endpoint of a tenant that has made `most` in its portal. Until the
-    /// transaction ends, nobody else makes one there.
-    async fn check_room_for_endpoint(
+    /// Fails if the tenant has already created `most` endpoints in its portal. Blocks concurrent
+    /// creations until the transaction ends.
+    async fn check_endpoint_quota(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         tenant: &str,
         most: i64,
     ) -> Result<(), Error> {
-        self.query_on(transaction, &self.statements.endpoint_room_lock, &[&tenant]).await?;
-        // A statement after that of the lock sees what the lock waited for.
+        self.query_on(transaction, &self.statements.endpoint_quota_lock, &[&tenant]).await?;
+        // A separate statement, so that it sees the previous lock holder's changes.
         let rows = self.query_on(transaction, &self.statements.audit_endpoints, &[&tenant]).await?;
         if one(&rows)?.try_get::<_, i64>("made")? < most {
             return Ok(());
@@ -121,8 +120,7 @@ impl Store {
         Err(Error::new(ErrorKind::Conflict, message).with_hint("delete one first"))
     }
 
-    /// Changes an endpoint. What others changed since the change was thought of stays. Returns
-    /// whether there is one.
+    /// Updates an endpoint, preserving concurrent changes. Returns whether the endpoint exists.
     pub(crate) async fn change_endpoint(
         &self,
         change: &EndpointChange<'_>,
@@ -155,11 +153,11 @@ impl Store {
         Ok(true)
     }
 
-    /// The tenant of a locked endpoint, what is set for it now, and how many requests a minute its
-    /// receiver allows. A statement after that of the lock sees what the lock waited for.
+    /// Reads a locked endpoint's tenant, settings and permitted requests per minute. This is a
+    /// separate statement so that it sees the previous lock holder's changes.
     async fn standing(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         id: i64,
         webhooks: &Webhooks,
     ) -> Result<(String, EndpointSettings, Option<i32>), Error> {
@@ -173,11 +171,10 @@ impl Store {
         Ok((endpoint.tenant, settings, row.try_get("allowed_per_minute")?))
     }
 
-    /// Writes the row of an endpoint and what it wants. The caller holds the routing lock in share
-    /// mode.
+    /// Writes an endpoint's row and globs. The caller holds the routing lock in share mode.
     async fn put_row(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         row: &EndpointRow<'_>,
         keys: &MasterKeys,
     ) -> Result<(), Error> {
@@ -223,7 +220,7 @@ impl Store {
     /// Writes the globs of an endpoint, and which types they match.
     async fn put_globs(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         row: &EndpointRow<'_>,
         globs: &[String],
     ) -> Result<(), Error> {
@@ -238,7 +235,7 @@ impl Store {
 
     async fn put_secret(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         endpoint: i64,
         tenant: &str,
         secret: &SecretPut<'_>,
@@ -259,7 +256,7 @@ impl Store {
         Ok(())
     }
 
-    /// Gives an endpoint of `tenant` a new secret. Returns whether there is one.
+    /// Gives an endpoint of `tenant` a new secret. Returns whether the endpoint exists.
     pub(crate) async fn rotate_secret(
         &self,
         endpoint: i64,

@@ -1,19 +1,19 @@
-//! Which types the globs of endpoints match.
+//! Table `endpoint_type`: the types that endpoint globs match.
 //!
-//! How it fails: the database's error. Invariant: every pair of a glob that an endpoint has and a
-//! type that is declared and matches is stored; both sides keep it so, under the routing lock.
+//! Every matching pair of an endpoint glob and a declared type is stored. Changes to either side
+//! maintain this under the routing lock.
 
 use postrider_core::Glob;
 
 use super::event_type::StoredType;
-use super::{LinkTransaction, Store};
+use super::{PooledTransaction, Store};
 use crate::Error;
 
 impl Store {
-    /// Adds the pairs of new types with the globs of all endpoints.
+    /// Matches new types against the globs of all endpoints.
     pub(super) async fn add_types_to_endpoints(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         changed: &[String],
         types: &[StoredType],
     ) -> Result<(), Error> {
@@ -33,7 +33,7 @@ impl Store {
     /// Stores which of the globs match which of the types.
     pub(super) async fn put_endpoint_types(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         globs: &[String],
         types: &[&StoredType],
     ) -> Result<(), Error> {

@@ -1,7 +1,6 @@
 //! Table `event`: listing, reading, requeuing and skipping events.
 //!
-//! How it fails: the database's error. Invariant: an event is given up in a transaction that holds
-//! the routing lock in share mode, as a fan-out does, so that the retention of its day waits.
+//! Like a fan-out, a skip holds the routing lock in share mode, so retention waits for it.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +17,7 @@ use crate::model::event::{
 };
 use crate::{Error, ErrorKind, Event, JobState};
 
-/// An event that was found, and what became of it.
+/// An event and its fan-out status.
 #[derive(Debug, Clone)]
 pub(crate) struct FoundEvent {
     pub(crate) seq: i64,
@@ -33,7 +32,7 @@ pub(crate) struct FoundEvent {
 }
 
 impl FoundEvent {
-    /// How its fan-out failed, while it is failing or poisoned.
+    /// The fan-out failure of a failing or poisoned event.
     pub(crate) fn failure(&self) -> Option<FanoutFailure> {
         let (retry_at, poisoned_at) = (self.retry_at, self.poisoned_at);
         let last_error = self.last_error.clone();
@@ -42,16 +41,18 @@ impl FoundEvent {
 }
 
 impl Store {
-    /// A page of events, newest first, and one more when there is another page; and how far down it
-    /// looked, if it did not look at all.
+    /// A page of events, newest first, plus an extra row if another page follows. Also returns
+    /// where the scan stopped, if it was cut short.
     pub(crate) async fn events(
         &self,
         filter: &EventFilter,
     ) -> Result<(Vec<EventSummary>, Option<i64>), Error> {
-        let looked_to = match filter.look_max {
+        let scanned_to = match filter.look_max {
             Some(most) if searches(filter) => {
                 let params: &[Param<'_>] = &[&filter.before, &most];
-                self.only_row(&self.statements.event_look, params).await?.try_get("down_to")?
+                self.only_row(&self.statements.event_scan_bound, params)
+                    .await?
+                    .try_get("down_to")?
             }
             _ => None,
         };
@@ -73,10 +74,10 @@ impl Store {
             &state,
             &filter.since,
             &limit,
-            &looked_to,
+            &scanned_to,
         ];
         let rows = self.query(statement, params).await?;
-        Ok((rows.iter().map(summary).collect::<Result<_, Error>>()?, looked_to))
+        Ok((rows.iter().map(summary).collect::<Result<_, Error>>()?, scanned_to))
     }
 
     /// Finds an event.
@@ -96,7 +97,7 @@ impl Store {
         rows.first().map(event).transpose()
     }
 
-    /// The jobs that its subscriptions got.
+    /// The jobs that the event's fan-out created.
     pub(crate) async fn jobs_of_event(&self, found: &FoundEvent) -> Result<Vec<EventJob>, Error> {
         let params: &[Param<'_>] = &[&found.seq, &found.occurred_at];
         let rows = self.query(&self.statements.event_jobs, params).await?;
@@ -114,31 +115,31 @@ impl Store {
             .collect()
     }
 
-    /// Puts a failing or poisoned event back. Returns whether it was one.
+    /// Requeues a failing or poisoned event. Returns `false` for any other event.
     pub(crate) async fn requeue_event(&self, seq: i64) -> Result<bool, Error> {
         let params: &[Param<'_>] = &[&seq, &self.clock.shift()];
         let rows = self.query(&self.statements.event_requeue, params).await?;
         if rows.is_empty() {
             return Ok(false);
         }
-        self.ring("changed").await?;
+        self.notify("changed").await?;
         Ok(true)
     }
 
-    /// Gives a failing or poisoned event up. Returns whether it was one.
+    /// Skips a failing or poisoned event. Returns `false` for any other event.
     pub(crate) async fn skip_event(&self, seq: i64) -> Result<bool, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
         let params: &[Param<'_>] = &[&seq, &self.clock.shift()];
         let rows = self.query_on(&transaction, &self.statements.event_skip, params).await?;
-        self.query_on(&transaction, &self.statements.bell_ring, &[&"fanned"]).await?;
+        self.query_on(&transaction, &self.statements.notify, &[&"fanned"]).await?;
         transaction.commit().await?;
         Ok(!rows.is_empty())
     }
 }
 
-/// Whether few of the newest events may be wanted, so that a look for them goes far.
+/// Whether the filter may match so few events that it needs a long scan.
 fn searches(filter: &EventFilter) -> bool {
     filter.type_glob.is_some()
         || filter.tenant.is_some()
@@ -186,7 +187,7 @@ pub(crate) fn event(row: &Row) -> Result<Event, Error> {
     event_with(row, row)
 }
 
-/// The same where `data` and `body` may be in a row of their own.
+/// Reads an event whose `data` and `body` may come from a separate row.
 pub(super) fn event_with(row: &Row, payload: &Row) -> Result<Event, Error> {
     let gone = || {
         Error::new(ErrorKind::Bug, "a job's event has no row in event")

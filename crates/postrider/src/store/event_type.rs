@@ -1,6 +1,6 @@
 //! Table `event_type`: declared types and their schemas.
 //!
-//! How it fails: the database's error. Invariant: a lower version never overwrites a higher one.
+//! A lower version never overwrites a higher version.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +10,10 @@ use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
-use super::{LinkTransaction, Param, Store};
+use super::{Param, PooledTransaction, Store};
 use crate::Error;
 
-/// As many types make a statement, so that its size does not grow with theirs.
+/// The number of types per statement, which bounds the statement's size.
 const CHUNK: usize = 5_000;
 
 /// A declared type as it is stored.
@@ -44,16 +44,16 @@ impl Store {
         self.query(&self.statements.type_page, params).await?.iter().map(stored_type).collect()
     }
 
-    /// Declares types, in few statements however many they are. Returns those that are new or
-    /// changed. The caller holds the routing lock.
+    /// Declares types in chunks and returns the new or changed types. The caller holds the routing
+    /// lock.
     pub(super) async fn declare_types(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         types: &[EventType],
     ) -> Result<Vec<String>, Error> {
         let mut changed = Vec::new();
-        // One statement cannot declare a type twice: of two declarations the higher version
-        // counts, as it would one after the other.
+        // A statement cannot declare a type twice. The higher version wins, as it would in
+        // sequence.
         let mut distinct: BTreeMap<&str, &EventType> = BTreeMap::new();
         for declared in types {
             let one = distinct.entry(declared.name.as_str()).or_insert(declared);

@@ -1,8 +1,7 @@
 //! Table `fanout`: claiming owed events and creating their jobs.
 //!
-//! How it fails: the database's error; a failed fan-out has changed nothing. Invariant: every
-//! fan-out runs in a transaction that holds the routing lock in share mode, taken before the
-//! statement's snapshot.
+//! A fan-out is atomic. A batch takes the routing lock in share mode before its statement's
+//! snapshot.
 
 use std::collections::HashMap;
 
@@ -23,23 +22,23 @@ const UNDECLARED_TYPES: &str = "PR008";
 /// The code of a plain fan-out that met a subscription which filters, coalesces or has lanes.
 const SPECIAL: &str = "PR090";
 
-/// What one fan-out transaction did.
+/// The result of one fan-out transaction.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct Fanned {
     /// Events that were fanned out.
     pub(crate) events: i64,
-    /// Jobs that were made.
+    /// Jobs that were created.
     pub(crate) jobs: i64,
-    /// The largest sequence number among them.
+    /// The highest sequence number among the events.
     pub(crate) last_seq: Option<i64>,
-    /// Whether the filter of a subscription failed on one of them.
+    /// Whether a subscription's filter raised an error.
     pub(crate) filter_failed: bool,
     /// Types that must be declared first; nothing was fanned out then.
     pub(crate) undeclared: Vec<String>,
-    /// Events in order that were left alone, because an earlier one of their key is owed.
+    /// Ordered events that were skipped because an earlier event of their key is owed.
     pub(crate) held_back: i64,
-    /// Whether subscriptions filter, coalesce or have lanes, and the caller must come again for
-    /// them; nothing was fanned out then.
+    /// Whether the plain fan-out rolled back because a subscription filters, coalesces or has
+    /// lanes. The caller must repeat it with the special statement.
     pub(crate) is_special: bool,
     /// Whether some of the events went to a subscription that filters, coalesces or has lanes.
     pub(crate) has_special: bool,
@@ -50,22 +49,22 @@ type FilterErrors = Json<Box<RawValue>>;
 
 /// Jobs that the fan-out of a single event started.
 pub(crate) enum Started {
-    /// They came with the answer.
+    /// The jobs came with the response.
     Here(Vec<Claimed>),
-    /// They are large and still to be read: the token of their lease.
+    /// The jobs are large and must be read by this lease token.
     Apart(i64),
 }
 
 impl Store {
-    /// Fans out up to `batch_max` owed events above `bound`, in one transaction. Where
-    /// subscriptions that filter, coalesce or have lanes are to be expected, `known` is given: what
-    /// is known of the marks below.
+    /// Fans out up to `batch_max` owed events above `bound` in one transaction. Passing the
+    /// watermark's `checkpoint` selects the statement for filters, coalescing and lanes.
     pub(crate) async fn fan_out_batch(
         &self,
         (bound, batch_max): (i64, i32),
-        known: Option<Vec<i64>>,
+        checkpoint: Option<Vec<i64>>,
     ) -> Result<Fanned, Error> {
-        let (shift, bounds) = (self.clock.shift(), known.map(|known| above(bound, known)));
+        let (shift, bounds) =
+            (self.clock.shift(), checkpoint.map(|checkpoint| above(bound, checkpoint)));
         let (statement, bound): (_, super::Param<'_>) = match &bounds {
             Some(bounds) => (&self.statements.fanout_batch_special, bounds),
             None => (&self.statements.fanout_batch, &bound),
@@ -73,17 +72,17 @@ impl Store {
         Ok(self.fan_out(statement, &[bound, &batch_max, &shift], false).await?.0)
     }
 
-    /// The same, with bound and largest batch, and starts under `session` up to so many jobs of
-    /// the given subscriptions; returns the lease of those too. The commit waits for the disk then,
-    /// as that of a claim does.
+    /// Fans out a batch and starts a limited number of the given subscriptions' jobs under
+    /// `session`. Also returns their lease token. Commits synchronously, like a claim.
     pub(crate) async fn fan_out_and_start(
         &self,
         (bound, batch_max): (i64, i32),
         session: Uuid,
         (subscriptions, most): (&[i32], i64),
-        known: Option<Vec<i64>>,
+        checkpoint: Option<Vec<i64>>,
     ) -> Result<(Fanned, Option<i64>), Error> {
-        let (shift, bounds) = (self.clock.shift(), known.map(|known| above(bound, known)));
+        let (shift, bounds) =
+            (self.clock.shift(), checkpoint.map(|checkpoint| above(bound, checkpoint)));
         let (statement, bound): (_, super::Param<'_>) = match &bounds {
             Some(bounds) => (&self.statements.fanout_start_special, bounds),
             None => (&self.statements.fanout_start, &bound),
@@ -95,27 +94,25 @@ impl Store {
         Ok((fanned, token))
     }
 
-    /// Fans out events that were set aside behind one of their key, of up to `keys` keys whose turn
-    /// has come.
+    /// Fans out the events of up to `keys` keys that no longer wait behind a failed event.
     pub(crate) async fn fan_out_behind(&self, keys: i64, batch_max: i32) -> Result<Fanned, Error> {
         let params: &[super::Param<'_>] = &[&keys, &batch_max, &self.clock.shift()];
         Ok(self.fan_out(&self.statements.fanout_behind, params, false).await?.0)
     }
 
-    /// Fans out one event that failed before; `failure` was claimed and its attempt committed.
-    /// `known` is what is known of the marks.
+    /// Retries the fan-out of a claimed `failure` whose attempt is committed.
     pub(crate) async fn fan_out_failure(
         &self,
         failure: Failure,
-        known: &[i64],
+        checkpoint: &[i64],
     ) -> Result<Fanned, Error> {
         let params: &[super::Param<'_>] =
-            &[&failure.seq, &failure.attempt, &self.clock.shift(), &known];
+            &[&failure.seq, &failure.attempt, &self.clock.shift(), &checkpoint];
         Ok(self.fan_out(&self.statements.fanout_one, params, false).await?.0)
     }
 
-    /// Begin, lock, statement and commit in one round trip. When the statement fails the server
-    /// turns the commit into a rollback, so nothing needs to be taken back.
+    /// Pipelines begin, lock, statement and commit in one round trip. If the statement fails, the
+    /// server turns the commit into a rollback.
     async fn fan_out(
         &self,
         statement: &Statement,
@@ -123,7 +120,7 @@ impl Store {
         waits_for_disk: bool,
     ) -> Result<(Fanned, Vec<Row>), Error> {
         let mut result = self.fan_out_once(statement, params, waits_for_disk).await;
-        if super::is_spoiled(&result) {
+        if super::is_invalidated(&result) {
             result = self.fan_out_once(statement, params, waits_for_disk).await;
         }
         let rows = match result {
@@ -160,8 +157,7 @@ impl Store {
         waits_for_disk: bool,
     ) -> Result<Vec<Row>, Error> {
         let connection = &self.connection().await?;
-        // Prepared before anything is sent: a statement that had to be prepared on the way would be
-        // overtaken by the commit.
+        // Prepare first: a statement that still needed preparing would be sent after the commit.
         let share = self.ready(connection, &self.statements.routing_share).await?;
         let statement = self.ready(connection, statement).await?;
         let disk: &[super::Param<'_>] = &[&waits_for_disk];
@@ -177,19 +173,19 @@ impl Store {
         Ok(rows)
     }
 
-    /// Sends a word to every process of this schema.
-    pub(crate) async fn ring(&self, word: &str) -> Result<(), Error> {
-        self.query(&self.statements.bell_ring, &[&word]).await?;
+    /// Notifies every process of this schema.
+    pub(crate) async fn notify(&self, word: &str) -> Result<(), Error> {
+        self.query(&self.statements.notify, &[&word]).await?;
         Ok(())
     }
 }
 
-/// What the claims of events in order take: from where on to claim, then what is known of marks.
-fn above(bound: i64, known: Vec<i64>) -> Vec<i64> {
-    std::iter::once(bound).chain(known).collect()
+/// The first parameter of an ordered claim: the lower bound followed by the checkpoint.
+fn above(bound: i64, checkpoint: Vec<i64>) -> Vec<i64> {
+    std::iter::once(bound).chain(checkpoint).collect()
 }
 
-/// Reads what the fan-out of a single event did, and the jobs that it started.
+/// Reads the result of a single-event fan-out and the jobs that it started.
 pub(crate) fn fanned_single(rows: &[Row]) -> Result<(Fanned, Started), Error> {
     let none = Started::Here(Vec::new());
     let Some(row) = rows.first() else { return Ok((Fanned::default(), none)) };
@@ -204,8 +200,8 @@ pub(crate) fn fanned_single(rows: &[Row]) -> Result<(Fanned, Started), Error> {
     Ok((fanned, started))
 }
 
-/// The rows of the second of two statements that travelled together. When both failed, the one that
-/// only says that the transaction is aborted already is not the reason.
+/// The rows of the second of two pipelined statements. If both failed, returns the root cause
+/// rather than "transaction is aborted".
 fn first_failure(
     first: Result<Vec<Row>, Error>,
     second: Result<Vec<Row>, Error>,
@@ -217,7 +213,7 @@ fn first_failure(
     }
 }
 
-/// Nothing was fanned out: the types that the error lists must be declared first.
+/// The empty result of a fan-out whose error lists types that must be declared first.
 fn undeclared(error: &Error) -> Result<Fanned, Error> {
     let listed = error.hint().unwrap_or_default();
     let undeclared = serde_json::from_str(listed).map_err(|error| {

@@ -16,7 +16,7 @@ pub(crate) struct Failure {
 }
 
 impl Store {
-    /// Has the first event of each key that is behind tried alone.
+    /// Schedules the first waiting event of each key to be retried singly.
     pub(crate) async fn part_behind(&self) -> Result<(), Error> {
         self.query(&self.statements.behind_part, &[&self.clock.shift()]).await?;
         Ok(())
@@ -33,8 +33,7 @@ impl Store {
         rows.first().map(failure).transpose()
     }
 
-    /// Claims the next failed event whose turn it is, but for those in `tried`, and counts the
-    /// attempt.
+    /// Claims the next due failure that is not in `tried`, and counts the attempt.
     pub(crate) async fn claim_failure(
         &self,
         wait: Duration,
@@ -45,7 +44,7 @@ impl Store {
         rows.first().map(failure).transpose()
     }
 
-    /// Writes down why a try failed. Returns whether the event is poisoned now.
+    /// Records an attempt's error. Returns whether the event is now poisoned.
     pub(crate) async fn note_failure(
         &self,
         failure: Failure,
@@ -59,7 +58,7 @@ impl Store {
         rows.first().map_or(Ok(false), |row| Ok(row.try_get("poisoned")?))
     }
 
-    /// Gives an attempt back to events that failed for a reason that was not theirs.
+    /// Refunds an attempt to events that were not at fault.
     pub(crate) async fn refund_failures(&self, seqs: &[i64]) -> Result<(), Error> {
         self.query(&self.statements.failure_refund, &[&seqs]).await?;
         Ok(())

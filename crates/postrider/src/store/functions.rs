@@ -1,7 +1,7 @@
-//! Functions of the user's that take events.
+//! The user's database functions that SQL sinks call.
 //!
-//! How it fails: [`ErrorKind::Invalid`] that says what a function lacks to take events, and how to
-//! give it that. Invariant: what is called is a name that the database itself has quoted.
+//! An unsuitable function yields [`ErrorKind::Invalid`] with advice. Calls use only names that the
+//! database itself has quoted.
 
 use tokio_postgres::types::{ToSql, Type};
 
@@ -10,9 +10,9 @@ use crate::{Error, ErrorKind};
 
 const CALL: &str = include_str!("../../sql/calls/function.sql");
 
-/// The SQLSTATE of a schema that the role may not look into.
+/// The SQLSTATE for a schema that the role cannot access.
 const DENIED: &str = "42501";
-/// The beginnings of those of names that are none.
+/// The SQLSTATE classes for a malformed name.
 const NO_NAMES: [&str; 2] = ["22", "42"];
 
 /// A function that can take events.
@@ -24,7 +24,7 @@ pub(crate) struct Callable {
 }
 
 impl Store {
-    /// Looks whether a function is there that takes one jsonb, and may be called.
+    /// Finds a function that takes one `jsonb` and that the role may execute.
     pub(crate) async fn find_function(&self, name: &str) -> Result<Callable, Error> {
         let refused =
             |message: String| Error::new(ErrorKind::Invalid, message).with_field("function");
@@ -64,7 +64,7 @@ impl Store {
 }
 
 impl Callable {
-    /// Calls it in `transaction` with an event. Returns its output, if it has one.
+    /// Calls the function with an event in `transaction`, and returns any output.
     pub(crate) async fn call(
         &self,
         transaction: &tokio_postgres::Transaction<'_>,

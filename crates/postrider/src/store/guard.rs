@@ -1,8 +1,8 @@
-//! What the transactions of a store may do, and what they leave behind in the audit log.
+//! Read-only and audited access to the store.
 //!
-//! How it fails: the database refuses a change in a transaction that may only read. Invariant: a
-//! change that is made on behalf of somebody commits together with its line in the log, or not at
-//! all.
+//! The database itself rejects writes through a read-only store. In an audited store, a change and
+//! its audit entry commit together. A transaction counts as a change if PostgreSQL assigned it a
+//! transaction id, so a new action cannot forget its entry.
 
 use std::fmt::Display;
 use std::sync::Arc;
@@ -16,18 +16,18 @@ use super::{Param, Store};
 use crate::sql::Statements;
 use crate::{Error, ErrorKind};
 
-/// What the transactions of a store may do.
+/// The permissions of a store's transactions.
 #[derive(Clone)]
 pub(crate) enum Guard {
-    /// Everything.
+    /// Unrestricted.
     Free,
-    /// Read.
+    /// Reads only.
     ReadOnly,
-    /// Everything; what changes something is noted.
+    /// Unrestricted, with an audit entry for every change.
     Audited(Arc<Note>),
 }
 
-/// A line of the audit log that is to be written with the change it tells of.
+/// An audit entry to be written with its change.
 pub(crate) struct Note {
     actor: String,
     via: &'static str,
@@ -35,18 +35,18 @@ pub(crate) struct Note {
     target: String,
     clock_shift: i64,
     statements: Arc<Statements>,
-    /// An action of many transactions has one line.
+    /// An action gets one entry, even if it spans several transactions.
     is_written: AtomicBool,
 }
 
 /// The longest target that is kept, in bytes.
 const TARGET_BYTES_MAX: usize = 4096;
 
-/// What a change is called whose method gives it no name.
+/// The action name of a change whose method supplies none.
 const UNNAMED: &str = "change";
 
 impl Guard {
-    /// Whether transactions may change something.
+    /// Whether transactions may write.
     pub(crate) fn may_write(&self) -> bool {
         !matches!(self, Self::ReadOnly)
     }
@@ -56,8 +56,8 @@ impl Guard {
         !matches!(self, Self::Free)
     }
 
-    /// A transaction whose every statement sees what is committed by then. `says_writes` is for
-    /// connections whose transactions only read unless they say otherwise.
+    /// Configures a `READ COMMITTED` transaction. Set `says_writes` for connections that default to
+    /// read-only.
     pub(super) fn build<'a>(
         &self,
         builder: TransactionBuilder<'a>,
@@ -71,8 +71,8 @@ impl Guard {
         }
     }
 
-    /// Notes what `transaction` has changed, if it has changed anything. To lock a row counts as a
-    /// change: an action that found all as it should be may be noted too.
+    /// Writes the audit entry if `transaction` changed anything. A row lock counts as a change, so
+    /// an action without effect may be logged too.
     pub(super) async fn before_commit(
         &self,
         transaction: &Transaction<'_>,
@@ -93,12 +93,12 @@ impl Guard {
 }
 
 impl Store {
-    /// The same for reading alone.
+    /// Returns a read-only store.
     pub(crate) fn read_only(&self) -> Self {
         Self { guard: Guard::ReadOnly, ..self.clone() }
     }
 
-    /// Refuses to hand a connection out for a change where reading alone is meant.
+    /// Fails if the store is read-only.
     pub(crate) fn check_may_write(&self) -> Result<(), Error> {
         if self.guard.may_write() {
             return Ok(());
@@ -106,13 +106,13 @@ impl Store {
         Err(Error::new(ErrorKind::Bug, "a change through a handle that only reads"))
     }
 
-    /// The same on behalf of somebody.
+    /// Returns a store that audits changes under the actor's name.
     pub(crate) fn on_behalf_of(&self, actor: &str, via: &'static str) -> Self {
         let guard = Guard::Audited(self.note(actor.to_owned(), via, UNNAMED, String::new()));
         Self { guard, ..self.clone() }
     }
 
-    /// The same for one named action, if changes are noted.
+    /// Returns a store that logs its changes as the named action, if auditing is on.
     pub(crate) fn acting(&self, action: &'static str, target: impl Display) -> Self {
         let Guard::Audited(note) = &self.guard else { return self.clone() };
         let mut target = target.to_string();

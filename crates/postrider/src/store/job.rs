@@ -1,7 +1,6 @@
 //! Tables `job`, `job_history` and `job_attempt`: listing, retrying and cancelling jobs.
 //!
-//! How it fails: the database's error. Invariant: a finished job comes back only in a transaction
-//! that holds the routing lock in share mode, since the retention of events relies on it.
+//! Retrying a finished job holds the routing lock in share mode, which event retention relies on.
 
 use std::collections::HashMap;
 
@@ -10,12 +9,12 @@ use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
-use super::{LinkTransaction, Param, Store};
+use super::{Param, PooledTransaction, Store};
 use crate::model::job::{JobAttempt, JobFilter, JobSummary, JobView, Retried};
 use crate::model::page::PAGE_MAX;
 use crate::{Error, ErrorKind, JobEnd, JobState};
 
-/// A job with what a list does not show.
+/// A job with the details that lists omit.
 #[derive(Debug)]
 pub(crate) struct FoundJob {
     pub(crate) summary: JobSummary,
@@ -26,7 +25,7 @@ pub(crate) struct FoundJob {
 }
 
 impl Store {
-    /// The JSON that jobs work on, of those where it takes no more than `bytes_max`.
+    /// The JSON payloads of jobs, omitting payloads larger than `bytes_max`.
     pub(crate) async fn job_payloads(
         &self,
         jobs: &[i64],
@@ -44,8 +43,8 @@ impl Store {
         Ok(payloads)
     }
 
-    /// A page of jobs, newest first, and one more when there is another page; and how far down it
-    /// looked, if it did not look at all.
+    /// A page of jobs, newest first, plus an extra row if another page follows. Also returns where
+    /// the scan stopped, if it was cut short.
     pub(crate) async fn jobs(
         &self,
         filter: &JobFilter,
@@ -57,10 +56,10 @@ impl Store {
             Some(JobView::Retryable) => (Some("later"), Some(true)),
             _ => (None, None),
         };
-        let looked_to = match filter.look_max {
+        let scanned_to = match filter.look_max {
             Some(most) if searches(filter) => {
                 let params: &[Param<'_>] = &[&filter.before, &stored, &most];
-                self.only_row(&self.statements.job_look, params).await?.try_get("down_to")?
+                self.only_row(&self.statements.job_scan_bound, params).await?.try_get("down_to")?
             }
             _ => None,
         };
@@ -75,13 +74,13 @@ impl Store {
             &filter.queue,
             &filter.tenant,
             &limit,
-            &looked_to,
+            &scanned_to,
         ];
         let rows = self.query(&self.statements.job_page, params).await?;
-        Ok((rows.iter().map(summary).collect::<Result<_, Error>>()?, looked_to))
+        Ok((rows.iter().map(summary).collect::<Result<_, Error>>()?, scanned_to))
     }
 
-    /// One job with what came of it.
+    /// Finds a job and its result.
     pub(crate) async fn find_job(&self, id: i64) -> Result<Option<FoundJob>, Error> {
         let params: &[Param<'_>] = &[&self.clock.shift(), &id];
         let rows = self.query(&self.statements.job_one, params).await?;
@@ -97,7 +96,7 @@ impl Store {
         }))
     }
 
-    /// How a job ended, or `None` while it has not.
+    /// A job's result, or `None` if the job is unfinished.
     pub(crate) async fn job_end(&self, id: i64) -> Result<Option<JobEnd>, Error> {
         let rows = self.query(&self.statements.job_end, &[&id]).await?;
         let row = rows.first().ok_or_else(|| {
@@ -112,7 +111,7 @@ impl Store {
         Ok(Some(JobEnd { state, output, last_error: row.try_get("last_error")? }))
     }
 
-    /// The attempts of a job that did not complete it, in order: the newest, a page at most.
+    /// A job's most recent unsuccessful attempts, in order and limited to one page.
     pub(crate) async fn job_attempts(&self, id: i64) -> Result<Vec<JobAttempt>, Error> {
         let rows = self.query(&self.statements.job_attempts, &[&id, &PAGE_MAX]).await?;
         rows.iter()
@@ -130,37 +129,37 @@ impl Store {
             .collect()
     }
 
-    /// Makes a pending job due now, or brings a discarded or cancelled one back.
+    /// Makes a pending job due now, or retries a discarded or cancelled job.
     pub(crate) async fn retry_job(&self, id: i64) -> Result<Retried, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         let retried = self.retry_job_in(&transaction, id).await?;
         if matches!(retried, Retried::DueNow | Retried::WasDue | Retried::Revived) {
-            self.query_on(&transaction, &self.statements.bell_ring, &[&"changed"]).await?;
+            self.query_on(&transaction, &self.statements.notify, &[&"changed"]).await?;
             transaction.commit().await?;
         }
         Ok(retried)
     }
 
-    /// The same in a transaction of the caller, who rings and commits. It has the routing lock in
-    /// share mode afterwards, unless the job was pending.
+    /// Retries a job in the caller's transaction; the caller notifies and commits. Takes the
+    /// routing lock in share mode unless the job was pending.
     pub(super) async fn retry_job_in(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         id: i64,
     ) -> Result<Retried, Error> {
         let shift = self.clock.shift();
         let params: &[Param<'_>] = &[&id, &shift];
-        let hurried = self.query_on(transaction, &self.statements.job_hurry, params).await?;
-        if let Some(row) = hurried.first() {
+        let made_due = self.query_on(transaction, &self.statements.job_run_now, params).await?;
+        if let Some(row) = made_due.first() {
             let was_due: bool = row.try_get("was_due")?;
             return Ok(if was_due { Retried::WasDue } else { Retried::DueNow });
         }
         self.query_on(transaction, &self.statements.routing_share, &[&true]).await?;
-        let revived = self.query_on(transaction, &self.statements.job_revive, params).await?;
-        if let Some(row) = revived.first() {
+        let retried = self.query_on(transaction, &self.statements.job_retry, params).await?;
+        if let Some(row) = retried.first() {
             let lane: Option<i64> = row.try_get("lane_id")?;
-            self.look_at_lanes(transaction, lane.as_slice()).await?;
+            self.recheck_lanes(transaction, lane.as_slice()).await?;
             return Ok(Retried::Revived);
         }
         let rows = self.query_on(transaction, &self.statements.job_one, &[&shift, &id]).await?;
@@ -171,13 +170,13 @@ impl Store {
                 Retried::SubscriptionDeleted
             }
             JobState::Discarded | JobState::Cancelled => Retried::EventGone,
-            // It has become so since the first look: somebody else retried it.
+            // Another caller retried the job since the first statement.
             JobState::Pending => Retried::WasDue,
             state @ (JobState::Running | JobState::Completed) => Retried::Conflict(state),
         })
     }
 
-    /// Calls an unfinished job off. Returns what it was, or `None` when there is no such job.
+    /// Cancels an unfinished job. Returns its previous state, or `None` if there is no such job.
     pub(crate) async fn cancel_job(
         &self,
         id: i64,
@@ -189,14 +188,14 @@ impl Store {
         let rows = self.query_on(&transaction, &self.statements.job_cancel, params).await?;
         let Some(row) = rows.first() else { return Ok(None) };
         let (was, lane): (&str, Option<i64>) = (row.try_get("was")?, row.try_get("lane_id")?);
-        self.look_at_lanes(&transaction, lane.as_slice()).await?;
+        self.recheck_lanes(&transaction, lane.as_slice()).await?;
         transaction.commit().await?;
         Ok(JobState::ALL.into_iter().find(|state| state.as_str() == was))
     }
 }
 
-/// Whether few of the newest jobs may be wanted, so that a look for them goes far. Those that run
-/// are found by their leases.
+/// Whether the filter may match so few jobs that it needs a long scan. Running jobs are found
+/// through their leases instead.
 fn searches(filter: &JobFilter) -> bool {
     use JobView::{Pending, Retryable, Running, Scheduled};
     let is_part = matches!(filter.state, Some(Pending | Retryable | Scheduled));

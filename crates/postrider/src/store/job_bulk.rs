@@ -1,31 +1,30 @@
 //! Tables `job` and `job_history`: bulk actions.
 //!
-//! How it fails: the database's error; the batches before it stay done. Invariants: each batch
-//! looks at a bounded number of rows and is a transaction of its own; it waits for no job or unique
-//! key that somebody else holds.
+//! Each batch scans a bounded number of rows in its own transaction, so an error leaves earlier
+//! batches committed. Locked jobs and unique keys are skipped rather than waited for.
 
 use super::{Param, Store};
 use crate::Error;
 use crate::model::bulk::{BulkAction, JobSelection};
 use crate::sql::Statement;
 
-/// Most rows that one batch looks at.
+/// The maximum number of rows scanned per batch.
 const BATCH: i64 = 1_000;
 
-/// One batch.
+/// The result of one batch.
 #[derive(Debug, Clone)]
 pub(crate) struct Batch {
-    /// The last id that was looked at; `None` when there was none.
+    /// The last id scanned, if any.
     pub(crate) last_id: Option<i64>,
-    /// How many were meant and changed, or would be.
+    /// The number of jobs that were changed, or would be in a dry run.
     pub(crate) changed: i64,
-    /// Those that were meant and left, since others hold them.
+    /// Matching jobs that were skipped because they are locked.
     pub(crate) left: Vec<i64>,
     /// Whether no batch follows.
     pub(crate) is_last: bool,
 }
 
-/// Of which table a batch is.
+/// The table that a batch scans.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Jobs {
     Unfinished,
@@ -33,14 +32,14 @@ pub(crate) enum Jobs {
 }
 
 impl Store {
-    /// The largest id of a job so far: what is enqueued during an action is not meant by it.
+    /// The highest job id so far, used to exclude jobs enqueued during an action.
     pub(crate) async fn last_job_id(&self) -> Result<i64, Error> {
         let rows = self.query(&self.statements.job_last_id, &[]).await?;
         rows.first().map_or(Ok(0), |row| Ok(row.try_get("id")?))
     }
 
-    /// Acts on the jobs of `states` that are selected in the batch after the id `after`, or only
-    /// counts those that the action would change.
+    /// Applies an action to the selected jobs in `states` within the batch after id `after`, or
+    /// only counts the jobs that it would change.
     pub(crate) async fn bulk(
         &self,
         jobs: Jobs,
@@ -78,7 +77,7 @@ impl Store {
                 let rows = self.query_on(&transaction, statement, params).await?;
                 let lanes: Vec<i64> =
                     rows.first().map_or(Ok(Vec::new()), |row| row.try_get("lanes"))?;
-                self.look_at_lanes(&transaction, &lanes).await?;
+                self.recheck_lanes(&transaction, &lanes).await?;
                 transaction.commit().await?;
                 rows
             }
@@ -101,11 +100,11 @@ impl Store {
     fn bulk_statement(&self, jobs: Jobs, action: BulkAction, only_counts: bool) -> &Statement {
         let all = &self.statements;
         match (jobs, action, only_counts) {
-            (Jobs::Unfinished, BulkAction::Retry, false) => &all.bulk_hurry,
+            (Jobs::Unfinished, BulkAction::Retry, false) => &all.bulk_run_now,
             (Jobs::Unfinished, BulkAction::Move { .. }, false) => &all.bulk_move,
             (Jobs::Unfinished, BulkAction::Cancel, false) => &all.bulk_cancel,
-            (Jobs::Finished, BulkAction::Retry, false) => &all.bulk_revive,
-            (Jobs::Finished, BulkAction::Retry, true) => &all.bulk_count_able,
+            (Jobs::Finished, BulkAction::Retry, false) => &all.bulk_retry,
+            (Jobs::Finished, BulkAction::Retry, true) => &all.bulk_count_retryable,
             (Jobs::Finished, BulkAction::Purge, false) => &all.bulk_purge,
             (Jobs::Unfinished, ..) => &all.bulk_count_unfinished,
             (Jobs::Finished, ..) => &all.bulk_count_finished,

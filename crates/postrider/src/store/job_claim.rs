@@ -20,21 +20,21 @@ pub(crate) struct Claimed {
     pub(crate) subscription_id: i32,
     /// The number of this attempt, 1 for the first.
     pub(crate) attempt: i32,
-    pub(crate) tries: Tries,
+    pub(crate) budget: AttemptBudget,
     pub(crate) origin: String,
     pub(crate) priority: i16,
     pub(crate) due_at: OffsetDateTime,
-    pub(crate) terms: Arc<Terms>,
-    /// The lane that it is in.
+    pub(crate) policy: Arc<ClaimPolicy>,
+    /// The job's lane, if any.
     pub(crate) lane: Option<InLane>,
-    /// What it is about, or why that cannot be read: that is this job's alone.
+    /// The job's payload, or a read error that affects only this job.
     pub(crate) found: Result<Found, Error>,
-    /// What the job says it is for, apart from its event.
+    /// The job's own key, such as the endpoint of a webhook delivery.
     pub(crate) key: Option<String>,
 }
 
 impl Claimed {
-    /// How large what it is about is, in bytes.
+    /// The payload's size in bytes.
     pub(crate) fn payload_bytes(&self) -> usize {
         match &self.found {
             Ok(Found::Event(event)) => match &event.payload {
@@ -46,13 +46,13 @@ impl Claimed {
         }
     }
 
-    /// Whether this repeats the past: a replay or a person's redelivery.
+    /// Whether this is a replay or a manual redelivery.
     pub(crate) fn is_replay(&self) -> bool {
         matches!(self.origin.as_str(), "replay" | "redeliver")
     }
 }
 
-/// What a claimed job is about.
+/// The payload of a claimed job.
 #[derive(Debug)]
 pub(crate) enum Found {
     /// A delivery has an event.
@@ -61,7 +61,7 @@ pub(crate) enum Found {
     Enqueued(EnqueuedJob),
 }
 
-/// What an enqueued job has and a delivery has not.
+/// The fields specific to an enqueued job.
 #[derive(Debug)]
 pub(crate) struct EnqueuedJob {
     pub(crate) arguments: Box<RawValue>,
@@ -70,25 +70,25 @@ pub(crate) struct EnqueuedJob {
     pub(crate) tick_at: Option<OffsetDateTime>,
 }
 
-/// How far an attempt is in the policy of its job.
+/// An attempt's position in its job's retry policy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Tries {
-    /// Its number since a person last sent the job again, which says how long the next wait is.
+pub(crate) struct AttemptBudget {
+    /// The attempt's number since the last manual retry, which selects the backoff step.
     pub(crate) step: i32,
-    /// How many attempts are left after it.
+    /// The number of attempts left after this attempt.
     pub(crate) left: i32,
 }
 
-impl Tries {
-    /// Reads them from a row that names its columns as the table does.
-    pub(super) fn of(row: &Row, terms: &Terms) -> Result<Self, Error> {
+impl AttemptBudget {
+    /// Reads the budget from a row with the column names of `job`.
+    pub(super) fn of(row: &Row, policy: &ClaimPolicy) -> Result<Self, Error> {
         let (attempt, extra): (i32, i32) =
             (row.try_get("attempt")?, row.try_get("extra_attempts")?);
         let before: Option<i32> = row.try_get("attempts_before")?;
         let left = match attempt {
-            // The count cannot grow any more, so this is the last.
+            // The counter would overflow, so this is the last attempt.
             i32::MAX => 0,
-            _ => terms.max_attempts.saturating_add(extra).saturating_sub(attempt),
+            _ => policy.max_attempts.saturating_add(extra).saturating_sub(attempt),
         };
         Ok(Self { step: attempt.saturating_sub(before.unwrap_or(0)), left })
     }
@@ -96,15 +96,15 @@ impl Tries {
 
 /// The policy in force when a job was claimed.
 #[derive(Debug, Clone)]
-pub(crate) struct Terms {
+pub(crate) struct ClaimPolicy {
     pub(crate) max_attempts: i32,
     pub(crate) backoff: Backoff,
     pub(crate) timeout: Duration,
 }
 
 impl Store {
-    /// Claims up to `most` due jobs of one of `subscriptions`, looking at those due since `from`,
-    /// which has a time for each priority. What it took is still to be read.
+    /// Claims up to `most` due jobs from one of `subscriptions`, scanning from the bounds `from`.
+    /// Returns only the lease; the jobs are read separately.
     pub(crate) async fn claim_jobs(
         &self,
         session: Uuid,
@@ -119,15 +119,15 @@ impl Store {
     }
 }
 
-/// Reads the policy. Waits that cannot be read (somebody wrote the row by hand) are the usual ones:
-/// the jobs are claimed already and must go on.
-pub(super) fn terms(row: &Row) -> Result<Terms, Error> {
+/// Reads the policy. An unparsable backoff (from a hand-edited row) falls back to the default,
+/// because the jobs are already claimed.
+pub(super) fn policy(row: &Row) -> Result<ClaimPolicy, Error> {
     let timeout_ms: i64 = row.try_get("timeout_ms")?;
     let backoff: Json<Backoff> = row.try_get("backoff").unwrap_or_else(|error| {
-        tracing::warn!(%error, "a subscription's backoff cannot be read; the usual one is used");
+        tracing::warn!(%error, "a subscription's backoff cannot be read; using the default");
         Json(Backoff::default())
     });
-    Ok(Terms {
+    Ok(ClaimPolicy {
         max_attempts: row.try_get("max_attempts")?,
         backoff: backoff.0,
         timeout: Duration::from_millis(u64::try_from(timeout_ms).unwrap_or(1)),

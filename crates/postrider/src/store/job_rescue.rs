@@ -8,8 +8,8 @@ use super::{Param, Store, micros};
 use crate::Error;
 
 impl Store {
-    /// Puts back what claims of this session took without an answer; `known` are the tokens of the
-    /// claims that were answered. Returns how many jobs went back.
+    /// Makes the session's jobs pending again unless their token is in `known`, the list of
+    /// confirmed claims. Returns the number of jobs.
     pub(crate) async fn return_claims(&self, session: Uuid, known: &[i64]) -> Result<i64, Error> {
         let params: &[Param<'_>] = &[&session, &known, &self.clock.shift()];
         let rows = self.query(&self.statements.claims_return, params).await?;
@@ -18,15 +18,15 @@ impl Store {
         Ok(row.try_get("jobs")?)
     }
 
-    /// Takes jobs back from sessions that ended `lately`, up to `leases_max` leases at a time.
-    /// Returns how many leases were looked at and how many jobs were freed.
+    /// Rescues the jobs of up to `leases_max` leases whose sessions ended within `lately`. Returns
+    /// the numbers of leases examined and jobs rescued.
     pub(crate) async fn rescue_jobs(
         &self,
         leases_max: i32,
         lately: Duration,
     ) -> Result<(usize, i64), Error> {
         let lately = micros(lately);
-        if self.query(&self.statements.rescue_look, &[&lately]).await?.is_empty() {
+        if self.query(&self.statements.rescue_check, &[&lately]).await?.is_empty() {
             return Ok((0, 0));
         }
         let params: &[Param<'_>] = &[&leases_max, &self.clock.shift(), &lately];
@@ -37,12 +37,12 @@ impl Store {
         Ok((tokens.len(), row.try_get("rescued")?))
     }
 
-    /// Frees the places of leases whose jobs were taken back, and deletes them.
+    /// Frees the lane slots of emptied leases, and deletes the leases.
     async fn let_go(&self, tokens: &[i64]) -> Result<(), Error> {
         if tokens.is_empty() {
             return Ok(());
         }
-        // Before the leases go, which tell of the lanes.
+        // Lanes first, because only the leases record them.
         let rows = self.query(&self.statements.lease_lanes, &[&tokens]).await?;
         let lanes: Result<Vec<i64>, Error> =
             rows.iter().map(|row| Ok(row.try_get("id")?)).collect();

@@ -22,11 +22,11 @@ pub(crate) struct PendingAgain {
     /// `retry`, `snoozed`, `unreached`, `released` or `unstarted`.
     pub(crate) outcome: &'static str,
     pub(crate) error: Option<String>,
-    /// Whether the handler may have settled the job itself, so that finding nothing is no surprise.
+    /// Whether the handler may have settled the job itself, so a missing job is expected.
     pub(crate) may_be_settled: bool,
-    /// What is kept with the attempt.
+    /// The report to store with the attempt.
     pub(crate) report: Option<Box<RawValue>>,
-    /// The lane that waits behind it from now on, because it failed for good.
+    /// The lane to block because this job failed permanently.
     pub(crate) blocks: Option<i64>,
 }
 
@@ -37,15 +37,15 @@ pub(crate) struct Ended {
     /// `discarded` or `cancelled`.
     pub(crate) state: &'static str,
     pub(crate) error: Option<String>,
-    /// As [`PendingAgain::may_be_settled`].
+    /// Whether the handler may have settled the job itself, so a missing job is expected.
     pub(crate) may_be_settled: bool,
-    /// As [`PendingAgain::report`].
+    /// The report to store with the attempt.
     pub(crate) report: Option<Box<RawValue>>,
-    /// The lane that waits for a person from now on.
+    /// The lane to park until an operator intervenes.
     pub(crate) parks: Option<i64>,
 }
 
-/// The head of a lane in order that failed for good.
+/// The permanently failed head of an ordered lane.
 pub(super) struct FailedHead<'a> {
     pub(super) lane: i64,
     pub(super) job: i64,
@@ -55,8 +55,8 @@ pub(super) struct FailedHead<'a> {
 }
 
 impl Store {
-    /// Settles jobs as completed, and deletes those of the leases `over` that hold no job any more;
-    /// returns the ids that were settled. `lanes` are those that they are in.
+    /// Completes jobs, frees their `lanes`, and deletes the leases in `over` that are now empty.
+    /// Returns the ids settled.
     pub(crate) async fn settle_completed(
         &self,
         session: Uuid,
@@ -78,7 +78,7 @@ impl Store {
         settled(self.settle(&self.statements.settle_with_output, &params, lanes, &[]).await?)
     }
 
-    /// Puts running jobs back; returns the ids that were.
+    /// Makes running jobs pending again. Returns the ids settled.
     pub(crate) async fn settle_pending(
         &self,
         session: Uuid,
@@ -106,7 +106,7 @@ impl Store {
         settled(self.settle(&self.statements.settle_pending, params, lanes, &failed).await?)
     }
 
-    /// Ends running jobs without success; returns the ids that were.
+    /// Discards or cancels running jobs. Returns the ids settled.
     pub(crate) async fn settle_ended(
         &self,
         session: Uuid,
@@ -132,8 +132,7 @@ impl Store {
         settled(self.settle(&self.statements.settle_discarded, params, lanes, &failed).await?)
     }
 
-    /// Runs a settle. Where its jobs were in `lanes`, their places are free with it, and not
-    /// before.
+    /// Runs a settle statement and frees the slots in `lanes` in the same transaction.
     pub(super) async fn settle(
         &self,
         statement: &Statement,
@@ -152,16 +151,16 @@ impl Store {
         let errors: Vec<&str> = failed.iter().map(|head| head.error).collect();
         let note: &[Param<'_>] = &[&failed_lanes, &heads, &held, &errors];
         let (lanes, freed): (&[Param<'_>], &[Param<'_>]) = (&[&lanes], &[&lanes, &shift]);
-        let mut asked = vec![(statement, params), (lock, lanes)];
+        let mut batch = vec![(statement, params), (lock, lanes)];
         if !failed.is_empty() {
-            asked.push((&self.statements.lanes_fail, note));
+            batch.push((&self.statements.lanes_fail, note));
         }
-        asked.push((free, freed));
-        Ok(self.together(&asked).await?.into_iter().next().unwrap_or_default())
+        batch.push((free, freed));
+        Ok(self.together(&batch).await?.into_iter().next().unwrap_or_default())
     }
 }
 
-/// Reports as the statements take them.
+/// Encodes reports as a statement parameter.
 fn reports<'a>(
     reports: impl Iterator<Item = Option<&'a RawValue>>,
 ) -> Vec<Option<Json<&'a RawValue>>> {

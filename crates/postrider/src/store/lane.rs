@@ -3,34 +3,36 @@
 //! Invariants: a job leaves its lane in the transaction of its settle, or the rescue finds it
 //! there; lanes are locked in the order of their ids before slots are freed; a held lane starts no
 //! job, lets running jobs finish, and keeps its tenant and key until it is released.
+//!
+//! `sql/README.md` explains the design, and how to put a job into a lane.
 
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 use uuid::Uuid;
 
-use super::{LinkTransaction, Param, Store, Taken};
+use super::{Param, PooledTransaction, Store, Taken};
 use crate::Error;
 use crate::model::count::COUNT_MAX;
 
-/// How many jobs one statement looks at when lanes change.
+/// The number of jobs scanned per statement when a lane definition changes.
 const CHANGE_BATCH: i64 = 2_000;
 
-/// What a claim in lanes brought.
+/// The result of a claim in lanes.
 #[derive(Debug, Default)]
 pub(crate) struct LaneClaim {
-    /// What it took, which is still to be read.
+    /// The lease of the claimed jobs, which are read separately.
     pub(crate) taken: Option<Taken>,
     /// How many lanes had their turn.
     pub(crate) lanes: i64,
-    /// How many of them had more jobs that were due than they gave.
+    /// How many of those lanes had further due jobs.
     pub(crate) more: usize,
-    /// When none had: how long until one has, in microseconds, if that is known.
+    /// If no lane was due: the microseconds until the next turn, if known.
     pub(crate) next_turn_us: Option<i64>,
-    /// How many calls are still to be heard, because somebody else was at their lanes.
+    /// The number of calls left undrained because their lanes were locked.
     pub(crate) left_alone: i64,
-    /// Since when the first of these lanes had its turn.
+    /// The earliest turn among the claimed lanes.
     pub(crate) turn_at: Option<OffsetDateTime>,
-    /// When the first call that was found is due.
+    /// The due time of the earliest call found.
     pub(crate) first_call_at: Option<OffsetDateTime>,
 }
 
@@ -38,12 +40,12 @@ pub(crate) struct LaneClaim {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct InLane {
     pub(crate) id: i64,
-    /// What becomes of the lane when the job fails for good, if it is in order.
+    /// For an ordered lane, the reaction to a permanent failure.
     pub(crate) on_failure: Option<postrider_core::OnFailure>,
 }
 
-/// Which lane: a subscription by its id, with the tenant and the key of the jobs that are meant.
-/// What the lanes of the subscription are not by is ignored.
+/// Identifies a lane by subscription, tenant and key. Parts that the subscription's `lane_by` does
+/// not use are ignored.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct LaneName<'a> {
     pub(crate) subscription_id: i32,
@@ -51,7 +53,7 @@ pub(crate) struct LaneName<'a> {
     pub(crate) key: &'a str,
 }
 
-/// A lane that is held, for people.
+/// A held lane, as shown to operators.
 #[derive(Debug, Clone)]
 pub(crate) struct HeldLane {
     pub(crate) id: i64,
@@ -62,7 +64,7 @@ pub(crate) struct HeldLane {
     pub(crate) reason: Option<String>,
     pub(crate) job_id: Option<i64>,
     pub(crate) since: OffsetDateTime,
-    /// `None` until somebody releases it.
+    /// `None` if the lane is held until released.
     pub(crate) until: Option<OffsetDateTime>,
     /// Pending jobs, at most one over [`COUNT_MAX`].
     pub(crate) waiting: i64,
@@ -71,15 +73,15 @@ pub(crate) struct HeldLane {
 /// A lane that was released.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Released {
-    /// Why it was held: `paused`, `failing`, `blocked` or `parked`.
+    /// The reason for the hold: `paused`, `failing`, `blocked` or `parked`.
     pub(crate) was: String,
-    /// The job that failed, if one did.
+    /// The job whose failure caused the hold, if any.
     pub(crate) job_id: Option<i64>,
 }
 
 impl Store {
-    /// Which of `subscriptions` have lanes, each with the last job that may still be in one of an
-    /// earlier declaration.
+    /// The `subscriptions` that have lanes, each with the last job that may still be in a lane of
+    /// an earlier definition.
     pub(crate) async fn with_lanes(
         &self,
         subscriptions: &[i32],
@@ -90,11 +92,11 @@ impl Store {
             .collect()
     }
 
-    /// Puts the jobs of a subscription up to `up_to` into the lanes that it gives them now. Returns
-    /// whether all are there: those that run are not, until they end. A later call need not look
-    /// behind the last of these again.
+    /// Moves a subscription's jobs up to id `up_to` into their newly defined lanes. Returns whether
+    /// all have moved. Running jobs must finish first; a later call scans only up to the last of
+    /// them.
     pub(crate) async fn change_lanes(&self, subscription: i32, up_to: i64) -> Result<bool, Error> {
-        // Behind `left` all are in place.
+        // All jobs after `left` have moved.
         let (mut after, mut left) = (0_i64, None::<i64>);
         loop {
             let params: &[Param<'_>] = &[&subscription, &after, &CHANGE_BATCH];
@@ -122,26 +124,27 @@ impl Store {
         Ok(left.is_none())
     }
 
-    /// Claims up to `most` due jobs in the lanes of one of `subscriptions`, of those whose turn
-    /// came since `turn`, and hears the calls that are due since `call`. Of lanes in order that is
-    /// up to `run` jobs of each of `most` lanes.
+    /// Drains the calls due since `call`, then claims up to `most` jobs from one subscription's
+    /// lanes whose turn came since `turn`. In ordered lanes, takes up to `depth` jobs from each of
+    /// `most` lanes.
     pub(crate) async fn claim_lanes(
         &self,
         session: Uuid,
         subscriptions: &[i32],
-        (most, run): (i64, i32),
+        (most, depth): (i64, i32),
         (turn, call): (OffsetDateTime, OffsetDateTime),
     ) -> Result<LaneClaim, Error> {
         let shift = self.clock.shift();
-        let hear: &[Param<'_>] = &[&subscriptions, &shift, &call, &turn];
-        let claim: &[Param<'_>] = &[&session, &subscriptions, &most, &shift, &turn, &run];
-        let asked = [(&self.statements.lanes_hear, hear), (&self.statements.claim_lanes, claim)];
-        let answers = self.together(&asked).await?;
-        let [heard, rows] = answers.as_slice() else { return Ok(LaneClaim::default()) };
-        let left_alone = heard.first().map_or(Ok(0), |row| row.try_get("left_alone"))?;
+        let drain: &[Param<'_>] = &[&subscriptions, &shift, &call, &turn];
+        let claim: &[Param<'_>] = &[&session, &subscriptions, &most, &shift, &turn, &depth];
+        let batch =
+            [(&self.statements.lanes_drain_calls, drain), (&self.statements.claim_lanes, claim)];
+        let answers = self.together(&batch).await?;
+        let [drained, rows] = answers.as_slice() else { return Ok(LaneClaim::default()) };
+        let left_alone = drained.first().map_or(Ok(0), |row| row.try_get("left_alone"))?;
         let lanes = rows.first().map_or(Ok(0), |row| row.try_get("looked_at"))?;
         let next_turn_us = rows.first().map_or(Ok(None), |row| row.try_get("next_turn_us"))?;
-        let first_call_at = heard.first().map_or(Ok(None), |row| row.try_get("first_call_at"))?;
+        let first_call_at = drained.first().map_or(Ok(None), |row| row.try_get("first_call_at"))?;
         let turn_at = rows.first().map_or(Ok(None), |row| row.try_get("turn_at"))?;
         let more = rows.first().map_or(Ok(0), |row| row.try_get::<_, i64>("more"))?;
         let more = usize::try_from(more).unwrap_or(0);
@@ -149,7 +152,7 @@ impl Store {
         Ok(LaneClaim { taken, lanes, more, next_turn_us, left_alone, turn_at, first_call_at })
     }
 
-    /// Frees the places of jobs that run no more. May be done twice.
+    /// Frees the slots of jobs that are no longer running. Idempotent.
     pub(crate) async fn free_lanes(&self, lanes: &[i64]) -> Result<(), Error> {
         if lanes.is_empty() {
             return Ok(());
@@ -159,11 +162,11 @@ impl Store {
         Ok(())
     }
 
-    /// Looks in the caller's transaction whether lanes still have to wait for the jobs that failed
-    /// in them, after these were tried again or called off.
-    pub(super) async fn look_at_lanes(
+    /// Rechecks, in the caller's transaction, whether lanes are still held by failed jobs that have
+    /// just been retried or cancelled.
+    pub(super) async fn recheck_lanes(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         lanes: &[i64],
     ) -> Result<(), Error> {
         if !lanes.is_empty() {
@@ -174,8 +177,8 @@ impl Store {
         Ok(())
     }
 
-    /// Gives a lane limits of its own: how many jobs run at once, and how many start within how
-    /// many milliseconds; without them the subscription says. Returns whether there are lanes.
+    /// Overrides a lane's concurrency and rate; absent values fall back to the subscription's.
+    /// Returns whether the subscription has lanes.
     pub(crate) async fn put_lane(
         &self,
         lane: LaneName<'_>,
@@ -188,8 +191,8 @@ impl Store {
         Ok(!self.query(&self.statements.lane_put, params).await?.is_empty())
     }
 
-    /// Holds a lane until a time, or until it is released. `why` is `paused` or `failing`. Returns
-    /// whether it is held for that now.
+    /// Holds a lane until a time, or until released. `why` is `paused` or `failing`. Returns
+    /// whether the hold was applied.
     pub(crate) async fn hold_lane(
         &self,
         lane: LaneName<'_>,
@@ -202,8 +205,8 @@ impl Store {
         Ok(!self.query(&self.statements.lane_hold, params).await?.is_empty())
     }
 
-    /// The held lanes of a subscription, or of all, held longest first; `after` is since when the
-    /// last one before them is held, and its id.
+    /// The held lanes of one or all subscriptions, oldest hold first. `after` is the hold time and
+    /// id of the previous page's last lane.
     pub(crate) async fn held_lanes(
         &self,
         subscription: Option<&str>,
@@ -230,7 +233,7 @@ impl Store {
         held.collect()
     }
 
-    /// Why a lane is held, if it is.
+    /// The reason for a lane's hold, if any.
     pub(crate) async fn held_lane(&self, lane: LaneName<'_>) -> Result<Option<Released>, Error> {
         let params: &[Param<'_>] = &[&lane.subscription_id, &lane.tenant, &lane.key];
         let rows = self.query(&self.statements.lane_held, params).await?;
@@ -238,7 +241,7 @@ impl Store {
         Ok(Some(Released { was: row.try_get("held")?, job_id: row.try_get("held_job_id")? }))
     }
 
-    /// Lets a held lane go on, only if it is held for `why` when that is given.
+    /// Releases a held lane. If `why` is given, releases only a hold with that reason.
     pub(crate) async fn release_lane(
         &self,
         lane: LaneName<'_>,
@@ -252,7 +255,7 @@ impl Store {
     }
 }
 
-/// The lane of a row that names it, and what becomes of it when its job fails for good.
+/// Reads a job's lane and failure policy from a row.
 pub(super) fn in_lane(row: &Row) -> Result<InLane, Error> {
     let on_failure: Option<&str> = row.try_get("lane_on_failure")?;
     let on_failure = on_failure.map(str::parse).transpose()?;

@@ -1,13 +1,13 @@
 //! Table `lease`: reading the jobs that a claim or a fan-out took, and releasing their lease.
 //!
-//! The transaction that takes jobs answers with their lease alone. They are read by it once that is
-//! committed, so nothing is locked while payloads travel, however long a process takes to read
-//! them.
+//! A client can stop reading in mid-response, as a lost host does, and no PostgreSQL timeout ends
+//! such a statement. Statements that lock rows therefore return only a lease, which fits in any
+//! socket buffer, and the jobs are read after the commit, without locks. This costs a small claim
+//! one round trip. For 500 jobs it is faster than a combined statement, whose rows are wider.
 //!
-//! How it fails: the database's error. The jobs are held by the session then while nobody here
-//! knows of them, and the worker puts them back. What cannot be read of one job is that job's
-//! alone. Invariant: an answer has no more than [`ANSWER_BYTES`] of large payloads, or the one of
-//! one job.
+//! If the read fails, the worker returns the jobs as it does after a lost claim. A damaged payload
+//! fails only its own job. A response holds at most [`ANSWER_BYTES`] of large payloads, or a single
+//! payload.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -20,36 +20,35 @@ use tokio_postgres::Row;
 use tokio_postgres::types::{FromSql, Json, Type};
 
 use super::event::event_with;
-use super::job_claim::{EnqueuedJob, Tries, terms};
-use super::{Claimed, Found, InLane, Param, PendingAgain, Store, Terms, micros};
+use super::job_claim::{AttemptBudget, EnqueuedJob, policy};
+use super::{ClaimPolicy, Claimed, Found, InLane, Param, PendingAgain, Store, micros};
 use crate::{Error, JobLease};
 
-/// Most bytes of large payloads in one answer: as much as a slow line carries before the wait for
-/// an answer ends.
+/// The maximum bytes of large payloads per response, sized so a slow network beats the timeout.
 const ANSWER_BYTES: i64 = 4 * 1024 * 1024;
-/// Most jobs whose large payloads are asked for at once, since all of them are measured.
+/// The maximum number of large payloads requested at once, because each must be measured.
 const ANSWER_JOBS: usize = 32;
 
-/// The lease of what one claim took, all of one subscription, with the policy in force.
+/// The lease of one claim, with the policy of its subscription.
 #[derive(Debug)]
 pub(crate) struct Taken {
     token: i64,
-    terms: Arc<Terms>,
+    policy: Arc<ClaimPolicy>,
     is_in_lanes: bool,
-    /// What becomes of a lane when its job fails for good, if it is in order.
+    /// For ordered lanes, the reaction to a permanent failure.
     on_failure: Option<OnFailure>,
 }
 
 impl Taken {
-    /// What a claim says it took; `None` when that is nothing.
+    /// Reads the result of a claim; `None` if it took no jobs.
     pub(super) fn of(row: Option<&Row>) -> Result<Option<Self>, Error> {
         let Some(row) = row else { return Ok(None) };
         let Some(token) = row.try_get("lease_token")? else { return Ok(None) };
-        let terms = Arc::new(terms(row)?);
-        Ok(Some(Self { token, terms, is_in_lanes: false, on_failure: None }))
+        let policy = Arc::new(policy(row)?);
+        Ok(Some(Self { token, policy, is_in_lanes: false, on_failure: None }))
     }
 
-    /// The same for a claim in lanes.
+    /// Reads the result of a claim in lanes; `None` if it took no jobs.
     pub(super) fn in_lanes(row: Option<&Row>) -> Result<Option<Self>, Error> {
         let (Some(row), Some(taken)) = (row, Self::of(row)?) else { return Ok(None) };
         let on_failure: Option<&str> = row.try_get("lane_on_failure")?;
@@ -58,12 +57,12 @@ impl Taken {
     }
 }
 
-/// The jobs of a lease as they were read.
+/// The raw rows of a lease's jobs.
 #[derive(Default)]
 struct Read {
-    /// In the order in which they go.
+    /// In execution order.
     rows: Vec<Row>,
-    /// The payloads that were read apart, by job.
+    /// The separately read payloads, by job.
     large: HashMap<i64, Result<Row, Error>>,
     /// The jobs whose payloads were not read.
     unread: Vec<i64>,
@@ -73,11 +72,11 @@ struct Read {
 #[derive(Default)]
 pub(super) struct Left {
     pub(super) jobs: Vec<PendingAgain>,
-    /// The lanes that they are in.
+    /// The lanes of these jobs.
     pub(super) lanes: Vec<i64>,
 }
 
-/// A value of any type that nobody looks at.
+/// Accepts and ignores a value of any SQL type.
 struct Anything;
 
 impl FromSql<'_> for Anything {
@@ -91,18 +90,18 @@ impl FromSql<'_> for Anything {
 }
 
 impl Store {
-    /// Deletes those of the leases that hold no job any more.
+    /// Deletes the given leases unless they still hold a job.
     pub(crate) async fn release_leases(&self, tokens: &[i64]) -> Result<(), Error> {
         self.query(&self.statements.lease_release, &[&tokens]).await?;
         Ok(())
     }
 
-    /// Reads what a claim took, in the order in which it goes.
+    /// Reads the jobs of a claim, in execution order.
     pub(crate) async fn read_taken(&self, taken: Option<Taken>) -> Result<Vec<Claimed>, Error> {
         Ok(self.read_up_to(taken, usize::MAX).await?.0)
     }
 
-    /// The same until the payloads come to `bytes_max`; the rest is left.
+    /// Reads the jobs of a claim until their payloads reach `bytes_max`, and leaves the rest.
     pub(super) async fn read_up_to(
         &self,
         taken: Option<Taken>,
@@ -116,7 +115,7 @@ impl Store {
             if unread.contains(&row.try_get("id")?) {
                 left.jobs.push(as_it_was(row)?);
                 left.lanes.extend(row.try_get::<_, Option<i64>>("lane_id")?);
-            } else if let Some(mut job) = claimed(row, &taken.terms, &mut large)? {
+            } else if let Some(mut job) = claimed(row, &taken.policy, &mut large)? {
                 if taken.is_in_lanes {
                     let id = row.try_get("lane_id")?;
                     job.lane = Some(InLane { id, on_failure: taken.on_failure });
@@ -128,7 +127,7 @@ impl Store {
         Ok((jobs, left))
     }
 
-    /// Reads the jobs that a fan-out started, which may be of several subscriptions.
+    /// Reads the jobs that a fan-out started, which may belong to several subscriptions.
     pub(crate) async fn read_started(&self, token: i64) -> Result<Vec<Claimed>, Error> {
         let Read { rows, mut large, .. } = self.read_lease(token, true, usize::MAX).await?;
         let mut started = started(&rows, &mut large)?;
@@ -136,7 +135,7 @@ impl Store {
         Ok(started)
     }
 
-    /// Reads the jobs of a lease, with their policies if each may have its own.
+    /// Reads the jobs of a lease, optionally with a policy per job.
     async fn read_lease(
         &self,
         token: i64,
@@ -145,7 +144,7 @@ impl Store {
     ) -> Result<Read, Error> {
         let rows = self.query(&self.statements.lease_jobs, &[&token, &with_policies]).await?;
         if rows.is_empty() {
-            // All were changed while they were claimed, or the session has ended meanwhile.
+            // Every job changed during the claim, or the session has since ended.
             self.release_leases(&[token]).await?;
             return Ok(Read::default());
         }
@@ -167,7 +166,7 @@ impl Store {
             let params: &[Param<'_>] = &[&token, &&apart[..count], &ANSWER_BYTES];
             match self.query(&self.statements.lease_payloads, params).await {
                 Ok(found) if found.is_empty() => {
-                    // They were taken back.
+                    // The jobs were rescued meanwhile.
                     apart.drain(..count);
                 }
                 Ok(found) => {
@@ -178,7 +177,7 @@ impl Store {
                     apart.retain(|id| !large.contains_key(id));
                 }
                 Err(error) if !is_of_a_value(&error) => return Err(error),
-                // It shows which one cannot be read when they are asked for singly.
+                // Read the payloads singly to find the damaged payload.
                 Err(_) if count > 1 => at_once = 1,
                 Err(error) => {
                     large.insert(apart.remove(0), Err(error));
@@ -191,21 +190,21 @@ impl Store {
     }
 }
 
-/// Reads started jobs from rows that have the policy of each.
+/// Reads started jobs from rows that include their policies.
 pub(super) fn started(
     rows: &[Row],
     large: &mut HashMap<i64, Result<Row, Error>>,
 ) -> Result<Vec<Claimed>, Error> {
-    let mut by_subscription: HashMap<i32, Arc<Terms>> = HashMap::new();
+    let mut by_subscription: HashMap<i32, Arc<ClaimPolicy>> = HashMap::new();
     let mut started = Vec::new();
     for row in rows {
         let subscription: i32 = row.try_get("subscription_id")?;
-        let terms = match by_subscription.get(&subscription) {
-            Some(terms) => Arc::clone(terms),
-            None => Arc::new(terms(row)?),
+        let policy = match by_subscription.get(&subscription) {
+            Some(policy) => Arc::clone(policy),
+            None => Arc::new(policy(row)?),
         };
-        started.extend(claimed(row, &terms, large)?);
-        by_subscription.insert(subscription, terms);
+        started.extend(claimed(row, &policy, large)?);
+        by_subscription.insert(subscription, policy);
     }
     Ok(started)
 }
@@ -213,7 +212,7 @@ pub(super) fn started(
 /// Reads a job; `None` when it was taken back before its payload was read.
 fn claimed(
     row: &Row,
-    terms: &Arc<Terms>,
+    policy: &Arc<ClaimPolicy>,
     large: &mut HashMap<i64, Result<Row, Error>>,
 ) -> Result<Option<Claimed>, Error> {
     let job_id = row.try_get("id")?;
@@ -226,18 +225,18 @@ fn claimed(
         lease: JobLease { job_id, token: row.try_get("lease_token")? },
         subscription_id: row.try_get("subscription_id")?,
         attempt: row.try_get("attempt")?,
-        tries: Tries::of(row, terms)?,
+        budget: AttemptBudget::of(row, policy)?,
         origin: row.try_get("origin")?,
         priority: row.try_get("priority")?,
         due_at: row.try_get("due_at")?,
-        terms: Arc::clone(terms),
+        policy: Arc::clone(policy),
         lane: None,
         found,
         key: None,
     }))
 }
 
-/// Reads what a job is about; its payload may be in a row of its own.
+/// Reads a job's payload, which may come from a separate row.
 fn found(row: &Row, payload: &Row) -> Result<Found, Error> {
     let arguments: Option<Json<Box<RawValue>>> = payload.try_get("arguments")?;
     let Some(Json(arguments)) = arguments else {
@@ -251,7 +250,7 @@ fn found(row: &Row, payload: &Row) -> Result<Found, Error> {
     }))
 }
 
-/// Puts a job back that was not read: it keeps its place among those that are due.
+/// Returns an unread job to pending without changing its position among the due jobs.
 fn as_it_was(row: &Row) -> Result<PendingAgain, Error> {
     let (due_at, started_at): (OffsetDateTime, OffsetDateTime) =
         (row.try_get("due_at")?, row.try_get("started_at")?);
@@ -267,13 +266,13 @@ fn as_it_was(row: &Row) -> Result<PendingAgain, Error> {
     })
 }
 
-/// Whether a stored value is damaged or too large to be sent: it will not be better the next time.
+/// Whether a stored value is damaged or too large to send, so a retry cannot help.
 fn is_of_a_value(error: &Error) -> bool {
     let classes = ["XX001", "22", "54"];
     error.sqlstate().is_some_and(|state| classes.iter().any(|class| state.starts_with(class)))
 }
 
-/// Whether what a job is about was left to be read apart.
+/// Whether the job's payload must be read separately.
 fn is_apart(row: &Row) -> Result<bool, Error> {
     let has = |name| row.try_get::<_, Option<Anything>>(name).map(|value| value.is_some());
     if has("data")? || has("body")? || has("arguments")? {

@@ -1,8 +1,8 @@
 //! Maintenance of all tables: new partitions, retention, and expired keys.
 //!
-//! How it fails: the database's error; each step is a transaction of its own. Invariants: an event
-//! that is owed, poisoned, or has a job that is unfinished or can be sent again outlives its day; a
-//! lock that others could wait for is given up after 50 ms, and tried again after a growing wait.
+//! Each step runs in its own transactions. An event is *pinned*, and survives its partition, while
+//! it is owed or poisoned or has a job that is unfinished or retryable. Requests for locks that
+//! could block other sessions time out after 50 ms and are retried with backoff.
 
 use std::time::{Duration, Instant};
 
@@ -11,22 +11,22 @@ use time::{Date, OffsetDateTime};
 use super::Store;
 use crate::Error;
 
-/// Most pinned events that are moved when their day goes; more are copied before.
+/// The maximum number of pinned events moved during a drop; larger numbers are copied beforehand.
 const PINNED_MAX: i32 = 2_000;
-/// Most rows that one statement of a step in batches changes.
+/// The maximum number of rows per statement in a batched step.
 const BATCH: i64 = 1_000;
 
-/// How often a day is tried while a lock is not had.
+/// How often a drop is attempted when its locks are unavailable.
 const DROP_TRIES: u32 = 5;
-/// How long to wait before a day is tried again; twice as long each time.
+/// The delay before retrying a drop, doubled each time.
 const DROP_AGAIN: Duration = Duration::from_millis(100);
-/// How long one step may go on in batches before the others get their turn.
+/// How long a batched step may run before yielding to the other steps.
 const STEP_LIMIT: Duration = Duration::from_secs(30);
 
 impl Store {
-    /// Makes partitions ahead, drops what is over its retention, cancels the jobs of deleted
-    /// subscriptions, forgets old keys and sessions. Each step is on its own: one that fails keeps
-    /// no other from its turn. Returns whether all is done, or the first error.
+    /// Creates future partitions, applies retention, cancels the jobs of deleted subscriptions, and
+    /// deletes old keys and sessions. A failed step does not stop the others. Returns whether all
+    /// work is done, or the first error.
     pub(crate) async fn housekeeping(&self) -> Result<bool, Error> {
         let this = self.patient();
         let partitions = this.make_partitions().await;
@@ -57,8 +57,8 @@ impl Store {
         first.map(|()| is_done)
     }
 
-    /// Makes what is missing, a day at a time, so that no lock is held for long. Returns whether
-    /// that is all: many events that fell into the net take several turns.
+    /// Creates missing partitions one day at a time, to keep locks short. Returns whether it
+    /// finished; emptying a large default partition takes several rounds.
     async fn make_partitions(&self) -> Result<bool, Error> {
         let started = Instant::now();
         for days in 0..=crate::migrate::PARTITION_DAYS_AHEAD {
@@ -78,7 +78,7 @@ impl Store {
         rows.first().map_or(Ok(0), |row| Ok(row.try_get("made")?))
     }
 
-    /// Drops every day that is over its retention; one that cannot go keeps no other.
+    /// Drops every partition past its retention. A failed drop does not stop the others.
     async fn drop_old_days(&self) -> Result<(), Error> {
         let shift = self.clock.shift();
         let mut first = Ok(());
@@ -90,7 +90,7 @@ impl Store {
             };
             if let Err(error) = dropped {
                 tracing::warn!(error = &error as &dyn std::error::Error, parent, %day,
-                    "a day over its retention cannot be dropped");
+                    "cannot drop an expired partition");
                 first = first.and(Err(error));
             }
         }
@@ -112,7 +112,7 @@ impl Store {
         Ok(())
     }
 
-    /// Drops a day of events, trying again for a moment while a lock is not had.
+    /// Drops a day of events, retrying briefly if a lock is unavailable.
     async fn drop_event_day(&self, day: Date) -> Result<(), Error> {
         let (started, mut wait, mut tries) = (Instant::now(), DROP_AGAIN, 0);
         while tries < DROP_TRIES && started.elapsed() < STEP_LIMIT {
@@ -121,7 +121,7 @@ impl Store {
             let Some(row) = rows.first() else { return Ok(()) };
             let (result, pinned): (&str, i64) = (row.try_get("result")?, row.try_get("pinned")?);
             match result {
-                // Much of it is copied first, in pieces.
+                // Pinned events are still being copied in chunks.
                 "more" => {}
                 "busy" => {
                     tokio::time::sleep(wait).await;
@@ -137,16 +137,16 @@ impl Store {
                 }
             }
         }
-        tracing::warn!(%day, "a day over its retention is in use; it is tried again later");
+        tracing::warn!(%day, "an expired partition is in use; will retry");
         Ok(())
     }
 
-    /// Forgets kept events whose reason is gone, beside no fan-out and no job that comes back.
+    /// Deletes events that are no longer pinned, while fan-outs and manual retries are locked out.
     async fn forget_kept_events(&self) -> Result<(), Error> {
         let started = Instant::now();
         while started.elapsed() < STEP_LIMIT {
             let params: &[super::Param<'_>] = &[&BATCH, &self.clock.shift()];
-            let rows = self.query(&self.statements.event_kept_look, params).await?;
+            let rows = self.query(&self.statements.event_kept_scan, params).await?;
             let Some(row) = rows.first() else { break };
             let seqs: Option<Vec<i64>> = row.try_get("seqs")?;
             let times: Option<Vec<OffsetDateTime>> = row.try_get("times")?;
@@ -186,7 +186,7 @@ impl Store {
         Ok(())
     }
 
-    /// Forgets what consumers applied long ago, but for days that somebody has in use.
+    /// Deletes expired inbox entries, skipping days that are in use.
     async fn forget_inbox(&self) -> Result<(), Error> {
         let (started, batch) = (Instant::now(), i32::try_from(BATCH).unwrap_or(i32::MAX));
         while started.elapsed() < STEP_LIMIT {
@@ -226,8 +226,7 @@ impl Store {
         Ok(())
     }
 
-    /// Cancels the jobs of deleted subscriptions in batches, until none is left or the others must
-    /// have their turn.
+    /// Cancels the jobs of deleted subscriptions in batches, until done or out of time.
     pub(crate) async fn cancel_jobs_of_deleted(&self) -> Result<i64, Error> {
         let (started, mut cancelled) = (Instant::now(), 0);
         while started.elapsed() < STEP_LIMIT {
@@ -242,7 +241,7 @@ impl Store {
     }
 }
 
-/// Whether a statement in batches found fewer rows than a batch holds.
+/// Whether a batched statement found less than a full batch.
 fn is_last(rows: &[tokio_postgres::Row]) -> Result<bool, Error> {
     let looked_at: i64 = rows.first().map_or(Ok(0), |row| row.try_get("looked_at"))?;
     Ok(looked_at < BATCH)

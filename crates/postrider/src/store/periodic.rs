@@ -1,7 +1,7 @@
-//! What periodic jobs ask of the database.
+//! Tables `periodic` and `periodic_tick`: schedules and their ticks.
 //!
-//! How it fails: the database's error. Invariant: the ticks of a schedule are enqueued in the
-//! statement that moves its next tick on, so a tick gets one job or none, whoever is at work.
+//! One statement enqueues a schedule's jobs and advances its next tick, so a tick gets at most one
+//! job across all processes.
 
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
@@ -27,34 +27,34 @@ pub(crate) struct DuePeriodic {
     pub(crate) now: OffsetDateTime,
 }
 
-/// What firing a schedule came to.
+/// The result of firing a schedule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fired {
-    /// Its ticks have their jobs, and the next tick is set.
+    /// The jobs were enqueued and the next tick was set.
     Enqueued,
-    /// Its kind is deleted, so its ticks pass.
+    /// The job kind was deleted, so the ticks were skipped.
     NoKind,
-    /// Another process was faster, or it is paused.
+    /// Another process was faster, or the schedule is paused.
     Taken,
 }
 
-/// What declaring a periodic job found.
+/// The result of declaring a periodic job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Put {
-    /// The version that stood before.
+    /// The previously stored version.
     pub(crate) stood_at: Option<i32>,
     pub(crate) kind_is_known: bool,
     pub(crate) changed: bool,
 }
 
 impl Store {
-    /// The database's time, moved as tests want it.
+    /// The database's time, including the test offset.
     pub(crate) async fn now(&self) -> Result<OffsetDateTime, Error> {
         let rows = self.query(&self.statements.clock, &[&self.clock.shift()]).await?;
         one(&rows)?.try_get("now").map_err(Into::into)
     }
 
-    /// Declares a periodic job whose next tick is `next` unless it has one of this schedule.
+    /// Declares a periodic job. `next` becomes the next tick unless the schedule is unchanged.
     pub(crate) async fn put_periodic(
         &self,
         new: &Periodic,
@@ -107,7 +107,7 @@ impl Store {
         due.collect()
     }
 
-    /// Enqueues the jobs of the planned ticks and sets the next one.
+    /// Enqueues the jobs of the planned ticks and sets the next tick.
     pub(crate) async fn fire_periodic(
         &self,
         due: &DuePeriodic,
@@ -123,7 +123,7 @@ impl Store {
         })
     }
 
-    /// Keeps the results of last jobs.
+    /// Stores the result of each schedule's latest job.
     pub(crate) async fn note_periodic(&self) -> Result<(), Error> {
         if !self.query(&self.statements.periodic_unnoted, &[]).await?.is_empty() {
             self.query(&self.statements.periodic_note, &[]).await?;
@@ -131,19 +131,19 @@ impl Store {
         Ok(())
     }
 
-    /// Enqueues a job beside the ticks. `None`: there is no such periodic job; `None` inside: its
-    /// kind is deleted.
+    /// Enqueues a job outside the schedule. Returns `None` for an unknown periodic job, and
+    /// `Some(None)` if its kind was deleted.
     pub(crate) async fn run_periodic(&self, name: &str) -> Result<Option<Option<i64>>, Error> {
         let params: &[Param<'_>] = &[&name, &self.clock.shift()];
         ran(&self.query(&self.statements.periodic_run, params).await?)
     }
 
-    /// Pauses; returns whether there is one of this name.
+    /// Pauses a periodic job. Returns whether it exists.
     pub(crate) async fn pause_periodic(&self, name: &str) -> Result<bool, Error> {
         Ok(!self.query(&self.statements.periodic_pause, &[&name]).await?.is_empty())
     }
 
-    /// Lets it go on with the tick `next`; returns whether there is one of this name.
+    /// Resumes a periodic job at the tick `next`. Returns whether it exists.
     pub(crate) async fn resume_periodic(
         &self,
         name: &str,
@@ -153,12 +153,12 @@ impl Store {
         Ok(!self.query(&self.statements.periodic_resume, params).await?.is_empty())
     }
 
-    /// Deletes; returns whether there was one of this name.
+    /// Deletes a periodic job. Returns whether it existed.
     pub(crate) async fn delete_periodic(&self, name: &str) -> Result<bool, Error> {
         Ok(!self.query(&self.statements.periodic_delete, &[&name]).await?.is_empty())
     }
 
-    /// The periodic jobs, by name, or the one of a name.
+    /// All periodic jobs ordered by name, or only the named job.
     pub(crate) async fn periodic(&self, name: Option<&str>) -> Result<Vec<PeriodicInfo>, Error> {
         let (after, limit): (Option<&str>, Option<i64>) = (None, None);
         let rows = self.query(&self.statements.periodic_list, &[&name, &after, &limit]).await?;
@@ -177,7 +177,7 @@ impl Store {
     }
 }
 
-/// What enqueueing a job beside the ticks came to.
+/// Reads the result of `periodic_run`.
 pub(super) fn ran(rows: &[Row]) -> Result<Option<Option<i64>>, Error> {
     let row = one(rows)?;
     let is_known: bool = row.try_get("is_known")?;
@@ -188,7 +188,7 @@ fn one(rows: &[Row]) -> Result<&Row, Error> {
     rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "a statement returned no row"))
 }
 
-/// Refuses arguments that no job could have either.
+/// Rejects arguments that exceed the size limit of jobs.
 fn too_large(bytes: i32, bytes_max: i32) -> Error {
     let message = format!("arguments: are {bytes} bytes long, at most {bytes_max} fit");
     Error::new(ErrorKind::TooLarge, message)

@@ -8,30 +8,29 @@ use crate::Error;
 use crate::sql::Statement;
 
 impl Store {
-    /// Runs statements in one transaction and one round trip. When one fails the server turns the
-    /// commit into a rollback, so nothing needs to be taken back.
+    /// Runs statements in one transaction and one round trip. If a statement fails, the server
+    /// turns the commit into a rollback.
     pub(super) async fn together(
         &self,
-        asked: &[(&Statement, &[Param<'_>])],
+        batch: &[(&Statement, &[Param<'_>])],
     ) -> Result<Vec<Vec<Row>>, Error> {
-        let answers = self.together_once(asked).await;
-        if super::is_spoiled(&answers) { self.together_once(asked).await } else { answers }
+        let answers = self.together_once(batch).await;
+        if super::is_invalidated(&answers) { self.together_once(batch).await } else { answers }
     }
 
     async fn together_once(
         &self,
-        asked: &[(&Statement, &[Param<'_>])],
+        batch: &[(&Statement, &[Param<'_>])],
     ) -> Result<Vec<Vec<Row>>, Error> {
         let connection = self.connection().await?;
-        // Prepared before anything is sent: a statement that had to be prepared on the way would be
-        // overtaken by the commit.
-        let mut ready = Vec::with_capacity(asked.len());
-        for (statement, _) in asked {
+        // Prepare first: a statement that still needed preparing would be sent after the commit.
+        let mut ready = Vec::with_capacity(batch.len());
+        for (statement, _) in batch {
             ready.push(self.ready(&connection, statement).await?);
         }
         let running = ready
             .iter()
-            .zip(asked)
+            .zip(batch)
             .map(|(ready, (_, params))| self.run_ready(&connection, ready, params));
         let (begun, (answers, committed)) = join(
             self.command(&connection, self.opening()),
@@ -39,7 +38,7 @@ impl Store {
         )
         .await;
         begun?;
-        // The first that failed is the reason: the others only say that the transaction is aborted.
+        // Report the first error; later errors only say that the transaction is aborted.
         let answers = answers.into_iter().collect::<Result<Vec<_>, _>>()?;
         committed?;
         Ok(answers)

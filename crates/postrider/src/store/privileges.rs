@@ -1,13 +1,12 @@
-//! What roles of the database must be allowed to do.
+//! The privileges that database roles need, all listed in `privileges.sql`.
 //!
-//! How it fails: [`ErrorKind::Configuration`] that names every missing privilege and says how to
-//! grant it. Invariants: there is one list of privileges, `privileges.sql`; an engine that has
-//! started may run each of its statements, until somebody takes a privilege away.
+//! Missing privileges yield [`ErrorKind::Configuration`] with the grants to run. A started engine
+//! can therefore run all its statements, unless a privilege is revoked later.
 
 use super::Store;
 use crate::{Error, ErrorKind};
 
-/// What a role lacks on one object.
+/// The privileges that a role lacks on one object.
 #[derive(Debug, Clone)]
 pub(crate) struct Lacking {
     pub(crate) object: String,
@@ -16,7 +15,7 @@ pub(crate) struct Lacking {
 }
 
 impl Lacking {
-    /// The statement that gives it.
+    /// The statement that grants them.
     pub(crate) fn grant(&self) -> String {
         let Self { object, privileges, role } = self;
         format!("grant {privileges} on {object} to {role}")
@@ -24,7 +23,7 @@ impl Lacking {
 }
 
 impl Store {
-    /// What the current role may not do although one of this kind must.
+    /// The privileges that this kind of role needs and the current role lacks.
     pub(crate) async fn lacking(&self, kind: &str) -> Result<Vec<Lacking>, Error> {
         let rows = self.query(&self.statements.privileges_missing, &[&kind]).await?;
         rows.iter()
@@ -38,7 +37,7 @@ impl Store {
             .collect()
     }
 
-    /// Refuses a role that lacks a privilege of this kind.
+    /// Fails if the current role lacks a privilege that this kind of role needs.
     pub(crate) async fn check_privileges(&self, kind: &str) -> Result<(), Error> {
         let lacking = self.lacking(kind).await?;
         let Some(first) = lacking.first() else { return Ok(()) };
@@ -50,7 +49,7 @@ impl Store {
             .with_hint(format!("as the owner of the schema, run: {}", grants.join("; "))))
     }
 
-    /// Whose the schema is, if there is one.
+    /// The schema's owner, if the schema exists.
     pub(crate) async fn schema_owner(&self) -> Result<Option<String>, Error> {
         let rows = self.query(&self.statements.schema_owner, &[]).await?;
         rows.first().map(|row| Ok(row.try_get("owner")?)).transpose()

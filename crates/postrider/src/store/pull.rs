@@ -1,9 +1,12 @@
-//! What clients that pull ask of the database.
+//! Claims and acknowledgements of pull clients.
 //!
-//! How it fails: the database's error. Invariants: what a pull takes is held by a session of its
-//! own, so it comes back when that is not renewed, and its places in lanes are free again; a pull
-//! that finds nothing leaves nothing behind; one answer is bounded in bytes as well as in number;
-//! no answer of a client reaches a job that no pull has.
+//! Each pull holds its jobs under its own session. If the client stops renewing, the jobs are
+//! rescued and their lane slots freed. An empty pull leaves no rows behind, and a response is
+//! limited in both jobs and bytes.
+//!
+//! Job ids, tokens and lane ids are predictable, so they authorize nothing. A client can affect
+//! only jobs held under the random session id in its receipt, and only if that is a pull session.
+//! Everything else, such as the lane to free, is read from the job.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -13,49 +16,49 @@ use time::OffsetDateTime;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::due::{Bounds, Since};
-use super::job_claim::{Tries, terms};
+use super::job_claim::{AttemptBudget, policy};
 use super::lane::in_lane;
-use super::{Claimed, InLane, Param, Store, Taken, Terms, due, micros};
+use super::scan_bounds::{Bounds, Since};
+use super::{ClaimPolicy, Claimed, InLane, Param, Store, Taken, micros, scan_bounds};
 use crate::{Error, JobLease};
 
-/// The version of sessions that no program has: they are those of pulls.
+/// The `version` that distinguishes pull sessions from engine sessions.
 pub(super) const PULL_VERSION: &str = "pull";
-/// Once payloads come to so many bytes, a pull hands out no more.
+/// A pull stops adding jobs once their payloads reach this size.
 const PULL_BYTES_MAX: usize = 8 * 1024 * 1024;
 
-/// A subscription as a pull finds it.
+/// The state of a subscription at the start of a pull.
 #[derive(Debug)]
 pub(crate) struct Pullable {
     pub(crate) id: i32,
     pub(crate) sink: String,
-    /// The queue of its jobs, if that has a limit.
+    /// The subscription's queue, if that queue has a limit.
     limited_queue: Option<Arc<str>>,
-    /// Whether its jobs are in lanes, by which they have a limit, a rate or an order.
+    /// Whether the subscription has lanes.
     has_lanes: bool,
     /// The last job that may still be in a lane of an earlier declaration.
     pub(crate) lanes_change_up_to: Option<i64>,
     pub(crate) has_due: bool,
-    /// From when on it was looked for what is due, and how long that took.
-    look: (Since, Duration),
+    /// The bounds and duration of the scan for due jobs.
+    scan: (Since, Duration),
 }
 
-/// From when on to look for what can be pulled, by subscription.
+/// The scan bounds of pulls, by subscription name.
 #[derive(Debug, Default)]
 pub(super) struct PullBounds(Mutex<HashMap<String, Bounds>>);
 
 impl PullBounds {
     fn lock(&self) -> MutexGuard<'_, HashMap<String, Bounds>> {
-        // A bound is whole whoever panicked beside it.
+        // A panic cannot leave the bounds inconsistent.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn next(&self, name: &str) -> Since {
-        self.lock().get(name).map_or(due::FROM_THE_BEGINNING, Bounds::next)
+        self.lock().get(name).map_or(scan_bounds::FROM_THE_BEGINNING, Bounds::next)
     }
 
-    /// Takes note of a look, and of the places of the first that it found.
-    fn looked(
+    /// Records a scan and the new bounds that it found.
+    fn record_scan(
         &self,
         name: &str,
         (from, took): (Since, Duration),
@@ -64,26 +67,30 @@ impl PullBounds {
         let mut known = self.lock();
         let bounds = known.entry(name.to_owned()).or_default();
         for reached in reached {
-            bounds.looked(from, took, reached.map(|(place, at)| (place, at - due::SLACK)));
+            bounds.record_scan(
+                from,
+                took,
+                reached.map(|(index, at)| (index, at - scan_bounds::SLACK)),
+            );
         }
     }
 }
 
-/// What a failed job has left.
+/// The information needed to settle a pulled job that failed.
 #[derive(Debug)]
-pub(crate) struct Chances {
-    pub(crate) tries: Tries,
-    pub(crate) terms: Terms,
-    /// The lane that it is in.
+pub(crate) struct RetryState {
+    pub(crate) budget: AttemptBudget,
+    pub(crate) policy: ClaimPolicy,
+    /// The job's lane, if any.
     pub(crate) lane: Option<InLane>,
 }
 
 impl Store {
-    /// Looks for something to pull.
-    pub(crate) async fn look_for_pull(&self, name: &str) -> Result<Option<Pullable>, Error> {
-        let (from, asked_at) = (self.pulls.next(name), Instant::now());
+    /// Finds a subscription and checks whether it has due jobs.
+    pub(crate) async fn find_pullable(&self, name: &str) -> Result<Option<Pullable>, Error> {
+        let (from, sent_at) = (self.pulls.next(name), Instant::now());
         let params: &[Param<'_>] = &[&name, &self.clock.shift(), &from.as_slice()];
-        let rows = self.query(&self.statements.pull_look, params).await?;
+        let rows = self.query(&self.statements.pull_check, params).await?;
         let Some(row) = rows.first() else { return Ok(None) };
         let (queue, has_limit): (&str, bool) = (row.try_get("queue")?, row.try_get("has_limit")?);
         let found = Pullable {
@@ -93,10 +100,10 @@ impl Store {
             has_lanes: row.try_get("has_lanes")?,
             lanes_change_up_to: row.try_get("lanes_change_up_to")?,
             has_due: row.try_get("has_due")?,
-            look: (from, asked_at.elapsed()),
+            scan: (from, sent_at.elapsed()),
         };
         if !found.has_due {
-            self.pulls.looked(name, found.look, [None; 2]);
+            self.pulls.record_scan(name, found.scan, [None; 2]);
         }
         Ok(Some(found))
     }
@@ -116,39 +123,39 @@ impl Store {
         if !is_plain {
             self.query(&statements.session_open, open).await?;
         }
-        let places = match &found.limited_queue {
-            Some(queue) => self.places_for_pull(session, queue, most).await?,
+        let slots = match &found.limited_queue {
+            Some(queue) => self.slots_for_pull(session, queue, most).await?,
             None => most,
         };
-        let (taken, mut reached) = match places {
+        let (taken, mut reached) = match slots {
             0 => (None, [None; 2]),
             _ if is_plain => {
-                // One wait for the disk.
-                let (only, from) = ([found.id], found.look.0.as_slice());
+                // One transaction, to pay for only one synchronous commit.
+                let (only, from) = ([found.id], found.scan.0.as_slice());
                 let (only, most) = (only.as_slice(), i64::try_from(most).unwrap_or(i64::MAX));
                 let claim: &[Param<'_>] = &[&session, &only, &most, &self.clock.shift(), &from];
-                let asked = [(&statements.session_open, open), (&statements.claim_jobs, claim)];
-                let answers = self.together(&asked).await?;
+                let batch = [(&statements.session_open, open), (&statements.claim_jobs, claim)];
+                let answers = self.together(&batch).await?;
                 (Taken::of(answers.last().and_then(|rows| rows.first()))?, [None; 2])
             }
-            _ if found.has_lanes => self.claim_lanes_for_pull(session, found, places).await?,
-            _ => (self.claim_jobs(session, &[found.id], places, &found.look.0).await?, [None; 2]),
+            _ if found.has_lanes => self.claim_lanes_for_pull(session, found, slots).await?,
+            _ => (self.claim_jobs(session, &[found.id], slots, &found.scan.0).await?, [None; 2]),
         };
         let (jobs, is_all) = self.read_pulled(session, taken).await?;
         if !found.has_lanes && is_all {
             let head = jobs.iter().min_by_key(|job| job.due_at);
             reached[0] = head.map(|job| (job.priority, job.due_at));
         }
-        self.pulls.looked(name, found.look, reached);
-        if jobs.is_empty() || found.limited_queue.is_some() && jobs.len() < places {
-            // What it holds no job for is free for others.
+        self.pulls.record_scan(name, found.scan, reached);
+        if jobs.is_empty() || found.limited_queue.is_some() && jobs.len() < slots {
+            // Release the unused slots.
             self.end_pulls(&[session], &[]).await?;
         }
         Ok((session, jobs))
     }
 
-    /// How many of the places of a queue with a limit a pull may have.
-    async fn places_for_pull(
+    /// The number of slots that a pull may use in a limited queue.
+    async fn slots_for_pull(
         &self,
         session: Uuid,
         queue: &Arc<str>,
@@ -156,26 +163,27 @@ impl Store {
     ) -> Result<usize, Error> {
         let (names, wanted) = ([Arc::clone(queue)], [i32::try_from(most).unwrap_or(i32::MAX)]);
         let shares = self.queue_shares(session, &names, &wanted, None).await?;
-        // It may have no limit any more.
-        Ok(shares.get(&**queue).map_or(most, |share| share.places))
+        // The limit may have been removed meanwhile.
+        Ok(shares.get(&**queue).map_or(most, |share| share.slots))
     }
 
-    /// Claims in lanes as workers do: one job of each lane in order, of other lanes as many as
-    /// their limits and rates allow. Returns how far it came, too.
+    /// Claims in lanes like a worker: one job per ordered lane, and otherwise as many as limits and
+    /// rates allow. Also returns the new scan bounds.
     async fn claim_lanes_for_pull(
         &self,
         session: Uuid,
         found: &Pullable,
         most: usize,
     ) -> Result<(Option<Taken>, [Option<(i16, OffsetDateTime)>; 2]), Error> {
-        let ([turn, call, ..], most) = (found.look.0, i64::try_from(most).unwrap_or(i64::MAX));
+        let ([turn, call, ..], most) = (found.scan.0, i64::try_from(most).unwrap_or(i64::MAX));
         let claimed = self.claim_lanes(session, &[found.id], (most, 1), (turn, call)).await?;
-        let reached = [(due::TURN, claimed.turn_at), (due::CALL, claimed.first_call_at)];
-        Ok((claimed.taken, reached.map(|(place, at)| at.map(|at| (place, at)))))
+        let reached =
+            [(scan_bounds::TURN, claimed.turn_at), (scan_bounds::CALL, claimed.first_call_at)];
+        Ok((claimed.taken, reached.map(|(index, at)| at.map(|at| (index, at)))))
     }
 
-    /// Reads what a pull claimed, as much as one answer may hold; the rest goes back as it was.
-    /// Returns whether that is all, too.
+    /// Reads as many claimed jobs as fit in a response, and returns the rest to pending. Also
+    /// reports whether all jobs fitted.
     async fn read_pulled(
         &self,
         session: Uuid,
@@ -185,7 +193,7 @@ impl Store {
         if read.is_err()
             && let Err(error) = self.return_claims(session, &[]).await
         {
-            tracing::debug!(%error, "what a pull took comes back when its time is over");
+            tracing::debug!(%error, "the pulled jobs return when their lease expires");
         }
         let (jobs, left) = read?;
         let is_all = left.jobs.is_empty();
@@ -195,12 +203,11 @@ impl Store {
         Ok((jobs, is_all))
     }
 
-    /// Those of the jobs that a pull holds under the session and token that are named, with what
-    /// they have left.
+    /// The retry state of the jobs that a pull still holds under the given session and token.
     pub(crate) async fn held_by_clients(
         &self,
         named: &[(Uuid, JobLease)],
-    ) -> Result<Vec<((Uuid, JobLease), Chances)>, Error> {
+    ) -> Result<Vec<((Uuid, JobLease), RetryState)>, Error> {
         let ids: Vec<i64> = named.iter().map(|(_, lease)| lease.job_id).collect();
         let tokens: Vec<i64> = named.iter().map(|(_, lease)| lease.token).collect();
         let sessions: Vec<Uuid> = named.iter().map(|(session, _)| *session).collect();
@@ -208,25 +215,24 @@ impl Store {
         let rows = self.query(&self.statements.pull_held, params).await?;
         rows.iter()
             .map(|row| {
-                let terms = terms(row)?;
-                let tries = Tries::of(row, &terms)?;
+                let policy = policy(row)?;
+                let budget = AttemptBudget::of(row, &policy)?;
                 let lane: Option<i64> = row.try_get("lane_id")?;
                 let lane = lane.map(|_| in_lane(row)).transpose()?;
                 let lease = JobLease { job_id: row.try_get("id")?, token: row.try_get("token")? };
-                let left = Chances { tries, terms, lane };
+                let left = RetryState { budget, policy, lane };
                 Ok(((row.try_get("session_id")?, lease), left))
             })
             .collect()
     }
 
-    /// Gives the client that knows the session of a pull `lease` from now on. Returns whether the
-    /// session lives.
+    /// Extends a pull's session to `lease` from now. Returns whether the session is alive.
     pub(crate) async fn renew_pull(&self, session: Uuid, lease: Duration) -> Result<bool, Error> {
         let params: &[Param<'_>] = &[&session, &PULL_VERSION, &micros(lease)];
         Ok(!self.query(&self.statements.pull_renew, params).await?.is_empty())
     }
 
-    /// Lets go of what settled jobs were held by.
+    /// Releases the leases and sessions of settled pulls.
     pub(crate) async fn end_pulls(&self, sessions: &[Uuid], tokens: &[i64]) -> Result<(), Error> {
         self.release_leases(tokens).await?;
         self.query(&self.statements.pull_end, &[&sessions]).await?;
@@ -234,7 +240,7 @@ impl Store {
     }
 }
 
-/// How the session of a pull is called.
+/// The name of a pull's session.
 fn title(subscription: &str) -> String {
     format!("pull {subscription}")
 }

@@ -1,7 +1,9 @@
-//! Tables `queue` and `queue_share`: limits across all processes, and paused queues.
+//! Tables `queue` and `queue_share`: global limits and paused queues.
 //!
-//! How it fails: the database's error. Invariant: shares are changed under the lock of the queue's
-//! row, taken in a statement before, so that their sum is never above the limit.
+//! A global limit is divided into per-session shares every few seconds, so claims never touch a
+//! shared counter. Shares change only under the lock of the queue's row, taken in an earlier
+//! statement, so their sum never exceeds the limit. Leftover slots rotate among services; with
+//! fewer slots than sessions, a fixed assignment would starve a service.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -12,15 +14,15 @@ use uuid::Uuid;
 use super::{Param, Store};
 use crate::Error;
 
-/// What a session may have of a queue that has a limit or is paused.
+/// A session's share of a limited or paused queue.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Share {
     /// How many jobs may run from now on.
-    pub(crate) places: usize,
+    pub(crate) slots: usize,
     pub(crate) has_limit: bool,
 }
 
-/// A queue, for people.
+/// A queue, as shown to operators.
 #[derive(Debug, Clone)]
 pub(crate) struct StoredQueue {
     pub(crate) name: String,
@@ -31,10 +33,9 @@ pub(crate) struct StoredQueue {
 }
 
 impl Store {
-    /// Takes a session's shares of `queues`, of each of which `taken` jobs run in it. Returns what
-    /// it may have from now on of those that have a limit or are paused. For the session of a pull,
-    /// `taken` is how many it wants. `sinks` are the subscriptions whose sinks the session has
-    /// open, if it serves any kind of sink.
+    /// Updates and returns a session's shares of the limited or paused `queues`. `taken` is the
+    /// number of jobs that the session runs in each queue, or that a pull wants. `sinks` lists the
+    /// subscriptions with open sinks, if the session serves any kind of sink.
     pub(crate) async fn queue_shares(
         &self,
         session: Uuid,
@@ -43,13 +44,13 @@ impl Store {
         sinks: Option<&[i32]>,
     ) -> Result<HashMap<String, Share>, Error> {
         let names: Vec<&str> = queues.iter().map(|name| &**name).collect();
-        let asked = self.query(&self.statements.queues_known, &[&names]).await?;
-        if asked.is_empty() {
+        let known = self.query(&self.statements.queues_known, &[&names]).await?;
+        if known.is_empty() {
             return Ok(HashMap::new());
         }
         if let Some(sinks) = sinks {
             let limited: Vec<&str> =
-                asked.iter().map(|row| row.try_get("name")).collect::<Result<_, _>>()?;
+                known.iter().map(|row| row.try_get("name")).collect::<Result<_, _>>()?;
             self.query(&self.statements.registration_sinks, &[&session, &sinks, &limited]).await?;
         }
         let (lock, share) = (&self.statements.queues_lock, &self.statements.queues_share);
@@ -59,14 +60,14 @@ impl Store {
         let rows = answers.into_iter().nth(1).unwrap_or_default();
         rows.iter()
             .map(|row| {
-                let places: i32 = row.try_get("places")?;
-                let places = usize::try_from(places).unwrap_or(0);
-                Ok((row.try_get("name")?, Share { places, has_limit: row.try_get("has_limit")? }))
+                let slots: i32 = row.try_get("places")?;
+                let slots = usize::try_from(slots).unwrap_or(0);
+                Ok((row.try_get("name")?, Share { slots, has_limit: row.try_get("has_limit")? }))
             })
             .collect()
     }
 
-    /// Gives up a session's shares of `queues`, which it serves no more.
+    /// Releases a session's shares of `queues` that it no longer serves.
     pub(crate) async fn leave_queues(
         &self,
         session: Uuid,
@@ -77,7 +78,7 @@ impl Store {
         Ok(())
     }
 
-    /// Changes the limit of a queue when one is given, and whether it is paused.
+    /// Sets a queue's limit and paused state, where given.
     pub(crate) async fn put_queue(
         &self,
         name: &str,
@@ -87,7 +88,7 @@ impl Store {
         let (changes, limit) = (running_max.is_some(), running_max.flatten());
         let params: &[Param<'_>] = &[&name, &changes, &limit, &pause];
         self.query(&self.statements.queue_put, params).await?;
-        self.ring("changed").await
+        self.notify("changed").await
     }
 
     /// The queues, by name.
@@ -105,7 +106,7 @@ impl Store {
         queue.collect()
     }
 
-    /// How many events and jobs are left of those up to `seq` and `job`, up to a count.
+    /// Capped counts of the unfinished events up to `seq` and jobs up to `job`.
     pub(crate) async fn left_of(
         &self,
         (subscription, queue): (Option<&str>, Option<&str>),

@@ -1,16 +1,16 @@
 //! Table `request_key`: idempotency keys of requests.
 //!
-//! How it fails: [`ErrorKind::Conflict`] for a key that another request has used. Invariants: a key
-//! is kept in the transaction that makes what it stands for, so there is both or neither; a token
-//! finds nothing of an earlier one of its name, since that was made before the token was.
+//! A key commits together with the object that its request created. Reusing a key for a different
+//! request yields [`ErrorKind::Conflict`]. A token never sees keys from before its creation, which
+//! belong to an earlier token of the same name.
 
 use uuid::Uuid;
 
-use super::{LinkTransaction, Param, Store};
+use super::{Param, PooledTransaction, Store};
 use crate::model::request_key::RequestKey;
 use crate::{Enqueued, Error, ErrorKind};
 
-/// What was made under a key.
+/// The stored result of a request.
 pub(super) struct Made {
     pub(super) id: i64,
     /// How a job was enqueued.
@@ -18,10 +18,10 @@ pub(super) struct Made {
 }
 
 impl Store {
-    /// Takes a key for what this transaction makes, or tells what was made under it before.
+    /// Reserves a key for this transaction, or returns the result of an earlier request.
     pub(super) async fn take_request_key(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         key: &RequestKey,
     ) -> Result<Option<Made>, Error> {
         let (hash, request): (&[u8], &[u8]) = (&key.hash, &key.request);
@@ -43,25 +43,25 @@ impl Store {
         Ok(id.map(|id| Made { id, result }))
     }
 
-    /// Keeps what the transaction made under its key.
+    /// Stores the transaction's result under its key.
     pub(super) async fn keep_request_key(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         key: &RequestKey,
         made: i64,
     ) -> Result<(), Error> {
         self.keep_request_result(transaction, key, made, None).await
     }
 
-    /// Forgets what an earlier token of the same name has made under a key.
+    /// Deletes a key left by an earlier token of the same name.
     pub(crate) async fn free_request_key(&self, key: &RequestKey, token: i32) -> Result<(), Error> {
         let hash: &[u8] = &key.hash;
         self.query(&self.statements.token_key_free, &[&hash, &token]).await?;
         Ok(())
     }
 
-    /// Whether the events of a request have ids by its token, since those by the name of the token
-    /// are an earlier one's.
+    /// Whether a request's event ids must derive from the token's id, because an earlier token has
+    /// used the ids that derive from its name.
     pub(crate) async fn events_go_by_token(
         &self,
         by_name: &[Uuid],
@@ -75,7 +75,7 @@ impl Store {
 
     async fn keep_request_result(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         key: &RequestKey,
         made: i64,
         result: Option<&str>,
@@ -110,8 +110,7 @@ impl Store {
         Ok(enqueued)
     }
 
-    /// Enqueues a job of a periodic job as [`Store::run_periodic`] does, however often the request
-    /// is repeated.
+    /// The idempotent form of [`Store::run_periodic`].
     pub(crate) async fn run_periodic_once(
         &self,
         name: &str,
@@ -125,7 +124,7 @@ impl Store {
         let params: &[Param<'_>] = &[&name, &self.clock.shift()];
         let rows = self.query_on(&transaction, &self.statements.periodic_run, params).await?;
         let ran = super::periodic::ran(&rows)?;
-        // What could not be done may be asked for again.
+        // A failed request keeps no key, so it can be repeated.
         if let Some(Some(job)) = ran {
             self.keep_request_key(&transaction, key, job).await?;
             transaction.commit().await?;

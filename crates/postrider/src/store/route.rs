@@ -9,11 +9,10 @@ use postrider_core::{Glob, Globs};
 
 use super::event_type::{StoredType, stored_type};
 use super::subscription::StoredSubscription;
-use super::{LinkTransaction, Param, Store};
+use super::{Param, PooledTransaction, Store};
 use crate::{Error, ErrorKind};
 
-/// As many routes make a statement, so that its size does not grow with theirs; those of
-/// one subscription stay together.
+/// The approximate number of routes per statement; a subscription's routes stay together.
 const CHUNK: usize = 5_000;
 
 /// Which types and subscriptions a transaction changed.
@@ -42,7 +41,7 @@ impl Store {
     /// Waits for the routing lock, for twenty seconds at most.
     pub(super) async fn lock_routing(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
     ) -> Result<(), Error> {
         let locked = self.query_on(transaction, &self.statements.routing_lock, &[]).await;
         locked.map(|_| ()).map_err(|error| match error.sqlstate() {
@@ -59,7 +58,7 @@ impl Store {
     /// Inserts the routes of everything that changed, in statements of a bounded size.
     async fn insert_routes(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         change: &Change,
         types: &[StoredType],
         subscriptions: &[StoredSubscription],
@@ -89,7 +88,7 @@ impl Store {
     /// Sets the globs in force, expands what changed into routes, and counts the change.
     pub(super) async fn reroute(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         mut change: Change,
     ) -> Result<(Vec<StoredType>, Vec<StoredSubscription>), Error> {
         let rows = self.query_on(transaction, &self.statements.type_list, &[]).await?;
@@ -115,25 +114,25 @@ impl Store {
         self.insert_routes(transaction, &change, &types, &stored).await?;
         self.add_types_to_endpoints(transaction, &change.types, &types).await?;
         self.query_on(transaction, &self.statements.routing_bump, &[]).await?;
-        self.query_on(transaction, &self.statements.bell_ring, &[&"changed"]).await?;
+        self.query_on(transaction, &self.statements.notify, &[&"changed"]).await?;
         Ok((types, stored))
     }
 }
 
-/// The types that some of the globs match, each once. `types` are in order of their names, so only
-/// those are looked at that begin as a glob does.
+/// The distinct types that match any glob. `types` must be sorted by name, so that only the range
+/// with a glob's prefix is examined.
 pub(super) fn matched<'a>(types: &'a [StoredType], globs: &Globs) -> Vec<&'a StoredType> {
     let indexes: BTreeSet<usize> = globs.iter().flat_map(|glob| matched_by(types, glob)).collect();
     indexes.into_iter().map(|index| &types[index]).collect()
 }
 
-/// The places of the types that a glob matches.
+/// The indexes of the types that a glob matches.
 pub(super) fn matched_by<'a>(
     types: &'a [StoredType],
     glob: &'a Glob,
 ) -> impl Iterator<Item = usize> + 'a {
     let wildcard = glob.as_str().find('*').unwrap_or(glob.as_str().len());
-    // `a.**` matches `a` too, so the dot before the wildcard is not asked for.
+    // `a.**` also matches `a`, so the prefix excludes the dot.
     let prefix = glob.as_str()[..wildcard].trim_end_matches('.');
     let first = types.partition_point(|declared| declared.name.as_str() < prefix);
     (first..types.len())

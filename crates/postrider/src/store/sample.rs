@@ -10,7 +10,7 @@ use crate::model::count::{COUNT_MAX, Count};
 use crate::model::sample::Sample;
 
 impl Store {
-    /// Takes the sample of these ten seconds. Returns whether this process was the one to do it.
+    /// Stores the current ten-second sample. Returns `false` if another process already has.
     pub(crate) async fn take_sample(
         &self,
         owed: Count,
@@ -47,7 +47,7 @@ impl Store {
             .collect()
     }
 
-    /// Leaves fewer of the old samples.
+    /// Downsamples and expires old samples.
     pub(crate) async fn thin_samples(&self) -> Result<(), Error> {
         self.query(&self.statements.sample_thin, &[&self.clock.shift()]).await?;
         Ok(())

@@ -1,6 +1,6 @@
 //! Table `session`: opening, renewing and expiring the sessions of processes.
 //!
-//! How it fails: the database's error. Invariant: a session that has ended never lives again.
+//! An ended session can never be renewed.
 
 use std::time::Duration;
 
@@ -8,15 +8,15 @@ use tokio_postgres::Row;
 use uuid::Uuid;
 
 use super::{Param, Store, micros};
-use crate::model::session::{Heard, Unbroken};
+use crate::model::session::{ConnectedPeriod, Renewal};
 use crate::{Error, ErrorKind};
 
-/// What a renewal brings.
+/// The result of a renewal.
 #[derive(Debug)]
 pub(crate) struct Renewed {
     /// The running jobs of the session that were asked to stop.
     pub(crate) cancelled: Vec<i64>,
-    pub(crate) heard: Heard,
+    pub(crate) renewal: Renewal,
 }
 
 impl Store {
@@ -27,22 +27,23 @@ impl Store {
         name: &str,
         runs_relay: bool,
         lease: Duration,
-    ) -> Result<Heard, Error> {
+    ) -> Result<Renewal, Error> {
         let version = env!("CARGO_PKG_VERSION");
         let params: &[Param<'_>] = &[&id, &name, &version, &runs_relay, &micros(lease)];
         let rows = self.query(&self.statements.session_open, params).await?;
-        heard(rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "no session was opened"))?)
+        renewal(rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "no session was opened"))?)
     }
 
-    /// Renews a session. `None`: it has ended.
+    /// Renews a session. Returns `None` if the session has ended.
     pub(crate) async fn renew_session(
         &self,
         id: Uuid,
         lease: Duration,
     ) -> Result<Option<Renewed>, Error> {
         let rows = self.query(&self.statements.session_renew, &[&id, &micros(lease)]).await?;
-        let renewed =
-            |row: &Row| Ok(Renewed { cancelled: row.try_get("cancelled")?, heard: heard(row)? });
+        let renewed = |row: &Row| {
+            Ok(Renewed { cancelled: row.try_get("cancelled")?, renewal: renewal(row)? })
+        };
         rows.first().map(renewed).transpose()
     }
 
@@ -52,34 +53,34 @@ impl Store {
         rows.first().map_or(Ok(false), |row| Ok(row.try_get("live")?))
     }
 
-    /// Ends a session in order.
+    /// Closes a session gracefully.
     pub(crate) async fn close_session(&self, id: Uuid) -> Result<(), Error> {
         self.query(&self.statements.session_close, &[&id]).await?;
         Ok(())
     }
 
-    /// Ends the sessions that were silent for a lease while this process reached the database;
-    /// returns them with their names.
-    pub(crate) async fn bury_sessions(
+    /// Expires the sessions that missed heartbeats for a whole lease while this process was
+    /// connected. Returns their ids and names.
+    pub(crate) async fn expire_sessions(
         &self,
-        unbroken: &Unbroken,
+        connected: &ConnectedPeriod,
     ) -> Result<Vec<(Uuid, String)>, Error> {
-        let (since, last) = (unbroken.since, unbroken.last.at);
-        let (lease, late) = (micros(unbroken.lease), micros(unbroken.late));
+        let (since, last) = (connected.since, connected.last.at);
+        let (lease, late) = (micros(connected.lease), micros(connected.late));
         let params: &[Param<'_>] = &[&since, &lease, &last, &late];
-        let rows = self.query(&self.statements.session_bury, params).await?;
+        let rows = self.query(&self.statements.session_expire, params).await?;
         rows.iter().map(|row| Ok((row.try_get("id")?, row.try_get("name")?))).collect()
     }
 
-    /// Ends what silent processes have left open on the server: those whose sessions were `lost`,
-    /// and those that others wait for. Returns how many connections that were.
+    /// Terminates the backends of `lost` sessions, and of stalled clients that block other
+    /// sessions. Returns the number terminated.
     pub(crate) async fn end_silent(&self, lost: &[Uuid]) -> Result<i64, Error> {
         let rows = self.query(&self.statements.silent_end, &[&lost]).await?;
         rows.first().map_or(Ok(0), |row| Ok(row.try_get("ended")?))
     }
 
-    /// Whether another relay may have died lately of an event, and which relays on this host are
-    /// open and not suspect so far. `lease` is how long sessions live.
+    /// Whether another relay may have crashed recently, and the other open relay sessions on this
+    /// host. `lease` is the lifetime of a session.
     pub(crate) async fn other_relays(
         &self,
         id: Uuid,
@@ -93,7 +94,7 @@ impl Store {
     }
 }
 
-fn heard(row: &Row) -> Result<Heard, Error> {
+fn renewal(row: &Row) -> Result<Renewal, Error> {
     let (at, server_started_at) = (row.try_get("at")?, row.try_get("server_started_at")?);
-    Ok(Heard { at, server_started_at })
+    Ok(Renewal { at, server_started_at })
 }

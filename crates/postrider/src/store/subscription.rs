@@ -15,24 +15,24 @@ use uuid::Uuid;
 use self::rows::stored_subscription;
 use super::event_type::StoredType;
 use super::route::{Change, matched, matched_by};
-use super::{LinkTransaction, Param, Store};
+use super::{Param, PooledTransaction, Store};
 use crate::model::count::Count;
 use crate::model::subscription::Lag;
 use crate::{Error, ErrorKind};
 
-/// Most live subscriptions: an event that all of them want makes one fan-out transaction, which is
-/// bounded by this number of jobs.
+/// The maximum number of live subscriptions. An event that matches them all must still fit the job
+/// limit of one fan-out transaction.
 const SUBSCRIPTIONS_MAX: usize = 10_000;
 
 /// A live subscription as it is stored.
 #[derive(Debug, Clone)]
 pub(crate) struct StoredSubscription {
     pub(crate) id: i32,
-    /// What it declares; its globs are the declared ones.
+    /// The declaration, with its declared globs.
     pub(crate) declared: Subscription,
     /// The globs in force.
     pub(crate) globs: Globs,
-    /// What live sessions register.
+    /// The globs that live sessions have registered.
     pub(crate) registered: Globs,
     pub(crate) created_at: OffsetDateTime,
     pub(crate) paused_at: Option<OffsetDateTime>,
@@ -40,8 +40,8 @@ pub(crate) struct StoredSubscription {
 }
 
 impl StoredSubscription {
-    /// The types that its globs match, in order of their names, as `types` must be: those whose
-    /// events it gets, and those that are kept from it because they are internal.
+    /// Splits the matching types into delivered types and withheld internal types. `types` must be
+    /// sorted by name, and so is the result.
     pub(crate) fn split<'a>(
         &self,
         types: &'a [StoredType],
@@ -53,7 +53,7 @@ impl StoredSubscription {
     }
 }
 
-/// What a declaration of a process came to.
+/// The result of a declaration.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Declared {
     /// The ids of the subscriptions, in the order they were given.
@@ -65,8 +65,8 @@ pub(crate) struct Declared {
 }
 
 impl Store {
-    /// Declares types and subscriptions in one change. With a session, remembers which globs it
-    /// registers, so that a newer version of the code does not narrow them while it lives.
+    /// Declares types and subscriptions atomically. With a session, also registers its globs, so
+    /// that newer code cannot narrow them while the session lives.
     pub(crate) async fn declare(
         &self,
         types: &[EventType],
@@ -122,7 +122,7 @@ impl Store {
         Ok(id)
     }
 
-    /// Deletes a subscription. Returns whether there was one.
+    /// Deletes a subscription. Returns whether it existed.
     pub(crate) async fn delete_subscription(&self, name: &str) -> Result<bool, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
@@ -137,13 +137,13 @@ impl Store {
         Ok(true)
     }
 
-    /// Pauses or resumes a subscription. Returns whether there is one.
+    /// Pauses or resumes a subscription. Returns whether it exists.
     pub(crate) async fn pause_subscription(&self, name: &str, pause: bool) -> Result<bool, Error> {
         let rows = self.query(&self.statements.subscription_pause, &[&name, &pause]).await?;
         Ok(!rows.is_empty())
     }
 
-    /// Brings the globs in force back to what is declared or still registered by a live session.
+    /// Drops active globs that are neither declared nor registered by a live session.
     pub(crate) async fn narrow_globs(&self) -> Result<(), Error> {
         let due = |stored: &StoredSubscription| {
             stored.globs != stored.declared.union_globs(&stored.registered)
@@ -177,17 +177,17 @@ impl Store {
 
     pub(super) async fn subscriptions_on(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
     ) -> Result<Vec<StoredSubscription>, Error> {
         let rows = self.query_on(transaction, &self.statements.subscription_list, &[]).await?;
         self.stored_subscriptions(&rows)
     }
 
-    /// Inserts or updates one subscription and returns its id. `existing` are those that there
-    /// were before this change.
+    /// Inserts or updates a subscription and returns its id. `existing` is the state before this
+    /// change.
     async fn put_subscription(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         new: &Subscription,
         existing: &[StoredSubscription],
         change: &mut Change,
@@ -252,11 +252,11 @@ impl Store {
         }
     }
 
-    /// Refuses a filter that is no JSON path, or that would take too long. The one that is there
-    /// stays, so that what was declared before can be declared again.
+    /// Rejects a filter that is not a JSON path or is too expensive. The stored filter is always
+    /// accepted, so an existing declaration can be repeated.
     pub(super) async fn check_filter(
         &self,
-        transaction: &LinkTransaction<'_>,
+        transaction: &PooledTransaction<'_>,
         filter: Option<&str>,
         before: Option<&str>,
     ) -> Result<(), Error> {
@@ -284,7 +284,7 @@ impl Store {
         }
     }
 
-    /// What waits for these live subscriptions, by their ids; counting ends at `count_max`.
+    /// The backlog of these live subscriptions by id, counted up to `count_max`.
     pub(crate) async fn lags(
         &self,
         ids: &[i32],
@@ -324,7 +324,7 @@ fn unmatched(
         .collect()
 }
 
-/// A name stands for a subscription or for a kind, and for the same one for ever.
+/// A name belongs to either a subscription or a job kind, and cannot switch.
 fn other_source(known: &Subscription) -> Error {
     let is = match known.source {
         Source::Events => "a subscription to events, so it is no kind of jobs",

@@ -1,9 +1,11 @@
-//! Secrets in the settings of sinks: sealed on their way into a table, opened on their way out.
+//! Encryption of the secrets in sink settings.
 //!
-//! How it fails: [`ErrorKind::Configuration`] for a secret that no master key is there to seal.
-//! What cannot be opened stays sealed, and the sink says so. Invariants: no secret is stored in the
-//! clear; a seal is bound to its subscription and setting; the same secret is sealed alike, so that
-//! declaring it again changes nothing.
+//! The store seals secrets on write and opens them on read, so no caller can store plaintext by
+//! mistake. A sealed value is bound to its subscription and setting. The nonce is a keyed hash of
+//! the secret and its location; with a random nonce, every redeclaration would look like a change.
+//!
+//! Sealing without a master key yields [`ErrorKind::Configuration`]. A value that cannot be opened
+//! stays sealed, and the sink reports the problem.
 
 use std::collections::BTreeMap;
 
@@ -18,13 +20,13 @@ use crate::master_keys::Sealed;
 use crate::{Error, ErrorKind, MasterKeys};
 
 impl Store {
-    /// The same with master keys for the settings of sinks.
+    /// Sets the master keys for sink settings.
     pub(crate) fn with_keys(mut self, keys: Option<MasterKeys>) -> Self {
         self.keys = keys;
         self
     }
 
-    /// The settings of a subscription as they are stored.
+    /// Seals the secrets in a subscription's settings.
     pub(super) fn seal(
         &self,
         subscription: &str,
@@ -50,8 +52,7 @@ impl Store {
         Ok(stored)
     }
 
-    /// The settings of a subscription as they were given. What no key of this process opens stays
-    /// sealed.
+    /// Opens the secrets in a subscription's settings. Values without a matching key stay sealed.
     pub(super) fn open(&self, subscription: &str, stored: Settings) -> Settings {
         let Some(keys) = &self.keys else { return stored };
         let opened = |(name, value): (&str, &str)| {
@@ -61,9 +62,9 @@ impl Store {
         stored.iter().map(opened).collect()
     }
 
-    /// Seals the secrets of all subscriptions under the first of `keys`. Returns how many
-    /// subscriptions that changed. A secret that none of them opens is an error: whoever asks is
-    /// about to throw a key away.
+    /// Reseals all subscription secrets under the first of `keys`, and returns the number of
+    /// subscriptions changed. An unopenable secret is an error, because the caller is about to
+    /// discard a key.
     #[cfg_attr(not(feature = "webhook"), allow(dead_code, reason = "done with endpoints"))]
     pub(crate) async fn reseal_settings(&self, keys: &MasterKeys) -> Result<i64, Error> {
         let store = self.clone().with_keys(Some(keys.clone()));
@@ -89,7 +90,7 @@ impl Store {
     }
 }
 
-/// What a seal is bound to.
+/// The associated data that binds a sealed value to its setting.
 fn place(subscription: &str, setting: &str) -> String {
     format!("sink {subscription} {setting}")
 }
@@ -99,7 +100,7 @@ fn sealed(keys: &MasterKeys, place: &str, plain: &[u8]) -> String {
     format!("{SEALED}{}:{}", sealed.key_id, STANDARD.encode(sealed.bytes))
 }
 
-/// What is in a seal, if a key opens it.
+/// The plaintext of a sealed value, if a key opens it.
 fn opened(keys: &MasterKeys, place: &str, value: &str) -> Option<String> {
     let (key_id, bytes) = value.strip_prefix(SEALED)?.split_once(':')?;
     let sealed = Sealed { key_id: key_id.to_owned(), bytes: STANDARD.decode(bytes).ok()? };

@@ -1,8 +1,6 @@
-//! For how long jobs and endpoints have got nothing through, without the time in which no engine
-//! ran.
+//! The duration of receiver outages, excluding time in which no engine ran.
 //!
-//! How it fails: the database's error. Invariant: a pause of Postrider itself, however long, brings
-//! no job and no endpoint nearer to its end.
+//! Postrider's own downtime therefore never counts towards failing a job or disabling an endpoint.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -13,8 +11,8 @@ use super::{Param, Store};
 use crate::Error;
 
 impl Store {
-    /// For how long running jobs have reached nobody. One that is missing reached somebody with its
-    /// last attempt, or had none.
+    /// How long the receivers of running jobs have been unreachable. Omits jobs on their first
+    /// attempt and jobs whose last attempt reached the receiver.
     pub(crate) async fn unreached_for(
         &self,
         jobs: &[i64],
@@ -25,7 +23,7 @@ impl Store {
             Ok((row.try_get("id")?, row.try_get("unreached_since")?, row.try_get("now")?))
         };
         let found = rows.iter().map(read).collect::<Result<Vec<_>, Error>>()?;
-        let rests = self.time_at_rest(found.iter().map(|(_, since, _)| *since)).await?;
+        let rests = self.engine_downtime(found.iter().map(|(_, since, _)| *since)).await?;
         let lasted = |(id, since, now): &(i64, OffsetDateTime, OffsetDateTime)| {
             let rest = rests.get(since).copied().unwrap_or_default();
             (*id, Duration::try_from(*now - *since).unwrap_or_default().saturating_sub(rest))
@@ -33,8 +31,8 @@ impl Store {
         Ok(found.iter().map(lasted).collect())
     }
 
-    /// For how long no engine ran since each of these moments.
-    pub(crate) async fn time_at_rest(
+    /// The total time without a running engine since each of these moments.
+    pub(crate) async fn engine_downtime(
         &self,
         since: impl Iterator<Item = OffsetDateTime>,
     ) -> Result<HashMap<OffsetDateTime, Duration>, Error> {
@@ -44,7 +42,7 @@ impl Store {
         if since.is_empty() {
             return Ok(HashMap::new());
         }
-        let rows = self.query(&self.statements.time_at_rest, &[&since]).await?;
+        let rows = self.query(&self.statements.engine_downtime, &[&since]).await?;
         rows.iter()
             .map(|row| {
                 let rest_us: i64 = row.try_get("rest_us")?;

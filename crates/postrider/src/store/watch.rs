@@ -1,7 +1,4 @@
-//! Table `watch`: watched tables and their triggers.
-//!
-//! How it fails: the database's error, which says what to do. Invariant: only functions of the
-//! schema make and drop triggers.
+//! Table `watch`: watched tables. Only the schema's functions create and drop their triggers.
 
 use tokio_postgres::Row;
 
@@ -11,18 +8,18 @@ use crate::sql::Statement;
 use crate::{Error, ErrorKind};
 
 impl Store {
-    /// Watches a table; returns the number of the watch.
+    /// Watches a table and returns the id of the watch.
     pub(crate) async fn watch(&self, watch: &Watch) -> Result<i32, Error> {
-        self.asked(&self.statements.watch_put, watch).await?.try_get("id").map_err(Into::into)
+        self.query_watch(&self.statements.watch_put, watch).await?.try_get("id").map_err(Into::into)
     }
 
-    /// The statements that watching it would run.
+    /// The statements that creating the watch would run.
     pub(crate) async fn watch_preview(&self, watch: &Watch) -> Result<Vec<String>, Error> {
-        let row = self.asked(&self.statements.watch_preview, watch).await?;
+        let row = self.query_watch(&self.statements.watch_preview, watch).await?;
         row.try_get("statements").map_err(Into::into)
     }
 
-    async fn asked(&self, statement: &Statement, watch: &Watch) -> Result<Row, Error> {
+    async fn query_watch(&self, statement: &Statement, watch: &Watch) -> Result<Row, Error> {
         let include = watch.include.as_str();
         let params: &[Param<'_>] = &[
             &watch.table,
@@ -37,13 +34,13 @@ impl Store {
         one(self.query(statement, params).await.map_err(|error| no_table(error, &watch.table))?)
     }
 
-    /// Ends a watch; returns whether there was one.
+    /// Removes a watch. Returns whether it existed.
     pub(crate) async fn unwatch(&self, table: &str, event_type: &str) -> Result<bool, Error> {
         let rows = self.query(&self.statements.watch_end, &[&table, &event_type]).await?;
         one(rows)?.try_get("ended").map_err(Into::into)
     }
 
-    /// Makes the triggers of a table anew, around a change of it; returns how many watches it has.
+    /// Recreates a table's triggers around a change to the table. Returns its number of watches.
     pub(crate) async fn rewatch(&self, table: &str, change: Option<&str>) -> Result<i32, Error> {
         let rows = self.query(&self.statements.watch_again, &[&table, &change]).await;
         let rows =
@@ -57,7 +54,7 @@ impl Store {
     }
 }
 
-/// A table that is not there is the caller's mistake, not one of the schema.
+/// Reports a missing table as the caller's error rather than a schema error.
 fn no_table(error: Error, table: &str) -> Error {
     match error.sqlstate() {
         Some("42P01" | "42602" | "3F000") => {

@@ -8,14 +8,14 @@ use crate::Error;
 use crate::model::access::Holder;
 
 impl Store {
-    /// Whose session has this hash, if it is in force.
+    /// The holder of the active session with this hash.
     pub(crate) async fn find_session(&self, hash: &[u8]) -> Result<Option<Holder>, Error> {
         let params: &[Param<'_>] = &[&hash, &self.clock.shift()];
         let rows = self.query(&self.statements.web_session_find, params).await?;
         rows.first().map(holder).transpose()
     }
 
-    /// Opens a session of a token. Returns when it ends, or `None` when the token is not in force.
+    /// Opens a session for a token. Returns its expiry, or `None` if the token is not active.
     pub(crate) async fn sign_in(
         &self,
         hash: &[u8],

@@ -34,11 +34,11 @@ async fn job_in(admin: &Admin, id: i64, state: JobView) -> postrider::admin::Job
 async fn an_engine_that_ran_before_the_first_event_fans_it_out() {
     let mut fixture = Fixture::new().await;
     let engine = fixture.engine().declare(event_type("order.placed")).start().await.unwrap();
-    // The floor looks at the sequence each time it may move up; a few looks are behind us once its
+    // The watermark reads the sequence each time it advances; a few reads are behind us once its
     // block was read that often.
     let looks = "select coalesce(sum(blks_read + blks_hit), 0)::bigint
                  from pg_statio_user_sequences where relname = 'event_seq'";
-    wait_until("the floor has been moved up a few times", PATIENCE, async || {
+    wait_until("the watermark has been moved up a few times", PATIENCE, async || {
         let found = fixture.count(looks).await;
         (found >= 4).then_some(()).ok_or(format!("{found} looks"))
     })

@@ -1,4 +1,4 @@
-//! How workers learn of an enqueued job: a ring while a relay sleeps, silence while it is awake.
+//! How workers learn of an enqueued job: writers notify only while a relay sleeps.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use crate::enqueue::kind;
 use crate::fixture::{Fixture, PATIENCE};
 
 const LONG: Duration = Duration::from_secs(3600);
-/// The bell is held: the relay on duty sleeps.
+/// The wake lock is held: the leader sleeps.
 const ASLEEP: &str = "select count(*) from pg_locks where locktype = 'advisory' and granted
     and mode = 'ExclusiveLock' and database = (
       select oid from pg_database where datname = current_database())
@@ -38,7 +38,7 @@ async fn a_job_that_was_enqueued_in_silence_is_told_when_the_relay_goes_to_sleep
     let handled = async |_: Job<Value>| ();
     let worker = fixture.engine().without_relay().poll_interval(LONG);
     let worker = worker.handle(kind("k"), handled).start().await.unwrap();
-    // No relay has the bell, so nothing rings.
+    // No relay has the wake lock, so nothing notifies.
     let mut writer = fixture.db.client().await;
     let mut silent = writer.transaction().await.unwrap();
     let job = NewJob::new("k").unwrap();
@@ -52,7 +52,7 @@ async fn a_job_that_was_enqueued_in_silence_is_told_when_the_relay_goes_to_sleep
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn enqueueing_rings_only_while_a_relay_sleeps() {
+async fn enqueueing_notifies_only_while_a_relay_sleeps() {
     let mut fixture = Fixture::new().await;
     fixture.kinds(&["k"]).await;
     let (client, mut connection) =
@@ -71,9 +71,9 @@ async fn enqueueing_rings_only_while_a_relay_sleeps() {
     client.batch_execute(&format!("listen {channel}")).await.unwrap();
     let job = NewJob::new("k").unwrap();
     fixture.enqueue(&job).await;
-    let bell = "select pg_advisory_lock(bell) from postrider.wake_keys()";
+    let wake_lock = "select pg_advisory_lock(bell) from postrider.wake_keys()";
     let sleeper = fixture.db.client().await;
-    sleeper.batch_execute(bell).await.unwrap();
+    sleeper.batch_execute(wake_lock).await.unwrap();
     fixture.enqueue(&job.clone().delay(LONG)).await;
     fixture.enqueue(&job).await;
     client.batch_execute(&format!("notify {channel}, 'end'")).await.unwrap();

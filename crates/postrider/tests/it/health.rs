@@ -25,7 +25,7 @@ pub(crate) fn wait_ill(engine: &Handle, part: Part) -> impl Future<Output = Stri
 }
 
 /// Waits until nothing is owed, failing or unfinished: after an outage an event may wait among the
-/// failures for its next try, without a mark and without a job.
+/// failures for its next try, without an owed row and without a job.
 #[track_caller]
 pub(crate) fn wait_nothing_left(fixture: &Fixture) -> impl Future<Output = ()> {
     let sql = "select (select count(*) from postrider.owed)

@@ -96,9 +96,9 @@ async fn an_open_consumer_keeps_no_old_marks_and_is_not_held_up() {
     let yesterday = "select to_char(now() - interval '1 day', 'YYYY-MM-DD HH24:MI:SSOF')";
     let yesterday = fixture.texts(yesterday).await.remove(0);
     assert!(inbox.first_time(&mut fixture.client, id).await.unwrap());
-    // It has no partition of its own and falls into the net.
-    let in_net = old.clone().occurred_at(yesterday);
-    assert!(inbox.first_time(&mut fixture.client, in_net).await.unwrap());
+    // It has no partition of its own and falls into the default partition.
+    let in_default = old.clone().occurred_at(yesterday);
+    assert!(inbox.first_time(&mut fixture.client, in_default).await.unwrap());
     assert_eq!(fixture.count("select count(*) from postrider.inbox_default").await, 1);
     let mut client = fixture.db.client().await;
     let mut open = client.transaction().await.unwrap();

@@ -11,16 +11,16 @@ use crate::support::{Seen, eager};
 /// Everything that writers and relays may say, whatever they are about.
 const WORDS: [&str; 3] = ["owed", "fanned", "due"];
 
-/// Somebody sleeps, as far as writers can tell: each transaction must ring.
+/// Somebody sleeps, as far as writers can tell: each transaction must notify.
 async fn sleeper(fixture: &Fixture) -> tokio_postgres::Client {
     let client = fixture.db.client().await;
     client.batch_execute("select pg_advisory_lock(bell) from postrider.wake_keys()").await.unwrap();
     client
 }
 
-/// The writer rang once, and nothing was said but fixed words.
+/// The writer notified once, and nothing was said but fixed words.
 #[track_caller]
-fn one_ring(words: &[String]) {
+fn one_notification(words: &[String]) {
     assert_eq!(words.iter().filter(|word| *word == "owed").count(), 1, "{words:?}");
     assert!(words.iter().all(|word| WORDS.contains(&word.as_str())), "{words:?}");
 }
@@ -38,7 +38,7 @@ async fn payloads_larger_than_a_notification_commit_and_arrive_unchanged() {
     let mut fixture = Fixture::new().await;
     fixture.sql("update postrider.setting set data_bytes_max = 2000000").await;
     let (handler, mut got) = collector();
-    // An engine that only looks leaves the bell to the test.
+    // An engine that only looks leaves the wake lock to the test.
     let engine = fixture
         .engine()
         .poll_only()
@@ -57,7 +57,7 @@ async fn payloads_larger_than_a_notification_commit_and_arrive_unchanged() {
             fixture.recorder.record(&mut fixture.client, &event).await.unwrap();
             let found: String = got.next().await.event.data().unwrap();
             assert!(found == text, "{bytes} bytes came back as {}", found.len() + 2);
-            one_ring(&ear.heard().await);
+            one_notification(&ear.heard().await);
         }
     }
     engine.shutdown().await;
@@ -83,7 +83,7 @@ async fn five_thousand_events_of_one_transaction_say_one_word_and_arrive() {
         fixture.recorder.record(&mut transaction, &event).await.unwrap();
     }
     transaction.commit().await.unwrap();
-    one_ring(&ear.heard().await);
+    one_notification(&ear.heard().await);
     fixture.wait_finished().await;
     engine.shutdown().await;
     let mut subjects = seen.subjects("s");

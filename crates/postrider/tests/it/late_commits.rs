@@ -5,7 +5,7 @@ use std::time::Duration;
 use postrider::{NewEvent, Recorder};
 
 use crate::fixture::{Fixture, event_type};
-use crate::relay::relays_look;
+use crate::relay::relays_scan;
 use crate::support::{Seen, eager};
 
 /// Delivers `e2` while the transaction of `e1` stays open, then ends that one.
@@ -28,7 +28,7 @@ async fn late_transaction(commits: bool) {
     // The engine's clock advances by 60 s, longer than any grace period,
     // and the relay looks again many times, so that every bound it keeps has moved.
     engine.advance_clock(Duration::from_secs(60));
-    relays_look(&fixture, 60).await;
+    relays_scan(&fixture, 60).await;
     assert_eq!(seen.subjects("s"), ["e2"]);
     if commits {
         open.commit().await.unwrap();

@@ -101,8 +101,8 @@ async fn a_process_that_was_taken_for_dead_opens_a_new_session_and_goes_on() {
         .unwrap();
     fixture.record("a.b", "x").await;
     seen.wait_for(1).await;
-    let bury = "update postrider.session set ended_at = now(), end_reason = 'lost'";
-    assert_eq!(fixture.client.execute(bury, &[]).await.unwrap(), 1);
+    let expire = "update postrider.session set ended_at = now(), end_reason = 'lost'";
+    assert_eq!(fixture.client.execute(expire, &[]).await.unwrap(), 1);
     // The first run is stopped; the job runs a second time, under the new session.
     seen.wait_for(2).await;
     gate.open();
@@ -209,9 +209,9 @@ async fn dead_process_settling(fixture: &Fixture, engine: &postrider::Handle, co
         begin;
         select postrider.complete(id, lease_token) from postrider.job;";
     settling.batch_execute(dead).await.unwrap();
-    let bury =
+    let expire =
         "update postrider.session set ended_at = now(), end_reason = 'lost' where name = 'dead'";
-    fixture.sql(bury).await;
+    fixture.sql(expire).await;
     // A second dead process, whose job is free once the rescue has looked at all of them.
     fixture
         .sql(

@@ -17,7 +17,7 @@ const LISTENERS: &str = "select pid::bigint from pg_stat_activity
     where datname = current_database() and application_name = 'postrider listen'
       and (query like 'listen %' or query like '-- Whether the connection lives%')";
 
-/// Whether a relay sleeps on the bell, which it does only while it listens.
+/// Whether a relay sleeps on the wake lock, which it does only while it listens.
 const ASLEEP: &str = "select count(*) from pg_locks l, postrider.wake_keys() k
     where l.locktype = 'advisory' and l.granted and l.objsubid = 1 and l.mode = 'ExclusiveLock'
       and l.database = (select oid from pg_database where datname = current_database())
@@ -43,14 +43,14 @@ async fn listener(fixture: &Fixture) -> i64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_listener_that_is_terminated_comes_back_and_finds_what_was_rung_meanwhile() {
+async fn a_listener_that_is_terminated_comes_back_and_finds_what_was_notified_meanwhile() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let seen = Seen::default();
     let engine = sleepy(&fixture.db.url(), &seen).start().await.unwrap();
     fixture.wait_count(ASLEEP, 1).await;
     let first = listener(&fixture).await;
-    // The writer rings, and nobody hears it.
+    // The writer notifies, and nobody hears it.
     fixture
         .sql(&format!(
             "select pg_terminate_backend({first}::int, 10000); select postrider.record('a.b', 'x1')"

@@ -62,7 +62,7 @@ async fn partitions_of_the_coming_week_are_made_for_every_table() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn rows_in_the_net_move_into_their_partition_when_it_is_made() {
+async fn rows_in_the_default_partition_move_into_their_partition_when_it_is_made() {
     let fixture = Fixture::new().await;
     let engine = keeper(&fixture).await;
     let future = "
@@ -136,7 +136,7 @@ async fn an_open_transaction_keeps_its_day_and_nobody_waits_for_it() {
     until_dropped(&fixture, &engine, "event").await;
     assert_eq!(subjects(&fixture, "event_default").await, ["quick", "slow"]);
     assert_eq!(fixture.count("select count(*) from postrider.owed").await, 2);
-    // A writer whose day has no partition any more writes into the net.
+    // A writer whose day has no partition any more writes into the default partition.
     fixture.record("a.b", "late").await;
     assert_eq!(subjects(&fixture, "event_default").await, ["late", "quick", "slow"]);
     engine.shutdown().await;

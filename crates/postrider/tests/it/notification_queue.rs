@@ -7,10 +7,10 @@ use postrider::Schema;
 use postrider::admin::{Level, Limits};
 use postrider_embedded::{PrivateServer, ServerOptions, find_binaries};
 
-use crate::doorbell::held;
 use crate::ear::Ear;
 use crate::fixture::{Fixture, event_type};
 use crate::support::{Seen, eager};
+use crate::wake_lock::held;
 
 /// Listens on the channel of the schema, and stays in a transaction.
 async fn stray(fixture: &Fixture) -> tokio_postgres::Client {
@@ -35,13 +35,13 @@ async fn with_the_wake_up_off_writers_never_notify_and_an_engine_that_looks_find
         .await
         .unwrap();
     let _stray = stray(&fixture).await;
-    // Somebody sleeps, as far as writers can tell: they would ring.
+    // Somebody sleeps, as far as writers can tell: they would notify.
     let sleeper = fixture.db.client().await;
-    let bell = "select pg_advisory_lock(bell) from postrider.wake_keys()";
-    sleeper.batch_execute(bell).await.unwrap();
+    let wake_lock = "select pg_advisory_lock(bell) from postrider.wake_keys()";
+    sleeper.batch_execute(wake_lock).await.unwrap();
     let mut ear = Ear::new(&fixture).await;
     fixture.record_many("a.b", "loud", 1).await;
-    assert!(ear.heard().await.contains(&"owed".to_owned()), "writers would not ring");
+    assert!(ear.heard().await.contains(&"owed".to_owned()), "writers would not notify");
     fixture.sql("set postrider.wake = off").await;
     for n in 0..20 {
         fixture.record_many("a.b", &format!("silent{n}."), 1).await;
@@ -90,11 +90,11 @@ async fn with_a_full_queue_writers_and_the_engine_go_on_and_the_doctor_warned_be
     let options = ServerOptions::fast_and_unsafe().setting("max_notify_queue_pages", "64");
     let server = PrivateServer::start(options).await.unwrap();
     let (fixture, seen) = (Fixture::on(&server).await, Seen::default());
-    // With a kind of jobs, whoever takes the bell has something to say.
+    // With a kind of jobs, whoever takes the wake lock has something to say.
     fixture.kinds(&["mail"]).await;
     let engine = fixture.engine().declare(event_type("a.b"));
     let engine = engine.subscribe(eager("s", &["a.b"], 3), seen.handler()).start().await.unwrap();
-    let on_duty = held(&fixture, "duty").await;
+    let leader = held(&fixture, "duty").await;
     let _stray = stray(&fixture).await;
     fill(&fixture, 0.3).await;
     assert_eq!(examined(&fixture).await.0, Level::Warning);
@@ -108,6 +108,6 @@ async fn with_a_full_queue_writers_and_the_engine_go_on_and_the_doctor_warned_be
         seen.wait_for(count).await;
         held(&fixture, "bell").await;
     }
-    assert_eq!(held(&fixture, "duty").await, on_duty, "the relay kept its connection");
+    assert_eq!(held(&fixture, "duty").await, leader, "the relay kept its connection");
     engine.shutdown().await;
 }

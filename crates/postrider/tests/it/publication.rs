@@ -101,6 +101,6 @@ async fn upkeep_and_bulk_actions_go_on_beside_a_publication_for_all_tables() {
     engine.maintain().await.unwrap();
     engine.shutdown().await;
     assert_eq!(subjects(&fixture, "event").await, ["owed"]);
-    let in_net = "select count(*) from postrider.job_attempt_default";
-    assert_eq!(fixture.count(in_net).await, 0, "the attempt is in the partition of its day");
+    let in_default = "select count(*) from postrider.job_attempt_default";
+    assert_eq!(fixture.count(in_default).await, 0, "the attempt is in the partition of its day");
 }

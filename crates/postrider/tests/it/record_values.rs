@@ -92,14 +92,14 @@ async fn a_rollback_to_a_savepoint_or_of_all_leaves_nothing_behind() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn without_a_partition_for_today_the_net_takes_the_event_and_it_is_delivered() {
+async fn without_a_partition_for_today_the_default_partition_takes_the_event_and_it_is_delivered() {
     let mut fixture = Fixture::new().await;
     let drop_all = "do $$ declare p record; begin
         for p in select name from postrider.partitions_of('event') loop
           execute format('drop table postrider.%I', p.name);
         end loop; end $$";
     fixture.client.batch_execute(drop_all).await.unwrap();
-    // An open writer of the net keeps the engine from making partitions; it must go on without.
+    // An open writer of the default partition blocks new partitions; the engine must go on.
     let writer = fixture.db.client().await;
     let open = "begin; lock table postrider.event_default in row exclusive mode";
     writer.batch_execute(open).await.unwrap();
@@ -125,13 +125,13 @@ async fn with_the_wake_up_off_a_transaction_can_be_prepared_even_while_a_relay_s
         eprintln!("not run: the server has max_prepared_transactions = 0");
         return;
     }
-    // A relay that sleeps holds the bell alone, so writers must ring.
+    // A relay that sleeps holds the wake lock alone, so writers must notify.
     let sleeper = fixture.db.client().await;
-    let bell = "select pg_advisory_lock(bell) from postrider.wake_keys()";
-    sleeper.batch_execute(bell).await.unwrap();
+    let wake_lock = "select pg_advisory_lock(bell) from postrider.wake_keys()";
+    sleeper.batch_execute(wake_lock).await.unwrap();
     let ringing = "begin; select postrider.record('a.b', 's'); prepare transaction 'ringing'";
     let refused = fixture.client.batch_execute(ringing).await.unwrap_err();
-    assert_eq!(refused.code().unwrap().code(), "0A000", "it did not ring: {refused:?}");
+    assert_eq!(refused.code().unwrap().code(), "0A000", "it did not notify: {refused:?}");
     fixture.client.batch_execute("rollback").await.unwrap();
     let name = fixture.db.name();
     let silent = format!(

@@ -7,7 +7,7 @@ use crate::fixture::{Fixture, PATIENCE};
 use crate::process::Process;
 
 /// Waits until relays have looked at what is owed `looks` more times.
-pub(crate) async fn relays_look(fixture: &Fixture, looks: i64) {
+pub(crate) async fn relays_scan(fixture: &Fixture, looks: i64) {
     let sql = "select coalesce(idx_scan, 0) + coalesce(seq_scan, 0) from pg_stat_user_tables
                where schemaname = 'postrider' and relname = 'owed'";
     let before = fixture.count(sql).await;
@@ -50,7 +50,7 @@ async fn a_lone_writer_that_stays_open_while_the_relay_looks_again_and_again_is_
     Recorder::default().record(&mut open, &event).await.unwrap();
     // Nobody else writes, so the newest id that has ended stays below the writer's: a bound taken
     // from there would move past the event.
-    relays_look(&fixture, 60).await;
+    relays_scan(&fixture, 60).await;
     open.commit().await.unwrap();
     fixture.wait_count("select count(*) from postrider.job", 1).await;
     engine.shutdown().await;
@@ -62,7 +62,7 @@ async fn the_very_first_event_of_a_new_instance_is_found_after_the_relay_has_loo
     fixture.declare(&["a.b"]).await;
     fixture.subscription("s", &["a.b"]).await;
     let engine = fixture.engine().start().await.unwrap();
-    relays_look(&fixture, 60).await;
+    relays_scan(&fixture, 60).await;
     fixture.record("a.b", "first").await;
     fixture.wait_count("select count(*) from postrider.job", 1).await;
     engine.shutdown().await;
@@ -205,7 +205,7 @@ async fn a_backend_that_is_killed_inside_a_fan_out_leaves_nothing_behind_and_it_
     fixture.wait_count(&gone, 0).await;
     let kept = "select (select count(*) from postrider.owed)
                      + (select count(*) from postrider.fanout_failure)";
-    assert_eq!(fixture.count(kept).await, 3, "all marks are back");
+    assert_eq!(fixture.count(kept).await, 3, "all owed rows are back");
     assert_eq!(fixture.count("select count(*) from postrider.fanout").await, 0);
     fixture.sql("select pg_advisory_unlock(42)").await;
     fixture.wait_count("select count(*) from postrider.job", 3).await;

@@ -5,7 +5,7 @@ use std::time::Instant;
 use postrider::{Delivery, EventType, NewEvent, Recorder, Subscription};
 
 use crate::fixture::Fixture;
-use crate::relay::relays_look;
+use crate::relay::relays_scan;
 use crate::support::{Seen, eager};
 
 const TYPES: usize = 10_000;
@@ -77,13 +77,13 @@ async fn a_writer_that_stays_open_is_waited_for_without_a_busy_loop_and_others_p
         fixture.wait_count(completed, n).await;
     }
     // Ten minutes are a hundred looks here: the relay has looked again, and not for the fun of it.
-    relays_look(&fixture, 5).await;
+    relays_scan(&fixture, 5).await;
     let started = Instant::now();
     let before = looks(&fixture).await;
-    relays_look(&fixture, 100).await;
+    relays_scan(&fixture, 100).await;
     let (looks, spent) = (looks(&fixture).await - before, started.elapsed());
-    // It asks for the bell for 25 ms and waits for 50, and each time takes one look: 13 a second,
-    // and 5 of its floor. The slower the machine, the fewer.
+    // It asks for the wake lock for 25 ms and waits for 50, with one scan each time: 13 a second,
+    // and 5 of its watermark. The slower the machine, the fewer.
     #[expect(clippy::cast_precision_loss, reason = "small numbers")]
     let each_second = looks as f64 / spent.as_secs_f64();
     assert!(each_second < 25.0, "{looks} looks in {spent:?}");

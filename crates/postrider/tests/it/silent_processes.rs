@@ -11,8 +11,8 @@ use crate::fixture::{Fixture, PATIENCE, event_type};
 use crate::support::{Seen, eager};
 
 const LONG: Duration = Duration::from_secs(3600);
-/// The server process that holds the duty of the relay.
-const ON_DUTY: &str = "select l.pid from pg_locks l, postrider.wake_keys() k
+/// The server process that holds the leadership of the relay.
+const LEADER: &str = "select l.pid from pg_locks l, postrider.wake_keys() k
     where l.locktype = 'advisory' and l.granted and l.objsubid = 1
       and l.database = (select oid from pg_database where datname = current_database())
       and (l.classid::bigint << 32) | l.objid::bigint = k.duty";
@@ -58,16 +58,16 @@ async fn what_a_handler_has_locked_in_its_transaction_is_free_when_its_process_i
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_duty_of_a_relay_goes_on_when_its_process_is_given_up() {
+async fn the_leadership_of_a_relay_goes_on_when_its_process_is_given_up() {
     let mut fixture = Fixture::new().await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;
     let engine = silent(&fixture, &proxy).start().await.unwrap();
-    let on_duty = async || {
-        let row = fixture.client.query_opt(ON_DUTY, &[]).await.unwrap();
+    let leader = async || {
+        let row = fixture.client.query_opt(LEADER, &[]).await.unwrap();
         row.map(|row| row.get::<_, i32>(0))
     };
-    let before = wait_until("a relay is on duty", PATIENCE, async || {
-        on_duty().await.ok_or("none".to_owned())
+    let before = wait_until("a relay is the leader", PATIENCE, async || {
+        leader().await.ok_or("none".to_owned())
     })
     .await;
     proxy.blackhole();
@@ -75,8 +75,8 @@ async fn the_duty_of_a_relay_goes_on_when_its_process_is_given_up() {
     let healthy =
         fixture.engine().subscribe(eager("s", &["a.b"], 5), seen.handler()).start().await.unwrap();
     fixture.expire("silent").await;
-    wait_until("another relay is on duty", PATIENCE, async || {
-        on_duty().await.filter(|now| *now != before).map(|_| ()).ok_or("not yet".to_owned())
+    wait_until("another relay is the leader", PATIENCE, async || {
+        leader().await.filter(|now| *now != before).map(|_| ()).ok_or("not yet".to_owned())
     })
     .await;
     fixture.record("a.b", "x").await;

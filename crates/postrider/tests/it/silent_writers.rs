@@ -43,8 +43,8 @@ async fn sixty_four_writers_that_were_told_to_be_silent_let_a_relay_sleep() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let sleeper = fixture.db.client().await;
-    let bell = "select pg_advisory_lock(bell) from postrider.wake_keys()";
-    sleeper.batch_execute(bell).await.unwrap();
+    let wake_lock = "select pg_advisory_lock(bell) from postrider.wake_keys()";
+    sleeper.batch_execute(wake_lock).await.unwrap();
     let mut ear = Ear::new(&fixture).await;
     write_from_everywhere(&fixture, "set postrider.wake = off").await;
     assert!(ear.heard().await.is_empty());

@@ -9,7 +9,7 @@ use crate::fixture::{Fixture, event_type};
 use crate::gate::Gate;
 use crate::support::{Seen, eager};
 
-const DUTY: &str = "select count(*) from pg_locks l, postrider.wake_keys() k
+const LEADERSHIP: &str = "select count(*) from pg_locks l, postrider.wake_keys() k
     where l.locktype = 'advisory' and l.granted and l.objsubid = 1
       and l.database = (select oid from pg_database where datname = current_database())
       and (l.classid::bigint << 32) | l.objid::bigint = k.duty";
@@ -28,9 +28,9 @@ async fn a_stop_ends_the_relay_first_and_waits_for_handlers_while_the_lease_is_r
         .unwrap();
     fixture.record("a.b", "x").await;
     seen.wait_for(1).await;
-    fixture.wait_count(DUTY, 1).await;
+    fixture.wait_count(LEADERSHIP, 1).await;
     let stopping = tokio::spawn(engine.shutdown());
-    fixture.wait_count(DUTY, 0).await;
+    fixture.wait_count(LEADERSHIP, 0).await;
     fixture.record("a.b", "recorded after the relay ended").await;
     // Twice the lease: without renewals the session would be taken for lost.
     let renewed = "select count(*) from postrider.session

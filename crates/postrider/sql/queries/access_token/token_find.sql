@@ -1,5 +1,6 @@
--- Whose token this is, and notes once a minute that it is used. $1 hash, $2 clock shift in microseconds.
--- No row: nobody's, or it is revoked or expired. Index: a_token_is_known_by_its_hash.
+-- Finds a token's holder, and records its use at most once a minute.
+-- $1 hash, $2 clock shift in microseconds.
+-- Index: a_token_is_known_by_its_hash. No row: the token is unknown, revoked or expired.
 with moment as (
   select clock_timestamp() + $2 * interval '1 microsecond' as now
 ), found as (

@@ -1,5 +1,6 @@
--- Makes a token. $1 name, $2 role, $3 hash, $4 lifetime in seconds, $5 clock shift in microseconds.
--- No row: a token of that name is in force.
+-- Creates a token. $1 name, $2 role, $3 hash, $4 lifetime in seconds, $5 clock shift in
+-- microseconds.
+-- No row: an active token has that name.
 with moment as (select clock_timestamp() + $5 * interval '1 microsecond' as now)
 insert into {schema}.access_token (name, role, hash, created_at, expires_at)
 select $1, $2, $3, m.now, m.now + $4 * interval '1 second' from moment m

@@ -1,4 +1,4 @@
--- The subscriptions that have discarded jobs, and how many. $1 count at most, $2 most subscriptions.
+-- The subscriptions that have discarded jobs, and how many. $1 count limit, $2 maximum subscriptions.
 -- Index: job_discarded_of_subscription, a probe for each of them and a range of $1 + 1 entries.
 -- `jobs` is one over $1 when there are more.
 with recursive step as (

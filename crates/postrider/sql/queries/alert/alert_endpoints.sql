@@ -1,5 +1,6 @@
--- Endpoints that were disabled because they failed, and those that were warned of it. $1 most of each.
--- Indexes: endpoint_given_up, endpoint_failing. `percent` is how much of their time is over.
+-- Endpoints that were disabled for failing, or warned about that. `percent` is the elapsed part of
+-- the grace period. $1 maximum rows of each.
+-- Indexes: endpoint_given_up, endpoint_failing.
 (select n.id, n.url, n.tenant, n.disabled_reason as reason, 100::smallint as percent
 from {schema}.endpoint n where n.is_given_up and n.disabled_at is not null
 order by n.disabled_at desc limit $1)

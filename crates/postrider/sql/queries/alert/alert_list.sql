@@ -1,5 +1,6 @@
--- Alerts: those that stand first, the grave ones of them before the others, then by age. $1 whether cleared ones too, $2 most rows.
--- The table is small: a row for each cause, for a month.
+-- Lists alerts: active first, then by severity and age.
+-- $1 whether to include cleared alerts, $2 maximum rows.
+-- The table is small: one row per cause, kept for a month.
 select a.id, a.cause, a.about, a.details, a.raised_at, a.seen_at, a.cleared_at
 from {schema}.alert a
 where $1 or a.cleared_at is null

@@ -1,6 +1,6 @@
--- Writes down what stands. $1 causes, $2 what each is about, $3 details, $4 clock shift in
--- microseconds. Indexes: alert_is_raised_once, alert_cleared.
--- A row for each alert that was raised or cleared by this; what stood before is only seen again.
+-- Records the current problems. $1 causes, $2 subjects, $3 details, $4 clock shift in microseconds.
+-- Indexes: alert_is_raised_once, alert_cleared.
+-- Returns the alerts raised or cleared; continuing alerts are only refreshed.
 with found as materialized (
   select f.cause, f.about, f.details, clock_timestamp() + $4 * interval '1 microsecond' as at
   from unnest($1::text[], $2::text[], $3::jsonb[]) f(cause, about, details)

@@ -1,6 +1,6 @@
--- How many events are kept beyond their day: in the default partition, and in days that are over
--- their retention since yesterday and stay, because much of them is kept. $1 count at most; one
--- over it when there are more.
+-- Counts events kept beyond their retention: in the default partition, and in partitions that are a
+-- day overdue because many of their events are pinned.
+-- $1 count limit; the result is $1 + 1 if there are more.
 select count(*) as events from (
   select from {schema}.event_default
   union all

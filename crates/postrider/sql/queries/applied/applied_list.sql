@@ -1,5 +1,5 @@
--- What a file made and what still stands, by section and name. $1 file. `id` is that of an endpoint or
--- watch. Index: a_file_has_a_name_once.
+-- The existing objects that a plan file created, by section and name. `id` identifies an endpoint
+-- or watch. $1 file. Index: a_file_has_a_name_once.
 select a.section, a.name, coalesce(a.endpoint_id, a.watch_id) as id
 from {schema}.applied a left join {schema}.subscription s on s.id = a.subscription_id
 where a.file = $1 and s.deleted_at is null

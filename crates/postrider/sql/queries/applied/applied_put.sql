@@ -1,6 +1,8 @@
--- Notes that a file made a thing. $1 file, $2 section, $3 name in the file, $4 the id of an endpoint or
--- watch; others are found by their name. Index: a_file_has_a_name_once. No row: the file has an endpoint
--- of this name already, or what was made is gone.
+-- Records that a plan file created an object.
+-- $1 file, $2 section, $3 name in the file, $4 id of an endpoint or watch; other objects are found
+-- by name.
+-- Index: a_file_has_a_name_once. No row: the file already has an endpoint of this name, or the
+-- object is gone.
 insert into {schema}.applied as a
   (file, section, name, subscription_id, periodic_id, endpoint_id, watch_id)
 select $1, $2, $3, m.subscription_id, m.periodic_id, m.endpoint_id, m.watch_id
@@ -17,6 +19,6 @@ where num_nonnulls(m.subscription_id, m.periodic_id, m.endpoint_id, m.watch_id) 
 on conflict (file, section, name) do update
   set subscription_id = excluded.subscription_id, periodic_id = excluded.periodic_id,
     watch_id = excluded.watch_id, applied_at = excluded.applied_at
-  -- An endpoint that is gone took its note along.
+  -- Deleting an endpoint also deletes its row here.
   where a.endpoint_id is null
 returning a.name

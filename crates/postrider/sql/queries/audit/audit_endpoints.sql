@@ -1,5 +1,5 @@
--- How many endpoints a tenant has that were made in its portal, which the log tells. $1 tenant.
--- Indexes: endpoint_of_tenant, audit_target. One row.
+-- Counts a tenant's endpoints that were created in its portal, according to the audit log.
+-- $1 tenant. Indexes: endpoint_of_tenant, audit_target. One row.
 select count(*) as made from {schema}.endpoint n
 where n.tenant = $1 and exists (
   select from {schema}.audit a

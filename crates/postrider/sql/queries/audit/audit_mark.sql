@@ -1,2 +1,2 @@
--- Makes this transaction one that counts as a change, so that its line gets into the audit log. One row.
+-- Makes this transaction count as a change, so that it gets an audit entry. One row.
 select pg_current_xact_id()::text as xid

@@ -1,18 +1,17 @@
--- Sends events to an endpoint again: those of a stretch of the sequence that it wants and has not, or
--- all that it wants. Called under the routing lock in share mode, since the retention of events relies
--- on it that no unfinished job appears for an old event meanwhile.
--- $1 endpoint, $2 recorded since, $3 after this event, $4 most events that are looked at, $5 'missing'
--- (nothing waits or was completed), 'discarded' (the same, and a delivery was given up) or 'all',
--- $6 whether it only counts, $7 how long after now the first is due and $8 how far apart they are, both in
--- microseconds, $9 clock shift in microseconds, $10 only this event, null for any.
+-- Redelivers a range of matching events to an endpoint. The caller holds the routing lock in share
+-- mode, because retention assumes that no unfinished job appears for an old event while it runs.
+-- $1 endpoint, $2 recorded since, $3 after this event, $4 maximum events to scan, $5 'missing' (no
+-- pending or completed delivery), 'discarded' (missing, with a discarded delivery) or 'all', $6
+-- whether to count only, $7 delay of the first delivery and $8 interval between deliveries in
+-- microseconds, $9 clock shift in microseconds, $10 a single event or null.
 -- Indexes: event_is_one, job_history_of_endpoint, job_due_in_lane.
--- Always one row: how many were looked at, the last of them, how many are sent.
+-- Always one row: the number of events scanned, the last of them, and the number sent.
 with stage as materialized (
   select d.id, n.id as endpoint_id, n.tenant, n.subject_patterns, n.filter, d.priority,
     {schema}.lane_of(d.id, d.lane_by, n.tenant, n.id::text) as lane_id
   from {schema}.endpoint n, {schema}.subscription d
   where n.id = $1 and n.disabled_at is null and d.name = 'webhook.delivery' and d.deleted_at is null
-), looked as materialized (
+), scanned as materialized (
   select e.seq, e.occurred_at, e.tenant, e.type, e.subject from {schema}.event e
   where e.seq > $3 and e.occurred_at >= $2 and ($10 is null or e.seq = $10)
   order by e.seq limit $4
@@ -22,11 +21,11 @@ with stage as materialized (
   union all
   select h.event_seq, h.state = 'completed' from {schema}.job_history h
   where h.key = $1::text and h.event_seq is not null
-    and h.event_seq between (select min(seq) from looked) and (select max(seq) from looked)
+    and h.event_seq between (select min(seq) from scanned) and (select max(seq) from scanned)
     and h.subscription_id = (select id from stage)
 ), wanted as materialized (
   select l.seq, l.occurred_at, s.*, row_number() over (order by l.seq) - 1 as place
-  from looked l join stage s on s.tenant = l.tenant
+  from scanned l join stage s on s.tenant = l.tenant
   join {schema}.event_type t on t.type = l.type and t.exposure = 'external'
   where exists (
       select from {schema}.endpoint_type m join {schema}.endpoint_glob g
@@ -53,5 +52,5 @@ with stage as materialized (
   insert into {schema}.lane_call (subscription_id, lane_id, due_at)
   select j.subscription_id, j.lane_id, min(j.due_at) from jobs j group by j.subscription_id, j.lane_id
 )
-select (select count(*) from looked) as looked_at, (select max(seq) from looked) as last_seq,
+select (select count(*) from scanned) as looked_at, (select max(seq) from scanned) as last_seq,
   (select count(*) from wanted) as meant

@@ -1,7 +1,7 @@
--- What became of an event at the endpoints of its tenant that ask for its type: the newest delivery of
--- each. $1 event, $2 when it was recorded, $3 most endpoints.
+-- An event's newest delivery to each endpoint of its tenant that subscribes to its type.
+-- $1 event, $2 its time, $3 maximum endpoints.
 -- Indexes: event_is_one, a_glob_matches_a_type_once, an_endpoint_has_a_glob_once, endpoint_pkey,
--- job_history_of_endpoint, job_due_in_lane. No row: no endpoint asks for its type.
+-- job_history_of_endpoint, job_due_in_lane. No row: no endpoint subscribes to the type.
 with stage as materialized (
   select s.id, s.lane_by from {schema}.subscription s
   where s.name = 'webhook.delivery' and s.deleted_at is null

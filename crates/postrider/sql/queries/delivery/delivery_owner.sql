@@ -1,5 +1,5 @@
--- Whose a delivery is. $1 job. Indexes: the primary keys of job and job_history.
--- No row: there is no such job, or it is no delivery to an endpoint.
+-- The endpoint of a delivery. $1 job. Indexes: the primary keys of job and job_history.
+-- No row: the job does not exist or is not a webhook delivery.
 select w.key::bigint as endpoint_id, w.tenant, w.event_seq, w.event_occurred_at
 from (
   select j.key, j.tenant, j.event_seq, j.event_occurred_at, j.subscription_id

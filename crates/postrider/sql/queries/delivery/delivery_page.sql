@@ -1,5 +1,5 @@
 -- Deliveries of an endpoint, those of the newest events first. $1 endpoint, $2 its tenant, $3 stored
--- states, null for any, $4 before this event, null for the newest, $5 most rows, $6 clock shift in
+-- states, null for any, $4 before this event, null for the newest, $5 maximum rows, $6 clock shift in
 -- microseconds. Indexes: job_of_endpoint, job_history_of_endpoint, job_attempt_of_job, event_is_one.
 with stage as materialized (
   select d.id, {schema}.lane_of(d.id, d.lane_by, $2, $1::text) as lane_id from {schema}.subscription d
@@ -9,13 +9,13 @@ with stage as materialized (
     null::timestamptz as finished_at, j.last_error, null::jsonb as report
   from {schema}.job j
   where j.lane_id = (select lane_id from stage) and j.key = $1::text and j.event_seq is not null
-    -- By the first a list of what has ended does not look at all that waits.
+    -- The first condition spares a list of finished deliveries from scanning pending jobs.
     and ($3 is null or $3 && '{pending,running}') and ($3 is null or j.state::text = any($3)) and ($4 is null or j.event_seq < $4)
   order by j.event_seq desc, j.id desc limit $5)
   union all
   (select h.id, h.event_seq, h.event_occurred_at, h.state, h.origin, h.attempt, null, h.started_at,
     h.finished_at, h.last_error, h.output
-  -- State by state, so that a few that were discarded are not looked for among all that were completed.
+  -- One scan per state, so rare discarded jobs are not searched among the completed jobs.
   from unnest(coalesce($3, '{completed,discarded,cancelled}')) w(state)
   cross join lateral (
     select * from {schema}.job_history h
@@ -33,7 +33,7 @@ select p.id, p.event_seq, e.id as event_id, e.type as event_type, e.subject,
   (r.report ->> 'status')::integer as status, (r.report ->> 'took_ms')::bigint as took_ms
 from page p
 cross join lateral (
-  -- What failed has its report beside its last attempt.
+  -- A failed delivery's report is stored with its last attempt.
   select coalesce(p.report, (
     select a.report from {schema}.job_attempt a where a.job_id = p.id and a.report is not null
     order by a.finished_at desc limit 1)) as report) r

@@ -1,6 +1,7 @@
--- For how long a delivery has been tried, in microseconds, since a person brought it back if one did, and how often
--- its receiver asked to wait, counted up to a hundred. $1 job, $2 clock shift in microseconds. Indexes: job_pkey, job_attempt_of_job.
--- Only an attempt that was made has a report. No row: somebody else settled it.
+-- A delivery's age in microseconds, counted from its last manual retry if any, and how often (up to
+-- 100) its receiver postponed it. Only attempts that sent a request have a report.
+-- $1 job, $2 clock shift in microseconds.
+-- Indexes: job_pkey, job_attempt_of_job. No row: the job was settled elsewhere.
 select coalesce((
     select extract(epoch from now() + $2 * interval '1 microsecond' - min(a.started_at)) * 1000000
     from {schema}.job_attempt a

@@ -1,6 +1,7 @@
--- What speaks against a delivery of an event to an endpoint, each null when nothing does.
--- $1 endpoint, $2 event id. Indexes: endpoint_pkey, event_by_id, fanout_pkey, job_history_of_endpoint.
--- No row: there is no such endpoint, or no such event any more.
+-- The reasons against delivering an event to an endpoint, each null if it does not apply.
+-- $1 endpoint, $2 event id.
+-- Indexes: endpoint_pkey, event_by_id, fanout_pkey, job_history_of_endpoint.
+-- No row: the endpoint or the event does not exist.
 select e.seq, e.type, e.subject, t.exposure::text as exposure, e.tenant = n.tenant as is_its_tenant,
   exists (select from {schema}.endpoint_type m join {schema}.endpoint_glob g
     on g.tenant = n.tenant and g.glob = m.glob and g.endpoint_id = n.id where m.type = e.type) as is_its_type,

@@ -1,7 +1,8 @@
--- How much is owed and failing, last part. $1 count at most, $2 clock shift in microseconds.
--- Indexes: owed_pkey from the floor on; fanout_failure is small. Counts are one over $1 when there is more.
+-- Last part: counts owed and failing events. A count is $1 + 1 if there are more.
+-- $1 count limit, $2 clock shift in microseconds.
+-- Indexes: owed_pkey from the watermark; fanout_failure is small.
 owed as materialized (
-  select o.seq, o.occurred_at from {schema}.owed o where o.seq > (select seq from floor)
+  select o.seq, o.occurred_at from {schema}.owed o where o.seq > (select seq from watermark)
   order by o.seq limit $1 + 1
 )
 select

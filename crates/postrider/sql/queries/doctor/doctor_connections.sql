@@ -1,7 +1,5 @@
--- How many connections the server has, of how many that the current role may use, and how many of
--- them are Postrider's own, by what they are for; how many the role and the database have, of how
--- many where they have a limit of their own. $1 the name that Postrider's connections begin with.
--- Always one row.
+-- Connection counts and limits of the server, the role and the database, and Postrider's own
+-- connections by purpose. $1 prefix of Postrider's application names. Always one row.
 select current_setting('max_connections')::bigint
     - current_setting('superuser_reserved_connections')::bigint
     - case when may.use_reserved then 0

@@ -1,7 +1,7 @@
--- Who holds the vacuum horizon back, the oldest first: sessions, prepared transactions, replication
--- slots, standbys. This session is left out, and so are those of other databases, which hold back nothing
--- here. `held_ms` is null where nobody knows since when,
--- `query_ms` is since when the last statement runs or ended.
+-- The sessions, prepared transactions, replication slots and standbys that hold back the vacuum
+-- horizon, oldest first. Omits this session, and sessions of other databases, which do not matter
+-- here. `held_ms` is null if unknown; `query_ms` is the time since the last statement began or
+-- ended.
 select who.kind, who.name, who.application, who.detail, age(who.xid)::bigint as transactions,
   who.held_ms, who.query_ms
 from (

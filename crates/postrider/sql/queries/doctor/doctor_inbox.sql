@@ -1,5 +1,5 @@
--- How old the oldest event is that is still to be delivered, and how long the inbox remembers events. The
--- first jobs tell, and events whose fan-out fails. $1 rows looked at of each, $2 clock shift in microseconds.
+-- The inbox's retention and the age of the oldest undelivered event, estimated from the first jobs
+-- and fan-out failures. $1 rows to scan of each, $2 clock shift in microseconds.
 -- Indexes: job_pkey and fanout_failure_pkey from their start. Always one row.
 select (extract(epoch from s.inbox_retention) * 1000)::bigint as remembered_ms,
   (extract(epoch from clock_timestamp() + $2 * interval '1 microsecond' - oldest.at) * 1000)::bigint

@@ -1,6 +1,6 @@
--- How many locks a statement takes that is planned anew over all days of events, how many of
--- Postrider's connections may plan one at once, and for how many locks the server has room. $1 the name
--- that Postrider's connections begin with. Reads the catalog alone. Always one row.
+-- The locks needed to plan a statement over all event partitions, the number of Postrider
+-- connections that may do so at once, and the size of the server's lock table.
+-- $1 prefix of Postrider's application names. Reads only the catalog. Always one row.
 select (
     select count(*) + coalesce(sum(i.indexes), 0)::bigint
     from pg_partition_tree('{schema_in_literal}.event') t
@@ -11,4 +11,4 @@ select (
   ) as connections,
   current_setting('max_locks_per_transaction')::bigint * (
     current_setting('max_connections')::bigint
-    + current_setting('max_prepared_transactions')::bigint) as room
+    + current_setting('max_prepared_transactions')::bigint) as capacity

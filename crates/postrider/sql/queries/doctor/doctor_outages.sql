@@ -1,6 +1,7 @@
--- Subscriptions whose sink reaches nobody: for how long at least, and why. $1 clock shift in
--- microseconds, $2 most rows. What was tried last is due last, so a few entries tell.
--- Index: job_due, a range of at most 100 entries for each subscription to a sink and priority.
+-- Subscriptions whose sink is unreachable, with the error and a lower bound on the duration. The
+-- most recently tried jobs are due last, so a few entries suffice.
+-- $1 clock shift in microseconds, $2 maximum rows.
+-- Index: job_due, at most 100 entries per sink subscription and priority.
 select s.name, s.sink,
   (array_agg(j.last_error order by j.unreached_since))[1] as error,
   (extract(epoch from now() + $1 * interval '1 microsecond' - min(j.unreached_since))

@@ -1,7 +1,7 @@
--- What the server says about itself and about this connection.
+-- Facts about the server and this connection.
 select current_setting('server_version') as version,
   current_setting('server_version_num')::integer as number, pg_is_in_recovery() as in_recovery,
-  -- What others get: this connection may have been told something else.
+  -- The default for other connections, which this connection may have overridden.
   (select s.reset_val::boolean from pg_settings s where s.name = 'default_transaction_read_only') as read_only,
   clock_timestamp() as now, inet_server_port() as port,
   pg_notification_queue_usage() as notification_queue_usage,

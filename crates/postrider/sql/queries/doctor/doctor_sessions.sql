@@ -1,5 +1,4 @@
--- The sessions that matter: those that live, those whose lease ran out and that nobody has ended,
--- those that are over and still hold leases, and those that were lost within the last hour.
+-- Sessions that are live, overdue, ended but still holding leases, or lost within the last hour.
 -- Indexes: session_live, lease_of_session. Ended sessions are kept for two weeks and are few.
 select * from (
   select s.name, s.version, s.runs_relay, s.started_at,

@@ -1,6 +1,5 @@
--- How autovacuum treats the tables that change most: whether it is on at all, and for each table
--- whether it is on, how many dead rows there are, how many it lets pile up before it comes, and how
--- long ago it came. Reads the catalog and the statistics.
+-- Whether autovacuum is on, and for each busy table its setting, dead rows, threshold and last run.
+-- Reads the catalog and the statistics.
 select t.name as table, coalesce(s.n_dead_tup, 0) as dead,
   (extract(epoch from clock_timestamp() - greatest(s.last_autovacuum, s.last_vacuum)) * 1000)::bigint
     as vacuumed_ms,

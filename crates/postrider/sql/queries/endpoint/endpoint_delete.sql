@@ -1,7 +1,7 @@
--- Deletes an endpoint with its secrets. Its lane has no limits of its own any more and is held by nobody, so it
--- goes when nothing is left in it. $1 endpoint, $2 tenant, null for any, $3 clock shift in microseconds. Called
--- after endpoint_lock in one transaction, or it might not see the lane. Indexes: endpoint_pkey, lane_pkey.
--- No row: there is none.
+-- Deletes an endpoint and its secrets. Clears its lane's limits and hold, so the lane is deleted
+-- once empty. Must follow endpoint_lock in the same transaction, or it might miss the lane.
+-- $1 endpoint, $2 tenant or null for any, $3 clock shift in microseconds.
+-- Indexes: endpoint_pkey, lane_pkey. No row: not found.
 with gone as (
   delete from {schema}.endpoint n where n.id = $1 and ($2 is null or n.tenant = $2) returning n.id, n.tenant
 ), freed as (

@@ -1,6 +1,7 @@
--- Disables an endpoint and tells of it by an event. $1 endpoint, $2 reason, $3 clock shift in
--- microseconds, $4 tenant, null for any, $5 whether that is because it fails, and no wish of a person.
--- Index: endpoint_pkey. No row: there is none, or it is disabled.
+-- Disables an endpoint and records an event about that.
+-- $1 endpoint, $2 reason, $3 clock shift in microseconds, $4 tenant or null for any, $5 whether the
+-- cause is failure rather than a request.
+-- Index: endpoint_pkey. No row: not found, or already disabled.
 with disabled as (
   update {schema}.endpoint n
   set disabled_at = now() + $3 * interval '1 microsecond', disabled_reason = $2, is_given_up = $5

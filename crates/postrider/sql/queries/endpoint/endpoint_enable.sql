@@ -1,5 +1,5 @@
--- Enables an endpoint; its failures of before are forgotten. $1 endpoint, $2 tenant, null for any.
--- Index: endpoint_pkey. Returns what its lane depends on. No row: there is none.
+-- Enables an endpoint, clears its failures, and returns its lane settings.
+-- $1 endpoint, $2 tenant or null for any. Index: endpoint_pkey. No row: not found.
 update {schema}.endpoint n
 set disabled_at = null, is_given_up = false, disabled_reason = null, failing_since = null, last_failure_at = null,
   last_error = null, failures = 0, warned_percent = 0

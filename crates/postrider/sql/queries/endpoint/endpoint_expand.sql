@@ -1,12 +1,11 @@
--- Second stage of the fan-out to endpoints: turns jobs of the subscription that stands for all of them
--- into one job for each endpoint that wants the event, in the statement that completes them.
--- $1 most events, $2 most endpoints of one event: when more want it, its job stays and goes on behind
--- them next time. $3 clock shift in microseconds, $4 for each priority the time from which on to look.
--- Any number of processes may run it at once.
--- Indexes: job_due, from $4 on, since before it lie the entries of finished jobs;
--- an_endpoint_has_a_glob_once, a range for each glob that matches; endpoint_pkey.
--- Always one row: how many events were looked at, how many deliveries were made, whether an event has
--- more endpoints, and the head: the first event's priority and the time since which it was due.
+-- Second stage of the webhook fan-out: completes jobs of `webhook.fanout` and creates one delivery
+-- per matching endpoint. Safe to run in several processes at once.
+-- $1 maximum events, $2 maximum endpoints per event (with more, the job stays and continues next
+-- time), $3 clock shift in microseconds, $4 scan bound per priority.
+-- Indexes: job_due from $4, which skips the entries of finished jobs; an_endpoint_has_a_glob_once,
+-- one range per matching glob; endpoint_pkey.
+-- Always one row: the events scanned, the deliveries created, whether an event has more endpoints,
+-- and the first event's priority and due time.
 with moment as materialized (
   select now() + $3 * interval '1 microsecond' as at
 ), stage as materialized (
@@ -25,8 +24,8 @@ with moment as materialized (
     order by j.due_at, j.id limit $1 for no key update skip locked) j
   limit $1
 ), picked as materialized (
-  -- Locked is the newest version of a job; how far its event has come is read as of this statement's
-  -- snapshot. Only when that shows the same version do they belong together. Another has its turn next time.
+  -- The lock gets the job's newest version, but progress is read from this statement's snapshot. If
+  -- the versions differ, skip the job, or another process's deliveries would be repeated.
   select t.* from taken t cross join lateral (
     select j.id from {schema}.job j where j.ctid = t.version limit 1) j
 ), fact as materialized (
@@ -88,7 +87,7 @@ with moment as materialized (
   select c.stage_job_id, c.after_id from cut c
   on conflict (job_id) do update set after_endpoint_id = excluded.after_endpoint_id
 ), moved_on as (
-  -- Makes a new version of the job, by which others see that its event has come further.
+  -- Rewrites the job, so that concurrent statements notice the progress.
   update {schema}.job j set last_error = null
   where j.id = any(array(select stage_job_id from cut))
 ), gone_place as (

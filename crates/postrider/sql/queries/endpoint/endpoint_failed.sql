@@ -1,4 +1,4 @@
--- Notes that an attempt failed. $1 endpoint, $2 error, $3 clock shift in microseconds.
+-- Records that an attempt failed. $1 endpoint, $2 error, $3 clock shift in microseconds.
 -- Index: endpoint_pkey. No row: it is deleted or disabled already.
 update {schema}.endpoint n
 set failing_since = coalesce(n.failing_since, now() + $3 * interval '1 microsecond'),

@@ -1,5 +1,5 @@
--- The endpoints that fail for longest. $1 clock shift in microseconds, $2 failing since before, in
--- microseconds ago, $3 most rows. Index: endpoint_failing.
+-- The longest-failing endpoints. $1 clock shift in microseconds, $2 minimum duration in
+-- microseconds, $3 maximum rows. Index: endpoint_failing.
 select n.id, n.failures, n.failing_since, n.last_failure_at, n.warned_percent,
   now() + $1 * interval '1 microsecond' as now
 from {schema}.endpoint n

@@ -1,2 +1,2 @@
--- Every glob that some endpoint has. Asked when a type is declared.
+-- Every glob that any endpoint uses. Read when a type is declared.
 select distinct g.glob from {schema}.endpoint_glob g

@@ -1,4 +1,4 @@
--- Says which globs an endpoint has. $1 endpoint, $2 tenant, $3 globs. Index: endpoint_glob_of_endpoint.
+-- Sets an endpoint's globs. $1 endpoint, $2 tenant, $3 globs. Index: endpoint_glob_of_endpoint.
 with gone as (
   delete from {schema}.endpoint_glob g where g.endpoint_id = $1 and g.glob <> all($3)
 )

@@ -1,6 +1,6 @@
--- What is needed to call endpoints: $1 ids, $2 clock shift in microseconds. The current secret first,
--- then those that still sign beside it. Indexes: endpoint_pkey, endpoint_secret_of_endpoint.
--- One that is missing is deleted.
+-- The settings and secrets needed to call endpoints: the current secret first, then older secrets
+-- that still sign. $1 ids, $2 clock shift in microseconds.
+-- Indexes: endpoint_pkey, endpoint_secret_of_endpoint. A deleted endpoint has no row.
 select n.id, n.tenant, n.url, n.format, n.headers_key_id, n.headers_sealed, n.permanent_statuses,
   n.disabled_reason, n.failing_since is not null as is_failing, s.ids, s.key_ids, s.sealed
 from {schema}.endpoint n

@@ -1,5 +1,6 @@
--- Puts a seal of another master key in the place of one that was not changed meanwhile. $1 'secret' or
--- 'headers', $2 id, $3 the seal that was there, $4 master key, $5 seal. Indexes: the primary keys.
+-- Replaces a sealed value with its rewrapped form, unless it has changed meanwhile.
+-- $1 'secret' or 'headers', $2 id, $3 old value, $4 master key, $5 new value.
+-- Indexes: the primary keys.
 with secret as (
   update {schema}.endpoint_secret s set key_id = $4, sealed = $5
   where $1 = 'secret' and s.id = $2 and s.sealed = $3 returning 1

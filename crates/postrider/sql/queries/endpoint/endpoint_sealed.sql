@@ -1,5 +1,5 @@
--- What is not sealed under the master key in use. $1 that key, $2 most rows. `place` says what the seal is
--- bound to. Reads the small tables whole.
+-- Values not sealed under the current master key. `place` is the location that a value is bound to.
+-- $1 current key, $2 maximum rows. Scans both tables, which are small.
 select 'secret' as kind, s.id, n.tenant, s.key_id, s.sealed
 from {schema}.endpoint_secret s join {schema}.endpoint n on n.id = s.endpoint_id
 where s.key_id <> $1

@@ -1,5 +1,5 @@
--- Tells that an endpoint fails and how much of its time is over. $1 endpoint, $2 percent.
--- Index: endpoint_pkey. No row: it was told, or the endpoint works again.
+-- Records a warning about a failing endpoint. $1 endpoint, $2 elapsed percentage of the grace
+-- period. Index: endpoint_pkey. No row: already warned, or the endpoint has recovered.
 with warned as (
   update {schema}.endpoint n set warned_percent = $2
   where n.id = $1 and n.warned_percent < $2 and n.failing_since is not null and n.disabled_at is null

@@ -1,4 +1,4 @@
--- An event by its id or by its seq, and what became of it. $1 id or null, $2 seq or null.
+-- An event by its id or by its seq, with its fan-out status. $1 id or null, $2 seq or null.
 -- Indexes: event_by_id or event_is_one in each partition, then primary keys. An event that is
 -- failing or poisoned is found by its seq even when its own row is gone. No row: no such event.
 with named as (

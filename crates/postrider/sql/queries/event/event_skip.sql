@@ -1,7 +1,6 @@
--- Gives a failing or poisoned event up: it counts as fanned out, to nobody.
--- Called in a transaction that holds the routing lock in share mode, as a fan-out does.
--- $1 seq, $2 clock shift in microseconds. Index: fanout_failure_pkey.
--- No row: it is neither failing nor poisoned.
+-- Marks a failing or poisoned event as fanned out, without jobs. The caller holds the routing lock
+-- in share mode, as for a fan-out. $1 seq, $2 clock shift in microseconds.
+-- Index: fanout_failure_pkey. No row: the event is neither failing nor poisoned.
 with gone as (
   delete from {schema}.fanout_failure x where x.seq = $1 returning x.seq, x.occurred_at
 )

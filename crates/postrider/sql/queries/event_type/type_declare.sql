@@ -1,6 +1,7 @@
--- Declares types; a lower version never overwrites a higher one. $1 types, each once,
--- $2 descriptions, $3 exposures, $4 versions, $5 schemas, $6 how these are checked, $7 what they were
--- compiled to. Without a schema the one that there is stays. Returns the types that are new or changed.
+-- Declares types and returns the new or changed types. A lower version never overwrites a higher
+-- version, and a declaration without a schema keeps the stored schema.
+-- $1 distinct types, $2 descriptions, $3 exposures, $4 versions, $5 schemas, $6 validation modes,
+-- $7 compiled schemas.
 insert into {schema}.event_type as t
   (type, description, exposure, version, schema, schema_check, broken, texts, rules)
 select d.type, d.description, d.exposure::{schema}.exposure, d.version, d.schema, d.schema_check,

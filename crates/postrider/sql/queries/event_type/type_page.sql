@@ -1,4 +1,4 @@
--- A page of the declared types, by name. $1 only those after this name, or null, $2 most rows.
+-- A page of the declared types, by name. $1 only those after this name, or null, $2 maximum rows.
 -- Index: event_type_pkey.
 select t.type, t.description, t.exposure::text as exposure, t.version, t.declared_at,
   t.schema, t.schema_check

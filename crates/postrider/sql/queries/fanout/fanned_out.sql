@@ -1,6 +1,6 @@
--- How many of the events are there, and how many of those are fanned out. $1 ids.
--- Indexes: event_by_id and the primary key of fanout, in each partition, one probe per id: the
--- planner could not be trusted with that while a partition is new.
+-- Counts how many of the events exist and how many are fanned out. $1 ids.
+-- Indexes: event_by_id and the primary key of fanout in each partition. One probe per id is forced,
+-- because the planner misjudges new partitions.
 select count(distinct e.id) as known, count(distinct e.id) filter (where f.found) as fanned
 from unnest($1::uuid[]) w(id)
 cross join lateral (

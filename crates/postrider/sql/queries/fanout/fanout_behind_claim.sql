@@ -1,8 +1,9 @@
--- Fan-out of events that were set aside behind one of their key, first half: those whose turn has come.
--- Called by the relay's look where subscriptions are in order. Who holds the first event of a key has
--- the key: of two relays one passes it by. A failure of a type that goes to nobody in order holds no key.
--- $1 most keys, $2 most events, $3 clock shift in microseconds. Indexes: fanout_failure_behind, one
--- probe for each key; fanout_failure_of_key. None behind, or all still wait: one row with zeros.
+-- Fan-out, first part: claims events that no longer wait behind a failed event of their key.
+-- Locking a key's first event locks the key, so other relays skip it. A failed event blocks its key
+-- only if its type goes to an ordered subscription.
+-- $1 maximum keys, $2 maximum events, $3 clock shift in microseconds.
+-- Indexes: fanout_failure_behind, one probe per key; fanout_failure_of_key.
+-- Nothing to claim: one row of zeros.
 with recursive in_order as materialized (
   select distinct r.type from {schema}.subscription s
   join {schema}.route r on r.subscription_id = s.id
@@ -27,7 +28,7 @@ with recursive in_order as materialized (
   where f.seq = any(array(select seq from free)) and f.is_behind
   for no key update skip locked
 ), next as materialized (
-  -- Up to the next one of the key that fails itself.
+  -- Stop at the key's next failing event.
   select n.seq from locked l cross join lateral (
     select f.seq from {schema}.fanout_failure f
     where f.tenant = l.tenant and f.key = l.key and f.is_behind and f.seq < coalesce((

@@ -1,7 +1,7 @@
--- Fan-out of a batch, first half: claim owed events and delete their marks.
--- Called by the relay's pass, inside a transaction that holds the routing lock in share mode.
--- $1 lower bound of seq, $2 most events, $3 clock shift in microseconds.
--- Index: owed_pkey, from the bound on. No owed event above the bound: one row with zeros.
+-- Fan-out of a batch, first part: claims events by deleting their owed rows. The caller holds the
+-- routing lock in share mode.
+-- $1 lower bound of seq, $2 maximum events, $3 clock shift in microseconds.
+-- Index: owed_pkey from the bound. Nothing to claim: one row of zeros.
 with claimed as materialized (
   select o.ctid as place from {schema}.owed o
   where o.seq > $1
@@ -9,10 +9,10 @@ with claimed as materialized (
   limit (select least($2, r.batch_max) from {schema}.routing r)
   for no key update skip locked
 ), taken as (
-  -- A mark is never updated and is locked here, so its place in the table stays what it was.
+  -- An owed row is never updated and is locked here, so its ctid is stable.
   delete from {schema}.owed o where o.ctid = any(array(select place from claimed))
   returning o.seq, o.occurred_at
 ), held_back as not materialized (
-  -- Nothing is in order here.
+  -- No subscription is ordered here.
   select null::bigint as seq where false
 ),

@@ -1,18 +1,20 @@
--- Fan-out of a batch, first half, where subscriptions are in order: as fanout_claim, but an event of
--- a type that goes to one of them is left alone while an earlier one of its key is owed and not in this
--- claim, since another relay may commit that later. Behind one of such a type whose fan-out fails it is
--- set aside.
--- Called by the relay's pass, inside a transaction that holds the routing lock in share mode.
--- $1 the bound from which to claim, and behind it what is known of the marks, as in `floor_known`:
--- who left some below the floor may have ended by now.
--- $2 most events, $3 clock shift in microseconds.
--- Indexes: owed_pkey, from the floor on; event_is_one of the day's partition, fanout_failure_of_key.
--- No owed event above the bound: one row with zeros.
+-- Fan-out of a batch, first part: claims events in key order across relays. The caller holds
+-- the routing lock in share mode.
+--
+-- Two relays could otherwise commit a key's later event first. An event whose type goes to an
+-- ordered subscription is therefore skipped while an earlier event of its key is owed outside this
+-- claim. If an earlier event of such a type is failing, the event moves to fanout_failure with
+-- `is_behind`, so that it does not clog later claims.
+--
+-- $1 lower bound of seq, followed by the checkpoint (see `watermark_checkpoint`), whose
+-- transactions may have finished by now; $2 maximum events, $3 clock shift in microseconds.
+-- Indexes: owed_pkey from the watermark, event_is_one of the day's partition,
+-- fanout_failure_of_key. Nothing to claim: one row of zeros.
 with in_order as materialized (
   select distinct r.type from {schema}.subscription s
   join {schema}.route r on r.subscription_id = s.id
   where s.lane_on_failure is not null and s.deleted_at is null
-), floor as materialized (
+), watermark as materialized (
   select least($1[2], min($1[p + 1])) as seq from generate_series(3, cardinality($1), 2) p
   where pg_visible_in_snapshot($1[p]::text::xid8, pg_current_snapshot())
 ), claimed as materialized (
@@ -27,9 +29,9 @@ with in_order as materialized (
     where v.seq = c.seq and v.occurred_at = c.occurred_at limit 1) e
   where (select count(*) from in_order) > 0 and e.type in (select type from in_order)
 ), others as materialized (
-  -- Visible and not ours: other relays hold them, or have just fanned them out.
+  -- Visible but not claimed: other relays hold these rows or have just fanned them out.
   select o.seq, o.occurred_at from {schema}.owed o
-  where o.seq > (select seq from floor) and o.seq < (select max(k.seq) from keyed k)
+  where o.seq > (select seq from watermark) and o.seq < (select max(k.seq) from keyed k)
     and not exists (select from claimed c where c.seq = o.seq)
 ), earlier as materialized (
   select e.tenant, e.key, min(o.seq) as seq from others o cross join lateral (
@@ -47,7 +49,7 @@ with in_order as materialized (
     order by f.seq limit 1) f
   where k.seq not in (select seq from held_back)
 ), removed as (
-  -- A mark is never updated and is locked here, so its place in the table stays what it was.
+  -- An owed row is never updated and is locked here, so its ctid is stable.
   delete from {schema}.owed o
   where o.ctid = any(array(
     select c.place from claimed c where c.seq not in (select seq from held_back)))

@@ -1,8 +1,8 @@
--- Fan-out, sixth part, after `recorded`: what is to be told.
--- Types that were recorded undeclared, as a setting permits, raise with some of their names in the hint: the
--- caller declares them and comes again. What is told travels under the locks, so it is short. Waiting processes are told in the same statement, so that
--- the transaction is one round trip; a notification queue that is half full is left alone.
--- An event whose row is gone raises, so that its mark is not lost with it.
+-- Fan-out, sixth part, after `recorded`: the summary, kept short because it is sent under locks.
+-- Undeclared types (which a setting permits) raise an error that lists some of them in its hint;
+-- the caller declares them and retries. A missing event row raises too, so that its owed row is not
+-- lost. Other processes are notified here to save a round trip, unless the notification queue is
+-- half full.
 answer as materialized (
   select t.events, greatest(t.last_seq, h.last_seq) as last_seq, h.held_back,
     (select count(*) from kept k where k.seq = k.leader and k.failure is null) as jobs,
@@ -10,7 +10,7 @@ answer as materialized (
     (select jsonb_object_agg(f.subscription_id, left(f.last_error, 200)) from (
       select distinct on (subscription_id) * from failed_filters limit 10) f) as filter_errors,
     case when t.events > 0 and pg_notification_queue_usage() < 0.5
-         then pg_notify({channel}, 'fanned') end as told,
+         then pg_notify({channel}, 'fanned') end as notified,
     (select {schema}.refuse('PR008', 'type', 'types must be declared first', to_json(array_agg(f.type))::text)
       from (
         select f.type from types f

@@ -1,15 +1,15 @@
--- Fan-out, second part, after `taken (seq, occurred_at)`: the events, and who may want them.
+-- Fan-out, second part, after `taken (seq, occurred_at)`: the events and their candidate
+-- subscriptions.
 -- Indexes: event_is_one of the day's partition, a_type_routes_once, subscription_pkey.
 fact as materialized (
-  -- The whole event, so that nothing after this looks into its many partitions again: to open them is
-  -- most of what the fan-out of a single event costs.
+  -- Read the whole event once: opening its partitions is the main cost of a small fan-out.
   select e.*, now() + $3 * interval '1 microsecond' as at
   from taken t cross join lateral (
     select * from {schema}.event e where e.seq = t.seq and e.occurred_at = t.occurred_at limit 1) e
 ), types as materialized (
   select distinct f.type from fact f
 ), interest as materialized (
-  -- Of the types at hand alone, so that the join below is small whatever is declared.
+  -- Only this batch's types, so that the join stays small however many are declared.
   select r.type, s.id as subscription_id, s.tenant, s.priority, s.coalesces, s.filter,
     s.paused_at is not null as is_paused,
     s.coalesces or s.filter is not null or s.lane_by is not null as is_special

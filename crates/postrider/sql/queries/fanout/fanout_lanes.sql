@@ -1,6 +1,6 @@
--- Fan-out, still the third part, after `kept`: puts jobs into the lanes of their subscriptions, and calls those;
--- `loose` are the others. A lane need not be there, nor is one that is there waited for.
--- Index: subscription_pkey.
+-- Fan-out, third part continued, after `kept`: puts jobs into lanes and adds lane calls. `loose`
+-- holds the jobs without lanes. Lane rows are neither required nor locked. Index:
+-- subscription_pkey.
 laned as materialized (
   select k.*, case when s.lane_on_failure is not null then k.seq end as place,
     {schema}.lane_of(k.subscription_id, s.lane_by, k.tenant, f.key) as lane_id

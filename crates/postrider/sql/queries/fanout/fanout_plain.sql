@@ -1,6 +1,6 @@
--- Fan-out, third part, where no subscription at hand filters, coalesces or has lanes, which is the rule:
--- each wants each event of its types. One that is special raises, and the caller comes again with the
--- statement for those. A job's number is drawn here, so that the record needs no join with the jobs.
+-- Fan-out, third part, for the common case that no subscription filters, coalesces or has lanes.
+-- Otherwise it raises an error, and the caller retries with the special statement. Job ids are
+-- drawn here, so that the `fanout` row needs no join with the jobs.
 kept as materialized (
   select f.seq, f.seq as leader, nextval('{schema_in_literal}.job_id_seq') as job_id, f.occurred_at,
     f.at, f.tenant, i.subscription_id, i.priority, i.is_paused, null::text as failure

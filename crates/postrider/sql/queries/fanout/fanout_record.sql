@@ -1,4 +1,4 @@
--- Fan-out, fifth part, after `jobs`: the record of who got which, and the jobs whose filter failed.
+-- Fan-out, fifth part, after `jobs`: writes the `fanout` rows, and the jobs whose filter failed.
 failed_filters as (
   insert into {schema}.job_history (id, event_seq, event_occurred_at, finished_at, created_at,
     subscription_id, attempt, extra_attempts, state, origin, priority, tenant, last_error)

@@ -1,4 +1,4 @@
--- Fan-out, fifth part, after `jobs`, where nothing was filtered or coalesced: the record of who got which.
+-- Fan-out, fifth part, after `jobs`: writes the `fanout` rows, without filters or coalescing.
 failed_filters as (
   select null::integer as subscription_id, null::text as last_error where false
 ), recorded as (

@@ -1,11 +1,12 @@
--- Fan-out of one event that failed before, first half: take it out of the failures, unless it goes to a
--- subscription in order and an earlier one of its key, of such a type, is owed or failing. Behind a
--- failing one it is set aside; otherwise it is held back, and the caller gives its attempt back.
--- Called by the relay after the attempt was committed.
--- $1 seq, $2 the attempt that was committed (the fence), $3 clock shift in microseconds, $4 what is
--- known of the marks, as in `floor_known`.
--- Indexes: fanout_failure_pkey, fanout_failure_of_key, owed_pkey from the floor on, 1,000 marks at most:
--- when more are owed before it, it waits. Taken by another relay meanwhile: one row with zeros.
+-- Fan-out, first part: takes one event out of fanout_failure after its attempt was committed.
+-- An event for an ordered subscription stays if an earlier such event of its key is unresolved.
+-- Behind a failing event it is marked `is_behind`; behind an owed event it is held back, and the
+-- caller refunds the attempt.
+-- $1 seq, $2 the committed attempt (the fence), $3 clock shift in microseconds, $4 checkpoint (see
+-- `watermark_checkpoint`).
+-- Indexes: fanout_failure_pkey, fanout_failure_of_key, owed_pkey from the watermark for at most
+-- 1,000 rows; with more earlier rows, the event waits.
+-- Already taken by another relay: one row of zeros.
 with in_order as materialized (
   select distinct r.type from {schema}.subscription s
   join {schema}.route r on r.subscription_id = s.id
@@ -16,12 +17,12 @@ with in_order as materialized (
     where v.seq = f.seq and v.occurred_at = f.occurred_at limit 1) e
   where f.seq = $1 and f.attempts = $2 and f.poisoned_at is null
     and (select count(*) from in_order) > 0 and e.type in (select type from in_order)
-), floor as materialized (
+), watermark as materialized (
   select least($4[1], min($4[p + 1])) as seq from generate_series(2, cardinality($4), 2) p
   where pg_visible_in_snapshot($4[p]::text::xid8, pg_current_snapshot())
 ), others as materialized (
   select o.seq, o.occurred_at from {schema}.owed o
-  where o.seq > (select seq from floor) and o.seq < (select k.seq from keyed k)
+  where o.seq > (select seq from watermark) and o.seq < (select k.seq from keyed k)
   order by o.seq limit 1001
 ), held_back as materialized (
   select k.seq from keyed k where (select count(*) from others) > 1000 or exists (

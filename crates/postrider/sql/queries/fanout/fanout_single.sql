@@ -1,15 +1,19 @@
--- Fan-out of the one event that woke the relay, in a transaction of its own: the shortest way from its commit
--- to its handlers. What the parts of `fanout_batch` do for many events and for every case, this does for the
--- usual one alone. Otherwise it changes nothing and returns no row, and the caller takes that way: when nothing
--- is owed, the type is not declared, a subscription filters, coalesces or has lanes, the routing is
--- being changed, or the event is older than an hour.
--- $1 lower bound of seq, $2 clock shift in microseconds, $3 session, $4 subscriptions that it handles and waits
--- for, and has room for.
--- Returns the jobs that were started, in the columns of `lease_jobs`, or one row without any. A server process keeps
--- 8 kB of an answer to itself until its statement is committed, and no more than that may be sent under its locks:
--- where the jobs do not fit, the one row has their lease alone, and `lease_jobs` reads them. Others are told
--- afterwards: with a notification the commit takes longer, and this process would hear it before the answer.
--- Indexes: owed_pkey, event_is_one of the day's partition, event_type_pkey, a_type_routes_once, subscription_pkey.
+-- Fans out the single event that woke the relay, in its own transaction and with minimal latency.
+--
+-- Handles only the common case. It changes nothing and returns no row if nothing is owed, the type
+-- is undeclared, a subscription filters, coalesces or has lanes, the routing is changing, or the
+-- event is over an hour old. The caller then runs a batch.
+--
+-- $1 lower bound of seq, $2 clock shift in microseconds, $3 session, $4 subscriptions for which the
+-- session is idle and has slots.
+--
+-- Returns the started jobs in the columns of `lease_jobs`, or one row without a job. A backend
+-- buffers 8 kB of output until the commit, and nothing may be sent under locks, so for larger jobs
+-- only the lease is returned. Other processes are notified afterwards: notifying here would slow
+-- the commit, and this process would get the notification before the response.
+--
+-- Indexes: owed_pkey, event_is_one of the day's partition, event_type_pkey, a_type_routes_once,
+-- subscription_pkey.
 with fact as materialized (
   select o.place, e.*, now() + $2 * interval '1 microsecond' as at
   from (
@@ -18,7 +22,7 @@ with fact as materialized (
     order by o.seq limit 1
     for no key update skip locked) o
   cross join lateral (
-    -- The hours leave one or two partitions to open.
+    -- The time range prunes all but one or two partitions.
     select * from {schema}.event e
     where e.seq = o.seq and e.occurred_at = o.occurred_at
       and e.occurred_at between now() - interval '1 hour' and now() + interval '1 hour'
@@ -31,12 +35,12 @@ with fact as materialized (
     s.coalesces or s.filter is not null or s.lane_by is not null as is_special,
     s.max_attempts, s.backoff, s.timeout_ms
   from {schema}.route r cross join lateral (
-    -- One probe for each, however few there were when this was planned.
+    -- Forces one probe per row, however small the table was at planning time.
     select * from {schema}.subscription s where s.id = r.subscription_id offset 0) s
   where r.type = (select type from fact) and s.deleted_at is null
     and (s.tenant is null or s.tenant = (select tenant from fact))
 ), taken as (
-  -- A mark is never updated and is locked here, so its place in the table stays what it was.
+  -- An owed row is never updated and is locked here, so its ctid is stable.
   delete from {schema}.owed o
   where o.ctid = (select place from fact) and not exists (select from wanted w where w.is_special)
   returning 1
@@ -65,7 +69,7 @@ select r.jobs, (select seq from fact) as last_seq, (select token from leased) as
   f.content_type, f.headers, null::jsonb as arguments, null::timestamptz as tick_at,
   w.max_attempts, w.backoff, w.timeout_ms
 from recorded r left join (fact f join wanted w on w.is_started
-  -- What is stored large is not even read to be measured.
+  -- A value that is large on disk is not even read for measuring.
   and case when coalesce(pg_column_size(f.data), pg_column_size(f.body)) <= 8000 then (
     select sum(400 + octet_length(concat(f.tenant, f.type, f.subject, f.key, f.data, f.body, f.headers, s.backoff)))
     from wanted s where s.is_started) <= 8000 end) on true

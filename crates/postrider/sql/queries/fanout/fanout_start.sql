@@ -1,6 +1,6 @@
--- Fan-out, fourth part, after `loose`: one job for each event and subscription that wants it. Some of
--- them start at once in the process that asks, under a lease as if it had claimed them.
--- $4 session, $5 subscriptions that it handles and waits for, $6 most jobs that it starts.
+-- Fan-out, fourth part, after `loose`: one job per event and matching subscription. Some jobs are
+-- inserted as running, under a lease of the calling session.
+-- $4 session, $5 subscriptions for which the session is idle, $6 maximum jobs to start.
 -- Index: session_pkey. An ended session starts nothing.
 startable as materialized (
   select k.job_id from loose k

@@ -1,7 +1,7 @@
--- Fan-out, third part, where subscriptions filter, coalesce or have lanes: which of them want which event.
+-- Fan-out, third part, with filters, coalescing or lanes: matches subscriptions to events.
 wanted as materialized (
-  -- `failure` is the text of a filter that failed; an event that a filter refused is not wanted.
-  -- A job's number is drawn here, so that the record below needs no join with the jobs.
+  -- `failure` is a filter's error; events that a filter rejects are dropped. Job ids are drawn
+  -- here, so that the `fanout` row needs no join with the jobs.
   select f.seq, f.occurred_at, f.at, f.tenant, f.subject, i.subscription_id, i.priority, i.coalesces,
     i.is_paused,
     case when i.filter is not null then

@@ -1,5 +1,5 @@
--- What became of an event at a subscription. $1 event id, $2 subscription name.
--- Indexes: event_by_id, fanout's and the jobs' primary keys. No row: no such event.
+-- The state of an event's job for one subscription. $1 event id, $2 subscription name.
+-- Indexes: event_by_id, the primary keys of fanout and the job tables. No row: no such event.
 select f.seq is not null as fanned, s.id is not null as subscription_known, g.job_id,
   coalesce(j.state, h.state)::text as state
 from {schema}.event e

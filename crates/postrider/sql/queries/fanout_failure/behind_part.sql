@@ -1,5 +1,5 @@
--- After a fan-out of events behind others failed: the first of each key is tried alone from now on, as an
--- event that failed itself. $1 clock shift in microseconds. Index: fanout_failure_behind, all of it.
+-- After `fanout_behind` failed: treats each key's first waiting event as failed, so that it is
+-- retried singly. $1 clock shift in microseconds. Index: all of fanout_failure_behind.
 update {schema}.fanout_failure f
 set is_behind = false, retry_at = now() + $1 * interval '1 microsecond'
 where f.seq = any(array(

@@ -1,7 +1,7 @@
--- Counts the next attempt of a failed event whose turn it is, before it is tried.
--- $1 wait unit in microseconds (doubled for each attempt), $2 clock shift in microseconds,
--- $3 events of this round, which wait for its judgement however short their wait was.
--- Index: fanout_failure_due. None due: no row.
+-- Claims a due failed event and counts its attempt in advance.
+-- $1 base delay in microseconds (doubled per attempt), $2 clock shift in microseconds, $3 events
+-- already tried in this round, which are skipped even if due.
+-- Index: fanout_failure_due. No row: none is due.
 update {schema}.fanout_failure f
 set attempts = least(f.attempts, 2147483646) + 1,
   retry_at = now() + ($1 * (2 ^ least(f.attempts, 10)) + $2) * interval '1 microsecond'

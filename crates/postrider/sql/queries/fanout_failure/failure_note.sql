@@ -1,7 +1,6 @@
--- Writes down why a try failed; the last permitted one poisons the event.
--- $1 seq, $2 the attempt (the fence), $3 the error, $4 most attempts, $5 clock shift in
--- microseconds. Index: fanout_failure_pkey. Returns whether it is poisoned now; no row: somebody
--- else has moved the event on.
+-- Records an attempt's error, and poisons the event after its last attempt.
+-- $1 seq, $2 attempt (the fence), $3 error, $4 maximum attempts, $5 clock shift in microseconds.
+-- Index: fanout_failure_pkey. Returns whether the event is poisoned. No row: the attempt is stale.
 update {schema}.fanout_failure f
 set last_error = $3,
   retry_at = case when f.attempts >= $4 then null else f.retry_at end,

@@ -1,7 +1,7 @@
--- Moves one owed event to the failures with its attempt counted, before it is tried alone: what
--- happens to this process then, the attempt is known. Called in the transaction of its own.
--- $1 lower bound of seq (exclusive), $2 wait of the first attempt in microseconds, $3 clock shift
--- in microseconds. Index: owed_pkey. Nothing owed above the bound: no row.
+-- Moves one owed event to fanout_failure and counts its first attempt. Commits before the event is
+-- tried, so that the count survives a crash.
+-- $1 exclusive lower bound of seq, $2 first delay in microseconds, $3 clock shift in microseconds.
+-- Index: owed_pkey. No row: nothing is owed above the bound.
 with next as materialized (
   select o.seq, o.occurred_at from {schema}.owed o
   where o.seq > $1

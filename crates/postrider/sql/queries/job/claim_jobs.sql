@@ -1,11 +1,12 @@
--- Claims due jobs of one subscription for a session: of those that have due jobs, the one whose
--- head goes first. Called by the worker, once per queue with room, until nothing is due.
--- $1 session, $2 subscriptions that this process handles, $3 most jobs, $4 clock shift in
--- microseconds, $5 for each priority the time from which on to look. Index: job_due, one probe per
--- subscription and priority, then a range: both from $5 on, since before it lie the entries of
--- finished jobs, which nobody can remove while a session keeps an old snapshot.
--- One row: the lease that holds them, whose jobs `lease_jobs` reads once this is committed, and the policy in
--- force, which is data of the subscription. Nothing due, or the session has ended: no row.
+-- Claims due jobs for a session, from the subscription whose first due job (its head) ranks best:
+-- by priority, then by due time. The worker repeats this for each queue with free slots.
+-- $1 session, $2 subscriptions that the process handles, $3 maximum jobs, $4 clock shift in
+-- microseconds, $5 scan bound per priority.
+-- Index: job_due, one probe per subscription and priority, then a range. Both start at $5, to skip
+-- entries of finished jobs that an old snapshot keeps from being vacuumed.
+-- One row: the lease, whose jobs `lease_jobs` reads after the commit, and the subscription's
+-- policy.
+-- No row: nothing is due, or the session has ended.
 with pick as materialized (
   select s.id, p.priority, head.due_at
   from {schema}.subscription s
@@ -18,7 +19,9 @@ with pick as materialized (
   where s.id = any($2) and s.lane_by is null and s.paused_at is null and s.deleted_at is null
     and (select q.paused_at from {schema}.queue q where q.name = s.queue collate "C") is null
     and exists (select from {schema}.session o where o.id = $1 and o.ended_at is null)
-  -- Ageing: what has been due for a minute goes before everything in one claim of eight.
+  -- Ageing: a head that has been due for a minute outranks all priorities in one claim of eight, so
+  -- a flood of urgent jobs cannot starve it. Ranking by age alone would put an old bulk backlog
+  -- ahead of all urgent work.
   order by case when random() < 0.125
       and head.due_at <= now() + $4 * interval '1 microsecond' - interval '1 minute' then 0
     else p.priority end, head.due_at
@@ -27,7 +30,7 @@ with pick as materialized (
   select j.id, j.ctid as place from {schema}.job j
   where j.subscription_id = (select id from pick) and j.priority = (select priority from pick)
     and j.state = 'pending' and j.due_at <= now() + $4 * interval '1 microsecond'
-    -- By the same snapshot, nothing that waits was due before the head.
+    -- In this snapshot, no pending job is due before the head.
     and j.due_at >= (select due_at from pick)
   order by j.due_at, j.id
   limit $3
@@ -41,8 +44,8 @@ with pick as materialized (
   set state = 'running', lease_token = (select token from leased), -- A count that cannot grow must not hold up the others.
     attempt = least(j.attempt, 2147483646) + 1,
     started_at = now() + $4 * interval '1 microsecond'
-  -- By its place in the table, which is that of the version that is locked. One that was changed after this
-  -- statement began is not seen there: it stays as it is, and the lease holds one job less.
+  -- By the ctid of the locked version. A job changed after this statement began is not visible
+  -- there, so it stays untouched and the lease holds one job fewer.
   where j.ctid = any(array(select place from claimed))
 )
 select l.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms

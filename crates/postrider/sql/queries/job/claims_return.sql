@@ -1,7 +1,7 @@
--- Puts back jobs that a claim of this session took without the process hearing of it: the answer was
--- lost with the connection. Uses no attempt. Called by the worker after such a claim, before the next.
--- $1 session, $2 tokens that the process knows, $3 clock shift in microseconds.
--- Indexes: lease_of_session, job_pkey. Always one row: the tokens to release, and how many jobs.
+-- Makes the jobs of a claim whose response was lost pending again, without using an attempt. The
+-- worker runs this before its next claim.
+-- $1 session, $2 tokens known to the process, $3 clock shift in microseconds.
+-- Indexes: lease_of_session, job_pkey. Always one row: the tokens to release and the job count.
 with lost as materialized (
   select l.token, l.job_ids from {schema}.lease l where l.session_id = $1 and l.token <> all($2)
 ), back as (

@@ -1,5 +1,5 @@
--- The newest attempts of a job that did not complete it, in order. $1 id, $2 how many at most: a job
--- that snoozes for ever has as many as it likes. Index: job_attempt_of_job.
+-- A job's most recent unsuccessful attempts, in order.
+-- $1 id, $2 maximum rows, because snoozes are unlimited. Index: job_attempt_of_job.
 select a.attempt, a.started_at, a.finished_at, coalesce(o.name, a.session_id::text) as worker,
   a.outcome, a.error, a.report
 from (

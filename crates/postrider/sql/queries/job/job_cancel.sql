@@ -1,7 +1,7 @@
--- Calls a job off: a pending one at once, a running one is asked to stop.
--- $1 id, $2 the reason, $3 clock shift in microseconds. Index: job_pkey.
--- Returns which it was, and the lane of one that waited: it may have waited behind just this job, and lanes_free
--- lets it go on. No row: it is finished, or there is none.
+-- Cancels a pending job, or asks a running job to stop.
+-- $1 id, $2 reason, $3 clock shift in microseconds. Index: job_pkey.
+-- Returns the previous state and a pending job's lane, which lanes_free may now unblock.
+-- No row: the job is finished or does not exist.
 with held as materialized (
   select j.id, j.state from {schema}.job j where j.id = $1 for no key update
 ), gone as (
@@ -9,7 +9,7 @@ with held as materialized (
   where j.id = h.id and h.state = 'pending'
   returning j.*
 ), asked as (
-  -- The CHECKs see the row as it was when the statement began before they see the locked one.
+  -- CHECKs run on the snapshot's version of the row before they run on the locked version.
   update {schema}.job j
   set cancel_requested_at = case j.state when 'running' then coalesce(j.cancel_requested_at, now()) end
   from held h

@@ -1,6 +1,6 @@
--- Where a job stands, with what it left. $1 id. Indexes: the primary keys of job and job_history.
--- No row: there is no such job, or it is over its retention. A job that is being moved from one
--- table to the other is found in one of them: both are read in one snapshot.
+-- A job's state and result. Both tables are read in one snapshot, so a job that is moving between
+-- them is still found. $1 id. Indexes: the primary keys of job and job_history.
+-- No row: the job does not exist or is past its retention.
 select j.state::text as state, null::jsonb as output, j.last_error
 from {schema}.job j where j.id = $1
 union all

@@ -1,6 +1,6 @@
 -- A page of jobs, newest first; first half. $1 clock shift in microseconds, $2 below this id,
 -- $3 stored states, $4 due: 'now', 'later', $5 tried before, $6 subscription, $7 queue, $8 tenant,
--- all of them null for any; $9 most rows, $10 not below this id, or null.
+-- all of them null for any; $9 maximum rows, $10 not below this id, or null.
 -- Indexes: the primary keys of job and job_history, backwards, until the page is full; running jobs are
 -- those that leases name.
 with interest as materialized (

@@ -1,5 +1,5 @@
--- What jobs work on, where it is JSON that takes no more than $2 bytes as it is stored. $1 job ids.
--- Indexes: the primary keys of job, job_history and event, one probe for each job.
+-- The JSON payloads of jobs. $1 job ids, $2 maximum stored size of a payload in bytes.
+-- Indexes: the primary keys of job, job_history and event, one probe per job.
 select w.id, w.arguments, e.data, e.headers
 from (
   select j.id, j.event_seq, j.event_occurred_at, j.arguments from {schema}.job j

@@ -1,12 +1,13 @@
--- Takes running jobs back from sessions that have ended: pending again, or discarded when the
--- attempt that died was the last. A job that somebody is settling right now is left alone.
--- They are due spread over a second, and over five when they died before: one of them may be what
--- ends its process, and should not take the same others with it each time. Of the jobs that a session had of a
--- lane in order, only the first had started: the others go back as they were.
--- $1 most leases, $2 clock shift in microseconds, $3 how long ago a session may have ended, in
--- microseconds: of one that is over, the entries of finished leases stay in the index as long as somebody keeps
--- an old snapshot.
--- Indexes: lease_of_session, job_pkey. Always one row: the tokens looked at, and how many jobs were freed.
+-- Rescues the running jobs of ended sessions: they become pending, or discarded if the lost attempt
+-- was their last. Jobs that are being settled are skipped.
+--
+-- Any of the jobs may have crashed the process. Due times are spread over one second, or five after
+-- a repeated crash, so that the culprit does not exhaust the same neighbours' attempts. In an
+-- ordered lane only the first job had started; prefetched jobs return unchanged.
+--
+-- $1 maximum leases, $2 clock shift in microseconds, $3 maximum time since a session ended, in
+-- microseconds, because an old snapshot keeps the dead lease entries of past sessions in the index.
+-- Indexes: lease_of_session, job_pkey. Always one row: the tokens examined and the job count.
 with dead as materialized (
   select l.token, l.job_ids, l.session_id, s.name
   from {schema}.session s join {schema}.lease l on l.session_id = s.id
@@ -48,7 +49,7 @@ with dead as materialized (
   where j.id = any(array(select id from judged where final_state is not null)) and j.id = t.id
   returning j.*, t.session_id, t.error, t.final_state
 ), parked as (
-  -- The head of a lane in order: the lane waits for a person. Its place is freed after this.
+  -- A discarded head parks its ordered lane. Its slot is freed afterwards.
   update {schema}.lane l
   set held = 'parked', held_reason = t.error, held_job_id = t.id, held_at = now(),
     held_until = 'infinity', tenant = t.tenant, version = l.version + 1, key = coalesce(t.key, (

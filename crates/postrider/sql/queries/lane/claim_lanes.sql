@@ -1,14 +1,12 @@
--- Claims due jobs of one subscription with lanes for a session: of those with a lane whose turn it
--- is, the one whose lane has waited longest. Each lane gives as many jobs as it may run, one at least
--- and no more than its share, so that none keeps the others waiting.
--- $1 session, $2 subscriptions that this process handles, $3 most jobs, $4 clock shift in microseconds,
--- $5 from which turn on to look: before it lie the entries of lanes that have moved on, which nobody can
--- remove while a session keeps an old snapshot. $6 most jobs of a lane in order, whose jobs the session runs
--- one after another; then $3 is how many lanes.
--- Indexes: lane_turn, job_due_in_lane or job_place_in_lane, a few probes for each lane. Jobs that wait
--- for their lane are never looked at, however many they are.
--- Always one row: how many lanes had their turn, and how many of them had more to give, or, when none had, how
--- soon the next one has; and as in claim_jobs the lease, if it holds anything, with the policy in force.
+-- Claims due jobs in lanes for a session, from the subscription whose lane has waited longest. Each
+-- lane supplies the jobs that its limits allow, up to a fair share (at least one) of the claim.
+-- $1 session, $2 subscriptions that the process handles, $3 maximum jobs, $4 clock shift in
+-- microseconds, $5 scan bound on turns, which skips index entries that an old snapshot keeps from
+-- being vacuumed, $6 prefetch depth of ordered lanes, for which $3 counts lanes.
+-- Indexes: lane_turn, job_due_in_lane or job_place_in_lane, a few probes per lane. The backlog
+-- behind a lane's first jobs is never read.
+-- Always one row: the number of lanes served and how many had further due jobs, or else the time
+-- until the next turn; and, as in claim_jobs, any lease with its policy.
 with moment as materialized (
   select now() + $4 * interval '1 microsecond' as at, random() < 0.125 as for_the_aged
 ), pick as materialized (
@@ -27,48 +25,47 @@ with moment as materialized (
 ), turn as materialized (
   select l.id, l.version, l.ctid as spot from {schema}.lane l
   where l.subscription_id = (select id from pick) and l.turn_at <= (select at from moment)
-    -- By the same snapshot, no lane had its turn before the head.
+    -- In this snapshot, no lane's turn precedes the head's.
     and l.turn_at >= (select turn_at from pick)
   order by l.turn_at
   limit $3
   for no key update skip locked
 ), served as materialized (
-  -- Locked is the newest version of a lane; its jobs are read as of this statement's snapshot. Only
-  -- when that shows the same version are they what the lane says. Another has its turn next time.
+  -- The lock gets the lane's newest version, but its jobs are read from this statement's snapshot.
+  -- If `version` differs between the two, the lane waits for the next claim.
   select l.id, l.ctid as spot, cardinality(l.running) as running, n.running_max, n.rate_jobs, n.rate_per, n.full_at,
     case when p.in_order and n.rate_jobs is null then case l.running when '{}' then $6 else 0 end
     else greatest(0, least(n.running_max - cardinality(l.running),
       greatest(1, $3 / (select count(*) from turn)),
-      -- A hundredth more, for what the division of times rounds.
+      -- The extra hundredth compensates for rounding in the division.
       floor(0.01 + n.rate_jobs * (1 - extract(epoch from n.full_at - m.at) / extract(epoch from n.rate_per)))
-    ))::integer end as room, num_nonnulls(l.running_max, l.rate_jobs, l.held) = 0 as is_plain
+    ))::integer end as capacity, num_nonnulls(l.running_max, l.rate_jobs, l.held) = 0 as is_plain
   from turn t
   cross join lateral (
-    -- By its place in the table: a busy lane leaves an entry in the index with each change, which stays as
-    -- long as somebody keeps an old snapshot.
+    -- By ctid: each change of a busy lane leaves an index entry that an old snapshot keeps alive.
     select l.ctid, l.* from {schema}.lane l where l.ctid = t.spot and l.version = t.version limit 1) l
   cross join pick p
   cross join moment m
   cross join lateral (
-    -- In order it is one, whatever limit the lane had before.
+    -- An ordered lane runs one job, whatever limit it had before.
     select case when p.in_order then 1 else coalesce(l.running_max, p.lane_running_max) end as running_max,
       coalesce(l.rate_jobs, p.lane_rate_jobs) as rate_jobs,
       coalesce(l.rate_per_ms, p.lane_rate_per_ms) * interval '1 millisecond' as rate_per,
       greatest(l.bucket_full_at, m.at) as full_at) n
 ), candidate as materialized (
-  -- In order, none may go without all before it, and the job behind them tells when to look again.
-  select l.id as lane_id, l.room, c.id, c.due_at, c.is_due, c.rank, c.rank as tells
+  -- Ordered: a job needs all its predecessors, and the following job sets the next turn.
+  select l.id as lane_id, l.capacity, c.id, c.due_at, c.is_due, c.rank, c.rank as tells
   from served l cross join lateral (
     select j.id, j.due_at,
       bool_and(j.state = 'pending' and j.due_at <= (select at from moment)) over so_far as is_due,
       row_number() over so_far as rank
     from (
       select * from {schema}.job j where j.lane_id = l.id and j.place is not null
-      order by j.place, j.id limit l.room + 1) j
+      order by j.place, j.id limit l.capacity + 1) j
     window so_far as (order by j.place, j.id)) c
   where (select in_order from pick)
   union all
-  select l.id, l.room, c.id, c.due_at, c.is_due, c.rank, 0
+  select l.id, l.capacity, c.id, c.due_at, c.is_due, c.rank, 0
   from served l cross join lateral (
     select j.id, j.due_at, j.due_at <= m.at as is_due, row_number() over (order by j.due_at > m.at,
       case when m.for_the_aged and j.due_at <= m.at - interval '1 minute' then 0 else j.priority end,
@@ -76,22 +73,22 @@ with moment as materialized (
     from moment m, generate_series(1, 4) p(priority) cross join lateral (
       select * from {schema}.job j
       where j.lane_id = l.id and j.place is null and j.priority = p.priority and j.state = 'pending'
-      order by j.due_at, j.id limit l.room + 1) j) c
+      order by j.due_at, j.id limit l.capacity + 1) j) c
   where not (select in_order from pick)
 ), locked as materialized (
   select j.id, j.lane_id from {schema}.job j
-  where j.id = any(array(select c.id from candidate c where c.is_due and c.rank <= c.room))
+  where j.id = any(array(select c.id from candidate c where c.is_due and c.rank <= c.capacity))
     and j.state = 'pending' and j.due_at <= (select at from moment)
   for no key update skip locked
 ), claimed as materialized (
-  -- In order, a job that somebody else holds keeps back those behind it.
+  -- In an ordered lane, a job locked by another transaction blocks its successors.
   select k.id, k.lane_id from locked k
   where k.lane_id <> all(array(
     select c.lane_id from candidate c
     where (select in_order from pick)
-      -- Looked for only when there is one.
-      and (select count(*) from locked) < (select count(*) from candidate where is_due and rank <= room)
-      and c.is_due and c.rank <= c.room and c.id not in (select id from locked)))
+      -- Evaluated only if some candidate could not be locked.
+      and (select count(*) from locked) < (select count(*) from candidate where is_due and rank <= capacity)
+      and c.is_due and c.rank <= c.capacity and c.id not in (select id from locked)))
 ), leased as (
   insert into {schema}.lease (session_id, job_ids, claimed_at, lane_ids)
   select $1, array_agg(c.id), now(), array_agg(distinct c.lane_id) from claimed c having count(*) > 0
@@ -103,18 +100,18 @@ with moment as materialized (
   where j.id = any(array(select id from claimed))
 ), seen as materialized (
   select c.lane_id, array_agg(k.id) filter (where k.id is not null) as started,
-    -- In order the head tells, while it is left. To sort for it would cost a third of the claim.
+    -- Ordered: an unclaimed head sets the turn. Sorting would cost a third of the claim.
     coalesce(min(c.due_at) filter (where k.id is null and c.tells = 1),
       min(c.due_at) filter (where k.id is null)) as next_due_at,
-    -- One that somebody else holds is not asked for again at once.
-    bool_or(k.id is null and c.is_due and c.rank <= c.room) as is_kept_back
+    -- Do not retry a locked job immediately.
+    bool_or(k.id is null and c.is_due and c.rank <= c.capacity) as is_kept_back
   from candidate c left join claimed k on k.id = c.id
   group by c.lane_id
 ), result as materialized (
   select l.*, coalesce(s.started, '{}') as started, coalesce(cardinality(s.started), 0) as count,
     s.next_due_at, coalesce(s.is_kept_back, false) as is_kept_back,
     l.full_at + l.rate_per / l.rate_jobs * coalesce(cardinality(s.started), 0) as full_then,
-    -- Nothing waits or runs, and nothing need be remembered: a later job makes the lane anew.
+    -- An empty lane without state of its own is deleted; a later job recreates it.
     l.is_plain and l.running = 0 and s.lane_id is null
       and (l.rate_jobs is null or l.full_at <= (select at from moment)) as is_over
   from served l left join seen s on s.lane_id = l.id
@@ -130,11 +127,11 @@ with moment as materialized (
       when r.count > 0 then (select at from moment) else l.served_at end,
     bucket_full_at = r.full_then,
     token_at = r.full_then - r.rate_per + r.rate_per / r.rate_jobs
-  -- By its place in the table, which is that of the version that is locked.
+  -- By the ctid of the locked version.
   from result r where l.ctid = r.spot and not r.is_over
 )
 select (select count(*) from turn) as looked_at, (select turn_at from pick) as turn_at,
-  (select count(*) from candidate where is_due and rank = room + 1) as more,
+  (select count(*) from candidate where is_due and rank = capacity + 1) as more,
   case when not exists (select from turn) then (
     select (extract(epoch from min(n.turn_at) - (select at from moment)) * 1000000)::bigint
     from unnest($2) w(id) cross join lateral (

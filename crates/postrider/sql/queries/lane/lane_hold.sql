@@ -1,8 +1,8 @@
--- Holds a lane: none of its jobs starts before a time. What runs goes on. $1 subscription, $2 tenant,
--- $3 key, $4 why in a word ('paused' by a person, 'failing' for a receiver that fails), $5 the reason
--- for people, $6 until when, null until somebody releases it. Index: lane_pkey.
--- One that is held for a stronger reason stays so, and one that is held for the same reason until later stays
--- held until then. No row: that, or the subscription has no lanes.
+-- Holds a lane: no job starts until the given time, and running jobs continue. A hold with a
+-- stronger reason, or with the same reason and a later end, takes precedence.
+-- $1 subscription, $2 tenant, $3 key, $4 'paused' (by an operator) or 'failing' (the receiver), $5
+-- readable reason, $6 end time, or null to hold until released.
+-- Index: lane_pkey. No row: another hold takes precedence, or the subscription has no lanes.
 insert into {schema}.lane as l
   (id, subscription_id, tenant, key, held, held_reason, held_until, held_at)
 select {schema}.lane_of(s.id, s.lane_by, $2, $3), s.id, $2, $3, $4::{schema}.lane_held, $5, coalesce($6, 'infinity'), now()

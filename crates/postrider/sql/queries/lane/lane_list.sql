@@ -1,5 +1,5 @@
 -- The lanes that are held, longest first, with how many jobs wait in each. $1 subscription, null for all,
--- $2 most rows, $3 count at most, $4 and $5 only those after a lane that is held since $4 and has the id $5,
+-- $2 maximum rows, $3 count limit, $4 and $5 only those after a lane that is held since $4 and has the id $5,
 -- or null. Indexes: lane_held, job_due_in_lane and job_place_in_lane.
 select l.id, s.name as subscription, l.tenant, l.key, l.held::text as held, l.held_reason, l.held_job_id, l.held_at,
   nullif(l.held_until, 'infinity') as held_until, w.waiting

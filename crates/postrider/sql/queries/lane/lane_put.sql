@@ -1,6 +1,6 @@
--- Gives one lane limits of its own, or takes them back with nulls. $1 subscription, $2 tenant, $3 key,
--- $4 how many of its jobs run at once, $5 how many start within $6 milliseconds; each may be null: then
--- the subscription says. Index: lane_pkey. No row: there is no such subscription, or it has no lanes.
+-- Overrides a lane's limits; null falls back to the subscription's value.
+-- $1 subscription, $2 tenant, $3 key, $4 concurrency, $5 jobs started per $6 milliseconds.
+-- Index: lane_pkey. No row: the subscription does not exist or has no lanes.
 insert into {schema}.lane as l (id, subscription_id, tenant, key, running_max, rate_jobs, rate_per_ms)
 select {schema}.lane_of(s.id, s.lane_by, $2, $3), s.id, $2, $3, $4, $5, $6
 from {schema}.subscription s where s.id = $1 and s.lane_by is not null

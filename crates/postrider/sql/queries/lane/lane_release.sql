@@ -1,6 +1,7 @@
--- Lets a held lane go on. $1 subscription, $2 tenant, $3 key, $4 only when it is held for this, or null
--- for any reason, $5 clock shift in microseconds. Index: lane_pkey.
--- Returns why it was held and the job that failed, if one did. No row: it was not held for that.
+-- Releases a held lane. Returns the hold's reason and the failed job, if any.
+-- $1 subscription, $2 tenant, $3 key, $4 required reason or null for any, $5 clock shift in
+-- microseconds.
+-- Index: lane_pkey. No row: no such hold.
 with held as materialized (
   select l.id, l.held::text as held, l.held_job_id from {schema}.subscription s
   join {schema}.lane l on l.id = {schema}.lane_of(s.id, s.lane_by, $2, $3)

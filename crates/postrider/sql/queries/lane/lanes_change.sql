@@ -1,11 +1,11 @@
--- Puts jobs into the lanes that their subscription gives them since it was declared anew. Called by the
--- workers of the subscription until nothing is left. $1 subscription, $2 above this id, $3 most rows to
--- look at. Indexes: job_pkey, a range; event_is_one of the day's partition.
--- Jobs that run stay as they are and are counted: the change is over when they are.
+-- Moves jobs into new lanes after their subscription's lane definition changed. Running jobs are
+-- only counted; workers repeat this until none is left.
+-- $1 subscription, $2 above this id, $3 maximum rows to scan.
+-- Indexes: job_pkey, a range; event_is_one of the day's partition.
 with s as materialized (
   select s.id, s.lane_by, s.lane_on_failure is not null as in_order, s.lanes_change_up_to as up_to
   from {schema}.subscription s where s.id = $1 and s.lanes_change_up_to is not null
-), looked as materialized (
+), scanned as materialized (
   select j.ctid as spot, j.id, j.state, j.lane_id, j.place, j.due_at, case when j.subscription_id = $1 then
     {schema}.lane_of($1, s.lane_by, j.tenant, coalesce((
       select e.key::text from {schema}.event e
@@ -15,17 +15,17 @@ with s as materialized (
     select j.ctid, j.* from {schema}.job j where j.id > $2 and j.id <= s.up_to
     order by j.id limit $3) j
 ), wrong as materialized (
-  select l.* from looked l where l.new_id is not null
+  select l.* from scanned l where l.new_id is not null
     and (l.lane_id is distinct from l.new_id or l.place is distinct from l.new_place)
 ), free as materialized (
-  -- Who enqueues a unique job may hold another of it until a long transaction ends.
+  -- A unique enqueue may keep the existing job locked for a long transaction.
   select j.id from {schema}.job j
   where j.id = any(array(select id from wrong where state = 'pending')) and j.state = 'pending'
   for no key update skip locked
 ), moved as (
   update {schema}.job j set lane_id = w.new_id, place = w.new_place
   from wrong w
-  -- By its place in the table. One that somebody changes at this moment is left for the next time.
+  -- By ctid. A job that is being changed concurrently waits for the next round.
   where j.ctid = w.spot and w.id = any(array(select id from free)) and j.state = 'pending'
   returning j.lane_id, j.due_at
 ), called as (
@@ -34,4 +34,4 @@ with s as materialized (
 )
 select count(*) as looked_at, max(l.id) as last_id,
   (select count(*) from wrong) - (select count(*) from moved) as left_over
-from looked l
+from scanned l

@@ -1,8 +1,8 @@
--- Notes that the head of a lane in order failed for good: between its settle and lanes_free, in one
--- transaction. $1 lanes, locked, $2 their heads, $3 'parked' (the job was discarded, and the lane waits
--- for a person) or 'blocked' (the job is tried again, and the lane waits behind it), $4 errors.
--- Indexes: lane_pkey, the primary keys of job, job_history and event. A head that somebody else has
--- settled meanwhile changes nothing.
+-- Holds ordered lanes whose heads failed permanently. Runs between the settle and lanes_free, in
+-- their transaction. A head that was settled elsewhere has no effect.
+-- $1 locked lanes, $2 their heads, $3 'parked' (the job is discarded and the lane waits for an
+-- operator) or 'blocked' (the lane waits while the job is retried), $4 errors.
+-- Indexes: lane_pkey, the primary keys of job, job_history and event.
 with failed as materialized (
   select f.lane_id, f.job_id, f.held, f.error, w.*
   from unnest($1::bigint[], $2::bigint[], $3::text[], $4::text[]) f(lane_id, job_id, held, error)

@@ -1,4 +1,4 @@
--- Forgets lanes and calls of deleted subscriptions of which no job runs. $1 most rows of each.
+-- Deletes lanes and calls of deleted subscriptions of which no job runs. $1 maximum rows of each.
 -- Indexes: lane_turn, lane_held and lane_call_due, a range of each for each deleted subscription.
 with over as materialized (
   select l.id from {schema}.subscription s

@@ -1,9 +1,9 @@
--- Frees the places of jobs that run no more, after their settle, rescue or return in the same
--- transaction or an earlier one. Which they are is read anew under the lock of the lane, so it may be
--- done twice, or for jobs that somebody else settled. So is whether a lane is still held by its failed head:
--- a blocked one waits only while the head does, a parked one only until a person has it tried again.
--- $1 lanes, locked; $2 clock shift in microseconds.
--- Indexes: lane_pkey, and job_pkey with a probe for each job that ran. A lane with nothing to do goes.
+-- Frees the slots of jobs that were settled, rescued or returned, and deletes empty lanes. The
+-- running jobs are reread under the lane's lock, so this is idempotent and also covers jobs settled
+-- elsewhere. Holds are rechecked too: a blocked lane waits only while its head does, and a parked
+-- lane until an operator retries the head.
+-- $1 locked lanes, $2 clock shift in microseconds.
+-- Indexes: lane_pkey, and job_pkey with one probe per listed job.
 with moment as materialized (
   select now() + $2 * interval '1 microsecond' as at
 ), left_running as materialized (
@@ -36,14 +36,14 @@ with moment as materialized (
 )
 update {schema}.lane l
 set running = r.still, is_full = r.is_full, next_due_at = r.next_due_at, version = l.version + 1,
-  -- One that was full has its turn after those that wait by now. So turns only move on, which claims
-  -- rely on: see `due`.
+  -- A lane that was full goes behind the waiting lanes. Turns thus only move forward, which
+  -- `store/scan_bounds.rs` relies on.
   served_at = case when l.is_full and not r.is_full then (select at from moment) else l.served_at end,
   held = case when not r.goes_on then l.held end,
   held_at = case when not r.goes_on then l.held_at end,
   held_until = case when not r.goes_on then l.held_until end,
   held_reason = case when not r.goes_on then l.held_reason end,
   held_job_id = case when not r.goes_on then l.held_job_id end
--- By its place in the table, since nobody changed it after it was locked.
+-- By ctid, which is stable because the lane is locked.
 from result r
 where l.ctid = r.spot and not (r.is_plain and r.still = '{}' and r.next_due_at is null)

@@ -1,8 +1,8 @@
--- Reads the jobs of a lease and what they are about, once the claim or the fan-out that took them is
--- committed: while payloads travel nothing is locked, however long a client takes to read them.
--- $1 token, $2 whether to read the policies of their subscriptions too: a claim has told that of its one.
--- What is stored apart or compressed may be large: it comes as null, and `lease_payloads` reads it.
--- Indexes: lease_pkey, job_pkey, event_is_one of the day's partition. A job that is missing was taken back.
+-- Reads a lease's jobs and payloads after the claim or fan-out has committed, so that a slow client
+-- holds no locks. TOASTed or compressed payloads may be large; they are returned as null and read
+-- by `lease_payloads`.
+-- $1 token, $2 whether to include policies, which a claim has already returned.
+-- Indexes: lease_pkey, job_pkey, event_is_one of the day's partition. A missing job was rescued.
 select j.id, j.subscription_id, j.attempt, j.extra_attempts, j.attempts_before, j.lease_token, j.origin::text as origin,
   j.priority, j.due_at, j.started_at, j.lane_id, j.place, j.key as job_key,
   e.id as event_id, e.seq, coalesce(e.tenant, j.tenant) as tenant, e.type, e.subject,

@@ -1,6 +1,6 @@
--- Forgets the events that event_kept_look found, but for those that are needed again since. Called
--- in a transaction that holds the routing lock alone, so that no job of one of them comes back
--- meanwhile. $1 their numbers, $2 their times.
+-- Deletes the events that event_kept_scan found, unless they have been pinned again. The caller
+-- holds the routing lock exclusively, so none of their jobs can be retried meanwhile.
+-- $1 seqs, $2 times.
 with over as materialized (
   select m.seq, m.occurred_at from unnest($1, $2) m(seq, occurred_at)
   where not exists (

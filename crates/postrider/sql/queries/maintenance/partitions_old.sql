@@ -1,4 +1,4 @@
--- The days whose every row is over its retention, oldest first; fan-outs go with their events, and events after
+-- The days whose every row is past its retention, oldest first; fan-outs go with their events, and events after
 -- the discarded jobs that would keep them.
 -- $1 clock shift in microseconds. Reads the catalog of partitions and one row of setting.
 select p.parent, d.day

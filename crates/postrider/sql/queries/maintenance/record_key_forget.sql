@@ -1,4 +1,4 @@
--- Forgets ids of callers that are over the idempotency window. $1 most rows, $2 clock shift in
+-- Deletes ids of callers that are over the idempotency window. $1 maximum rows, $2 clock shift in
 -- microseconds. Indexes: record_key_age,
 -- record_key_pkey.
 with gone as (

@@ -1,7 +1,7 @@
--- Forgets unique keys whose job is gone from history too, unless they were asked to last for longer; others are
--- looked at again a window later.
--- $1 most rows, $2 clock shift in microseconds. Indexes: unique_key_looked, the primary keys of job and
--- job_history, one probe per key.
+-- Deletes unique keys whose job has left the history, unless they were given a longer lifetime. The
+-- remaining keys are checked again one window later.
+-- $1 maximum rows, $2 clock shift in microseconds.
+-- Indexes: unique_key_looked, the primary keys of job and job_history, one probe per key.
 with due as materialized (
   select u.hash, u.job_id, u.kept_until from {schema}.unique_key u, {schema}.setting s
   where u.looked_at < clock_timestamp() + $2 * interval '1 microsecond' - s.idempotency_window

@@ -1,8 +1,9 @@
--- Enqueues the jobs of ticks and moves the next tick on, unless another process has: of two, one waits
--- here for the other and then finds the next tick moved. $1 id, $2 the next tick as it was seen,
--- $3 the ticks to enqueue, $4 the tick after them or null, $5 clock shift in microseconds.
--- Indexes: periodic_pkey, subscription_name_is_unique. Always one row with a word: `fired`,
--- `no_kind` (it is deleted; the ticks pass) or `taken` (somebody else was faster, or it is paused).
+-- Enqueues the jobs of ticks and advances the next tick. Of two concurrent callers, the second
+-- waits, finds the tick advanced and changes nothing.
+-- $1 id, $2 expected next tick, $3 ticks to enqueue, $4 new next tick or null, $5 clock shift in
+-- microseconds. Indexes: periodic_pkey, subscription_name_is_unique.
+-- Always one row: `fired`, `no_kind` (the kind is deleted and the ticks are skipped) or `taken`
+-- (another process was faster, or the schedule is paused).
 with due as materialized (
   select p.* from {schema}.periodic p
   where p.id = $1 and p.next_due_at = $2 and p.paused_at is null

@@ -1,5 +1,5 @@
--- The periodic jobs, by name, with what became of the last job. $1 a name, or null for all, $2 only those
--- after this name, or null, $3 most rows, or null.
+-- The periodic jobs, by name, with the result of the last job. $1 a name, or null for all, $2 only those
+-- after this name, or null, $3 maximum rows, or null.
 -- Indexes: the primary keys of job and job_history, one probe per row.
 select p.name, p.kind, p.cron, p.time_zone, p.arguments, p.priority, p.catch_up, p.catch_up_max,
   p.version, p.paused_at, p.next_due_at, p.last_tick_at, p.last_job_id,

@@ -1,5 +1,5 @@
--- Keeps what became of the last job of each periodic job, before history forgets it.
--- Reads the few rows of periodic; index: job_history's primary key, one probe per row.
+-- Copies the result of each schedule's latest job before retention removes it.
+-- Scans periodic, which is small. Index: job_history's primary key, one probe per row.
 update {schema}.periodic p
 set last_state = h.state, last_finished_at = h.finished_at, last_error = h.last_error
 from {schema}.periodic q

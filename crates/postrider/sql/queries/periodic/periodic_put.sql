@@ -1,11 +1,11 @@
--- Declares a periodic job; a lower version never overwrites a higher one. $1 name, $2 kind, $3 cron,
--- $4 time zone, $5 arguments, $6 priority or null, $7 catch-up, $8 most ticks to catch up, $9 version,
--- $10 the next tick from now on, $11 clock shift in microseconds. The next tick stays unless the
--- schedule changed. Arguments that are longer than those of a job may be change nothing. Always one row: the
--- version that stood before, whether the kind is declared, whether something changed, and how many bytes the
--- arguments take and may take.
+-- Declares a periodic job. Has no effect if the version is lower than the stored version or the
+-- arguments exceed the size limit. The next tick changes only with the schedule.
+-- $1 name, $2 kind, $3 cron, $4 time zone, $5 arguments, $6 priority or null, $7 catch-up, $8
+-- maximum ticks to catch up, $9 version, $10 next tick, $11 clock shift in microseconds.
+-- Always one row: the previous version, whether the kind is declared, whether anything changed, and
+-- the size and size limit of the arguments.
 with given as materialized (
-  -- As `enqueue` measures them: with all digits of their numbers.
+  -- Measured like `enqueue` does, with all digits of numbers written out.
   select octet_length($5::text) as bytes, s.data_bytes_max as bytes_max from {schema}.setting s
 ), kind as (
   select s.id from {schema}.subscription s

@@ -1,6 +1,6 @@
--- Enqueues a job of a periodic job at once, beside its ticks. $1 name, $2 clock shift in microseconds.
--- Always one row: whether there is such a periodic job, and the id of the job, which is null when its
--- kind is not declared.
+-- Enqueues a periodic job now, outside its schedule. $1 name, $2 clock shift in microseconds.
+-- Always one row: whether the periodic job exists, and the job's id, or null if its kind is not
+-- declared.
 with wanted as materialized (
   select p.id, p.name, p.arguments, s.id as kind_id, coalesce(p.priority, s.priority) as priority,
     {schema}.lane_of(s.id, s.lane_by, '', p.name) as lane_id,

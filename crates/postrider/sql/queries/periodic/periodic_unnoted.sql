@@ -1,3 +1,3 @@
--- Whether some periodic job has a last job of which it is not noted how it ended. The few rows of periodic are
--- read each second, and to plan periodic_note takes a hundred times as long. No row: there is none.
+-- Whether any schedule's latest job lacks a stored result. Runs every second instead of
+-- periodic_note, which takes a hundred times as long to plan. No row: none does.
 select p.id from {schema}.periodic p where p.last_state is null and p.last_job_id is not null limit 1

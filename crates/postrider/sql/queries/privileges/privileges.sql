@@ -1,7 +1,6 @@
--- The privileges that each role needs, and no others: the one list for whoever starts an engine,
--- for the doctor, and for `postrider roles`. An operator's program serves the panel and the HTTP
--- API beside an engine, or runs commands. What is not in the schema is no matter of privileges.
--- Reads the catalog alone, and needs no right on the schema.
+-- The minimal privileges of each role within the schema: the single list used by engine startup,
+-- the doctor and `postrider roles`. The operator role serves the panel and the HTTP API alongside
+-- an engine, or runs commands. Reads only the catalog, and needs no rights on the schema.
 with listed(role, kind, name, privileges) as (values
   ('producer', 'function', 'enqueue', 'execute'),
   ('producer', 'function', 'enqueue_many', 'execute'),

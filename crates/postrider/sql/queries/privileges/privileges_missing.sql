@@ -1,5 +1,5 @@
--- What the current role may not do although one of the kind $1 must: for each object one row with
--- the privileges it lacks, as a grant would name both. No row: all is granted.
+-- The privileges that the role kind $1 needs and the current role lacks: one row per object, in
+-- GRANT syntax. No row: nothing is missing.
 select n.object, string_agg(p.privilege, ', ' order by p.place) as privileges,
   quote_ident(current_user) as role
 from of_role n

@@ -1,11 +1,11 @@
--- The statements that make $2 a role of the kind $1, in their order: the role itself where there is
--- none of this name, the schema for its owner, and what the others must be granted.
+-- The statements, in order, that make $2 a role of the kind $1: creating the role if necessary,
+-- then creating the schema for an owner or granting privileges for other kinds.
 select s.statement
 from (
   select 0 as place, format('create role %I login', $2::text) as statement
   where not exists (select from pg_roles r where r.rolname = $2)
   union all
-  -- Who is no superuser makes schemas only for roles that he is a member of.
+  -- A non-superuser can create a schema only for a role that it is a member of.
   select 1, format('grant %I to %I', $2::text, current_user)
   where $1 = 'owner' and to_regnamespace({schema_literal}) is null
     and not (select r.rolsuper from pg_roles r where r.rolname = current_user)

@@ -1,6 +1,6 @@
--- Forgets the sessions of pulls that hold nothing any more; of those that do, the share of a queue with a
--- limit is what they hold. $1 sessions. Indexes: session_pkey, lease_of_session, job_pkey; queue_share is small.
--- Whatever they did is in the history.
+-- Deletes pull sessions that hold no jobs; their work is recorded in the history. Shrinks the other
+-- sessions' queue shares to the jobs that they hold.
+-- $1 sessions. Indexes: session_pkey, lease_of_session, job_pkey; queue_share is small.
 with left_over as (
   update {schema}.queue_share h set places = least(h.places, (
     select count(*) from {schema}.lease l cross join unnest(l.job_ids) u(id)

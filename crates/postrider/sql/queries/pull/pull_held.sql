@@ -1,8 +1,7 @@
--- The jobs that clients hold, with what decides what becomes of them. $1 job ids, $2 their tokens,
--- $3 the sessions under which they are held, $4 the version of the sessions of pulls. Ids and
--- tokens only count up; a session cannot be guessed.
--- Indexes: the primary keys of job, lease and session.
--- A job that is missing was stale, or is held by somebody else.
+-- The jobs that pull clients hold, with their retry state. Ids and tokens are sequential, so the
+-- unguessable session is the proof of ownership.
+-- $1 job ids, $2 tokens, $3 sessions, $4 the `version` of pull sessions.
+-- Indexes: the primary keys of job, lease and session. A missing job is stale or held elsewhere.
 select j.id, l.token, l.session_id, j.attempt, j.extra_attempts, j.attempts_before, j.lane_id,
   s.lane_on_failure, s.max_attempts, s.backoff, s.timeout_ms
 from {schema}.job j

@@ -1,5 +1,5 @@
--- Gives a client more time for what it holds. $1 session, $2 the version of the sessions of pulls,
--- $3 lease in microseconds. Index: session_pkey. No row: the session has ended, or is none of a pull.
+-- Extends a pull's lease. $1 session, $2 the `version` of pull sessions, $3 lease in microseconds.
+-- Index: session_pkey. No row: the session has ended or is not a pull session.
 update {schema}.session s set expires_at = clock_timestamp() + $3 * interval '1 microsecond'
 where s.id = $1 and s.version = $2 and s.ended_at is null
 returning s.id

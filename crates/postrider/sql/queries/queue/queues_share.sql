@@ -1,15 +1,17 @@
--- A session's share of the queues that it serves: as much as every other gets, but only what is free,
--- and never less than it uses. What is left over, or all when there are more sessions than places, goes to
--- sessions for which something waits, to one of each service first, and every half minute to another
--- service: so none starves, and processes that handle the same hand no place over for nothing.
--- All clients that pull from a queue are one session here, as long as they hold something or lately found no
--- place; what one of them gets is a share of its own, until it has answered.
--- $1 session, $2 names, locked, $3 how many jobs of each run here, or a client wants, $4 clock shift in
--- microseconds, $5 the version of the sessions of pulls.
--- Indexes: queue_pkey, a_session_has_one_share, session_pkey; where something is left over also job_due,
--- four probes for each subscription of the queue, or lane_turn and lane_call_due where it has lanes.
--- A row for each queue that has a limit or is paused: how many jobs may run here from now on, and
--- whether it has a limit.
+-- Computes a session's share of each limited queue: an equal part, but no more than is free and no
+-- less than the session is using.
+--
+-- The remainder (everything, if sessions outnumber slots) goes to sessions with waiting work, one
+-- per service first, and rotates among services every 30 seconds. No service starves, and identical
+-- processes do not trade slots needlessly. A queue's pull clients together count as one session
+-- while they hold jobs or were recently refused a slot; each pull keeps its own share until it is
+-- settled.
+--
+-- $1 session, $2 locked queue names, $3 jobs running (or wanted by a pull) per queue, $4 clock
+-- shift in microseconds, $5 the `version` of pull sessions.
+-- Indexes: queue_pkey, a_session_has_one_share, session_pkey. With a remainder, also job_due (four
+-- probes per subscription), or lane_turn and lane_call_due.
+-- One row per limited or paused queue: the session's slots, and whether the queue has a limit.
 with clients as materialized (
   select '00000000-0000-0000-0000-000000000000'::uuid as id,
     exists (select from {schema}.session o where o.id = $1 and o.version = $5) as ask
@@ -55,12 +57,12 @@ with clients as materialized (
         where j.subscription_id = s.id and j.priority = p.priority and j.state = 'pending'
           and j.due_at <= now() + $4 * interval '1 microsecond'
         order by j.due_at, j.id limit 1) head)
-    -- Jobs may wait for a lane that is held or full: then there is nothing to do.
+    -- Jobs in a held or full lane do not count as waiting work.
     else exists (
       select from {schema}.lane l
       where l.subscription_id = s.id and l.turn_at <= now() + $4 * interval '1 microsecond'
       order by l.turn_at limit 1)
-    -- Nobody hears the calls of such a lane while its service has no place. Behind many there may be others.
+    -- Calls to such a lane pile up while its service has no slot, and may hide other calls.
     or exists (
       select from (
         select c.lane_id, row_number() over (order by c.due_at) as nth from {schema}.lane_call c
@@ -79,8 +81,9 @@ with clients as materialized (
   from living l
   where l.queue = any(array(select c.name from counted c where c.left_over > 0))
 ), service as materialized (
-  -- Who handles the same is one service. A session without registrations in this queue may always have
-  -- work: its subscriptions have moved to another queue, or it is of a release that registers no sinks.
+  -- Sessions with the same registrations form a service. A session with none in this queue is
+  -- assumed to have work: its subscriptions have moved to another queue, or its release does not
+  -- register sinks.
   select v.queue, v.handles, v.has_work,
     (row_number() over (partition by v.queue, v.has_work order by v.handles)
       + floor(extract(epoch from now() + $4 * interval '1 microsecond') / 30)::bigint)

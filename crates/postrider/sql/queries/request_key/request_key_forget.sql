@@ -1,4 +1,4 @@
--- Forgets keys of requests after a day. $1 most rows, $2 clock shift in microseconds.
+-- Deletes keys of requests after a day. $1 maximum rows, $2 clock shift in microseconds.
 -- Indexes: request_key_age, request_key_pkey. One row.
 with gone as (
   delete from {schema}.request_key k

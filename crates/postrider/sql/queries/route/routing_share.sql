@@ -1,11 +1,14 @@
--- Takes the routing lock in share mode for the rest of the transaction. A change of types,
--- subscriptions or routes holds it exclusively, so that a fan-out sees all of a change or none.
--- $1 whether the commit waits for the disk. A fan-out that starts no job need not: one that a crash of
--- the server undoes is done again, and no job of it has started, since the claim of a job waits for the
--- disk and so for all that was committed before.
--- A process that is stopped in the middle must not keep the lock, nor the events that it claimed:
--- the server ends its transaction after five seconds without a word. The mark `postrider.routing`
--- lasts as long as the lock and shows the fan-out that it is held. Always one row.
+-- Takes the routing lock in share mode until the transaction ends. Routing changes hold it
+-- exclusively, so a fan-out sees all of a change or none. The setting `postrider.routing` shows the
+-- fan-out that the lock is held. The server aborts the transaction after five idle seconds, so a
+-- frozen process keeps neither the lock nor its claimed events.
+--
+-- $1 whether to commit synchronously. A fan-out that starts no job need not: if a server crash
+-- undoes it, the events are owed again, and none of their jobs has run, because a claim commits
+-- synchronously and later in the WAL. Starting a job does require it, since after a crash the
+-- sequence could issue the same lease token again.
+--
+-- Always one row.
 select set_config('idle_in_transaction_session_timeout', '5s', true),
   case when not $1 then set_config('synchronous_commit', 'off', true) end,
   set_config('postrider.routing', 'shared', true),

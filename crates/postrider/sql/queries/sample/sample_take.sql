@@ -1,7 +1,7 @@
--- Takes the sample of these ten seconds. $1 clock shift in microseconds, $2 how many events are owed,
--- $3 and how long the oldest, $4 from which count on $2 is only a lower bound.
--- Totals are those of sequences and of the server's statistics, so nothing is counted.
--- No row: another process has taken it.
+-- Stores the current ten-second sample. Totals come from sequences and server statistics, so no
+-- rows are counted.
+-- $1 clock shift in microseconds, $2 owed events, $3 age of the oldest, $4 the count at which $2 is
+-- only a lower bound. No row: another process stored the sample.
 with moment as materialized (
   select date_bin('10 seconds', clock_timestamp() + $1 * interval '1 microsecond', 'epoch') as at
 ), written as materialized (

@@ -1,4 +1,4 @@
--- Leaves one sample for each five minutes of those that are over two hours old, and none over a week.
+-- Keeps one sample per five minutes beyond two hours, and none beyond a week.
 -- $1 clock shift in microseconds. The table is small.
 delete from {schema}.sample s
 where s.at < clock_timestamp() + $1 * interval '1 microsecond' - interval '7 days'

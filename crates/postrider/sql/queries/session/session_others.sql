@@ -1,10 +1,11 @@
--- Whether a relay may have died of an event lately: one whose session was lost within ten minutes,
--- or one that missed a renewal (a session is renewed at a third of its lease; two seconds are allowed
--- for a slow one). `neighbours` are the others on this host that are open: a supervisor may have
--- started us before a dead one missed any renewal, which the caller can tell better. Relays that are
--- alive elsewhere are not suspect. The host is what precedes the colon of a name.
--- $1 this session, $2 the lease in microseconds. Indexes: session_pkey, session_live, and a look at
--- the few sessions of the last two weeks. Always one row.
+-- Whether another relay may have crashed recently: its session was lost within ten minutes, or it
+-- missed a renewal (due every third of a lease, with two seconds of grace). Live relays on other
+-- hosts are not suspect.
+-- `neighbours` lists the other open sessions on this host (the part of the name before the colon).
+-- The caller checks their processes, because a supervisor may restart a relay before any renewal is
+-- missed.
+-- $1 this session, $2 lease in microseconds.
+-- Indexes: session_pkey, session_live, and a scan of the few recent sessions. Always one row.
 select coalesce(bool_or(l.is_suspect), false) as suspect,
   coalesce(array_agg(l.id) filter (where l.is_near and not l.is_suspect), '{}') as neighbour_ids,
   coalesce(array_agg(l.name) filter (where l.is_near and not l.is_suspect), '{}') as neighbour_names

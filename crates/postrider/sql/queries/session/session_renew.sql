@@ -1,9 +1,10 @@
--- Renews a session; returns the running jobs that were asked to stop, when that was, and when the
--- server was started. $1 session, $2 lease in microseconds. Indexes: session_pkey, job_to_stop,
--- lease_pkey: the few jobs that are asked to stop, not the leases of the session, of which the
--- finished ones stay in the index as long as somebody keeps an old snapshot. So many jobs fit into
--- what is sent after the commit; the next renewal returns the rest.
--- No row: the session has ended and its jobs are being given to others.
+-- Renews a session. Returns the time, the server's start time, and the running jobs that were asked
+-- to stop. That list is capped so the response is sent only after the commit; the next renewal
+-- returns the rest.
+-- $1 session, $2 lease in microseconds.
+-- Indexes: session_pkey, job_to_stop, lease_pkey. Starts from the few jobs to stop rather than from
+-- the session's leases, whose dead entries an old snapshot keeps in the index.
+-- No row: the session has ended and its jobs are being rescued.
 with renewed as (
   update {schema}.session
   set expires_at = clock_timestamp() + $2 * interval '1 microsecond'

@@ -1,8 +1,14 @@
--- Ends the server processes of connections whose process is silent: of those whose session was lost, and of those
--- that have waited for half a minute for their client to read while somebody waits for what they have locked. No
--- time-out of PostgreSQL ends a statement whose answer nobody reads, and none at all a connection on a unix socket.
--- $1 sessions that were lost. One whose process has opened another since is alive, and has let go by itself.
--- Of other roles only those are ended for which this one may act. Always one row: how many were ended.
+-- Terminates the backends of unresponsive processes, which frees their handlers' locks and their
+-- relay's leadership. No PostgreSQL timeout ends a statement whose result is not being read, or a
+-- dead connection on a Unix socket.
+--
+-- Backends of a lost session are found by the advisory lock from `mark.sql`; behind a
+-- pooler in transaction mode, only handler transactions hold that lock. A process that has since
+-- opened a new session is spared, having cleaned up itself. Any other tagged backend, such as an
+-- administrator's, is terminated once its client has not read for 30 seconds and it blocks another
+-- session. Only backends that the current role may signal are affected.
+--
+-- $1 lost sessions. Always one row: the number terminated.
 select count(pg_terminate_backend(a.pid)) as ended
 from pg_locks l join pg_stat_activity a on a.pid = l.pid
 where l.locktype = 'advisory' and l.objsubid = 2 and l.classid = ({mark_class})::integer::oid and l.granted

@@ -1,4 +1,5 @@
--- Why a subscription or an endpoint may not get a filter. $1 the filter, $2 the one that it has, as
--- the database prints it: that one may stay. One row; null when nothing speaks against it.
+-- Validates the filter of a subscription or endpoint.
+-- $1 filter, $2 the current filter as the database prints it, which is always accepted.
+-- One row: the problem, or null.
 select case when ($1::jsonpath)::text is distinct from $2
   then {schema}.filter_verdict($1::jsonpath, null) end as problem

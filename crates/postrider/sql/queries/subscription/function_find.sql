@@ -1,5 +1,5 @@
--- The function that is to take events, with one jsonb as its argument. $1 its name with its schema, as it
--- stands in SQL. No row: there is none. Index: pg_proc_oid_index.
+-- Finds a SQL sink's function, which takes one jsonb. $1 schema-qualified name in SQL syntax.
+-- Index: pg_proc_oid_index. No row: not found.
 select quote_ident(n.nspname) || '.' || quote_ident(p.proname) as name,
   p.prokind = 'f' and not p.proretset as can_take,
   has_schema_privilege(n.oid, 'usage') and has_function_privilege(p.oid, 'execute') as may_call,

@@ -1,7 +1,7 @@
--- How much waits for some live subscriptions. $1 count at most, $2 clock shift in microseconds, $3 which.
--- Index: job_due; a range of at most $1 + 1 entries and four probes for each subscription.
--- `waiting` is one over $1 when there are more: then `about` is what the server's statistics make of it,
--- or null where they say nothing. `oldest_age_ms` is null when nothing is due.
+-- The backlog of live subscriptions. `waiting` is $1 + 1 if there are more jobs; `about` is then an
+-- estimate from the server's statistics, or null. `oldest_age_ms` is null if nothing is due.
+-- $1 count limit, $2 clock shift in microseconds, $3 subscriptions.
+-- Index: job_due, at most $1 + 1 entries and four probes per subscription.
 with estimate as materialized (
   select m.subscription_id, (m.part * pg_stat_get_live_tuples(to_regclass({schema_literal} || '.job')))::bigint as jobs
   from pg_stats p
@@ -16,7 +16,7 @@ cross join lateral (
   select count(*) as jobs from (
     select from {schema}.job j
     where j.subscription_id = s.id and j.state = 'pending'
-    -- The order of the index, or a table with many jobs is read as a whole.
+    -- Index order; otherwise a large table would be scanned sequentially.
     order by j.subscription_id, j.priority, j.due_at, j.id limit $1 + 1) counted) waiting
 cross join lateral (
   select min(head.due_at) as due_at

@@ -1,3 +1,3 @@
--- Puts settings with other seals in the place of those that were not changed meanwhile. $1 id, $2 the
--- settings that were there, $3 the new ones. No row: they were changed. Index: subscription_pkey.
+-- Replaces settings with their resealed form. $1 id, $2 old settings, $3 new settings.
+-- Index: subscription_pkey. No row: the settings changed meanwhile.
 update {schema}.subscription s set settings = $3 where s.id = $1 and s.settings = $2 returning s.id

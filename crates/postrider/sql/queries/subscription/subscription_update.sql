@@ -1,14 +1,14 @@
--- Overwrites what a subscription declares, when the version is not lower and something differs.
--- $1 id, then as subscription_insert from its globs on. No row: nothing changed.
+-- Updates a subscription's declaration, if it differs and its version is not lower.
+-- $1 id, then the parameters of subscription_insert from the globs on. No row: nothing changed.
 update {schema}.subscription s
 set declared_globs = $2, tenant = $3, filter = $4::jsonpath, sink = $5, coalesces = $6, queue = $7,
   max_attempts = $8, backoff = $9, timeout_ms = $10, priority = $11, version = $12,
   lane_by = $13, lane_running_max = $14, lane_on_failure = $15, lane_rate_jobs = $16,
   lane_rate_per_ms = $17, settings = $18,
-  -- Jobs that are there must change their lanes before any of them starts.
+  -- Existing jobs must move to their new lanes before any of them starts.
   lanes_change_up_to = case when $13 is null then null
     when (s.lane_by, s.lane_on_failure is null) is distinct from ($13, $15 is null)
-      -- A number of its own: what moves the jobs of an earlier declaration must not end this one.
+      -- A fresh number, so that finishing an earlier change cannot mark this change as done.
       then nextval('{schema_in_literal}.job_id_seq')
     else s.lanes_change_up_to end,
   filter_error = null, filter_error_at = null

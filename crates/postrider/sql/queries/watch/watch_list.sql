@@ -1,5 +1,5 @@
--- Every watch by table and type, with how it does: what is wrong with the most first. `renamed` holds
--- "was is" for each column that is called otherwise now.
+-- Every watch by table and type, with its most serious problem. `renamed` holds the old and new
+-- name of each renamed column.
 select w.id, w.type, w.subject, w.key, w.tenant, w.columns, w.include, w.named_only, w.watched_at,
   coalesce(t.id, to_regclass(format('%I.%I', w.schema_name, w.table_name)))::text as shown,
   format('%I.%I', coalesce(n.nspname, w.schema_name), coalesce(c.relname, w.table_name)) as full_name,

@@ -1,6 +1,6 @@
--- Opens a session for whoever holds a token, and forgets those that are over. $1 hash of the session,
--- $2 the token's id, $3 lifetime in seconds, $4 clock shift in microseconds. It ends with its token at
--- the latest. No row: the token is not in force. Indexes: the primary keys, web_session_expiry.
+-- Opens a panel session that lasts no longer than its token, and deletes expired sessions.
+-- $1 session hash, $2 token id, $3 lifetime in seconds, $4 clock shift in microseconds.
+-- Indexes: the primary keys, web_session_expiry. No row: the token is not active.
 with moment as (
   select clock_timestamp() + $4 * interval '1 microsecond' as now
 ), over as (

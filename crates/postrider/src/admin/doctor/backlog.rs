@@ -6,7 +6,7 @@ use super::{Finding, some};
 use crate::model::count::Count;
 use crate::model::duration::duration;
 use crate::model::subscription::SubscriptionInfo;
-use crate::store::{Backlog, Memory, Outage, SessionLook, SessionState};
+use crate::store::{Backlog, Memory, Outage, SessionInfo, SessionState};
 
 /// An owed event this old means that no relay keeps up.
 const OLD_BACKLOG_MS: i64 = 5 * 60 * 1000;
@@ -14,11 +14,11 @@ const OLD_BACKLOG_MS: i64 = 5 * 60 * 1000;
 const LARGE_BACKLOG: i64 = 1_000;
 /// A lease that ran out this long ago while engines run should have been taken back.
 const RESCUE_IS_LATE_MS: i64 = 60 * 1000;
-fn in_state(sessions: &[SessionLook], states: &[SessionState]) -> Vec<SessionLook> {
+fn in_state(sessions: &[SessionInfo], states: &[SessionState]) -> Vec<SessionInfo> {
     sessions.iter().filter(|session| states.contains(&session.state)).cloned().collect()
 }
 
-pub(super) fn processes(sessions: &[SessionLook]) -> Finding {
+pub(super) fn processes(sessions: &[SessionInfo]) -> Finding {
     let live: Vec<String> = in_state(sessions, &[SessionState::Lives])
         .iter()
         .map(|session| {
@@ -36,7 +36,7 @@ pub(super) fn processes(sessions: &[SessionLook]) -> Finding {
 }
 
 /// Processes that are dead and whose jobs nobody has taken back yet.
-pub(super) fn dead_processes(sessions: &[SessionLook]) -> Finding {
+pub(super) fn dead_processes(sessions: &[SessionInfo]) -> Finding {
     let dead = in_state(sessions, &[SessionState::Late, SessionState::Holds]);
     let names: Vec<String> = dead.iter().map(|session| session.name.clone()).collect();
     let oldest = dead.iter().map(|session| session.over_ms).max().unwrap_or(0);
@@ -62,7 +62,7 @@ pub(super) fn dead_processes(sessions: &[SessionLook]) -> Finding {
 }
 
 /// Processes that were lost within the last hour.
-pub(super) fn lost_processes(sessions: &[SessionLook]) -> Finding {
+pub(super) fn lost_processes(sessions: &[SessionInfo]) -> Finding {
     let lost = in_state(sessions, &[SessionState::Lost]);
     let Some(last) = lost.iter().min_by_key(|session| session.over_ms) else {
         return Finding::ok("lost processes", "none within the last hour").number("lost", 0);
@@ -80,7 +80,7 @@ pub(super) fn lost_processes(sessions: &[SessionLook]) -> Finding {
         .number("last_ms_ago", last.over_ms)
 }
 
-pub(super) fn owed(backlog: &Backlog, sessions: &[SessionLook]) -> Finding {
+pub(super) fn owed(backlog: &Backlog, sessions: &[SessionInfo]) -> Finding {
     let Some(oldest) = backlog.oldest_age_ms else {
         return Finding::ok("backlog", "nothing is owed").number("owed", 0);
     };

@@ -1,6 +1,6 @@
 //! The line to the server: whether a pooler is on it, and whether a wake-up comes through.
 //!
-//! How it fails: the database's error. Invariant: the word that is rung means nothing to engines.
+//! How it fails: the database's error. Invariant: engines ignore the probe notification.
 
 use std::time::{Duration, Instant};
 
@@ -8,7 +8,7 @@ use tokio::sync::mpsc;
 
 use super::Finding;
 use crate::connect::{Notice, Pooling};
-use crate::store::{ServerLook, Store};
+use crate::store::{ServerInfo, Store};
 use crate::{Database, Error};
 
 /// How long a wake-up may take before it counts as lost.
@@ -16,7 +16,7 @@ const HEARD_WITHIN: Duration = Duration::from_secs(3);
 /// A wake-up that takes longer is felt.
 const HEARD_SOON: Duration = Duration::from_millis(500);
 
-pub(super) fn pooler(pooling: Pooling, look: &ServerLook, port: u16) -> Finding {
+pub(super) fn pooler(pooling: Pooling, look: &ServerInfo, port: u16) -> Finding {
     match pooling {
         Pooling::Statement => {
             let advice = "set its pool_mode to transaction, or name the server itself";
@@ -43,7 +43,7 @@ pub(super) fn pooler(pooling: Pooling, look: &ServerLook, port: u16) -> Finding 
     }
 }
 
-/// Listens, rings as a writer does, and measures how long it takes to be heard.
+/// Listens, notifies as a writer does, and measures how long it takes to be heard.
 pub(super) async fn wake_up(database: &Database, store: &Store, pooling: Pooling) -> Finding {
     if pooling != Pooling::Session {
         let found = "not possible through the pooler: engines on this URL must poll";
@@ -88,10 +88,10 @@ async fn heard_after(database: &Database, store: &Store) -> Result<Option<Durati
     let listen = include_str!("../../../sql/session/listen.sql")
         .replace("{channel_name}", &store.schema.channel());
     client.batch_execute(&listen).await?;
-    let rung = Instant::now();
-    store.ring(&word).await?;
+    let notified = Instant::now();
+    store.notify(&word).await?;
     let ours = async { while heard.recv().await.is_some_and(|payload| payload != word) {} };
-    let took = tokio::time::timeout(HEARD_WITHIN, ours).await.ok().map(|()| rung.elapsed());
+    let took = tokio::time::timeout(HEARD_WITHIN, ours).await.ok().map(|()| notified.elapsed());
     drop(client);
     driver.abort();
     Ok(took)

@@ -10,7 +10,7 @@ use time::OffsetDateTime;
 use super::Finding;
 use crate::Error;
 use crate::model::duration::duration;
-use crate::store::{Connections, Holder, Locks, ServerLook};
+use crate::store::{Connections, Holder, Locks, ServerInfo};
 
 /// Clocks further apart than this confuse people who compare logs; Postrider uses the database's.
 const CLOCK_DIFFERENCE: Duration = Duration::from_secs(1);
@@ -19,7 +19,7 @@ const OLDEST_SERVER: i32 = 140_000;
 /// From this part of the connections on they may run out at the next start of some service.
 const MANY_CONNECTIONS_PERCENT: i64 = 80;
 
-pub(super) fn server(look: &ServerLook) -> Finding {
+pub(super) fn server(look: &ServerInfo) -> Finding {
     if look.in_recovery {
         let advice = "this is a standby: name the primary in the database URL";
         return Finding::problem("server", "the server is in recovery and takes no writes", advice);
@@ -36,7 +36,7 @@ pub(super) fn server(look: &ServerLook) -> Finding {
     Finding::ok("server", "takes writes")
 }
 
-pub(super) fn clock(look: &ServerLook, before: OffsetDateTime, after: OffsetDateTime) -> Finding {
+pub(super) fn clock(look: &ServerInfo, before: OffsetDateTime, after: OffsetDateTime) -> Finding {
     // The answer was made somewhere between the two readings, so that much is no difference.
     let apart = if look.now < before {
         before - look.now
@@ -107,19 +107,19 @@ pub(super) fn connections(look: &Connections) -> Finding {
 
 /// Whether the server has room for the locks of so many days.
 pub(super) fn locks(look: &Locks) -> Finding {
-    let Locks { of_statement, connections, room } = *look;
+    let Locks { of_statement, connections, capacity } = *look;
     let found = format!(
         "a statement over all days of events may take {of_statement}, and the server has room for \
-         {room}"
+         {capacity}"
     );
-    let finding = if of_statement.saturating_mul(connections.max(1)) * 2 > room {
+    let finding = if of_statement.saturating_mul(connections.max(1)) * 2 > capacity {
         let advice = "raise max_locks_per_transaction and restart the server, or keep events for \
                       fewer days: connections that begin together may fail for want of locks";
         Finding::warning("locks", found, advice)
     } else {
         Finding::ok("locks", found)
     };
-    finding.number("of_statement", of_statement).number("room", room)
+    finding.number("of_statement", of_statement).number("room", capacity)
 }
 
 pub(super) fn notifications(usage: f64) -> Finding {
@@ -131,7 +131,7 @@ pub(super) fn notifications(usage: f64) -> Finding {
     } else if usage < 0.5 {
         Finding::warning("notifications", found, advice)
     } else {
-        // From here on writers do not ring any more.
+        // From here on writers do not notify any more.
         let found = format!("{found}; events are found by sweeps only");
         Finding::problem("notifications", found, advice)
     };
@@ -198,7 +198,7 @@ fn held(holder: &Holder) -> Finding {
 }
 
 /// Whether other roles' sessions are shown, without which a holder may go unseen.
-pub(super) fn sight(look: &ServerLook) -> Finding {
+pub(super) fn sight(look: &ServerInfo) -> Finding {
     if look.sees_all_sessions {
         return Finding::ok("sight", "sessions of every role are shown");
     }

@@ -6,7 +6,7 @@
 use super::{Finding, repair, some};
 use crate::Schema;
 use crate::model::duration::duration;
-use crate::store::{Lacking, NetRows, Vacuumed};
+use crate::store::{Lacking, PartitionInfo, Vacuumed};
 
 /// Fewer dead rows than this are no burden, however small the table's own threshold is.
 const DEAD_ROWS_FEW: i64 = 50_000;
@@ -97,7 +97,7 @@ fn when(vacuumed_ms: Option<i64>) -> String {
     vacuumed_ms.map_or_else(|| "never".to_owned(), |ms| format!("{} ago", duration(ms)))
 }
 
-pub(super) fn partitions(tables: &[NetRows], schema: &Schema) -> Finding {
+pub(super) fn partitions(tables: &[PartitionInfo], schema: &Schema) -> Finding {
     let Some(least) = tables.iter().min_by_key(|table| table.days_ahead) else {
         return Finding::problem("partitions", "there are none", repair(schema));
     };
@@ -115,11 +115,12 @@ pub(super) fn partitions(tables: &[NetRows], schema: &Schema) -> Finding {
     finding.number("days_ahead", days)
 }
 
-pub(super) fn net(tables: &[NetRows]) -> Finding {
-    let caught: Vec<&NetRows> = tables.iter().filter(|table| table.in_net.at_least > 0).collect();
-    let rows: i64 = caught.iter().map(|table| table.in_net.at_least).sum();
+pub(super) fn net(tables: &[PartitionInfo]) -> Finding {
+    let caught: Vec<&PartitionInfo> =
+        tables.iter().filter(|table| table.in_default.at_least > 0).collect();
+    let rows: i64 = caught.iter().map(|table| table.in_default.at_least).sum();
     let listed: Vec<String> =
-        caught.iter().map(|table| format!("{}: {}", table.table, table.in_net)).collect();
+        caught.iter().map(|table| format!("{}: {}", table.table, table.in_default)).collect();
     let finding = if caught.is_empty() {
         Finding::ok("default partitions", "empty")
     } else {

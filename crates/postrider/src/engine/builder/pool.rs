@@ -1,24 +1,21 @@
-//! Whether the pool is large enough for all that may hold a connection.
+//! Checks that the pool can serve every task that may hold a connection.
 //!
-//! How it fails: [`ErrorKind::Configuration`] with the arithmetic. Invariant: whoever waits for a
-//! connection waits for work that ends, never for somebody who waits too.
+//! This rules out deadlock: a task that waits for a connection never depends on another waiter.
 
 use postrider_core::{SinkKind, Subscription};
 
 use super::EngineBuilder;
 use crate::{Error, ErrorKind};
 
-/// What the engine's own loops may hold at once: the relay's pass, a claim, a settle, the renewal
-/// of the lease, maintenance, and one for callers that wait or administer.
+/// Connections that the engine's loops may hold at once; [`OWN_HOLDERS`] lists them.
 const OWN_CONNECTIONS: usize = 6;
-/// The same in words, for the message of a pool that is too small.
+/// The holders of those connections, for the error message.
 const OWN_HOLDERS: &str = "relay, claims, settles, lease, maintenance, and one for callers";
-/// The most functions that sinks call at once, however large the pool is.
+/// The maximum number of concurrent SQL sink calls, regardless of pool size.
 const CALLS_MAX: usize = 16;
 
 impl EngineBuilder {
-    /// Refuses a pool that everything that may hold a connection could empty. Returns how many of
-    /// its connections are left for functions that sinks call.
+    /// Rejects a pool that could be exhausted. Returns the connections available to SQL sinks.
     pub(super) fn check_pool(&self) -> Result<usize, Error> {
         let queue_of = |subscription: &Subscription| subscription.policy.queue.clone();
         let holding: std::collections::BTreeSet<String> = self

@@ -1,11 +1,14 @@
-//! Fan-out one event at a time: after a failed pass, and when a relay may have died of an event.
+//! Event-by-event fan-out, used after a failed pass or a suspected relay crash.
 //!
-//! Each event is first moved to the failures with its attempt counted and committed, then tried.
-//! If this process dies then, the attempt is known and the event waits its turn.
+//! Each event is moved to `fanout_failure`, and its attempt committed, before it is tried. A bad
+//! event thus blocks no others, and an event that crashes the process is recognized afterwards. A
+//! crash is suspected if another relay's session was lost recently, missed a heartbeat, or belongs
+//! to a vanished process on this host. Healthy relays cause no slowdown.
 //!
-//! How it fails: an error that is not the event's own ends the pass and uses up no attempt.
-//! Invariants: an event is poisoned only after five attempts of its own; an outage, or several
-//! events failing alike with none succeeding, poisons nobody.
+//! An event is poisoned only after five failures of its own. A lost connection, a failover, a
+//! missing grant or table, a deadlock, or several identical failures without any success use up no
+//! attempt. But an event that fails while others succeed is blamed unless the error is momentary:
+//! otherwise an event that always kills its connection would pass for an outage.
 
 use tokio::sync::watch;
 
@@ -13,33 +16,33 @@ use super::Relay;
 use crate::store::{Failure, Fanned};
 use crate::{Error, ErrorKind};
 
-/// How many events that fail alike, with none succeeding, make an outage.
+/// The number of identical failures, without a success, that indicate an outage.
 const ALIKE: usize = 3;
-/// How many events recorded later are tried before failures alike are taken for an outage.
+/// The number of later events to try before identical failures count as an outage.
 const PROBES: i64 = 3;
-/// Most keys whose events behind others are looked at by one statement.
+/// The maximum number of keys per `fanout_behind` statement.
 const BEHIND_KEYS_MAX: i64 = 1_000;
 
-/// The failed tries of one round.
+/// The failed attempts of one round.
 type Round = Vec<(Failure, Error)>;
 
 impl Relay {
-    /// Fans out the next owed events one by one, a batch at most, until as many as are suspect
-    /// went well in a row, nothing is owed, or `stop` turns true.
+    /// Fans out up to one batch of events singly. Stops early when `suspects` events have succeeded
+    /// in a row, nothing is owed, or `stop` turns true.
     ///
-    /// Events that fail alike may be an outage, or bad ones in front of good ones: then some that
-    /// were recorded later are tried before it is judged.
+    /// Identical failures may be an outage or a series of bad events. A few later events are probed
+    /// to decide; one success rules out an outage.
     pub(super) async fn try_suspects(&mut self, stop: &watch::Receiver<bool>) -> Result<(), Error> {
-        self.floor.begin(&self.store).await?;
+        self.watermark.begin(&self.store).await?;
         let mut round = Round::new();
         let (mut in_a_row, mut probes, mut all_tried) = (0, 0, false);
-        let mut tried_up_to = self.floor.base();
+        let mut tried_up_to = self.watermark.base();
         for _ in 0..self.config.batch_max {
             if *stop.borrow() || in_a_row >= self.suspects {
                 break;
             }
             let probing = is_outage(self.succeeded, &round);
-            if probing && (probes == PROBES || is_the_databases(&round[0].1)) {
+            if probing && (probes == PROBES || is_database_fault(&round[0].1)) {
                 break;
             }
             probes += i64::from(probing);
@@ -64,15 +67,15 @@ impl Relay {
         }
         self.suspects = match (all_tried, failed) {
             (true, _) => 0,
-            // Where one was bad, the next may be: a batch with it would fail as a whole.
+            // More bad events may follow, and any of them would fail a whole batch.
             (false, true) => self.config.batch_max,
             (false, false) => self.suspects - in_a_row,
         };
         Ok(())
     }
 
-    /// The next owed event, or with `probe` from 1 on one further ahead: the probes are spread
-    /// evenly from the last that failed to the newest.
+    /// Takes the next owed event or, if `probe` is positive, a later event. Probes are spread
+    /// evenly between the last failure and the newest event.
     async fn next_suspect(
         &self,
         round: &Round,
@@ -86,9 +89,9 @@ impl Relay {
             let bound = last + (newest - 1 - last).max(0) / (PROBES + 1 - probe);
             return self.store.suspect_next(bound, wait).await;
         }
-        // Not over the marks of those that were tried, which may be there for long. At the end once
-        // more: some were committed late, or let go by another relay.
-        for bound in [*tried_up_to, self.floor.base()] {
+        // Skip the deleted rows of events already tried. At the end, start over once to catch
+        // events that committed late or that another relay released.
+        for bound in [*tried_up_to, self.watermark.base()] {
             if let Some(failure) = self.store.suspect_next(bound, wait).await? {
                 *tried_up_to = failure.seq;
                 return Ok(Some(failure));
@@ -97,8 +100,9 @@ impl Relay {
         Ok(None)
     }
 
-    /// Tries the failures whose turn it is. The pass before it went well, so an outage here is
-    /// nothing to hold up others for: the failures wait for their next turn. A stop ends it early.
+    /// Retries the failed events that are due, until `stop` turns true. The preceding pass
+    /// succeeded, so an apparent outage here only postpones these events and does not stall the
+    /// relay.
     pub(super) async fn try_failures(&mut self, stop: &watch::Receiver<bool>) -> Result<(), Error> {
         let mut round = Round::new();
         for _ in 0..self.config.batch_max {
@@ -131,22 +135,22 @@ impl Relay {
         if let Some(outage) = outage {
             tracing::warn!(
                 error = &outage as &dyn std::error::Error,
-                "events that failed before failed alike; none of them is to blame yet"
+                "all retried events failed with the same error; assuming an outage"
             );
         }
         Ok(())
     }
 
-    /// Fans out what waited behind an event of its key that has gone on. When that fails, the first
-    /// of each key is tried alone, like one that failed itself.
+    /// Fans out events whose failed predecessor with the same key has been resolved. On error, the
+    /// first event of each key is treated as failed and retried singly.
     pub(super) async fn try_behind(&mut self, stop: &watch::Receiver<bool>) -> Result<(), Error> {
         while !*stop.borrow() {
             match self.store.fan_out_behind(BEHIND_KEYS_MAX, self.config.batch_max).await {
                 Ok(fanned) if fanned.events == 0 => break,
                 Ok(_) => self.wakes.fanned(),
-                Err(error) if is_the_databases(&error) => return Err(error),
+                Err(error) if is_database_fault(&error) => return Err(error),
                 Err(error) => {
-                    tracing::warn!(%error, "events behind others are tried one by one");
+                    tracing::warn!(%error, "fanning out waiting events failed; retrying singly");
                     return self.store.part_behind().await;
                 }
             }
@@ -154,13 +158,13 @@ impl Relay {
         Ok(())
     }
 
-    /// Tries one event whose attempt is counted.
+    /// Tries one event whose attempt is already counted.
     async fn try_one(&mut self, failure: Failure, round: &mut Round) {
         match self.fan_out_declaring(failure).await {
             Ok(fanned) => {
                 self.succeeded += usize::from(fanned.events > 0);
                 if fanned.held_back > 0 {
-                    // An earlier event of its key is owed: that is not this one's fault.
+                    // Waiting for an earlier event of the same key is not a failure.
                     self.refunds.push(failure.seq);
                 }
                 self.wakes.fanned();
@@ -171,17 +175,17 @@ impl Relay {
     }
 
     async fn fan_out_declaring(&self, failure: Failure) -> Result<Fanned, Error> {
-        let known = self.floor.numbers();
-        let fanned = self.store.fan_out_failure(failure, &known).await?;
+        let checkpoint = self.watermark.numbers();
+        let fanned = self.store.fan_out_failure(failure, &checkpoint).await?;
         if fanned.undeclared.is_empty() {
             return Ok(fanned);
         }
         self.declare_unknown(fanned.undeclared).await?;
-        self.store.fan_out_failure(failure, &known).await
+        self.store.fan_out_failure(failure, &checkpoint).await
     }
 
-    /// Counts the failures of a round against their events, unless it was an outage: then they get
-    /// their attempts back and the error is returned.
+    /// Charges a round's failures to their events. In an outage, refunds the attempts instead and
+    /// returns the error.
     async fn conclude(&mut self, round: Round) -> Result<Option<Error>, Error> {
         let nobody_succeeded = self.succeeded == 0;
         if !nobody_succeeded {
@@ -189,7 +193,7 @@ impl Relay {
         }
         let goes_on = |(_, error): &(Failure, Error)| self.outage.as_ref() == Some(&cause(error));
         if is_outage(self.succeeded, &round)
-            || nobody_succeeded && round.iter().any(|(_, error)| is_the_databases(error))
+            || nobody_succeeded && round.iter().any(|(_, error)| is_database_fault(error))
             || nobody_succeeded && !round.is_empty() && round.iter().all(goes_on)
         {
             self.outage = round.first().map(|(_, error)| cause(error));
@@ -197,7 +201,7 @@ impl Relay {
             return Ok(round.into_iter().next().map(|(_, error)| error));
         }
         for (failure, error) in round {
-            if is_of_the_moment(&error) {
+            if is_momentary(&error) {
                 self.refund(&vec![(failure, error)]).await;
                 continue;
             }
@@ -217,16 +221,16 @@ impl Relay {
         Ok(None)
     }
 
-    /// Gives attempts back; when the database is away, at the next look.
+    /// Refunds the round's attempts now or, if the database is down, at the next scan.
     async fn refund(&mut self, round: &Round) {
         self.refunds.extend(round.iter().map(|(failure, _)| failure.seq));
-        if let Err(error) = self.give_back().await {
-            tracing::debug!(%error, "attempts could not be given back yet");
+        if let Err(error) = self.flush_refunds().await {
+            tracing::debug!(%error, "could not refund attempts yet");
         }
     }
 
-    /// Gives back the attempts that are still owed to events.
-    pub(super) async fn give_back(&mut self) -> Result<(), Error> {
+    /// Writes the outstanding refunds.
+    pub(super) async fn flush_refunds(&mut self) -> Result<(), Error> {
         if !self.refunds.is_empty() {
             self.store.refund_failures(&self.refunds).await?;
             self.refunds.clear();
@@ -234,7 +238,7 @@ impl Relay {
         Ok(())
     }
 
-    /// Poisons an event whose every attempt ended without a word.
+    /// Poisons an event whose attempts all ended without a recorded result.
     async fn poison_silent(&self, failure: Failure) -> Result<(), Error> {
         let most = self.config.attempts_max;
         let text = format!("the process died in each of {most} attempts to fan this event out");
@@ -244,7 +248,7 @@ impl Relay {
     }
 }
 
-/// Whether several events failed alike while nothing succeeded.
+/// Whether several events failed identically and none succeeded.
 fn is_outage(succeeded: usize, round: &Round) -> bool {
     let Some((_, first)) = round.first() else { return false };
     succeeded == 0
@@ -252,28 +256,28 @@ fn is_outage(succeeded: usize, round: &Round) -> bool {
         && round.iter().all(|(_, error)| cause(error) == cause(first))
 }
 
-/// Whether an error says something about the database or its set-up rather than about the event.
-fn is_the_databases(error: &Error) -> bool {
+/// Whether an error points to the database or its setup rather than to the event.
+fn is_database_fault(error: &Error) -> bool {
     error.is_transient()
         || matches!(error.kind(), ErrorKind::Unreachable | ErrorKind::Schema | ErrorKind::Busy)
         // Missing grants, a full notification queue, and a statement cancelled from outside.
         || matches!(error.sqlstate(), Some("42501" | "54000" | "57014"))
 }
 
-/// Whether an error would not be there a moment later, so that it is never an event's fault, even
-/// while others succeed: deadlock, lock timeout, failover, lack of some resource.
-fn is_of_the_moment(error: &Error) -> bool {
+/// Whether an error is momentary, and so never the event's fault even while others succeed: a
+/// deadlock, lock timeout, failover or resource shortage.
+fn is_momentary(error: &Error) -> bool {
     error.is_transient() && error.kind() != ErrorKind::Unreachable
 }
 
-/// What makes two errors alike: their kind and SQLSTATE.
+/// The kind and SQLSTATE by which errors are compared.
 pub(super) type Cause = (ErrorKind, Option<String>);
 
 fn cause(error: &Error) -> Cause {
     (error.kind(), error.sqlstate().map(str::to_owned))
 }
 
-/// The error with its causes, fit to be stored.
+/// Formats an error and its causes for storage.
 fn describe(error: &Error) -> String {
     postrider_core::text::storable(&super::super::chain(error))
 }
@@ -303,18 +307,18 @@ mod tests {
     #[test]
     fn a_lost_connection_a_failover_and_a_missing_grant_are_the_databases() {
         for sqlstate in ["08006", "57P01", "25006", "40P01", "42501", "42P01", "53300"] {
-            assert!(is_the_databases(&failed(1, sqlstate).1), "{sqlstate}");
+            assert!(is_database_fault(&failed(1, sqlstate).1), "{sqlstate}");
         }
-        assert!(!is_the_databases(&failed(1, "22012").1));
+        assert!(!is_database_fault(&failed(1, "22012").1));
     }
 
     #[test]
     fn a_deadlock_is_of_the_moment_and_a_lost_connection_may_be_the_events_doing() {
         for sqlstate in ["40P01", "55P03", "25006", "53200"] {
-            assert!(is_of_the_moment(&failed(1, sqlstate).1), "{sqlstate}");
+            assert!(is_momentary(&failed(1, sqlstate).1), "{sqlstate}");
         }
         for sqlstate in ["57P01", "08006", "P0001", "42P01"] {
-            assert!(!is_of_the_moment(&failed(1, sqlstate).1), "{sqlstate}");
+            assert!(!is_momentary(&failed(1, sqlstate).1), "{sqlstate}");
         }
     }
 }

@@ -1,35 +1,32 @@
-//! Fan-out of the one event that woke the relay, on the shortest way to its handlers.
+//! The low-latency fan-out of the single event that woke the relay.
 //!
-//! The lock connection has nothing to do then, and its server process knows the statement: no
-//! connection is taken from the pool, and begin, lock, fan-out and commit are one message. Other
-//! events that came with it are for the batch that follows at once.
-//!
-//! How it fails: where anything is unusual nothing is changed, and a batch fans the event out.
-//! Invariant: the worker is told when jobs may have been started without a word, as with a batch.
+//! It runs on the idle lock connection, whose backend has the statement planned and cached. That
+//! takes one message instead of four, half the work, and no pooled connection. The statement covers
+//! only the common case and otherwise changes nothing. A batch follows immediately and picks up the
+//! remaining events. If the response is lost, the worker is told to return any started jobs.
 
 use super::{Relay, hand_over};
 use crate::Error;
 use crate::store::{Param, Started, fanned_single};
 
 impl Relay {
-    /// Fans out the event that woke the relay, on the shortest way to a worker of this process that
-    /// waits for it. Returns whether it did: where anything is unusual a batch is fanned out.
+    /// Fans out one event directly to the idle local worker. Returns `false` if a batch is needed.
     pub(super) async fn fan_out_single(&mut self, bound: i64) -> Result<bool, Error> {
         if self.special_for > 0 {
             return Ok(false);
         }
         let Some(offer) = self.wakes.handover.offer() else { return Ok(false) };
-        if !offer.has_room_for_an_event() {
+        if !offer.has_capacity_for_an_event() {
             offer.hand_over(Vec::new());
             return Ok(false);
         }
         let shift = self.store.clock.shift();
         let params: [Param<'_>; 4] = [&bound, &shift, &offer.session, &offer.subscriptions];
-        let rows = match self.bell.fan_out(&params).await {
+        let rows = match self.wake_lock.fan_out(&params).await {
             Ok(rows) => rows,
             Err(error) => {
-                // Nobody knows whether it was committed: dropped, the offer tells the worker, and
-                // the batch finds the event if it was not.
+                // The commit is in doubt. Dropping the offer tells the worker, and after a rollback
+                // the next batch finds the event.
                 tracing::debug!(%error, "the lock connection broke in a fan-out");
                 return Ok(false);
             }
@@ -49,11 +46,11 @@ impl Relay {
             true => self.wakes.fanned_and_started(),
             false => self.wakes.fanned(),
         }
-        // The handler first, whatever else there is to do.
+        // Let the handler start before any bookkeeping.
         tokio::task::yield_now().await;
         self.wakes.counters.fanned_out(fanned.events);
         self.succeeded += 1;
-        self.bell_refused = false;
+        self.wake_lock_refused = false;
         tracing::debug!(events = fanned.events, jobs = fanned.jobs, "fanned out");
         Ok(true)
     }

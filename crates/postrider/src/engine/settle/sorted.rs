@@ -1,6 +1,6 @@
-//! What becomes of the jobs of a batch of attempts, sorted by how it is written.
+//! Decides the next state of each attempt's job, and groups the jobs by settle statement.
 //!
-//! How it fails: it does not. Invariant: each attempt has one place here until it is written.
+//! Each attempt stays in exactly one group until it is written.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -16,37 +16,37 @@ use crate::jitter::chance;
 use crate::store::{Ended, PendingAgain, micros};
 use crate::{Error, JobLease};
 
-/// What is known of outages that attempts met.
+/// The outages that affected a batch.
 #[derive(Debug, Default)]
 pub(super) struct Outage {
-    /// For how long jobs have reached nobody.
+    /// How long each job's receiver has been unreachable.
     pub(super) unreached_for: HashMap<i64, Duration>,
-    /// The jobs whose handlers failed in a time in which the database was away.
+    /// The jobs whose handlers failed during a database outage.
     pub(super) without_database: HashSet<i64>,
 }
 
-/// Outcomes sorted by what is done with them.
+/// Outcomes grouped by the statement that writes them.
 #[derive(Default)]
 pub(super) struct Sorted {
     pub(super) completed: Vec<(JobLease, Option<Box<RawValue>>)>,
     pub(super) pending: Vec<PendingAgain>,
     pub(super) ended: Vec<Ended>,
-    /// The lanes that all of them are in.
+    /// The lanes of these jobs.
     pub(super) lanes: Vec<i64>,
-    /// Whether the places in these lanes are still to be freed: the jobs were written without.
+    /// Whether the lanes' slots still need freeing, because the jobs were written singly.
     pub(super) frees_lanes: bool,
-    /// Tokens of the leases of which nothing is left after this.
+    /// The tokens of leases that this batch empties.
     pub(super) over: Vec<i64>,
-    /// The jobs of which the lease was lost.
+    /// The jobs whose lease was lost.
     pub(super) stale: Vec<i64>,
-    /// The jobs whose outcome the database refuses, whatever stands in it.
+    /// The jobs whose outcome the database rejects even without the handler's data.
     pub(super) refused: Vec<i64>,
 }
 
 impl Sorted {
-    /// Decides for each attempt what becomes of its job.
+    /// Decides the next state of each attempt's job.
     pub(super) fn of(batch: &[&Finished], outage: &Outage) -> Self {
-        let leaves = batch.iter().filter(|attempt| attempt.run.is_none());
+        let leaves = batch.iter().filter(|attempt| attempt.prefetch.is_none());
         let lanes = leaves.filter_map(|attempt| attempt.lane).map(|lane| lane.id);
         let mut sorted = Self { lanes: lanes.collect(), ..Self::default() };
         for attempt in batch {
@@ -89,7 +89,7 @@ impl Sorted {
         sorted
     }
 
-    /// Decides anew about what is not written yet.
+    /// Regroups the unwritten outcomes with new outage information.
     pub(super) fn sort_again(&mut self, batch: &[Finished], outage: &Outage) {
         let left: HashSet<i64> = self.jobs().collect();
         let left = batch.iter().filter(|attempt| left.contains(&attempt.lease.job_id));
@@ -97,8 +97,8 @@ impl Sorted {
         (self.completed, self.pending, self.ended) = (anew.completed, anew.pending, anew.ended);
     }
 
-    /// Takes out each outcome by itself. Their lanes are freed together, afterwards; those that are
-    /// held from now on go with their job.
+    /// Splits the batch into single outcomes. Lanes are freed together afterwards, except that a
+    /// lane to be blocked or parked is updated with its job.
     pub(super) fn singles(&mut self) -> Vec<Self> {
         self.frees_lanes = !self.lanes.is_empty();
         let completed = self.completed.drain(..);
@@ -114,7 +114,7 @@ impl Sorted {
         completed.chain(pending).chain(ended).collect()
     }
 
-    /// Puts an outcome back that was taken out.
+    /// Restores an outcome that [`Self::singles`] split off.
     pub(super) fn take_back(&mut self, single: Self) {
         self.completed.extend(single.completed);
         self.pending.extend(single.pending);
@@ -128,7 +128,7 @@ impl Sorted {
         completed.chain(pending).chain(self.ended.iter().map(|job| job.lease.job_id))
     }
 
-    /// The same with a note in the place of all that a handler said, which the database refused.
+    /// Returns a copy in which a note replaces the outputs and errors that the database rejected.
     pub(super) fn noted(&self, refusal: &Error) -> Self {
         let note = not_stored(&refusal.to_string());
         let said = |error: &Option<String>| {
@@ -158,23 +158,23 @@ impl Sorted {
     }
 }
 
-/// What takes the place of an output that cannot be stored.
+/// The placeholder for an output that cannot be stored.
 fn not_stored(why: &str) -> Option<Box<RawValue>> {
     serde_json::value::to_raw_value(&serde_json::json!({ "output_not_stored": why })).ok()
 }
 
-/// A failed attempt: again later, or discarded when it was the last.
+/// Schedules a retry, or fails the job permanently after its last attempt.
 fn sort_retry(attempt: &Finished, error: &str, sorted: &mut Sorted) {
-    if attempt.tries.left <= 0 {
+    if attempt.budget.left <= 0 {
         return sort_failed(attempt, storable(error), sorted);
     }
-    let delay = attempt.terms.backoff.delay(attempt.tries.step, chance());
+    let delay = attempt.policy.backoff.delay(attempt.budget.step, chance());
     sorted.pending.push(again(attempt, micros(delay), "retry", Some(storable(error))));
 }
 
-/// An attempt that reached nobody: again later, until that has gone on for too long.
+/// Reschedules an unreached job, or fails it permanently if the outage has lasted too long.
 fn sort_unreached(attempt: &Finished, reason: &Unreached, so_far: Duration, sorted: &mut Sorted) {
-    let wait = reason.wait(&attempt.terms.backoff, attempt.tries.step, so_far, chance());
+    let wait = reason.wait(&attempt.policy.backoff, attempt.budget.step, so_far, chance());
     let Some(wait) = wait else {
         let error = format!("it reached nobody for five days: {}", reason.error);
         return sort_failed(attempt, storable(&error), sorted);
@@ -182,13 +182,13 @@ fn sort_unreached(attempt: &Finished, reason: &Unreached, so_far: Duration, sort
     sorted.pending.push(again(attempt, micros(wait), "unreached", Some(storable(&reason.error))));
 }
 
-/// An attempt that failed for good: discarded, unless a lane in order is to wait behind it.
+/// Discards a permanently failed job, unless its ordered lane is set to block on failure.
 fn sort_failed(attempt: &Finished, error: String, sorted: &mut Sorted) {
     let (lease, may_be_settled) = (attempt.lease, attempt.may_be_settled);
     let then = attempt.lane.and_then(|lane| Some((lane.on_failure?, lane.id)));
     let parks = match then {
         Some((OnFailure::Block, lane)) => {
-            let longest = attempt.terms.backoff.delay(i32::MAX, chance());
+            let longest = attempt.policy.backoff.delay(i32::MAX, chance());
             let again = again(attempt, micros(longest), "retry", Some(error));
             sorted.pending.push(PendingAgain { blocks: Some(lane), ..again });
             return;

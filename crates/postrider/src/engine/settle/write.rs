@@ -1,8 +1,7 @@
-//! Writes sorted outcomes: many in one statement, and one by one when the database refuses them.
+//! Writes grouped outcomes in bulk, falling back to single writes if the database rejects them.
 //!
-//! How it fails: an error of the database itself leaves what is not written for the next try. What
-//! it refuses because of one outcome holds up no other: a note takes the place of what the handler
-//! said, and an outcome that is refused even so is set aside.
+//! A database failure leaves the unwritten outcomes for the next try. A rejected outcome blocks no
+//! others: it is retried with a note instead of the handler's data, and deferred if that fails too.
 
 use std::collections::HashSet;
 
@@ -10,11 +9,11 @@ use super::Settler;
 use super::sorted::Sorted;
 use crate::{Error, ErrorKind, JobLease};
 
-/// The server called a statement off, because it took too long or because somebody asked.
-const CALLED_OFF: &str = "57014";
+/// The SQLSTATE of a statement that timed out or was cancelled.
+const QUERY_CANCELED: &str = "57014";
 
 impl Settler {
-    /// Writes what is not written yet.
+    /// Writes the outcomes that remain in `sorted`.
     pub(super) async fn write(&self, sorted: &mut Sorted) -> Result<(), Error> {
         match self.write_together(sorted).await {
             Err(error) if is_refusal(&error) => self.write_singly(sorted).await?,
@@ -66,7 +65,7 @@ impl Settler {
             if let Err(refusal) = &written
                 && is_refusal(refusal)
             {
-                tracing::warn!(job, error = %refusal, "what a handler said cannot be stored");
+                tracing::warn!(job, error = %refusal, "cannot store the handler's result");
                 let mut noted = single.noted(refusal);
                 written = self.write_together(&mut noted).await;
                 single.stale = noted.stale;
@@ -74,8 +73,8 @@ impl Settler {
             match written {
                 Ok(()) => sorted.stale.append(&mut single.stale),
                 Err(error) if is_refusal(&error) => {
-                    tracing::warn!(job, %error, "an outcome is refused; it is tried again later");
-                    self.wakes.vitals.failed(super::Part::Settles, &error);
+                    tracing::warn!(job, %error, "the database rejected an outcome; will retry");
+                    self.wakes.health.failed(super::Part::Settles, &error);
                     sorted.refused.extend(job);
                 }
                 Err(error) => {
@@ -89,20 +88,20 @@ impl Settler {
     }
 }
 
-/// Whether the database is well and refuses what it was given.
+/// Whether the database is healthy and rejected the data itself.
 fn is_refusal(error: &Error) -> bool {
     let is_of_values =
         matches!(error.kind(), ErrorKind::Invalid | ErrorKind::TooLarge | ErrorKind::Database);
-    is_of_values && !error.is_transient() && error.sqlstate() != Some(CALLED_OFF)
+    is_of_values && !error.is_transient() && error.sqlstate() != Some(QUERY_CANCELED)
 }
 
-/// Says which outcomes came too late; returns their jobs.
-fn warn_stale<'a>(settled: &HashSet<i64>, asked: impl Iterator<Item = &'a JobLease>) -> Vec<i64> {
-    let stale = asked.filter(|lease| !settled.contains(&lease.job_id)).inspect(|lease| {
+/// Logs the stale outcomes and returns their job ids.
+fn warn_stale<'a>(settled: &HashSet<i64>, leases: impl Iterator<Item = &'a JobLease>) -> Vec<i64> {
+    let stale = leases.filter(|lease| !settled.contains(&lease.job_id)).inspect(|lease| {
         tracing::warn!(
             job = lease.job_id,
             token = lease.token,
-            "an outcome came after its lease was lost; it was not taken"
+            "ignored an outcome whose lease was lost"
         );
     });
     stale.map(|lease| lease.job_id).collect()

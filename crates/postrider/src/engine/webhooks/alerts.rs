@@ -20,7 +20,7 @@ use crate::webhook::{Content, Webhooks};
 
 /// An alert that was raised or cleared.
 #[derive(Debug, Deserialize)]
-struct Turn {
+struct Transition {
     alert_id: i64,
     change: String,
     cause: String,
@@ -30,25 +30,25 @@ struct Turn {
     raised_at: OffsetDateTime,
     #[serde(with = "time::serde::rfc3339::option")]
     cleared_at: Option<OffsetDateTime>,
-    /// Where it was raised. An earlier version did not say.
+    /// Where the alert was raised; empty in jobs from earlier versions.
     #[serde(default)]
     database: String,
     #[serde(default)]
     schema: String,
 }
 
-impl Turn {
-    /// What the receiver knows a repetition by. Each database numbers its alerts from one on, so
-    /// the moment is in it too.
+impl Transition {
+    /// The id by which receivers deduplicate. It includes the time, because every database numbers
+    /// its alerts from 1.
     fn id(&self) -> String {
         let raised_us = self.raised_at.unix_timestamp_nanos() / 1_000;
         format!("alert_{}_{raised_us}_{}", self.alert_id, self.change)
     }
 }
 
-/// What the webhook says.
+/// The data of the alert webhook.
 #[derive(Serialize)]
-struct Told<'a> {
+struct Payload<'a> {
     alert_id: i64,
     cause: &'a str,
     about: &'a str,
@@ -63,7 +63,7 @@ struct Told<'a> {
     schema: &'a str,
 }
 
-/// The kind, which gives an alert up after some hours: it would be news to nobody.
+/// The job kind for alerts. Retries stop after a few hours, when the alert is outdated.
 pub(crate) fn kind() -> Kind<()> {
     let minutes = |minutes: u64| minutes * 60_000;
     let delays_ms = vec![5_000, 30_000, minutes(2), minutes(10), minutes(30), minutes(60)];
@@ -77,44 +77,44 @@ pub(crate) fn kind() -> Kind<()> {
     Kind::named(ALERT).expect("the name is good").policy(policy)
 }
 
-/// What tells the listener.
+/// Creates the handler that sends alerts to `listener`.
 pub(crate) fn handler(webhooks: Webhooks, listener: Arc<Listener>) -> Handler {
-    Handler::job(move |job: Job<Turn>| {
+    Handler::job(move |job: Job<Transition>| {
         let (webhooks, listener) = (webhooks.clone(), Arc::clone(&listener));
-        async move { tell(&webhooks, &listener, &job.arguments).await }
+        async move { send(&webhooks, &listener, &job.arguments).await }
     })
 }
 
-async fn tell(webhooks: &Webhooks, listener: &Listener, turn: &Turn) -> Outcome {
-    let Some(cause) = AlertCause::parse(&turn.cause) else {
-        // A newer program knows it.
-        return Outcome::Retry(format!("alerts know no cause `{}` here", turn.cause));
+async fn send(webhooks: &Webhooks, listener: &Listener, transition: &Transition) -> Outcome {
+    let Some(cause) = AlertCause::parse(&transition.cause) else {
+        // A newer program may know the cause.
+        return Outcome::Retry(format!("alerts know no cause `{}` here", transition.cause));
     };
-    let told = Told {
-        alert_id: turn.alert_id,
-        cause: &turn.cause,
-        about: &turn.about,
-        found: sentence(cause, &turn.about, &turn.details),
-        advice: cause.advice_on(turn.details.contains_key("sink")),
-        details: &turn.details,
-        raised_at: turn.raised_at,
-        cleared_at: turn.cleared_at,
-        database: &turn.database,
-        schema: &turn.schema,
+    let payload = Payload {
+        alert_id: transition.alert_id,
+        cause: &transition.cause,
+        about: &transition.about,
+        found: sentence(cause, &transition.about, &transition.details),
+        advice: cause.advice_on(transition.details.contains_key("sink")),
+        details: &transition.details,
+        raised_at: transition.raised_at,
+        cleared_at: transition.cleared_at,
+        database: &transition.database,
+        schema: &transition.schema,
     };
-    let data = match serde_json::value::to_raw_value(&told) {
+    let data = match serde_json::value::to_raw_value(&payload) {
         Ok(data) => data,
         Err(error) => return Outcome::Discard(error.to_string()),
     };
-    let name = format!("postrider.alert.{}", turn.change);
-    let at = turn.cleared_at.unwrap_or(turn.raised_at);
-    let content = Content::plain(turn.id(), &name, at, &data);
+    let name = format!("postrider.alert.{}", transition.change);
+    let at = transition.cleared_at.unwrap_or(transition.raised_at);
+    let content = Content::plain(transition.id(), &name, at, &data);
     let headers = content.signed(std::slice::from_ref(&listener.secret), &HeaderMap::new());
     let (method, body, deadline) = (Method::POST, content.body, webhooks.deadline);
     let called = webhooks.client.send(&listener.target, method, headers, body, deadline).await;
     match judge(&called, &[], Duration::ZERO, SystemTime::now()) {
         Verdict::Delivered => Outcome::Done(None),
-        // A wait that the receiver asks for uses an attempt: news must not be put off for ever.
+        // A requested delay also uses an attempt, so an alert cannot be postponed forever.
         Verdict::Again(error)
         | Verdict::Slower(error)
         | Verdict::Unreached(_, error)

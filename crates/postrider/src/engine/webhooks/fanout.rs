@@ -1,10 +1,12 @@
-//! The second stage of the fan-out to endpoints: turns the jobs of the subscription that stands for
-//! all of them into one delivery for each endpoint that wants the event.
+//! The second stage of the webhook fan-out, which creates one delivery per matching endpoint.
 //!
-//! How it fails: a pass that fails changes nothing; then events are taken one by one, and one that
-//! fails by itself is put off. Invariants: what is expanded is settled in the same statement, so
-//! each endpoint gets each event once; a pass makes at most 10,000 deliveries, so an event that
-//! more endpoints want takes several.
+//! A single subscription, `webhook.fanout`, represents all endpoints, so their number costs the
+//! relay nothing. This loop expands that subscription's jobs and completes them in the same
+//! statement, without a claim, so each endpoint gets each event once. A pass creates at most 10,000
+//! deliveries; an event with more endpoints continues in later passes.
+//!
+//! A failed pass changes nothing. Events are then expanded singly, and an event that still fails is
+//! postponed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,19 +17,19 @@ use tokio::time::Instant;
 use crate::engine::health::Part;
 use crate::engine::wake::Wakes;
 use crate::jitter::jittered;
-use crate::store::due::Bounds;
-use crate::store::{Expanded, Store, due};
+use crate::store::scan_bounds::Bounds;
+use crate::store::{Expanded, Store, scan_bounds};
 use crate::{Error, ErrorKind};
 
-/// How many events a pass takes, and how many endpoints of each.
+/// The size of a normal pass: events, and endpoints per event.
 const MANY: (i32, i32) = (200, 50);
-/// The same for an event that more endpoints want.
+/// The size of a pass for an event with more endpoints.
 const ONE: (i32, i32) = (1, 10_000);
-/// The wait after a pass that failed, doubled up to the longest.
+/// The bounds of the backoff after a failed pass.
 const AGAIN_MIN: Duration = Duration::from_millis(500);
 const AGAIN_MAX: Duration = Duration::from_secs(30);
-/// How soon a look everywhere follows one that was bounded and found nothing, at the soonest.
-const LOOK_AGAIN: Duration = Duration::from_millis(1);
+/// The minimum delay between an empty bounded scan and the following full scan.
+const SCAN_AGAIN: Duration = Duration::from_millis(1);
 
 /// Expands until `stop` turns true.
 pub(crate) async fn run(
@@ -41,12 +43,12 @@ pub(crate) async fn run(
     while !*stop.borrow() {
         fanned.mark_unchanged();
         let pass = pass(&store, &wakes, size, &mut bounds).await;
-        wakes.vitals.note(Part::Endpoints, &pass);
+        wakes.health.note(Part::Endpoints, &pass);
         let rest = match pass {
             Ok(pass) => {
                 wait = AGAIN_MIN;
                 size = if pass.has_more { ONE } else { MANY };
-                if pass.events > 0 { Duration::ZERO } else { jittered(poll).min(pass.look) }
+                if pass.events > 0 { Duration::ZERO } else { jittered(poll).min(pass.next_scan) }
             }
             Err(error) => {
                 bounds.forget();
@@ -70,11 +72,11 @@ pub(crate) async fn run(
     }
 }
 
-/// What a pass did, and how soon to look again when it found nothing.
+/// The result of a pass, and the time until the next scan if the pass was empty.
 struct Pass {
     events: i64,
     has_more: bool,
-    look: Duration,
+    next_scan: Duration,
 }
 
 async fn pass(
@@ -83,24 +85,24 @@ async fn pass(
     size: (i32, i32),
     bounds: &mut Bounds,
 ) -> Result<Pass, Error> {
-    let (from, asked_at) = (bounds.next(), Instant::now());
+    let (from, sent_at) = (bounds.next(), Instant::now());
     let expanded = store.expand_endpoints(size.0, size.1, &from).await?;
-    let head = expanded.head.map(|(priority, due_at)| (priority, due_at - due::SLACK));
-    bounds.looked(from, asked_at.elapsed(), head);
+    let head = expanded.head.map(|(priority, due_at)| (priority, due_at - scan_bounds::SLACK));
+    bounds.record_scan(from, sent_at.elapsed(), head);
     if expanded.deliveries > 0 {
         wakes.work.notify_one();
     }
     let Expanded { events, has_more, .. } = expanded;
-    let look = match Bounds::was_everywhere(&from) {
+    let next_scan = match Bounds::was_full_scan(&from) {
         true => Duration::MAX,
-        // What a bound may have hidden is found by the next full look.
-        false => bounds.until_full_look().max(LOOK_AGAIN),
+        // The next full scan finds any jobs below the bounds.
+        false => bounds.until_full_scan().max(SCAN_AGAIN),
     };
-    Ok(Pass { events, has_more, look })
+    Ok(Pass { events, has_more, next_scan })
 }
 
 async fn put_off(store: &Store, error: &Error) {
     if let Err(error) = store.put_off_expansion(&crate::engine::chain(error)).await {
-        tracing::debug!(%error, "the event that fails could not be put off");
+        tracing::debug!(%error, "could not postpone the failing event");
     }
 }

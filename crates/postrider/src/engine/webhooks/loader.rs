@@ -1,7 +1,7 @@
-//! Reads endpoints for the deliveries that need them, many with one question.
+//! Loads endpoints for deliveries, batching concurrent requests into one query.
 //!
-//! How it fails: as the database does. Invariant: what a delivery gets was read after it asked, so
-//! nothing is sent to an endpoint that was disabled, deleted or moved before.
+//! Every result is read after its request was made, so no delivery goes to an endpoint that was
+//! already disabled, deleted or moved.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -12,24 +12,24 @@ use crate::Error;
 use crate::store::Store;
 use crate::webhook::{Loaded, Webhooks};
 
-/// What is known of an endpoint.
+/// The result of looking up an endpoint.
 #[derive(Debug, Clone)]
-pub(crate) enum Known {
-    /// It can be called.
+pub(crate) enum Lookup {
+    /// The endpoint can be called.
     Ready(Arc<Loaded>),
-    /// It cannot: its secret or its headers do not open, for this reason.
+    /// The endpoint's secret or headers cannot be decrypted.
     Closed(Arc<Error>),
-    /// There is none any more.
+    /// The endpoint was deleted.
     Gone,
 }
 
-/// What is told to who asked, or why the database did not answer.
-type Told = Result<Known, Arc<Error>>;
+/// A lookup result or the database's error.
+type Reply = Result<Lookup, Arc<Error>>;
 
-/// Those who wait for an answer.
+/// The pending requests.
 #[derive(Default)]
-struct Asked {
-    waiting: HashMap<i64, Vec<oneshot::Sender<Told>>>,
+struct Requests {
+    waiting: HashMap<i64, Vec<oneshot::Sender<Reply>>>,
     is_at_work: bool,
 }
 
@@ -37,38 +37,38 @@ struct Asked {
 pub(crate) struct Loader {
     store: Store,
     webhooks: Webhooks,
-    asked: Mutex<Asked>,
+    requests: Mutex<Requests>,
 }
 
 impl Loader {
     pub(crate) fn new(store: Store, webhooks: Webhooks) -> Arc<Self> {
-        Arc::new(Self { store, webhooks, asked: Mutex::default() })
+        Arc::new(Self { store, webhooks, requests: Mutex::default() })
     }
 
-    /// The endpoint as it is now.
-    pub(crate) async fn load(self: &Arc<Self>, id: i64) -> Told {
-        let (tell, told) = oneshot::channel();
+    /// Loads the current state of an endpoint.
+    pub(crate) async fn load(self: &Arc<Self>, id: i64) -> Reply {
+        let (sender, reply) = oneshot::channel();
         let is_first = {
-            let mut asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
-            asked.waiting.entry(id).or_default().push(tell);
-            !std::mem::replace(&mut asked.is_at_work, true)
+            let mut requests = self.requests.lock().unwrap_or_else(PoisonError::into_inner);
+            requests.waiting.entry(id).or_default().push(sender);
+            !std::mem::replace(&mut requests.is_at_work, true)
         };
         if is_first {
             tokio::spawn(Arc::clone(self).answer());
         }
         let gone = |_| Arc::new(Error::new(crate::ErrorKind::Busy, "the process is stopping"));
-        told.await.map_err(gone)?
+        reply.await.map_err(gone)?
     }
 
-    /// Answers until nobody waits. What is asked meanwhile is one question together.
+    /// Serves requests until none is pending. Requests that arrive during a query share the next.
     async fn answer(self: Arc<Self>) {
         loop {
-            // Lets those that were claimed together ask together.
+            // Let deliveries from the same claim join this batch.
             tokio::task::yield_now().await;
             let waiting = {
-                let mut asked = self.asked.lock().unwrap_or_else(PoisonError::into_inner);
-                asked.is_at_work = !asked.waiting.is_empty();
-                std::mem::take(&mut asked.waiting)
+                let mut requests = self.requests.lock().unwrap_or_else(PoisonError::into_inner);
+                requests.is_at_work = !requests.waiting.is_empty();
+                std::mem::take(&mut requests.waiting)
             };
             if waiting.is_empty() {
                 return;
@@ -79,18 +79,18 @@ impl Loader {
                 Err(error) => {
                     let error = Arc::new(error);
                     let all = waiting.into_values().flatten();
-                    all.for_each(|tell| _ = tell.send(Err(Arc::clone(&error))));
+                    all.for_each(|sender| _ = sender.send(Err(Arc::clone(&error))));
                     continue;
                 }
             };
-            for (id, tells) in waiting {
-                let told: Told = match found.remove(&id) {
-                    None => Ok(Known::Gone),
-                    Some(Ok(endpoint)) => Ok(Known::Ready(Arc::new(endpoint))),
-                    Some(Err(error)) => Ok(Known::Closed(Arc::new(error))),
+            for (id, senders) in waiting {
+                let reply: Reply = match found.remove(&id) {
+                    None => Ok(Lookup::Gone),
+                    Some(Ok(endpoint)) => Ok(Lookup::Ready(Arc::new(endpoint))),
+                    Some(Err(error)) => Ok(Lookup::Closed(Arc::new(error))),
                 };
-                // Who asked may have been stopped.
-                tells.into_iter().for_each(|tell| _ = tell.send(told.clone()));
+                // The requester may have been stopped.
+                senders.into_iter().for_each(|sender| _ = sender.send(reply.clone()));
             }
         }
     }

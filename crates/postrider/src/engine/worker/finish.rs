@@ -1,9 +1,8 @@
-//! How attempts end that others end: jobs that were called off, and all when the worker ends. Then
-//! what still runs may finish, for a while.
+//! Stopping attempts, on cancellation and at shutdown.
 //!
-//! How it fails: what is not done by then is stopped, and put back or rescued. Invariant: a worker
-//! that lost its session ends when its handlers are gone, as far as they can be stopped, since the
-//! next session of this process may get the same jobs.
+//! At shutdown, handlers may finish within the drain limit; the remaining jobs are stopped and
+//! returned to pending or rescued. After a lost session, the worker waits for its aborted handlers
+//! to exit, because the process's next session may claim the same jobs.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -15,13 +14,13 @@ use crate::JobLease;
 use crate::engine::attempt::STOP_GRACE;
 
 impl Worker {
-    /// Stops the handlers of jobs that were called off.
+    /// Stops the handlers of cancelled jobs.
     pub(super) fn cancel(&mut self, jobs: &[i64]) {
         for job in jobs {
             if let Some((_, stop)) = self.running.remove(job) {
-                // It fails when the attempt has ended by now.
+                // Fails harmlessly if the attempt has already ended.
                 let _ = stop.send(());
-            } else if let Some(unstarted) = self.runs.call_off(*job) {
+            } else if let Some(unstarted) = self.prefetches.cancel(*job) {
                 // The settler lives as long as the worker.
                 let _ = self.finished.send(unstarted);
             }
@@ -40,10 +39,10 @@ impl Worker {
         }
     }
 
-    /// Lets handlers finish, within the limit, then stops the rest. At a lost session there is
-    /// nothing to wait for: whatever they return is stale.
+    /// Lets handlers finish within the drain limit, then stops the rest. A lost session skips the
+    /// wait, because every outcome would be stale.
     pub(super) async fn finish(&mut self, lost: bool, stop: &mut watch::Receiver<Stop>) {
-        for unstarted in self.runs.end() {
+        for unstarted in self.prefetches.end() {
             // The settler lives as long as the worker.
             let _ = self.finished.send(unstarted);
         }
@@ -65,12 +64,12 @@ impl Worker {
             return self.drop_running().await;
         }
         for (_, (_, stop)) in self.running.drain() {
-            // It fails when the attempt has ended by now.
+            // Fails harmlessly if the attempt has already ended.
             let _ = stop.send(());
         }
     }
 
-    /// Stops all handlers without a word, and waits until they are gone.
+    /// Aborts all handlers and waits for them to exit.
     async fn drop_running(&mut self) {
         let mut left: HashMap<i64, JobLease> =
             self.running.drain().map(|(job, (lease, _))| (job, lease)).collect();

@@ -1,7 +1,6 @@
-//! The worker's claims of jobs in lanes, and the runs that they bring.
+//! The worker's claims in lanes, including prefetching.
 //!
-//! How it fails: as every claim. Invariant: claims of jobs in lanes and of others take turns, so
-//! that neither starves.
+//! Claims with and without lanes take turns going first, so neither starves.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -9,87 +8,88 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::{CLAIM_MAX, LOOK_AGAIN, Queue, Worker};
+use super::{CLAIM_MAX, Queue, SCAN_AGAIN, Worker};
 use crate::Error;
-use crate::engine::run::{Brought, Length, Run};
-use crate::store::due::{self, Bounds, CALL, TURN};
+use crate::engine::prefetch::{ClaimStats, Depth, Prefetch};
+use crate::store::scan_bounds::{self, Bounds, CALL, TURN};
 use crate::store::{Claimed, LaneClaim};
 
-/// For how long places are gathered after a claim that filled them all: a claim costs nearly as
-/// much for a few jobs as for many, and more are waiting than there is room for.
+/// How long to let free slots accumulate after a claim that used them all. A small claim costs
+/// nearly as much as a large claim.
 const GATHER: Duration = Duration::from_millis(5);
-/// How soon to look again after calls that could not be heard yet.
+/// The retry delay for lane calls that could not be drained yet.
 const CALL_AGAIN: Duration = Duration::from_millis(5);
 
-/// What a queue knows of lanes.
+/// A queue's state for claims in lanes.
 #[derive(Debug, Default)]
-pub(super) struct Known {
-    /// Whether some of its subscriptions have lanes, and whether all have.
+pub(super) struct LaneState {
+    /// Whether some, or all, of the queue's subscriptions have lanes.
     pub(super) some: bool,
     pub(super) all: bool,
-    /// When the last claim took as many jobs as there were places.
+    /// The time of the last claim, if it used every free slot.
     filled_at: Option<Instant>,
-    length: Length,
+    depth: Depth,
     pub(super) bounds: Bounds,
 }
 
 impl Queue {
-    /// After an error nothing known before need hold.
+    /// Resets the scan bounds and prefetch depth, which may be invalid after an error.
     pub(super) fn forget_bounds(&mut self) {
         self.bounds.forget();
         self.lanes.bounds.forget();
-        self.lanes.length = Length::default();
+        self.lanes.depth = Depth::default();
     }
 }
 
 impl Worker {
-    /// Claims jobs in lanes for a queue with room. Returns whether there may be more; `look`
-    /// becomes the time until the next lane has its turn when that is sooner.
+    /// Claims jobs in lanes for one queue. Returns whether more may be due, and may shorten
+    /// `next_scan` to the time until the next lane's turn.
     pub(super) async fn fill_from_lanes(
         &mut self,
         index: usize,
-        look: &mut Duration,
+        next_scan: &mut Duration,
     ) -> Result<bool, Error> {
         if !self.queues[index].lanes.some {
             return Ok(false);
         }
-        let room = Arc::clone(&self.queues[index].room);
+        let capacity = Arc::clone(&self.queues[index].capacity);
         let gathering =
             self.queues[index].lanes.filled_at.map(|at| GATHER.saturating_sub(at.elapsed()));
-        if let Some(rest) = gathering.filter(|rest| !rest.is_zero() && !room.is_half_free()) {
-            *look = (*look).min(rest);
+        if let Some(rest) = gathering.filter(|rest| !rest.is_zero() && !capacity.is_half_free()) {
+            *next_scan = (*next_scan).min(rest);
             return Ok(false);
         }
-        let places = room.take(CLAIM_MAX);
-        if places == 0 {
+        let slots = capacity.take(CLAIM_MAX);
+        if slots == 0 {
             return Ok(false);
         }
         let subscriptions = self.queues[index].subscriptions.clone();
         let known = &mut self.queues[index].lanes;
-        let (run, lanes) = known.length.of_claim(places, room.pace.allows_runs());
+        let (prefetch, lanes) = known.depth.of_claim(slots, capacity.pace.allows_prefetch());
         let mut bounds = std::mem::take(&mut known.bounds);
-        let claimed = self.claim_lanes(&subscriptions, &mut bounds, (lanes, run), look).await;
+        let claimed =
+            self.claim_lanes(&subscriptions, &mut bounds, (lanes, prefetch), next_scan).await;
         self.queues[index].lanes.bounds = bounds;
         let (claimed, jobs) = match claimed {
             Ok(claimed) => claimed,
             Err(error) => {
-                room.give_back(places);
+                capacity.release(slots);
                 return Err(error);
             }
         };
-        let taken = self.start_runs(index, jobs, claimed.more).min(places);
-        room.give_back(places - taken);
-        self.turns.took(&room, taken);
-        self.queues[index].lanes.filled_at = (taken == places).then(Instant::now);
+        let taken = self.start_with_prefetch(index, jobs, claimed.more).min(slots);
+        capacity.release(slots - taken);
+        self.turns.took(&capacity, taken);
+        self.queues[index].lanes.filled_at = (taken == slots).then(Instant::now);
         Ok(claimed.lanes > 0)
     }
 
-    /// Starts what one claim brought: of each lane in order the first job alone, which the others
-    /// follow. Returns how many places that takes. `more` lanes had more that was due.
-    fn start_runs(&mut self, index: usize, claimed: Vec<Claimed>, more: usize) -> usize {
+    /// Starts the claimed jobs, but only the first of each ordered lane. Returns the slots used.
+    /// `more` is the number of lanes that had further due jobs.
+    fn start_with_prefetch(&mut self, index: usize, claimed: Vec<Claimed>, more: usize) -> usize {
         let (count, lease_jobs) = (claimed.len(), self.leased(&claimed));
         let is_in_order = |job: &Claimed| job.lane.is_some_and(|lane| lane.on_failure.is_some());
-        // A claim is of one subscription.
+        // All jobs of a claim belong to one subscription.
         if !claimed.first().is_some_and(is_in_order) {
             claimed.into_iter().for_each(|job| self.start(index, job, &lease_jobs, None));
             return count;
@@ -100,42 +100,50 @@ impl Worker {
             let lane = job.lane.map_or(0, |lane| lane.id);
             by_lane.entry(lane).or_default().push_back(job);
         }
-        self.runs.tidy();
+        self.prefetches.tidy();
         let lanes = by_lane.len();
-        self.queues[index].lanes.length.claimed(Brought { jobs: count, keys: lanes, more, bytes });
+        self.queues[index].lanes.depth.claimed(ClaimStats {
+            jobs: count,
+            keys: lanes,
+            more,
+            bytes,
+        });
         for mut jobs in by_lane.into_values() {
             let Some(first) = jobs.pop_front() else { continue };
-            let room = Arc::clone(&self.queues[index].room);
-            let run = (!jobs.is_empty()).then(|| Run::new(jobs, index, room, &lease_jobs));
-            run.iter().for_each(|run| self.runs.add(run));
-            self.start(index, first, &lease_jobs, run);
+            let capacity = Arc::clone(&self.queues[index].capacity);
+            let prefetch =
+                (!jobs.is_empty()).then(|| Prefetch::new(jobs, index, capacity, &lease_jobs));
+            prefetch.iter().for_each(|prefetch| self.prefetches.add(prefetch));
+            self.start(index, first, &lease_jobs, prefetch);
         }
         lanes
     }
 
-    /// Starts the next job of a run, which has the place of the last.
-    pub(super) fn go_on(&mut self, run: &Arc<Run>) {
-        match run.next() {
-            Some(job) => self.start(run.queue, job, &run.lease_jobs, Some(Arc::clone(run))),
-            // What was left was called off meanwhile.
-            None => run.room.give_back(1),
+    /// Starts the next prefetched job in its predecessor's slot.
+    pub(super) fn start_next(&mut self, prefetch: &Arc<Prefetch>) {
+        match prefetch.next() {
+            Some(job) => {
+                self.start(prefetch.queue, job, &prefetch.lease_jobs, Some(Arc::clone(prefetch)));
+            }
+            // The remaining jobs were cancelled meanwhile.
+            None => prefetch.capacity.release(1),
         }
     }
 
-    /// Claims jobs in up to `most` lanes of one of `subscriptions`, up to `run` of each lane in
-    /// order. `look` becomes the time until the next lane has its turn when that is sooner.
+    /// Claims from up to `most` lanes of one of `subscriptions`, with up to `prefetch` jobs per
+    /// ordered lane. May shorten `next_scan` to the time until the next lane's turn.
     pub(super) async fn claim_lanes(
         &mut self,
         subscriptions: &[i32],
         bounds: &mut Bounds,
-        (most, run): (usize, usize),
-        look: &mut Duration,
+        (most, prefetch): (usize, usize),
+        next_scan: &mut Duration,
     ) -> Result<(LaneClaim, Vec<Claimed>), Error> {
         let most = i64::try_from(most).unwrap_or(i64::MAX);
-        let most = (most, i32::try_from(run).unwrap_or(1));
-        // Set until the jobs are here: a claim may be committed and its answer lost.
+        let most = (most, i32::try_from(prefetch).unwrap_or(1));
+        // Stays set on error, because the claim may have committed anyway.
         let lost_before = std::mem::replace(&mut self.answer_lost, true);
-        let (from, asked_at) = (bounds.next(), Instant::now());
+        let (from, sent_at) = (bounds.next(), Instant::now());
         let (store, session) = (self.store.clone(), self.session);
         let claiming = async {
             let from = (from[0], from[1]);
@@ -145,26 +153,26 @@ impl Worker {
         };
         tokio::pin!(claiming);
         let (claimed, jobs) = loop {
-            // Runs go on meanwhile: a claim takes longer than many of their steps.
+            // Keep starting prefetched jobs: many can finish during one claim.
             tokio::select! {
                 claimed = &mut claiming => break claimed?,
-                Some(run) = self.onward.recv() => self.go_on(&run),
+                Some(prefetch) = self.onward.recv() => self.start_next(&prefetch),
             }
         };
         self.answer_lost = lost_before;
         for (bound, reached) in [(TURN, claimed.turn_at), (CALL, claimed.first_call_at)] {
-            let reached = reached.map(|at| (bound, at - due::SLACK));
-            bounds.looked(from, asked_at.elapsed(), reached);
+            let reached = reached.map(|at| (bound, at - scan_bounds::SLACK));
+            bounds.record_scan(from, sent_at.elapsed(), reached);
         }
-        if claimed.lanes == 0 && !Bounds::was_everywhere(&from) {
-            *look = (*look).min(bounds.until_full_look().max(LOOK_AGAIN));
+        if claimed.lanes == 0 && !Bounds::was_full_scan(&from) {
+            *next_scan = (*next_scan).min(bounds.until_full_scan().max(SCAN_AGAIN));
         }
         if claimed.left_alone > 0 {
-            *look = (*look).min(CALL_AGAIN);
+            *next_scan = (*next_scan).min(CALL_AGAIN);
         }
         if let Some(wait) = claimed.next_turn_us {
             let wait = Duration::from_micros(u64::try_from(wait).unwrap_or(0));
-            *look = (*look).min(wait.max(Duration::from_millis(1)));
+            *next_scan = (*next_scan).min(wait.max(Duration::from_millis(1)));
         }
         Ok((claimed, jobs))
     }

@@ -1,9 +1,9 @@
-//! What the worker must know of its subscriptions and queues, which people and newer versions of
-//! the code may change: who has lanes, which queues are paused or have a limit for all processes.
+//! Reloads the settings that operators or newer code can change at runtime: which subscriptions
+//! have lanes, and which queues are paused or globally limited.
 //!
-//! How it fails: as a claim; it is asked again then, and queues that had a limit start nothing
-//! until the answer. Invariants: the shares of a queue never sum up to more than its limit, so each
-//! session starts no more than its own; a session says what it uses only while it can take no more.
+//! A queue's shares never add up to more than its limit, and each session stays within its share. A
+//! session takes no slots while it reports its usage, so after a failed reload, limited queues
+//! start no jobs until a retry succeeds.
 
 use std::time::Duration;
 
@@ -13,28 +13,29 @@ use super::Worker;
 use crate::Error;
 use crate::store::Share;
 
-/// How often it is asked without a notification of a change.
-const ASK_EVERY: Duration = Duration::from_secs(5);
-/// How often while the shares of a queue may still be uneven, or jobs change their lanes.
-const ASK_SOON: Duration = Duration::from_secs(1);
+/// The reload interval when no change is notified.
+const REFRESH_EVERY: Duration = Duration::from_secs(5);
+/// The reload interval while shares are being rebalanced or jobs are moving between lanes.
+const REFRESH_SOON: Duration = Duration::from_secs(1);
 
 impl Worker {
-    /// Asks, if something may have changed since.
-    pub(super) async fn ask_for_rules(&mut self) -> Result<(), Error> {
-        let is_known = self.ask_again_at.is_some_and(|at| at > Instant::now());
+    /// Reloads the settings if they may have changed.
+    pub(super) async fn refresh_rules(&mut self) -> Result<(), Error> {
+        let is_known = self.refresh_at.is_some_and(|at| at > Instant::now());
         if !self.wakes.rules_changed() && is_known {
             return Ok(());
         }
-        // Until everything is answered, nothing is known.
-        self.ask_again_at = None;
-        let is_settled = self.ask_for_lanes().await? & self.ask_for_shares().await?;
-        self.ask_again_at = Some(Instant::now() + if is_settled { ASK_EVERY } else { ASK_SOON });
+        // If a query fails, the next round reloads everything.
+        self.refresh_at = None;
+        let is_settled = self.refresh_lanes().await? & self.refresh_shares().await?;
+        self.refresh_at =
+            Some(Instant::now() + if is_settled { REFRESH_EVERY } else { REFRESH_SOON });
         Ok(())
     }
 
-    /// Asks which subscriptions have lanes, and moves jobs whose lanes were declared anew. Returns
-    /// whether all are where they should be.
-    async fn ask_for_lanes(&mut self) -> Result<bool, Error> {
+    /// Reloads which subscriptions have lanes, and moves jobs whose lane definition changed.
+    /// Returns whether all moves are complete.
+    async fn refresh_lanes(&mut self) -> Result<bool, Error> {
         let all: Vec<i32> = self.config.registered.keys().copied().collect();
         let with_lanes = self.store.with_lanes(&all).await?;
         let mut is_settled = true;
@@ -52,30 +53,29 @@ impl Worker {
         Ok(is_settled)
     }
 
-    /// Takes this session's share of queues with a limit. Returns whether it need not be asked for
-    /// again soon.
-    pub(super) async fn ask_for_shares(&mut self) -> Result<bool, Error> {
-        let unused = self.places.unused();
+    /// Updates this session's shares of limited queues. Returns whether the shares are stable.
+    pub(super) async fn refresh_shares(&mut self) -> Result<bool, Error> {
+        let unused = self.slots.unused();
         if !unused.is_empty() {
             self.store.leave_queues(self.session, &unused).await?;
-            self.places.forget(&unused);
+            self.slots.forget(&unused);
         }
-        let (names, queues) = self.places.all();
-        // What is said to be in use must not grow meanwhile.
-        let taken = queues.iter().map(|places| i32::try_from(places.freeze()).unwrap_or(i32::MAX));
+        let (names, queues) = self.slots.all();
+        // Usage must not grow while it is being reported.
+        let taken = queues.iter().map(|slots| i32::try_from(slots.freeze()).unwrap_or(i32::MAX));
         let taken: Vec<i32> = taken.collect();
-        let sinks = self.outlets.subscriptions();
+        let sinks = self.dispatchers.subscriptions();
         let shares =
             self.store.queue_shares(self.session, &names, &taken, sinks.as_deref()).await?;
         let mut is_settled = true;
-        for ((name, places), taken) in names.iter().zip(queues).zip(taken) {
+        for ((name, slots), taken) in names.iter().zip(queues).zip(taken) {
             let share = shares.get(&**name).copied();
-            let is_enough = |share: Share| i32::try_from(share.places).unwrap_or(0) >= taken;
+            let is_enough = |share: Share| i32::try_from(share.slots).unwrap_or(0) >= taken;
             is_settled &= share.is_none_or(is_enough);
-            places.set_has_limit(share.is_some_and(|share| share.has_limit));
-            places.set(share.map(|share| share.places));
+            slots.set_has_limit(share.is_some_and(|share| share.has_limit));
+            slots.set(share.map(|share| share.slots));
         }
-        self.places.is_known = true;
+        self.slots.is_known = true;
         Ok(is_settled)
     }
 }

@@ -1,31 +1,28 @@
-//! Who of a worker claims first, so that nobody takes all places of a queue each time.
-//!
-//! How it fails: it does not. Invariant: while a queue with a limit has work for handlers and for
-//! sinks, both have the first claim in turns.
+//! Alternates the order of a worker's claims, so that no class of jobs always gets a queue's slots.
 
-use crate::engine::room::Room;
+use crate::engine::capacity::Capacity;
 
-/// Who claims first in a round.
+/// The order of claims in a round.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Turns {
-    /// Jobs in lanes: each time the others are.
+    /// Whether jobs in lanes go first; flips every round.
     pub(super) lanes_first: bool,
-    /// Sinks, before handlers: in turns, while queues with a limit have work.
+    /// Whether sinks go before handlers; flips while limited queues have work.
     pub(super) sinks_first: bool,
-    /// Whether places of such a queue were taken in the last round.
+    /// Whether the last round took slots of a limited queue.
     took_limited: bool,
 }
 
 impl Turns {
-    /// Who claims first this time.
+    /// Advances to the next round.
     pub(super) fn next(&mut self) -> Self {
         self.lanes_first = !self.lanes_first;
         self.sinks_first ^= std::mem::take(&mut self.took_limited);
         *self
     }
 
-    /// Takes note of places that a claim took.
-    pub(super) fn took(&mut self, room: &Room, places: usize) {
-        self.took_limited |= room.is_bounded() && places > 0;
+    /// Records the slots that a claim took.
+    pub(super) fn took(&mut self, capacity: &Capacity, slots: usize) {
+        self.took_limited |= capacity.is_bounded() && slots > 0;
     }
 }

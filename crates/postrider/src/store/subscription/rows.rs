@@ -1,7 +1,4 @@
-//! Subscriptions as they are read from their rows.
-//!
-//! How it fails: with the driver's error, or as the vocabulary refuses a value that somebody wrote
-//! by hand.
+//! Decoding subscription rows. An invalid hand-edited value is an error.
 
 use postrider_core::{
     Backoff, Globs, Lanes, Policy, Priority, Rate, Settings, SinkKind, Source, Subscription,

@@ -1,7 +1,8 @@
 , held as materialized (
-  -- Second half: those that wait are called off, those that run are asked to stop. Which it is the
-  -- locked row says: one that waited when this began may have been claimed since. One that is
-  -- locked is left: a business transaction may hold it and ask for another of these.
+  -- Second half: cancels pending jobs and asks running jobs to stop. The state comes from the
+  -- locked row, because a job may have been claimed since the statement began. Locked jobs are
+  -- skipped: waiting could deadlock with a business transaction that holds one job and wants
+  -- another.
   select j.id, j.state from {schema}.job j where j.id = any(array(select id from picked))
   order by j.id for no key update skip locked
 ), gone as (
@@ -9,7 +10,7 @@
   where j.id = h.id and h.state = 'pending'
   returning j.*
 ), asked as (
-  -- The CHECKs see the row as it was when the statement began before they see the locked one.
+  -- CHECKs run on the snapshot's version of the row before they run on the locked version.
   update {schema}.job j
   set cancel_requested_at = case j.state when 'running' then coalesce(j.cancel_requested_at, now()) end
   from held h
@@ -32,4 +33,4 @@ select max(l.id) as last_id, count(*) as looked_at,
   (select count(*) from gone) + (select count(*) from asked) as changed,
   array(select distinct lane_id from gone where lane_id is not null) as lanes,
   array(select p.id from picked p where p.id not in (select h.id from held h)) as held_by_others
-from looked l
+from scanned l

@@ -1,9 +1,9 @@
 , held as materialized (
-  -- One that is locked is left, as in bulk_cancel.
+  -- Locked jobs are skipped, as in bulk_cancel.
   select j.id from {schema}.job j where j.id = any(array(select id from picked))
   order by j.id for no key update skip locked
 ), changed as (
-  -- Second half: those that wait are due at another time.
+  -- Second half: reschedules pending jobs.
   update {schema}.job j set due_at = $10
   where j.id = any(array(select id from held)) and j.state = 'pending'
   returning j.id, j.subscription_id, j.lane_id
@@ -14,4 +14,4 @@
 )
 select max(l.id) as last_id, count(*) as looked_at, (select count(*) from changed) as changed,
   array(select p.id from picked p where p.id not in (select h.id from held h)) as held_by_others
-from looked l
+from scanned l

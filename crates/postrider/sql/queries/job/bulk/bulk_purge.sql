@@ -1,10 +1,10 @@
 , keyed as materialized (
-  -- Second half: they are forgotten before their retention is over. As when their day is dropped, a unique
-  -- key goes by how its job ended.
+  -- Second half: deletes the jobs ahead of their retention. A unique key is handled according to
+  -- its job's final state, as when a partition is dropped.
   select u.hash, u.job_id from {schema}.unique_key u
   where u.job_id = any(array(select id from picked)) and u.kept_until is not null
 ), locked as materialized (
-  -- One that is locked is left, with its job: a business transaction may hold it and ask for another of these.
+  -- A locked key is skipped with its job: waiting could deadlock with a business transaction.
   select u.job_id from {schema}.unique_key u where u.hash = any(array(select hash from keyed))
   order by u.hash for no key update skip locked
 ), changed as (
@@ -18,4 +18,4 @@
 )
 select max(l.id) as last_id, count(*) as looked_at, (select count(*) from changed) as changed,
   array(select job_id from keyed except select job_id from locked) as held_by_others
-from looked l
+from scanned l

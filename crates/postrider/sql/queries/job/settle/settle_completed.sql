@@ -1,4 +1,4 @@
--- Last part: writes the history. Returns the ids that were settled; one that is missing was stale.
+-- Last part: writes the history. Returns the ids settled; a missing id was stale.
 insert into {schema}.job_history
   (id, event_seq, event_occurred_at, finished_at, started_at, created_at, session_id,
    subscription_id, attempt, extra_attempts, state, origin, priority, tenant, last_error, output,

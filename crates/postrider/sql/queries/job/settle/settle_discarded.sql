@@ -1,14 +1,14 @@
--- Ends running jobs for good without success. Keeps the attempt in the log.
--- $1 job ids, $2 their tokens, $3 states ('discarded', 'cancelled'), $4 errors or nulls,
--- $5 session, $6 clock shift in microseconds, $7 reports or nulls.
--- Index: job_pkey. Returns the ids that were ended; one that is missing was stale.
+-- Discards or cancels running jobs, and logs their attempts.
+-- $1 job ids, $2 tokens, $3 states ('discarded', 'cancelled'), $4 errors or nulls, $5 session, $6
+-- clock shift in microseconds, $7 reports or nulls.
+-- Index: job_pkey. Returns the ids settled; a missing id was stale.
 with result as materialized (
   select * from unnest($1::bigint[], $2::bigint[], $3::text[], $4::text[], $7::jsonb[])
     r(id, token, state, error, report)
 ), gone as (
   delete from {schema}.job j
   where j.id = any($1) and (j.id, j.lease_token) in (select id, token from result)
-    -- As for settle_pending.
+    -- See settle_pending for the reason.
     and j.lease_token = any(array(
       select l.token from {schema}.lease l where l.token = any($2) and l.session_id = $5))
   returning j.*

@@ -1,8 +1,8 @@
--- Settles jobs whose handlers are done, first part: takes them out of `job`, and deletes the leases that
--- hold no job any more, so that the usual batch is one statement and one wait for the disk.
--- $1 job ids, $2 their tokens, $3 session, $4 clock shift in microseconds, $5 tokens of leases whose
--- last jobs these may be. A lease that still holds a job stays.
--- Indexes: job_pkey, lease_pkey. A token that is no longer the job's takes nothing.
+-- Settles completed jobs, first part: deletes them from `job`, along with leases that are now
+-- empty, so that a typical batch needs one statement and one synchronous commit.
+-- $1 job ids, $2 tokens, $3 session, $4 clock shift in microseconds, $5 tokens of leases that may
+-- now be empty.
+-- Indexes: job_pkey, lease_pkey. A stale token has no effect.
 with pair as materialized (
   select unnest($1) as id, unnest($2) as token
 ), gone as (

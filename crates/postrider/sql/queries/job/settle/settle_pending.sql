@@ -1,11 +1,10 @@
--- Puts running jobs back: after an error, a snooze, a stop. Keeps the attempt in the log. A job
--- that was asked to stop meanwhile is cancelled instead.
--- $1 job ids, $2 their tokens, $3 delays in microseconds, $4 outcomes ('retry', 'snoozed',
--- 'unreached', 'released', 'unstarted'), $5 errors or nulls, $6 session, $7 clock shift in
--- microseconds, $8 reports or nulls.
--- Only 'retry' uses an attempt, and what is 'unstarted' was none, so it is not in the log. What
--- reached nobody is in the log as 'snoozed', with its error. Index: job_pkey.
--- Returns the ids that were put back or cancelled; one that is missing was stale.
+-- Makes running jobs pending again after an error, snooze or stop, and logs their attempts. A job
+-- that was asked to stop is cancelled instead. Only 'retry' uses an attempt, 'unstarted' is not
+-- logged, and 'unreached' is logged as 'snoozed' with its error.
+-- $1 job ids, $2 tokens, $3 delays in microseconds, $4 outcomes ('retry', 'snoozed', 'unreached',
+-- 'released', 'unstarted'), $5 errors or nulls, $6 session, $7 clock shift in microseconds, $8
+-- reports or nulls.
+-- Index: job_pkey. Returns the ids settled; a missing id was stale.
 with result as materialized (
   select * from unnest($1::bigint[], $2::bigint[], $3::bigint[], $4::text[], $5::text[],
     $8::jsonb[]) r(id, token, delay, outcome, error, report)
@@ -16,7 +15,7 @@ with result as materialized (
   -- After a failover that lost records a token may be given out twice, but not to the same session.
   where j.id = any($1) and r.token = any(array(
     select l.token from {schema}.lease l where l.token = any($2) and l.session_id = $6))
-  -- In the order in which jobs are cancelled in bulk, so that the two never wait for each other.
+  -- Lock in the same order as bulk_cancel, to avoid deadlocks.
   order by j.id for no key update of j
 ), back as (
   update {schema}.job j
@@ -25,7 +24,7 @@ with result as materialized (
     attempt = case when h.outcome = 'retry' then j.attempt else j.attempt - 1 end,
     unreached_since = case
       when h.outcome = 'unreached' then coalesce(j.unreached_since, j.started_at)
-      -- A snooze without a report may be one of the engine's own, which says nothing of a receiver.
+      -- A snooze without a report may come from the engine, and says nothing about the receiver.
       when h.outcome <> 'retry' and h.report is null then j.unreached_since end,
     last_error = coalesce(h.error, j.last_error)
   from held h

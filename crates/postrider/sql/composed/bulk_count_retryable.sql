@@ -1,0 +1,30 @@
+-- Generated for readers by the test `generated_sql`. Edit, in `queries`:
+--   job/bulk/bulk_finished.sql
+--   job/bulk/bulk_retryable.sql
+--   job/bulk/bulk_count_retryable.sql
+
+-- Jobs to act on in bulk, first half: a batch of finished ones; parameters as in bulk_unfinished.
+-- Index: the primary key of job_history, a range in each partition.
+with scanned as materialized (
+  select h.id, h.subscription_id, h.tenant, h.last_error, h.created_at, h.state::text as shown
+  from "postrider".job_history h where h.id > $1 and h.id <= $2
+  order by h.id limit $3
+), picked as materialized (
+  select l.id, l.shown from scanned l
+  where ($5 is null or l.subscription_id in (select s.id from "postrider".subscription s where s.name = $5))
+    and ($6 is null or l.tenant = $6)
+    and ($7 is null or position(lower($7) in lower(l.last_error)) > 0)
+    and ($8 is null or l.created_at < $8) and ($9 is null or l.shown = any($9))
+    and ($4::bigint is null or true) and ($10::timestamptz is null or true)
+)
+, able as materialized (
+  -- The selected jobs that job_retry would accept: discarded or cancelled, with their event and
+  -- subscription still present.
+  select h.id from "postrider".job_history h
+  join "postrider".subscription s on s.id = h.subscription_id and s.deleted_at is null
+  where h.id = any(array(select id from picked)) and h.state in ('discarded', 'cancelled')
+    and (h.event_seq is null or exists (
+      select from "postrider".event e where e.seq = h.event_seq and e.occurred_at = h.event_occurred_at))
+)
+-- Last part: only counts the jobs. `last_id` is null after the last batch.
+select max(l.id) as last_id, count(*) as looked_at, (select count(*) from able) as changed from scanned l

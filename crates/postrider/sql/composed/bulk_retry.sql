@@ -1,0 +1,59 @@
+-- Generated for readers by the test `generated_sql`. Edit, in `queries`:
+--   job/bulk/bulk_finished.sql
+--   job/bulk/bulk_retryable.sql
+--   job/bulk/bulk_retry.sql
+
+-- Jobs to act on in bulk, first half: a batch of finished ones; parameters as in bulk_unfinished.
+-- Index: the primary key of job_history, a range in each partition.
+with scanned as materialized (
+  select h.id, h.subscription_id, h.tenant, h.last_error, h.created_at, h.state::text as shown
+  from "postrider".job_history h where h.id > $1 and h.id <= $2
+  order by h.id limit $3
+), picked as materialized (
+  select l.id, l.shown from scanned l
+  where ($5 is null or l.subscription_id in (select s.id from "postrider".subscription s where s.name = $5))
+    and ($6 is null or l.tenant = $6)
+    and ($7 is null or position(lower($7) in lower(l.last_error)) > 0)
+    and ($8 is null or l.created_at < $8) and ($9 is null or l.shown = any($9))
+    and ($4::bigint is null or true) and ($10::timestamptz is null or true)
+)
+, able as materialized (
+  -- The selected jobs that job_retry would accept: discarded or cancelled, with their event and
+  -- subscription still present.
+  select h.id from "postrider".job_history h
+  join "postrider".subscription s on s.id = h.subscription_id and s.deleted_at is null
+  where h.id = any(array(select id from picked)) and h.state in ('discarded', 'cancelled')
+    and (h.event_seq is null or exists (
+      select from "postrider".event e where e.seq = h.event_seq and e.occurred_at = h.event_occurred_at))
+)
+, gone as (
+  -- Last part, after bulk_retryable: retries the jobs like job_retry. The caller holds the routing
+  -- lock in share mode.
+  delete from "postrider".job_history h using "postrider".subscription s
+  where h.id = any(array(select id from able)) and h.state in ('discarded', 'cancelled')
+    and s.id = h.subscription_id
+  returning h.*, s.lane_on_failure,
+    least(h.attempt::bigint + greatest(h.extra_attempts - coalesce(h.attempts_before, 0),
+      1 - s.max_attempts), 2147483647)::integer as extra_anew,
+    case when s.lane_by is not null then
+    "postrider".lane_of(s.id, s.lane_by, h.tenant, coalesce(h.key, (
+      select e.key::text from "postrider".event e
+      where e.seq = h.event_seq and e.occurred_at = h.event_occurred_at))) end as lane_id
+), called as (
+  insert into "postrider".lane_call (subscription_id, lane_id, due_at)
+  select distinct g.subscription_id, g.lane_id, now() + $4 * interval '1 microsecond' from gone g
+  where g.lane_id is not null
+), changed as (
+  insert into "postrider".job (id, event_seq, event_occurred_at, due_at, created_at, subscription_id,
+    attempt, extra_attempts, attempts_before, origin, priority, tenant, last_error, arguments, key,
+    tick_at, lane_id, place)
+  select g.id, g.event_seq, g.event_occurred_at, now() + $4 * interval '1 microsecond', g.created_at,
+    g.subscription_id, g.attempt, g.extra_anew, g.attempt,
+    g.origin, g.priority, g.tenant, g.last_error, g.arguments, g.key, g.tick_at, g.lane_id,
+    case when g.lane_on_failure is not null then coalesce(g.event_seq, g.id) end
+  from gone g
+  returning lane_id
+)
+select max(l.id) as last_id, count(*) as looked_at, (select count(*) from changed) as changed,
+  array(select distinct lane_id from changed where lane_id is not null) as lanes
+from scanned l

@@ -1,0 +1,42 @@
+-- Generated for readers by the test `generated_sql`. Edit, in `queries`:
+--   job/bulk/bulk_unfinished.sql
+--   job/bulk/bulk_run_now.sql
+
+-- Bulk action, first half: scans a batch of unfinished jobs by id and selects the matching jobs.
+-- $1 above this id, $2 up to this id, $3 maximum rows to scan, $4 clock shift in microseconds;
+-- filters, each null for any: $5 subscription, $6 tenant, $7 part of the error text, $8 created
+-- before, $9 displayed states; $10 the new due time of a move.
+-- Index: job_pkey, a range.
+with scanned as materialized (
+  select j.id, j.subscription_id, j.tenant, j.last_error, j.created_at,
+    case when j.state <> 'pending' or j.due_at <= now() + $4 * interval '1 microsecond'
+        then j.state::text
+      when j.attempt = 0 and j.last_error is null then 'scheduled' else 'retryable' end as shown
+  from "postrider".job j where j.id > $1 and j.id <= $2
+  order by j.id limit $3
+), picked as materialized (
+  select l.id, l.shown from scanned l
+  where ($5 is null or l.subscription_id in (select s.id from "postrider".subscription s where s.name = $5))
+    and ($6 is null or l.tenant = $6)
+    and ($7 is null or position(lower($7) in lower(l.last_error)) > 0)
+    and ($8 is null or l.created_at < $8) and ($9 is null or l.shown = any($9))
+    and ($10::timestamptz is null or true)
+)
+, held as materialized (
+  -- Locked jobs are skipped, as in bulk_cancel.
+  select j.id from "postrider".job j where j.id = any(array(select id from picked))
+  order by j.id for no key update skip locked
+), changed as (
+  -- Second half: makes pending jobs due now.
+  update "postrider".job j set due_at = now() + $4 * interval '1 microsecond'
+  where j.id = any(array(select id from held)) and j.state = 'pending'
+    and j.due_at > now() + $4 * interval '1 microsecond'
+  returning j.id, j.subscription_id, j.lane_id
+), called as (
+  insert into "postrider".lane_call (subscription_id, lane_id, due_at)
+  select distinct c.subscription_id, c.lane_id, now() + $4 * interval '1 microsecond' from changed c
+  where c.lane_id is not null
+)
+select max(l.id) as last_id, count(*) as looked_at, (select count(*) from changed) as changed,
+  array(select p.id from picked p where p.id not in (select h.id from held h)) as held_by_others
+from scanned l

@@ -1,0 +1,29 @@
+-- Finds expired events and fan-out records in the default partitions that are no longer pinned: not
+-- owed or failing, and without an unfinished or retryable job.
+-- $1 maximum rows of each, $2 clock shift in microseconds. One row, with nulls if none is found.
+-- The default partitions are small, but unless they are empty this reads all of job and
+-- job_discarded.
+with over as materialized (
+  select e.seq, e.occurred_at
+  from {schema}.event_default e, {schema}.setting s
+  where e.occurred_at < now() + $2 * interval '1 microsecond' - s.event_retention
+    and not exists (select from {schema}.owed o where o.seq = e.seq)
+    and not exists (select from {schema}.fanout_failure f where f.seq = e.seq)
+    and not exists (
+      select from {schema}.job j where j.event_seq = e.seq and j.event_occurred_at = e.occurred_at)
+    and not exists (
+      select from {schema}.job_discarded h
+      join {schema}.subscription s on s.id = h.subscription_id and s.deleted_at is null
+      where h.event_seq = e.seq and h.event_occurred_at = e.occurred_at)
+  limit $1
+), alone as materialized (
+  -- Fan-out records whose event was dropped with its partition.
+  select f.seq, f.occurred_at
+  from {schema}.fanout_default f, {schema}.setting s
+  where f.occurred_at < now() + $2 * interval '1 microsecond' - s.event_retention
+    and not exists (
+      select from {schema}.event e where e.seq = f.seq and e.occurred_at = f.occurred_at)
+  limit $1
+)
+select array_agg(o.seq) as seqs, array_agg(o.occurred_at) as times
+from (select * from over union select * from alone) o

@@ -1,0 +1,2 @@
+-- The relay is awake, so writers can stop notifying.
+select pg_advisory_unlock({bell_key})

@@ -1,0 +1,56 @@
+//! Recovery from claims that committed but whose response was lost.
+//!
+//! Jobs that the session holds under a token unknown to the worker return to pending; known jobs
+//! are never touched. A failed recovery is retried before the next claim, and any remaining jobs
+//! are rescued when the session ends.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use super::Worker;
+
+/// The delay before a second check: a claim on a broken connection may commit after the first.
+const ONCE_MORE: Duration = Duration::from_secs(60);
+
+impl Worker {
+    /// At shutdown, starts the jobs already handed over and returns any lost claims.
+    pub(super) async fn take_last_handed(&mut self, lost: bool) {
+        self.handed.close();
+        if lost {
+            // The jobs are rescued with the session.
+            return;
+        }
+        while let Some(jobs) = self.handed.recv().await {
+            self.start_handed(jobs);
+        }
+        if let Err(error) = self.return_lost_claims().await {
+            tracing::debug!(%error, "jobs of a lost claim stay until the session ends");
+        }
+    }
+
+    /// Returns the jobs of possibly lost claims to pending.
+    pub(super) async fn return_lost_claims(&mut self) -> Result<(), crate::Error> {
+        self.leases.retain(|(_, jobs)| jobs.load(Ordering::Acquire) > 0);
+        self.answer_lost |= self.wakes.handover.answer_was_lost();
+        let is_due_again = self.lost_again_at.is_some_and(|at| at <= Instant::now());
+        if !self.answer_lost && !is_due_again {
+            return Ok(());
+        }
+        // Block handovers and drain their channel, so that every valid token is known. If a fan-out
+        // is in progress, try later: a hung fan-out must not block claims.
+        let Some(_order) = self.wakes.handover.try_hold() else { return Ok(()) };
+        while let Ok(jobs) = self.handed.try_recv() {
+            self.start_handed(jobs);
+        }
+        let known: Vec<i64> = self.leases.iter().map(|(token, _)| *token).collect();
+        let jobs = self.store.return_claims(self.session, &known).await?;
+        self.lost_again_at = self.answer_lost.then(|| Instant::now() + ONCE_MORE);
+        self.answer_lost = false;
+        if jobs > 0 {
+            tracing::warn!(jobs, "the answer of a claim was lost; its jobs are pending again");
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,87 @@
+//! The default partition of events, when nobody made partitions for days: it is emptied in pieces,
+//! and no event is lost or told twice on the way.
+
+use postrider_testkit::wait_until;
+
+use crate::fixture::{Fixture, PATIENCE};
+use crate::maintenance::keeper;
+
+/// More than one piece.
+const EVENTS: i64 = 25_000;
+
+/// A database in which many events fell into the default partition, some of days before.
+async fn caught() -> Fixture {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a.b"]).await;
+    fixture
+        .sql(&format!(
+            "do $$ declare part text; begin
+               for part in select name from postrider.partitions_of('event') loop
+                 execute 'drop table postrider.' || part;
+               end loop;
+             end $$;
+             insert into postrider.event (seq, occurred_at, id, tenant, type, subject, key, data)
+               select nextval('postrider.event_seq'), now() - interval '3 days' * (n % 2),
+                 gen_random_uuid(), '', 'a.b', n, 'k', '{{}}' from generate_series(1, {EVENTS}) n"
+        ))
+        .await;
+    fixture
+}
+
+const IN_NET: &str = "select count(*) from postrider.event_default";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn many_events_leave_the_default_partition_for_their_days_while_others_are_recorded() {
+    let fixture = caught().await;
+    // Numbered before the default partition is emptied, and committed when much of it was copied.
+    let late = fixture.db.client().await;
+    late.batch_execute("begin; select postrider.record('a.b', 'late')").await.unwrap();
+    let engine = keeper(&fixture).await;
+    let service = fixture.db.client().await;
+    service.batch_execute("set statement_timeout = '5s'").await.unwrap();
+    let mut recorded = 1;
+    for _ in 0..20 {
+        service.batch_execute("select postrider.record('a.b', 'quick')").await.unwrap();
+        recorded += 1;
+    }
+    late.batch_execute("commit").await.unwrap();
+    wait_until("the default partition is empty", PATIENCE, async || {
+        service.batch_execute("select postrider.record('a.b', 'quick')").await.unwrap();
+        recorded += 1;
+        engine.maintain().await.unwrap();
+        let left = fixture.count(IN_NET).await;
+        (left == 0).then_some(()).ok_or(format!("{left} are left"))
+    })
+    .await;
+    engine.shutdown().await;
+    let all = "select count(distinct seq) from postrider.event";
+    assert_eq!(fixture.count(all).await, EVENTS + recorded);
+    assert_eq!(fixture.count("select count(*) from postrider.event").await, EVENTS + recorded);
+    let days = "select count(*) from postrider.partitions_of('event') p
+        where exists (select from postrider.partitions_of('fanout') f where f.day = p.day)";
+    assert_eq!(fixture.count(days).await, 9, "three days ago, today and the week to come");
+    let left = "select count(*) from pg_constraint where conname = 'holds_one_day'";
+    assert_eq!(fixture.count(left).await, 0, "each insert would pay for it");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn copies_that_somebody_dropped_are_made_anew() {
+    let fixture = caught().await;
+    fixture
+        .sql(
+            "select postrider.make_partitions(now(), 0);
+             do $$ begin
+               execute 'drop table postrider.' || (select min(name) from postrider.days_apart());
+             end $$",
+        )
+        .await;
+    let engine = keeper(&fixture).await;
+    wait_until("the default partition is empty", PATIENCE, async || {
+        engine.maintain().await.unwrap();
+        let left = fixture.count(IN_NET).await;
+        (left == 0).then_some(()).ok_or(format!("{left} are left"))
+    })
+    .await;
+    engine.shutdown().await;
+    assert_eq!(fixture.count("select count(*) from postrider.event").await, EVENTS);
+}
