@@ -74,6 +74,13 @@ pub(crate) fn judge(
     }
 }
 
+/// Whether the answer has a `Retry-After` that [`judge`] follows.
+pub(crate) fn has_retry_after(called: &Result<Answer, Failure>, now: SystemTime) -> bool {
+    called.as_ref().is_ok_and(|answer| {
+        matches!(answer.status, 429 | 503) && retry_after(&answer.headers, now).is_some()
+    })
+}
+
 /// How long the receiver asks to wait, at most [`RETRY_AFTER_MAX`]. A date is held against the
 /// receiver's own clock where it tells that. Nothing for what is no number of seconds and no date,
 /// is over already, or is said twice in different ways.

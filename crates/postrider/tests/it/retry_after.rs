@@ -77,16 +77,17 @@ async fn an_answer_that_asks_for_nothing_shortens_no_wait_that_another_asked_for
     assert!(left > 60, "the endpoint is left alone for {left} s more");
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn b25_retry_after_holds_the_whole_endpoint_even_if_an_earlier_request_succeeds() {
+/// Lets a request succeed after a later one has put the endpoint on hold with this answer. Returns
+/// whether the hold stays, and the number of requests.
+async fn success_during_a_hold(status: u16, headers: &'static str) -> (bool, usize) {
     let stage = Stage::new().await;
     let gate = Gate::closed();
     let passes = gate.clone();
     let receiver = Receiver::with(move |nth, _| {
         let gate = passes.clone();
         async move {
-            if nth > 0 {
-                return with_headers(429, "retry-after: 3600\r\n");
+            if nth == 1 {
+                return with_headers(status, headers);
             }
             gate.pass().await;
             with_headers(200, "")
@@ -94,16 +95,26 @@ async fn b25_retry_after_holds_the_whole_endpoint_even_if_an_earlier_request_suc
     })
     .await;
     stage.endpoint_with(&receiver, |settings| settings.running_max = 2).await;
-    let failed_once = "update postrider.endpoint
-        set failing_since = now(), last_failure_at = now(), last_error = 'x', failures = 1";
-    stage.fixture.sql(failed_once).await;
+    let failing = "update postrider.endpoint
+        set failing_since = now(), last_failure_at = now(), last_error = 'x', failures = 4";
+    stage.fixture.sql(failing).await;
     let engine = stage.engine().await;
     stage.fixture.record_many("a.b", "x", 3).await;
-    let held = "select count(*) from postrider.lane where held_until > now() + interval '50 min'";
+    let held = "select count(*) from postrider.lane where held_until > now() + interval '4 min'";
     stage.fixture.wait_count(held, 1).await;
     gate.open();
-    let delivered = "select count(*) from postrider.job_history where key is not null";
+    let delivered = "select least(count(*), 1) from postrider.job_history where key is not null";
     stage.fixture.wait_count(delivered, 1).await;
     engine.shutdown().await;
-    assert_eq!((stage.fixture.count(held).await, receiver.seen().len()), (1, 2));
+    (stage.fixture.count(held).await == 1, receiver.seen().len())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn retry_after_holds_the_whole_endpoint_even_if_an_earlier_request_succeeds() {
+    assert_eq!(success_during_a_hold(429, "retry-after: 3600\r\n").await, (true, 2));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_success_ends_a_hold_that_the_receiver_did_not_ask_for() {
+    assert!(!success_during_a_hold(500, "").await.0);
 }

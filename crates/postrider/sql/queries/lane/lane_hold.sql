@@ -9,7 +9,9 @@ select {schema}.lane_of(s.id, s.lane_by, $2, $3), s.id, $2, $3, $4::{schema}.lan
 from {schema}.subscription s
 where s.id = $1 and s.lane_by is not null and s.deleted_at is null
 on conflict (id) do update
-set tenant = $2, key = $3, held = excluded.held, held_reason = $5,
+set tenant = $2, key = $3, held = excluded.held,
+  held_reason = case when l.held = excluded.held and l.held_until > excluded.held_until
+    then l.held_reason else $5 end,
   held_until = greatest(excluded.held_until, case when l.held = excluded.held then l.held_until end),
   held_at = case when l.held = excluded.held then l.held_at else now() end, version = l.version + 1
 where l.held is null or l.held = excluded.held or l.held = 'failing'

@@ -19,7 +19,7 @@ use crate::Error;
 use crate::engine::{Delivery, Handler};
 use crate::store::Store;
 use crate::webhook::health::{FAILURES_TO_HOLD, HOLD, SLOW_DOWN};
-use crate::webhook::verdict::{RETRY_AFTER_MAX, Verdict, judge};
+use crate::webhook::verdict::{RETRY_AFTER_MAX, Verdict, has_retry_after, judge};
 use crate::webhook::{Content, Loaded, Webhooks};
 
 /// The delay for a delivery that found no free slot or could not reach the database.
@@ -75,7 +75,7 @@ impl Deliverer {
     async fn put_off(&self, delivery: &Delivery, id: i64, error: &Error) -> Outcome {
         tracing::warn!(endpoint = id, %error, "an endpoint cannot be called");
         let (kind, error) = (delivery.context.subscription_id, format!("not sent: {error}"));
-        match self.failed(kind, id, &error, SLOW_DOWN).await {
+        match self.failed(kind, id, &error, SLOW_DOWN, false).await {
             Ok(true) => Outcome::Discard(error),
             Ok(false) => Outcome::Snooze(AGAIN),
             Err(error) => {
@@ -94,7 +94,9 @@ impl Deliverer {
         let scheduled = delivery.context.policy.backoff.delay(delivery.context.budget.step, 1.0);
         let permanent = &endpoint.permanent_statuses;
         let verdict = judge(&sent.called, permanent, scheduled, SystemTime::now());
-        let is_over = self.note(delivery, endpoint, &verdict).await.unwrap_or_else(|error| {
+        let is_requested = has_retry_after(&sent.called, SystemTime::now());
+        let noted = self.note(delivery, endpoint, &verdict, is_requested).await;
+        let is_over = noted.unwrap_or_else(|error| {
             let endpoint = endpoint.id;
             tracing::warn!(endpoint, %error, "could not update an endpoint's health");
             false
@@ -149,6 +151,7 @@ impl Deliverer {
         delivery: &Delivery,
         endpoint: &Loaded,
         verdict: &Verdict,
+        is_requested: bool,
     ) -> Result<bool, Error> {
         let (kind, id) = (delivery.context.subscription_id, endpoint.id);
         let (error, pause) = match verdict {
@@ -165,10 +168,11 @@ impl Deliverer {
             Verdict::Slower(error) => (error, SLOW_DOWN),
             Verdict::Again(error) | Verdict::Never { error, .. } => (error, Duration::ZERO),
         };
-        self.failed(kind, id, error, pause).await
+        self.failed(kind, id, error, pause, is_requested).await
     }
 
     /// Records a failure and holds the endpoint for `pause`, or longer after repeated failures.
+    /// `is_requested` says that the receiver asked for the pause with `Retry-After`.
     /// Returns whether the endpoint is now disabled or deleted.
     async fn failed(
         &self,
@@ -176,14 +180,18 @@ impl Deliverer {
         id: i64,
         error: &str,
         pause: Duration,
+        is_requested: bool,
     ) -> Result<bool, Error> {
         let Some(failures) = self.store.endpoint_failed(id, error).await? else {
             // The endpoint was disabled or deleted meanwhile.
             return Ok(true);
         };
-        let pause = if failures.count < FAILURES_TO_HOLD { pause } else { pause.max(HOLD) };
-        if !pause.is_zero() {
-            self.store.hold_endpoint(kind, id, error, failures.now + pause).await?;
+        let hold = if failures.count < FAILURES_TO_HOLD { pause } else { pause.max(HOLD) };
+        if !hold.is_zero() {
+            // `endpoint_recovered.sql` recognizes a requested hold by this ending.
+            let ending = if is_requested && hold == pause { " with Retry-After" } else { "" };
+            let reason = format!("{error}{ending}");
+            self.store.hold_endpoint(kind, id, &reason, failures.now + hold).await?;
         }
         self.store.judge_endpoint(&failures).await
     }
