@@ -247,7 +247,7 @@ impl<R: Demand> FromRequestParts<Web> for As<R> {
                 web.admin().on_behalf_of(if has_token { actor(name) } else { name }, caller.via)
             }
         };
-        let form_proof = web.form_proof(parts);
+        let form_proof = web.csrf_token(parts);
         let Caller { name, role, pass, .. } = caller;
         let web = web.clone();
         Ok(Self { admin, web, name, role, pass, form_proof, demand: PhantomData })

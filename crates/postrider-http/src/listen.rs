@@ -28,7 +28,7 @@ use tower::ServiceExt as _;
 
 use super::caller::Peer;
 use super::unread::Unread;
-use super::{Pages, Settings, Web};
+use super::{BasePath, Pages, Settings, Web};
 
 /// What this is called in the log, where filters name it so.
 const LOG: &str = "postrider::http::listen";
@@ -114,9 +114,26 @@ impl Server {
         settings: Settings,
         pages: Pages,
     ) -> Result<Self, postrider::Error> {
+        let root = BasePath::default();
+        Self::start_under(root, listener, admin, webhooks, observer, settings, pages).await
+    }
+
+    /// Starts a server that a proxy publishes under `base_path`.
+    ///
+    /// # Errors
+    /// When the key of the tokens cannot be read.
+    pub async fn start_under(
+        base_path: BasePath,
+        listener: TcpListener,
+        admin: Admin,
+        webhooks: Webhooks,
+        observer: Observer,
+        settings: Settings,
+        pages: Pages,
+    ) -> Result<Self, postrider::Error> {
         let (stop, stopping) = watch::channel(false);
         let (close, closing) = watch::channel(false);
-        let web = Web::new(admin, webhooks, observer, stopping, settings).await?;
+        let web = Web::new(admin, webhooks, observer, stopping, settings, base_path).await?;
         let router = super::router(&web, pages);
         let unknown = SocketAddr::from(([0, 0, 0, 0], 0));
         let address = listener.local_addr().unwrap_or(unknown);

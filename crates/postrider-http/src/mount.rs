@@ -16,13 +16,26 @@ use axum::response::{IntoResponse as _, Response};
 use tower::ServiceExt as _;
 
 use super::caller::Peer;
-use super::{BasePath, Problem, Settings, Web};
+use super::{BasePath, Problem, Web};
 
 const PORTAL: &str = "/portal/";
 const ASSETS: &str = "/assets/";
 
 /// The HTML attributes that hold a URL.
 const URL_ATTRIBUTES: [&str; 4] = ["href", "src", "action", "formaction"];
+
+/// The configured base paths.
+struct Paths {
+    /// Of the panel and the API.
+    base: BasePath,
+    portal: BasePath,
+}
+
+impl Paths {
+    fn of(web: &Web) -> Self {
+        Self { base: web.base_path(), portal: web.settings().portal.address.base_path() }
+    }
+}
 
 /// Makes `routes` available both at the root and under the configured base paths.
 pub(super) fn router(routes: Router<Web>, web: &Web) -> Router {
@@ -38,7 +51,7 @@ fn not_found() -> Problem {
 
 /// Routes a request again, without its base path.
 async fn route_stripped(routes: Router, web: Web, mut request: Request) -> Response {
-    let Some((base, uri)) = split(&web.settings(), request.uri()) else {
+    let Some((base, uri)) = split(&Paths::of(&web), request.uri()) else {
         return not_found().into_response();
     };
     *request.uri_mut() = uri;
@@ -51,21 +64,21 @@ async fn route_stripped(routes: Router, web: Web, mut request: Request) -> Respo
 }
 
 /// Splits a URI into a configured base path and the rest. The portal's path opens only the portal.
-fn split(settings: &Settings, uri: &Uri) -> Option<(BasePath, Uri)> {
+fn split(paths: &Paths, uri: &Uri) -> Option<(BasePath, Uri)> {
     let target = uri.path_and_query()?.as_str();
-    let portal = settings.portal.address.base_path();
+    let portal = paths.portal.clone();
     let (base, rest) = match portal.strip(target) {
         Some(rest) if rest.starts_with(PORTAL) || rest.starts_with(ASSETS) => (portal, rest),
-        _ => (settings.base_path.clone(), settings.base_path.strip(target)?),
+        _ => (paths.base.clone(), paths.base.strip(target)?),
     };
     Some((base, rest.parse().ok()?))
 }
 
 /// The base path of a request that arrived without it.
-fn implied_base_path(settings: &Settings, path: &str, headers: &HeaderMap) -> BasePath {
+fn implied_base_path(paths: &Paths, path: &str, headers: &HeaderMap) -> BasePath {
     let configured = match path.starts_with(PORTAL) {
-        true => settings.portal.address.base_path(),
-        false => settings.base_path.clone(),
+        true => paths.portal.clone(),
+        false => paths.base.clone(),
     };
     if configured.is_root() { forwarded_prefix(headers).unwrap_or_default() } else { configured }
 }
@@ -83,7 +96,7 @@ fn forwarded_prefix(headers: &HeaderMap) -> Option<BasePath> {
 async fn add_base_path(State(web): State<Web>, mut request: Request, next: Next) -> Response {
     let base = match request.extensions().get::<BasePath>() {
         Some(stripped) => stripped.clone(),
-        None => implied_base_path(&web.settings(), request.uri().path(), request.headers()),
+        None => implied_base_path(&Paths::of(&web), request.uri().path(), request.headers()),
     };
     if base.is_root() {
         return next.run(request).await;
@@ -119,10 +132,8 @@ fn prefix_links(page: &str, base: &BasePath) -> String {
 mod tests {
     use super::*;
 
-    fn settings(base_path: &str, portal_path: &str) -> Settings {
-        let mut settings = Settings { base_path: base_path.parse().unwrap(), ..Default::default() };
-        settings.portal.address = format!("https://shop.example{portal_path}").parse().unwrap();
-        settings
+    fn paths(base_path: &str, portal_path: &str) -> Paths {
+        Paths { base: base_path.parse().unwrap(), portal: portal_path.parse().unwrap() }
     }
 
     #[test]
@@ -146,7 +157,7 @@ mod tests {
             ("/hooks/v1/me", None),
             ("/hooks/", None),
         ] {
-            let found = split(&settings("/ops", "/hooks"), &target.parse().unwrap());
+            let found = split(&paths("/ops", "/hooks"), &target.parse().unwrap());
             let found = found.map(|(base, rest)| format!("{base} {rest}"));
             assert_eq!(found.as_deref(), expected, "{target}");
         }
@@ -165,7 +176,7 @@ mod tests {
         ] {
             let mut headers = HeaderMap::new();
             headers.insert("x-forwarded-prefix", header.parse().unwrap());
-            let found = implied_base_path(&settings(base, portal), path, &headers);
+            let found = implied_base_path(&paths(base, portal), path, &headers);
             assert_eq!(found.to_string(), expected, "{base} {portal} {path} {header}");
         }
     }

@@ -10,8 +10,6 @@ use super::{BasePath, Color, Listen, Redaction};
 /// What can change while the server runs.
 #[derive(Debug, Clone, Default)]
 pub struct Settings {
-    /// The path under which a proxy publishes the panel and the API.
-    pub base_path: BasePath,
     /// How the portal of tenants looks.
     pub portal: Portal,
     /// What only admins see of payloads.

@@ -7,11 +7,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
 
 use axum::http::request::Parts;
+use axum::http::{HeaderMap, Request};
 use postrider::admin::Admin;
 use postrider::webhook::Webhooks;
 use postrider::{Error, Observer};
 use tokio::sync::watch;
 
+use super::BasePath;
 use super::caller::form_session;
 use super::keys::{Keys, Purpose};
 use super::room::Room;
@@ -33,6 +35,7 @@ struct Shared {
     is_closed: AtomicBool,
     stopping: watch::Receiver<bool>,
     settings: RwLock<Arc<Settings>>,
+    base_path: RwLock<BasePath>,
 }
 
 impl Web {
@@ -42,6 +45,7 @@ impl Web {
         observer: Observer,
         stopping: watch::Receiver<bool>,
         settings: Settings,
+        base_path: BasePath,
     ) -> Result<Self, Error> {
         let keys = Keys::new(admin.access_key().await?);
         let (throttle, is_closed) = (Throttle::default(), AtomicBool::new(false));
@@ -55,6 +59,7 @@ impl Web {
             is_closed,
             stopping,
             settings: RwLock::new(Arc::new(settings)),
+            base_path: RwLock::new(base_path),
         })))
     }
 
@@ -72,6 +77,16 @@ impl Web {
     /// Answers by other settings from now on.
     pub fn set(&self, settings: Settings) {
         *self.0.settings.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(settings);
+    }
+
+    /// The path under which a proxy publishes the panel and the API.
+    pub(super) fn base_path(&self) -> BasePath {
+        self.0.base_path.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Serves under another base path from now on.
+    pub fn set_base_path(&self, base_path: BasePath) {
+        *self.0.base_path.write().unwrap_or_else(PoisonError::into_inner) = base_path;
     }
 
     /// How this instance sends webhooks.
@@ -103,8 +118,16 @@ impl Web {
     }
 
     /// What a form must carry in its field `csrf` to be taken from whoever sent this request.
-    pub fn form_proof(&self, request: &Parts) -> String {
+    pub fn csrf_token(&self, request: &Parts) -> String {
         self.0.keys.form_proof(form_session(request))
+    }
+
+    /// [`Web::csrf_token`] for a request with these headers under the configured base path.
+    pub fn form_proof(&self, headers: &HeaderMap) -> String {
+        let (mut request, ()) = Request::new(()).into_parts();
+        request.headers = headers.clone();
+        request.extensions.insert(self.base_path());
+        self.csrf_token(&request)
     }
 
     /// Whether the server was told to stop: long answers end then.

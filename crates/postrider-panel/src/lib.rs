@@ -105,7 +105,7 @@ async fn sign_in(
         h1 { "Sign in" }
         p .soft { "With a token that was made by " code { "postrider tokens create" } "." }
         form method="post" action="/sign-in" {
-            input type="hidden" name="csrf" value=(web.form_proof(&request));
+            input type="hidden" name="csrf" value=(web.csrf_token(&request));
             input type="hidden" name="next" value=(next);
             label { "Token"
                 input type="password" name="token" autocomplete="current-password"

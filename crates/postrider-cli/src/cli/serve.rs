@@ -239,6 +239,7 @@ fn read_again(config: &Config, web: Option<&(Web, SocketAddr)>) -> Result<(), Fa
     logs::change(&global)?;
     if let Some((web, address)) = web {
         web.set(args.web.settings(*address));
+        web.set_base_path(args.web.base_path());
     }
     Ok(())
 }
@@ -277,7 +278,9 @@ pub(super) async fn start(
     let admin = Admin::connect(&database, &context.schema).await?;
     let admin = admin.with_sinks(postrider_sinks::all()).with_master_keys(keys);
     let (observer, settings) = (engine.observer(), web.settings(listener.local_addr()?));
-    let http = Server::start(listener, admin, webhooks, observer, settings, context.pages).await?;
+    let (base, pages) = (web.base_path(), context.pages);
+    let http =
+        Server::start_under(base, listener, admin, webhooks, observer, settings, pages).await?;
     Ok(Serving { engine, others, http: Some(http) })
 }
 

@@ -77,10 +77,14 @@ impl AddressArgs {
 }
 
 impl WebArgs {
+    /// The path under which a proxy publishes the server.
+    pub(super) fn base_path(&self) -> BasePath {
+        self.addresses.base_path()
+    }
+
     /// The settings of an HTTP server that is bound to `address`.
     pub(super) fn settings(&self, address: SocketAddr) -> Settings {
         Settings {
-            base_path: self.addresses.base_path(),
             portal: Portal {
                 address: self.addresses.portal(Some(&Listen::At(address.to_string()))),
                 name: self.portal_name.clone(),
