@@ -3,6 +3,8 @@
 //! Every matching pair of an endpoint glob and a declared type is stored. Changes to either side
 //! maintain this under the routing lock.
 
+use std::collections::HashSet;
+
 use postrider_core::Glob;
 
 use super::event_type::StoredType;
@@ -17,10 +19,9 @@ impl Store {
         changed: &[String],
         types: &[StoredType],
     ) -> Result<(), Error> {
-        let changed: Vec<&StoredType> = types
-            .iter()
-            .filter(|declared| changed.iter().any(|name| name == declared.name.as_str()))
-            .collect();
+        let names: HashSet<&str> = changed.iter().map(String::as_str).collect();
+        let changed: Vec<&StoredType> =
+            types.iter().filter(|declared| names.contains(declared.name.as_str())).collect();
         if changed.is_empty() {
             return Ok(());
         }
