@@ -205,23 +205,31 @@ impl Browser {
         self.key(ENTER).await;
     }
 
-    /// What axe-core finds wrong with a page; nothing where that is not installed. In the dark it
-    /// looks at contrast alone, since nothing else changes.
+    /// Opens a page and returns what axe-core finds wrong with it.
     pub(crate) async fn barriers(&self, path: &str) -> Vec<String> {
         self.open(path).await;
-        let Some(axe) = axe() else { return Vec::new() };
-        self.run(&axe).await;
+        self.barriers_in_view(path).await
+    }
+
+    /// What axe-core, if installed, finds wrong with the open page at its present size. In the dark
+    /// it checks contrast alone, since nothing else changes.
+    pub(crate) async fn barriers_in_view(&self, label: &str) -> Vec<String> {
+        if self.run("return !window.axe").await == true {
+            let Some(axe) = axe() else { return Vec::new() };
+            self.run(&axe).await;
+        }
         let mut barriers = Vec::new();
-        let contrast = "{ runOnly: { type: 'rule', values: ['color-contrast'] } }";
-        for (scheme, rules) in [("dark", contrast), ("light", "{}")] {
+        let contrast = "runOnly: ['color-contrast']";
+        for (scheme, rules) in [("dark", contrast), ("light", "")] {
             self.prefer(scheme).await;
-            // A promise is waited for.
+            // A promise is waited for. Describing the elements that pass would only cost time.
             let look = format!(
-                "return axe.run(document, {rules}).then(all => all.violations.map(one =>
+                "return axe.run(document, {{ resultTypes: ['violations'], {rules} }})
+                 .then(all => all.violations.map(one =>
                    one.id + ': ' + one.nodes.map(node => node.target).join(', ')))"
             );
             let found = self.run(&look).await.as_array().cloned().unwrap_or_default();
-            barriers.extend(found.iter().map(|found| format!("{path}, {scheme}: {found}")));
+            barriers.extend(found.iter().map(|found| format!("{label}, {scheme}: {found}")));
         }
         barriers
     }

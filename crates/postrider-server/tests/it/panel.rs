@@ -245,38 +245,40 @@ async fn a_page_follows_what_happens_and_can_be_used_with_the_keyboard_alone() {
     browser.close().await;
 }
 
-/// Looks at every page in a window of this size: who is shut out, and what is wider than it?
-async fn look_at_every_page(width: u32, height: u32) {
+/// Checks accessibility and width on a desktop, a tablet and a phone. A page is loaded once.
+async fn check_pages(paths: impl Iterator<Item = &'static str>) {
     let served = Served::start().await;
     let Some(browser) = Browser::start(&served.url).await else { return };
     served.program.client.batch_execute(FILL).await.unwrap();
-    browser.resize(width, height).await;
-    let wider = format!("return document.documentElement.scrollWidth - {width}");
     let mut found = Vec::new();
-    for path in PAGES {
-        found.extend(browser.barriers(path).await);
-        let wider = browser.run(&wider).await;
-        if wider.as_i64() > Some(0) {
-            found.push(format!("{path} is {wider} pixels wider than {width}"));
+    for path in paths {
+        browser.open(path).await;
+        for (width, height) in [(1440, 900), (820, 1180), (390, 844)] {
+            browser.resize(width, height).await;
+            found.extend(browser.barriers_in_view(&format!("{path} at {width}")).await);
+            assert_eq!(browser.run("return innerWidth").await, width);
+            let needed = browser.run("return document.documentElement.scrollWidth").await;
+            if needed.as_u64() > Some(width.into()) {
+                found.push(format!("{path} needs {needed} pixels of {width}"));
+            }
         }
     }
     assert!(found.is_empty(), "{found:#?}");
     browser.close().await;
 }
 
-#[tokio::test]
-async fn no_page_shuts_anybody_out_or_is_too_wide_on_a_desk() {
-    look_at_every_page(1440, 900).await;
+fn is_about_events_or_jobs(path: &&str) -> bool {
+    path.starts_with("/events") || path.starts_with("/jobs")
 }
 
 #[tokio::test]
-async fn no_page_shuts_anybody_out_or_is_too_wide_on_a_tablet() {
-    look_at_every_page(820, 1180).await;
+async fn pages_of_events_and_jobs_are_accessible_and_fit_every_screen() {
+    check_pages(PAGES.into_iter().filter(is_about_events_or_jobs)).await;
 }
 
 #[tokio::test]
-async fn no_page_shuts_anybody_out_or_is_too_wide_on_a_phone() {
-    look_at_every_page(390, 844).await;
+async fn all_other_pages_are_accessible_and_fit_every_screen() {
+    check_pages(PAGES.into_iter().filter(|path| !is_about_events_or_jobs(path))).await;
 }
 
 #[tokio::test]
