@@ -212,4 +212,11 @@ mod tests {
         assert_eq!(schema.rules()["any"], Value::Null);
         assert_eq!(schema.as_json()["title"], "T");
     }
+
+    #[test]
+    fn an_empty_list_of_values_or_types_is_the_schema_false() {
+        let rules = |b| TypeSchema::new(json!({"properties": {"b": b}})).expect("valid").rules();
+        assert_eq!(rules(json!({"enum": []})), rules(json!(false)));
+        assert_eq!(rules(json!({"type": []})), rules(json!(false)));
+    }
 }

@@ -196,6 +196,10 @@ impl Compiler<'_> {
         place: &Place,
     ) -> Result<(), Invalid> {
         match keyword {
+            // An empty list allows no value, but the value may still be absent.
+            "enum" | "type" if value.as_array().is_some_and(Vec::is_empty) => {
+                self.add(&Value::Bool(false), place)
+            }
             "type" => self.kind(value, place),
             "enum" | "const" => self.values(keyword, value, place),
             "properties" | "required" | "dependentRequired" | "dependentSchemas"
