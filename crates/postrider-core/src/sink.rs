@@ -137,6 +137,17 @@ impl SinkType {
         (self.open)(&self.complete(given)?)
     }
 
+    /// The settings in the spelling that is stored, such as `true` for `yes`. Nothing is checked,
+    /// and no default is added.
+    #[must_use]
+    pub fn canonical(&self, given: &Settings) -> Settings {
+        let pairs = given.iter().map(|(name, value)| {
+            let setting = self.settings.iter().find(|setting| setting.name == name);
+            (name, setting.map_or(value, |setting| setting.canonical(value)))
+        });
+        pairs.collect()
+    }
+
     /// Checks settings against their description and fills in what was not given.
     fn complete(&self, given: &Settings) -> Result<Settings, Invalid> {
         for (name, _) in given.iter() {
@@ -149,17 +160,12 @@ impl SinkType {
         }
         let mut complete = Settings::default();
         for setting in &self.settings {
-            let value = given.text(setting.name);
-            let value = match setting.kind {
-                SettingKind::Text | SettingKind::Secret | SettingKind::Template => value,
-                _ => value.trim(),
-            };
+            let value = setting.canonical(given.text(setting.name));
             if value.starts_with(SEALED) {
                 let problem = "is sealed under a master key that this process does not have";
                 return Err(Invalid::new(setting.name, problem));
             }
             if !value.is_empty() {
-                let value = setting.canonical(value);
                 setting.check(value)?;
                 complete.set(setting.name, value);
             } else if setting.required {
@@ -203,16 +209,19 @@ impl Setting {
         Self { name, kind, default: None, required: false, help }
     }
 
-    /// The one spelling of a switch or a choice that sinks get. Other values stay as they are.
+    /// The one spelling of a value. Free text stays as it is.
     fn canonical<'a>(&self, value: &'a str) -> &'a str {
+        let trimmed = value.trim();
         match self.kind {
-            SettingKind::Flag => crate::input::parse_switch(value)
-                .map_or(value, |is_on| if is_on { "true" } else { "false" }),
-            SettingKind::Choice(words) if !words.contains(&value) => {
-                let same = |word: &&str| word.eq_ignore_ascii_case(value.trim());
-                words.iter().copied().find(same).unwrap_or(value)
+            SettingKind::Text | SettingKind::Secret | SettingKind::Template => value,
+            _ if trimmed.is_empty() => trimmed,
+            SettingKind::Flag => crate::input::parse_switch(trimmed)
+                .map_or(trimmed, |is_on| if is_on { "true" } else { "false" }),
+            SettingKind::Choice(words) if !words.contains(&trimmed) => {
+                let same = |word: &&str| word.eq_ignore_ascii_case(trimmed);
+                words.iter().copied().find(same).unwrap_or(trimmed)
             }
-            _ => value,
+            _ => trimmed,
         }
     }
 
@@ -302,5 +311,20 @@ mod tests {
         assert!(read.is_ok_and(|read| read.flag("loud") && read.text("mode") == "b"));
         assert!(refused(&[url, ("mode", "c")]).contains("none of a, b"));
         assert!(refused(&[url, ("urk", "x")]).contains("no setting `urk`; it has url, size"));
+    }
+
+    #[test]
+    fn canonical_settings_have_one_spelling_and_no_defaults() {
+        for (name, typed, stored) in [
+            ("url", " nats://a\n", "nats://a"),
+            ("size", " 5", "5"),
+            ("loud", "Yes", "true"),
+            ("loud", " ", ""),
+            ("mode", "B ", "b"),
+            ("unknown", " x", " x"),
+        ] {
+            let canonical = nowhere().canonical(&Settings::from([(name, typed)]));
+            assert_eq!(canonical, Settings::from([(name, stored)]));
+        }
     }
 }

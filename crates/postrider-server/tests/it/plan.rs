@@ -195,3 +195,25 @@ async fn what_a_file_changes_is_changed_in_place() {
         run(&program, "first-token", &["apply", odd.path()]).await.code(2).complains(says);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn sink_settings_are_stored_and_compared_in_one_spelling() {
+    let program = Program::migrated().await;
+    let text = "[types.a]\nexposure = 'external'\n\
+        [subscriptions.out]\nglobs = ['a']\nsink = 'mqtt'\n\
+        settings = { url = ' mqtt://broker.invalid', topic = 'a', subscriber_needed = 'yes' }";
+    let file = Written::new(&program, text);
+    program.ok(&["apply", file.path()]).await;
+    program.ok(&["plan", file.path(), "--check"]).await;
+    let create = "subscriptions create other --type a --sink mqtt \
+        --set url=mqtt://broker.invalid --set topic=a --set subscriber_needed=ON";
+    program.ok(&create.split(' ').collect::<Vec<_>>()).await;
+    let canonical = r#"select count(*) from postrider.subscription where settings
+        = '{"url": "mqtt://broker.invalid", "topic": "a", "subscriber_needed": "true"}'"#;
+    assert_eq!(program.count(canonical).await, 2);
+    // Rows that were stored as typed are no difference either.
+    let as_typed = r#"update postrider.subscription
+        set settings = settings || '{"subscriber_needed": "yes"}'"#;
+    program.client.batch_execute(as_typed).await.unwrap();
+    program.ok(&["plan", file.path(), "--check"]).await;
+}

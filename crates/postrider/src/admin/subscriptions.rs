@@ -38,7 +38,7 @@ impl Admin {
         refuse_seals(new)?;
         self.check_settings(new).await?;
         let store = self.acting_on("subscription.create", &new.name);
-        store.create_subscription(new).await?;
+        store.create_subscription(&self.canonical_subscription(new)).await?;
         self.subscription(&new.name).await?.ok_or_else(|| missing(&new.name))
     }
 
@@ -72,6 +72,16 @@ impl Admin {
                 Err(Error::new(ErrorKind::Sink, message))
             }
         }
+    }
+
+    /// The subscription with its sink's settings spelled as they are stored: `true` for `yes`.
+    #[must_use]
+    pub fn canonical_subscription(&self, subscription: &Subscription) -> Subscription {
+        let mut canonical = subscription.clone();
+        if let Some(sink) = self.sinks.iter().find(|known| known.kind == subscription.sink) {
+            canonical.settings = sink.canonical(&subscription.settings);
+        }
+        canonical
     }
 
     /// Refuses a sink that this program does not know, and settings that cannot work.
@@ -108,7 +118,8 @@ impl Admin {
             own::refuse("name", &subscription.name)?;
             self.check_settings(subscription).await?;
         }
-        self.store.declare(&[], wanted, None).await.map(|_| ())
+        let wanted: Vec<_> = wanted.iter().map(|new| self.canonical_subscription(new)).collect();
+        self.store.declare(&[], &wanted, None).await.map(|_| ())
     }
 
     /// The live subscriptions, by name.

@@ -39,7 +39,7 @@ async fn compared(
     let known = instance.admin.subscriptions_at_a_glance().await?;
     let compare = |(name, declared): (&String, &Declared)| {
         let now = known.iter().find(|info| info.declared.name == *name);
-        let now = now.map(|info| info.declared.clone());
+        let now = now.map(|info| instance.admin.canonical_subscription(&info.declared));
         let stands = now.as_ref().map_or(1, |now| now.version);
         let mut declared = completed(section, name, declared)?;
         declared.entry("version").or_insert_with(|| i64::from(stands).into());
@@ -56,7 +56,7 @@ async fn compared(
             let problem = format!("version {} is below {stands}, which stands", wanted.version);
             return Err(refused(section, name, problem));
         }
-        Ok((wanted, now))
+        Ok((instance.admin.canonical_subscription(&wanted), now))
     };
     file.interests(section).iter().map(compare).collect()
 }
