@@ -197,13 +197,20 @@ pub fn main(pages: Pages) -> ExitCode {
     };
     let delivers = matches!(command, Command::Serve(_) | Command::Up(_) | Command::Tail(_));
     let is_flag = matches.value_source("otlp_endpoint") == Some(ValueSource::CommandLine);
-    let collector = telemetry::Variables::from_environment()
-        .traces_url(cli.global.otlp_endpoint.as_deref(), is_flag);
+    let otel = telemetry::Variables::from_environment();
+    let collector = otel.traces_url(cli.global.otlp_endpoint.as_deref(), is_flag);
     if let Err(failure) = logs::start(&cli.global, collector.as_deref().filter(|_| delivers)) {
         return config.with_origin(failure).tell();
     }
     config.warn_of_empty_variables();
-    let context = Context::new(cli.global, config, pages);
+    if delivers && let Some(warning) = otel.endpoint_warning() {
+        tracing::warn!(target: "postrider::telemetry", "{warning}");
+    }
+    run(command, &Context::new(cli.global, config, pages))
+}
+
+/// Runs a command on a new runtime and reports its failure.
+fn run(command: Command, context: &Context) -> ExitCode {
     // One thread keeps the lines of `tail` in the order in which its jobs were claimed.
     let mut builder = match command {
         Command::Tail(_) => tokio::runtime::Builder::new_current_thread(),
@@ -214,7 +221,7 @@ pub fn main(pages: Pages) -> ExitCode {
         .build()
         .map_err(|error| Failure::operation(format!("the runtime cannot start: {error}")))
         .and_then(|runtime| {
-            let outcome = runtime.block_on(dispatch(command, &context));
+            let outcome = runtime.block_on(dispatch(command, context));
             // A read of standard input may hang forever; it must not keep the process.
             runtime.shutdown_background();
             outcome

@@ -55,7 +55,7 @@ impl Spans {
         let variables = Variables::from_environment();
         let exporter = SpanExporter::builder()
             .with_http()
-            .with_http_client(Collector::new(&variables)?)
+            .with_http_client(Collector::new(url, &variables)?)
             .with_protocol(Protocol::HttpBinary)
             .with_endpoint(url)
             .build()

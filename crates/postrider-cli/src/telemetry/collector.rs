@@ -23,8 +23,9 @@ const ANSWER_BYTES_MAX: u64 = 1024 * 1024;
 pub(super) struct Collector(ureq::Agent);
 
 impl Collector {
-    pub(super) fn new(variables: &Variables) -> Result<Self, String> {
-        let trusted = match variables.option("CERTIFICATE") {
+    pub(super) fn new(url: &str, variables: &Variables) -> Result<Self, String> {
+        let uses_tls = url.parse::<Uri>().is_ok_and(|uri| uri.scheme_str() == Some("https"));
+        let trusted = match variables.option("CERTIFICATE").filter(|_| uses_tls) {
             Some((name, path)) => postrider_tls::read_certificates(path.as_ref())
                 .map_err(|error| format!("{name}: {error}"))?,
             None => Vec::new(),

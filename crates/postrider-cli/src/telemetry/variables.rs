@@ -3,6 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::collector::check_url;
+
+const TRACES_ENDPOINT: &str = "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT";
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The `OTEL_` variables that are set and not empty.
@@ -40,7 +43,7 @@ impl Variables {
             if is("OTEL_SDK_DISABLED", "true") || is("OTEL_TRACES_EXPORTER", "none") {
                 return None;
             }
-            if let Some(url) = self.get("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT") {
+            if let Some(url) = self.get(TRACES_ENDPOINT).filter(|url| check_url(url).is_ok()) {
                 return Some(url.to_owned());
             }
         }
@@ -60,6 +63,13 @@ impl Variables {
     pub(super) fn timeout(&self) -> Duration {
         let millis = self.option("TIMEOUT").and_then(|(_, value)| value.parse().ok());
         millis.map_or(DEFAULT_TIMEOUT, Duration::from_millis)
+    }
+
+    /// A warning if the endpoint for traces is unusable. The value may contain a password.
+    pub(crate) fn endpoint_warning(&self) -> Option<String> {
+        let problem = "it is not a URL such as http://localhost:4318/v1/traces";
+        let is_unusable = check_url(self.get(TRACES_ENDPOINT)?).is_err();
+        is_unusable.then(|| format!("{TRACES_ENDPOINT} is ignored: {problem}"))
     }
 
     /// A warning for each option that is set but not supported.
@@ -91,6 +101,7 @@ mod tests {
         for (set, base, is_flag, expected) in [
             ("", None, false, None),
             ("EXPORTER_OTLP_TRACES_ENDPOINT=", base, false, general),
+            ("EXPORTER_OTLP_TRACES_ENDPOINT=t:4317", base, false, general),
             (traces, None, false, Some("http://t/x")),
             (traces, base, false, Some("http://t/x")),
             (traces, base, true, general),
