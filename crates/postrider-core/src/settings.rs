@@ -7,6 +7,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::net::IpAddr;
 
 use serde::de::{Deserializer, Error as _};
 use serde::{Deserialize, Serialize, Serializer};
@@ -41,9 +42,37 @@ pub fn is_secret(name: &str) -> bool {
 /// Whether the value of a setting holds a secret: by its name, or since it is a URL with a login.
 #[must_use]
 pub fn holds_secret(name: &str, value: &str) -> bool {
-    // `localhost/team` in `amqp://localhost/team@shop` is no login.
-    let is_login = |login: &&str| login.contains(':') || !login.contains('/');
-    !value.is_empty() && (is_secret(name) || logins(name, value).iter().any(is_login))
+    !value.is_empty() && (is_secret(name) || !logins(name, value).is_empty())
+}
+
+/// The login of one broker URL as it was typed, such as `app:secret`.
+///
+/// A password may contain unescaped delimiters, so the login ends at the last `@`, unless that `@`
+/// belongs to an AMQP virtual host.
+#[must_use]
+pub fn broker_login(url: &str) -> Option<&str> {
+    let (scheme, rest) = url.trim().split_once("://")?;
+    let (authority, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
+    let has_virtual_host = matches!(scheme, "amqp" | "amqps") && is_virtual_host(authority, path);
+    let searched = if has_virtual_host { authority } else { rest };
+    searched.rsplit_once('@').map(|(login, _)| login)
+}
+
+/// Whether `path` is a virtual host, rather than the rest of a password followed by the server.
+fn is_virtual_host(authority: &str, path: &str) -> bool {
+    let server = authority.rsplit('@').next().unwrap_or_default();
+    let with_port = server.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok());
+    let host = with_port.map_or(server, |(host, _)| host);
+    let is_address = host == "localhost" || host.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
+    let is_name =
+        !host.is_empty() && host.chars().all(|c| c.is_alphanumeric() || "-._".contains(c));
+    let has_login_and_port = authority.contains('@') && with_port.is_some();
+    let names_another_server = path.rsplit_once('@').is_some_and(|(before, after)| {
+        let after = after.split('?').next().unwrap_or_default();
+        before.contains(['?', '#']) || after.contains([':', '/'])
+    });
+    path.starts_with('/')
+        && (is_address || is_name && (has_login_and_port || !names_another_server))
 }
 
 impl Settings {
@@ -117,17 +146,18 @@ impl Settings {
 
 /// The user and password of each URL in a text, such as `app:secret`.
 fn logins<'a>(name: &str, text: &'a str) -> Vec<&'a str> {
-    let after_scheme = text.match_indices("://").map(|(at, mark)| &text[at + mark.len()..]);
-    after_scheme
-        .filter_map(|rest| {
-            let end = match name {
-                // A broker's password may contain unescaped delimiters: only the next URL ends it.
-                "url" => rest.find("://").and_then(|next| rest[..next].rfind(',')),
-                _ => rest.find(['/', '?', '#', ',', ' ']),
-            };
-            rest[..end.unwrap_or(rest.len())].rfind('@').map(|at| &rest[..at])
-        })
-        .collect()
+    let login = |(at, mark): (usize, &str)| {
+        let rest = &text[at + mark.len()..];
+        if name != "url" {
+            let authority = rest.split(['/', '?', '#', ',', ' ']).next()?;
+            return authority.rsplit_once('@').map(|(login, _)| login);
+        }
+        // A comma may be part of a password, unless another URL follows.
+        let start = text[..at].rfind(',').map_or(0, |comma| comma + 1);
+        let length = rest.find("://").and_then(|next| rest[..next].rfind(','));
+        broker_login(&text[start..at + mark.len() + length.unwrap_or(rest.len())])
+    };
+    text.match_indices("://").filter_map(login).collect()
 }
 
 fn hide(text: &str, secrets: &[&str]) -> String {
@@ -241,5 +271,26 @@ mod tests {
             assert_eq!(shown, r#"{"url": "nats://***@one, nats://two"}"#);
         }
         assert!(!holds_secret("source", "https://example.com:8443/@shop"));
+    }
+
+    #[test]
+    fn an_at_sign_in_a_virtual_host_does_not_end_the_login() {
+        for (url, shown) in [
+            ("amqp://localhost:5672/team@shop", None),
+            ("amqp://127.0.0.1:5672/team@shop", None),
+            ("amqp://[::1]/team@shop:eu", None),
+            ("amqp://rabbit:5672/team@shop.example", None),
+            ("amqps://rabbit/team@shop?heartbeat=5", None),
+            ("amqp://app:pw@rabbit/team@shop", Some("amqp://***@rabbit/team@shop")),
+            ("amqp://app:pw@rabbit:1/team@shop/eu", Some("amqp://***@rabbit:1/team@shop/eu")),
+            ("amqp://app:p/w@rabbit", Some("amqp://***@rabbit")),
+            ("amqp://app:1/w@rabbit/shop", Some("amqp://***@rabbit/shop")),
+            ("amqp://app:p@ss/w@rabbit:5672", Some("amqp://***@rabbit:5672")),
+            ("nats://to/ken@broker", Some("nats://***@broker")),
+        ] {
+            let settings = Settings::from([("url", url)]);
+            assert_eq!(settings.shown().next(), Some(("url", shown.unwrap_or(url).to_owned())));
+            assert_eq!(holds_secret("url", url), shown.is_some(), "{url}");
+        }
     }
 }

@@ -100,6 +100,8 @@ fn input(setting: &Setting, typed: &str) -> Markup {
     let default = setting.default.unwrap_or_default();
     let choices: &[&str] = match setting.kind {
         SettingKind::Choice(words) => words,
+        // The empty choice leaves the setting out.
+        SettingKind::Flag if default.is_empty() && !setting.required => &["", "false", "true"],
         SettingKind::Flag => &["false", "true"],
         _ => &[],
     };
@@ -116,7 +118,9 @@ fn input(setting: &Setting, typed: &str) -> Markup {
             } @else {
                 select name=(field(setting)) { @for word in choices {
                     @let chosen = if typed.is_empty() { default } else { typed };
-                    option value=(word) selected[*word == chosen] { (word) }
+                    option value=(word) selected[*word == chosen] {
+                        (if word.is_empty() { "not set" } else { word })
+                    }
                 } }
             }
         }

@@ -5,7 +5,7 @@
 
 use percent_encoding::percent_decode_str;
 use postrider_core::Invalid;
-use postrider_core::settings::is_secret;
+use postrider_core::settings::{broker_login, is_secret};
 use url::Url;
 
 /// The advice for a login that the broker refused.
@@ -35,7 +35,7 @@ impl BrokerUrl {
         if url.query_pairs().any(|(name, _)| is_secret(&name.to_lowercase())) {
             return Err(invalid("has a login among its parameters; write user:password@host"));
         }
-        if has_split_login(&url) {
+        if broker_login(text).is_some_and(|login| login.contains(['/', '?', '#'])) {
             return Err(invalid(&format!("has an @ after the host; {ESCAPES}")));
         }
         let (user, password) = (decode(url.username())?, decode(url.password().unwrap_or(""))?);
@@ -57,18 +57,6 @@ pub(crate) fn decode(part: &str) -> Result<String, Invalid> {
     decoded.map_err(|_| Invalid::new("url", format!("has an escape that is not UTF-8; {ESCAPES}")))
 }
 
-/// Whether an `@` after the host suggests that the real host follows it.
-fn has_split_login(url: &Url) -> bool {
-    let Some((_, tail)) = url[url::Position::BeforePath..].rsplit_once('@') else { return false };
-    // AMQP allows `@` in a virtual host. That reading wins if only the first candidate looks like
-    // a server.
-    let host = url.host_str().unwrap_or_default();
-    let is_server = host == "localhost"
-        || url.password().is_some() && (url.port().is_some() || host.contains('.'));
-    let is_virtual_host = url.scheme().starts_with("amqp") && url.path().contains('@');
-    !(is_virtual_host && is_server && !tail.contains([':', '/']))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -80,6 +68,8 @@ mod tests {
             ("mqtt://a%40x:p%2F%25@b:1", "mqtt://b:1", Some(("a@x", "p/%"))),
             ("mqtt://a:p@s s:+@[::1]", "mqtt://[::1]", Some(("a", "p@s s:+"))),
             ("redis://:p@b/2", "redis://b/2", Some(("", "p"))),
+            ("amqp://127.0.0.1:1/team@shop", "amqp://127.0.0.1:1/team@shop", None),
+            ("amqp://a:p@b/team@shop", "amqp://b/team@shop", Some(("a", "p"))),
             ("nats://token@b", "nats://b", Some(("token", ""))),
             ("amqp://a:p@b:5672/team@shop", "amqp://b:5672/team@shop", Some(("a", "p"))),
         ] {

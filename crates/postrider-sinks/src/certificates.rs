@@ -1,4 +1,4 @@
-//! The setting `ca_file`: certificates that a sink trusts besides the usual authorities.
+//! The settings `ca_file` and `ca_file_only`: the certificates that a sink trusts.
 //!
 //! The file is checked when a sink is opened, and read again for each connection, so that a
 //! renewed certificate needs no restart.
@@ -14,21 +14,43 @@ pub(crate) const CA_FILE: Setting = Setting::optional(
     "A file with certificates to trust besides the usual authorities, on the machine that sends.",
 );
 
-/// The file that the setting names, if any.
+/// Has no default, which forms would store: older programs refuse settings that they do not know.
+pub(crate) const CA_FILE_ONLY: Setting = Setting::optional(
+    "ca_file_only",
+    SettingKind::Flag,
+    "Whether to trust only the certificates in `ca_file`, and not the usual authorities.",
+);
+
+/// The file that the settings name, if any.
 #[derive(Debug)]
-pub(crate) struct CaFile(pub(crate) Option<PathBuf>);
+pub(crate) struct CaFile {
+    pub(crate) path: Option<PathBuf>,
+    pub(crate) is_exclusive: bool,
+}
 
 impl CaFile {
-    /// Checks the file. Without TLS the setting is ignored.
+    /// Checks the file. Without TLS the file is ignored.
     pub(crate) fn of(settings: &Settings, uses_tls: bool) -> Result<Self, Invalid> {
         let path = settings.text(CA_FILE.name).trim();
-        let file = Self((uses_tls && !path.is_empty()).then(|| path.into()));
+        let path = (uses_tls && !path.is_empty()).then(|| path.into());
+        let file = Self { path, is_exclusive: settings.flag(CA_FILE_ONLY.name) };
+        if file.is_exclusive && file.path.is_none() {
+            return Err(Invalid::new(CA_FILE_ONLY.name, "needs `ca_file` and a `url` with TLS"));
+        }
         file.read()?;
         Ok(file)
     }
 
+    #[cfg(any(feature = "mqtt", feature = "nats", feature = "rabbitmq", feature = "redis"))]
+    pub(crate) fn client_config(&self) -> Result<postrider_tls::ClientConfig, Invalid> {
+        Ok(match self.is_exclusive {
+            true => postrider_tls::exclusive_client_config(self.read()?),
+            false => postrider_tls::client_config(self.read()?),
+        })
+    }
+
     pub(crate) fn read(&self) -> Result<Vec<CertificateDer<'static>>, Invalid> {
-        let Some(path) = &self.0 else { return Ok(Vec::new()) };
+        let Some(path) = &self.path else { return Ok(Vec::new()) };
         postrider_tls::read_certificates(path)
             .map_err(|error| Invalid::new(CA_FILE.name, error.to_string()))
     }

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use postrider_core::cloudevents::{FORMAT_SETTING, SOURCE_SETTING};
 use postrider_core::{Setting, SettingKind, SinkKind, SinkType};
 
-use crate::certificates::CA_FILE;
+use crate::certificates::{CA_FILE, CA_FILE_ONLY};
 use sink::Kafka;
 
 /// The most records that wait for their acknowledgements together.
@@ -57,7 +57,8 @@ const RECORD_BYTES_MAX: Setting = Setting::with_default(
 pub fn kafka() -> SinkType {
     let messages = [FORMAT_SETTING, SOURCE_SETTING];
     let settings = [URL, TOPIC].into_iter().chain(messages);
-    let settings = settings.chain([MECHANISM, COMPRESSION, RECORD_BYTES_MAX, CA_FILE]).collect();
+    let settings =
+        settings.chain([MECHANISM, COMPRESSION, RECORD_BYTES_MAX, CA_FILE, CA_FILE_ONLY]).collect();
     let summary = "Adds a record to a topic of Apache Kafka.";
     SinkType::new(SinkKind::Kafka, summary, settings, BATCH_MAX, |settings| {
         Ok(Arc::new(Kafka::open(settings)?))

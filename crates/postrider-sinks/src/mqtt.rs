@@ -13,7 +13,7 @@ use std::sync::Arc;
 use postrider_core::cloudevents::{FORMAT_SETTING, SOURCE_SETTING};
 use postrider_core::{Setting, SettingKind, SinkKind, SinkType};
 
-use crate::certificates::CA_FILE;
+use crate::certificates::{CA_FILE, CA_FILE_ONLY};
 use sink::Mqtt;
 
 /// The most messages that are handed over together.
@@ -36,7 +36,8 @@ const SUBSCRIBER_NEEDED: Setting = Setting::with_default(
 /// The sink for MQTT 5.
 #[must_use]
 pub fn mqtt() -> SinkType {
-    let settings = vec![URL, TOPIC, FORMAT_SETTING, SOURCE_SETTING, SUBSCRIBER_NEEDED, CA_FILE];
+    let settings =
+        vec![URL, TOPIC, FORMAT_SETTING, SOURCE_SETTING, SUBSCRIBER_NEEDED, CA_FILE, CA_FILE_ONLY];
     let summary = "Publishes to a topic of an MQTT 5 broker, with QoS 1.";
     SinkType::new(SinkKind::Mqtt, summary, settings, BATCH_MAX, |settings| {
         Ok(Arc::new(Mqtt::open(settings)?))

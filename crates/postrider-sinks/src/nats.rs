@@ -14,7 +14,7 @@ use std::sync::Arc;
 use postrider_core::cloudevents::{FORMAT_SETTING, SOURCE_SETTING};
 use postrider_core::{Setting, SettingKind, SinkKind, SinkType};
 
-use crate::certificates::CA_FILE;
+use crate::certificates::{CA_FILE, CA_FILE_ONLY};
 use sink::Nats;
 
 /// The most messages that wait for their acknowledgements together.
@@ -39,7 +39,8 @@ const CREDENTIALS: Setting = Setting::optional(
 /// The sink for NATS JetStream.
 #[must_use]
 pub fn nats() -> SinkType {
-    let settings = vec![URL, SUBJECT, FORMAT_SETTING, SOURCE_SETTING, CREDENTIALS, CA_FILE];
+    let settings =
+        vec![URL, SUBJECT, FORMAT_SETTING, SOURCE_SETTING, CREDENTIALS, CA_FILE, CA_FILE_ONLY];
     let summary = "Publishes to a subject that a stream of NATS JetStream covers.";
     SinkType::new(SinkKind::Nats, summary, settings, BATCH_MAX, |settings| {
         Ok(Arc::new(Nats::open(settings)?))

@@ -15,7 +15,7 @@ use std::sync::Arc;
 use postrider_core::cloudevents::{FORMAT_SETTING, SOURCE_SETTING};
 use postrider_core::{Setting, SettingKind, SinkKind, SinkType};
 
-use crate::certificates::CA_FILE;
+use crate::certificates::{CA_FILE, CA_FILE_ONLY};
 use sink::RabbitMq;
 
 /// The most messages that wait for their confirms together.
@@ -56,6 +56,7 @@ pub fn rabbitmq() -> SinkType {
         SOURCE_SETTING,
         MESSAGE_BYTES_MAX,
         CA_FILE,
+        CA_FILE_ONLY,
     ];
     let summary = "Publishes to an exchange of RabbitMQ, with confirms.";
     SinkType::new(SinkKind::Rabbitmq, summary, settings, BATCH_MAX, |settings| {

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use postrider_core::cloudevents::{FORMAT_SETTING, SOURCE_SETTING};
 use postrider_core::{Setting, SettingKind, SinkKind, SinkType};
 
-use crate::certificates::CA_FILE;
+use crate::certificates::{CA_FILE, CA_FILE_ONLY};
 use sink::Redis;
 
 /// The most entries of one pipeline.
@@ -39,7 +39,8 @@ const LENGTH_MAX: Setting = Setting::with_default(
 /// The sink for Redis Streams.
 #[must_use]
 pub fn redis() -> SinkType {
-    let settings = vec![URL, STREAM, FORMAT_SETTING, SOURCE_SETTING, LENGTH_MAX, CA_FILE];
+    let settings =
+        vec![URL, STREAM, FORMAT_SETTING, SOURCE_SETTING, LENGTH_MAX, CA_FILE, CA_FILE_ONLY];
     let summary = "Adds an entry to a stream of Redis.";
     SinkType::new(SinkKind::Redis, summary, settings, BATCH_MAX, |settings| {
         Ok(Arc::new(Redis::open(settings)?))

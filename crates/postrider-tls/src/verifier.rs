@@ -14,32 +14,42 @@ use rustls::server::ParsedCertificate;
 use rustls::{CertificateError, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 use x509_cert::der::Decode as _;
 use x509_cert::der::oid::db::{rfc4519::COMMON_NAME, rfc5280::ID_CE_SUBJECT_ALT_NAME};
-use x509_cert::{Certificate, TbsCertificate};
+use x509_cert::ext::pkix::{BasicConstraints, KeyUsage};
+use x509_cert::{Certificate, TbsCertificate, Version};
 
 use crate::SystemStore;
 
 #[derive(Debug)]
 pub(crate) struct Verifier {
-    additional: Vec<CertificateDer<'static>>,
+    named: Vec<CertificateDer<'static>>,
+    /// Whether only the named certificates are trusted.
+    is_exclusive: bool,
     /// Built at the first handshake: most commands make none.
     roots: OnceLock<RootCertStore>,
     algorithms: WebPkiSupportedAlgorithms,
 }
 
 impl Verifier {
-    pub(crate) fn new(additional: Vec<CertificateDer<'static>>) -> Self {
+    pub(crate) fn new(named: Vec<CertificateDer<'static>>) -> Self {
         let algorithms = crypto::ring::default_provider().signature_verification_algorithms;
-        Self { additional, roots: OnceLock::new(), algorithms }
+        Self { named, is_exclusive: false, roots: OnceLock::new(), algorithms }
+    }
+
+    pub(crate) fn exclusive(named: Vec<CertificateDer<'static>>) -> Self {
+        Self { is_exclusive: true, ..Self::new(named) }
     }
 
     fn local_certificates(&self) -> impl Iterator<Item = &CertificateDer<'static>> {
-        self.additional.iter().chain(&SystemStore::get().certificates)
+        let system = if self.is_exclusive { &[][..] } else { &SystemStore::get().certificates };
+        self.named.iter().chain(system)
     }
 
     fn roots(&self) -> &RootCertStore {
         self.roots.get_or_init(|| {
-            let mut roots = RootCertStore { roots: webpki_roots::TLS_SERVER_ROOTS.to_vec() };
-            roots.add_parsable_certificates(self.local_certificates().cloned());
+            let public = if self.is_exclusive { &[] } else { webpki_roots::TLS_SERVER_ROOTS };
+            let mut roots = RootCertStore { roots: public.to_vec() };
+            let authorities = self.local_certificates().filter(|der| is_authority(der));
+            roots.add_parsable_certificates(authorities.cloned());
             roots
         })
     }
@@ -98,6 +108,19 @@ impl ServerCertVerifier for Verifier {
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
         self.algorithms.supported_schemes()
+    }
+}
+
+/// Whether a certificate may sign others, which rustls does not check for roots. As in OpenSSL, a
+/// certificate without basic constraints needs version 1 or the key usage `keyCertSign`.
+fn is_authority(der: &CertificateDer<'_>) -> bool {
+    // Some old roots break encoding rules that only this parser enforces.
+    let Ok(certificate) = Certificate::from_der(der) else { return true };
+    let fields = certificate.tbs_certificate;
+    match (fields.get::<BasicConstraints>(), fields.get::<KeyUsage>()) {
+        (Ok(Some((_, constraints))), _) => constraints.ca,
+        (_, Ok(Some((_, usage)))) => usage.key_cert_sign(),
+        _ => fields.version == Version::V1,
     }
 }
 
@@ -183,5 +206,30 @@ mod tests {
         let verifier = Verifier::new(vec![self_signed(params("company", None)).der().clone()]);
         let roots = &verifier.roots().roots;
         assert!(webpki_roots::TLS_SERVER_ROOTS.iter().all(|root| roots.contains(root)));
+    }
+
+    #[test]
+    fn exclusive_trust_covers_only_the_named_certificates() {
+        let verifier = Verifier::exclusive(vec![self_signed(params("a", None)).der().clone()]);
+        assert_eq!((verifier.roots().len(), verifier.local_certificates().count()), (1, 1));
+    }
+
+    #[test]
+    fn a_trusted_server_certificate_cannot_sign_for_other_hosts() {
+        let key = || KeyPair::generate().expect("a key");
+        let now = UnixTime::since_unix_epoch(Duration::from_hours(55 * 365 * 24));
+        for is_ca in [IsCa::ExplicitNoCa, IsCa::NoCa] {
+            let mut own = params("a", Some("a"));
+            own.is_ca = is_ca;
+            let own = CertifiedIssuer::self_signed(own, key()).expect("signed");
+            let other = params("b", Some("b")).signed_by(&key(), &own).expect("signed");
+            let verifier = Verifier::new(vec![own.der().clone()]);
+            for (presented, host, is_trusted) in [(own.der(), "a", true), (other.der(), "b", false)]
+            {
+                let name = ServerName::try_from(host).expect("a name");
+                let result = verifier.verify_server_cert(presented, &[], &name, &[], now);
+                assert_eq!(result.is_ok(), is_trusted, "{host}: {result:?}");
+            }
+        }
     }
 }

@@ -120,3 +120,38 @@ async fn spans_reach_a_private_collector_from_a_system_without_certificates() {
     let body = tokio::time::timeout(PATIENCE, collector.bodies.recv()).await.unwrap().unwrap();
     assert!(String::from_utf8_lossy(&body).contains("outbox-eu"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_unusable_traces_endpoint_and_an_unneeded_certificate_are_ignored() {
+    let (program, collector) = (Program::migrated().await, Server::start().await);
+    program.ok(&["types", "declare", "order.placed"]).await;
+    for general in [String::new(), collector.url.replace("https", "http")] {
+        // The unknown type ends the command after telemetry has started.
+        let mut command = program.command(&["tail", "--subscription", "mail", "--type", "unknown"]);
+        command
+            .env("OTEL_EXPORTER_OTLP_ENDPOINT", general)
+            .env("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "collector.invalid:4317")
+            .env("OTEL_EXPORTER_OTLP_CERTIFICATE", collector.directory.join("gone"));
+        end(command).await.complains("TRACES_ENDPOINT is ignored").complains("unknown");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sink_with_exclusive_trust_ignores_the_system_store() {
+    let program = Program::migrated().await;
+    let (server, other) = (Server::start().await, Server::start().await);
+    program.ok(&["types", "declare", "a", "--external"]).await;
+    let url = server.url.replace("https", "url=mqtts").replace("/in", "");
+    let ca_file = format!("ca_file={}", other.directory.join("ca.pem").display());
+    for only in ["true", "false"] {
+        let mut create = vec!["subscriptions", "create", only, "--type", "a", "--sink", "mqtt"];
+        let flag = format!("ca_file_only={only}");
+        create.extend(["--set", &url, "--set", "topic=a", "--set", &ca_file, "--set", &flag]);
+        program.ok(&create).await;
+        let mut check = program.command(&["subscriptions", "check", only]);
+        check.env("SSL_CERT_FILE", server.directory.join("ca.pem"));
+        // The server speaks no MQTT, so only the handshake can succeed.
+        let error = end(check).await.out;
+        assert_eq!(error.contains("invalid peer certificate"), only == "true", "{error}");
+    }
+}

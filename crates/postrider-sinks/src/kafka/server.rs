@@ -66,10 +66,12 @@ pub(crate) fn connection_config(settings: &Settings) -> Result<ClientConfig, Inv
             .set("sasl.username", user)
             .set("sasl.password", password);
     }
-    let additional = CaFile::of(settings, uses_tls)?.read()?;
-    if !additional.is_empty() {
+    let ca_file = CaFile::of(settings, uses_tls)?;
+    let named = ca_file.read()?;
+    if !named.is_empty() {
         // The option replaces the system's store, so the store is made a part of it.
-        let trusted = additional.iter().chain(&SystemStore::get().certificates);
+        let system = if ca_file.is_exclusive { &[][..] } else { &SystemStore::get().certificates };
+        let trusted = named.iter().chain(system);
         config.set("ssl.ca.pem", trusted.map(|der| pem(der)).collect::<String>());
     }
     Ok(config)

@@ -51,7 +51,7 @@ impl Address {
         let mut options = MqttOptions::new(name, self.broker.host(), port);
         options.set_keep_alive(KEEP_ALIVE);
         if self.uses_tls {
-            let config = postrider_tls::client_config(self.ca_file.read()?);
+            let config = self.ca_file.client_config()?;
             options.set_transport(Transport::Tls(TlsConfiguration::Rustls(Arc::new(config))));
         }
         if let Some((user, password)) = &self.broker.login {

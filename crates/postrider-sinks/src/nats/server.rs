@@ -84,14 +84,14 @@ impl Server {
     fn with_tls(&self, options: ConnectOptions) -> Result<ConnectOptions, Invalid> {
         // Given our configuration, the client still reads the system's store, and fails if a part
         // of the store is unreadable. Given only a file, it does not.
-        if let Some(path) = &self.ca_file.0
+        if let Some(path) = &self.ca_file.path
             && SystemStore::get().has_errors
         {
             return Ok(options.add_root_certificates(path.clone()));
         }
-        let options = options.tls_client_config(postrider_tls::client_config(self.ca_file.read()?));
+        let options = options.tls_client_config(self.ca_file.client_config()?);
         let is_required =
-            self.ca_file.0.is_some() || self.addresses.iter().any(ServerAddr::tls_required);
+            self.ca_file.path.is_some() || self.addresses.iter().any(ServerAddr::tls_required);
         Ok(if is_required { options.require_tls(true) } else { options.tls_optional() })
     }
 
@@ -108,7 +108,9 @@ impl Server {
                 };
                 format!("NATS refused the login ({error}); {advice}")
             }
-            ConnectErrorKind::Tls if self.ca_file.0.is_none() && SystemStore::get().has_errors => {
+            ConnectErrorKind::Tls
+                if self.ca_file.path.is_none() && SystemStore::get().has_errors =>
+            {
                 format!("{error}; correct or unset SSL_CERT_FILE and SSL_CERT_DIR")
             }
             _ => with_advice(error),

@@ -116,7 +116,7 @@ impl Server {
         let mut arguments = OpenConnectionArguments::new(host, self.port(), user, password);
         arguments.connection_name("postrider").heartbeat(10).virtual_host(&self.virtual_host);
         if self.uses_tls {
-            let config = Arc::new(postrider_tls::client_config(self.ca_file.read()?));
+            let config = Arc::new(self.ca_file.client_config()?);
             arguments.tls_adaptor(TlsAdaptor::new(config.into(), self.broker.host().to_owned()));
         }
         Ok(arguments.finish())

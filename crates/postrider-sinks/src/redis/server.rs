@@ -80,7 +80,7 @@ impl Server {
         if !self.uses_tls {
             return self.log_in(socket).await;
         }
-        let tls = TlsConnector::from(Arc::new(postrider_tls::client_config(self.ca_file.read()?)));
+        let tls = TlsConnector::from(Arc::new(self.ca_file.client_config()?));
         let name = self.host.clone().try_into()?;
         self.log_in(Box::new(tls.connect(name, socket).await?)).await
     }

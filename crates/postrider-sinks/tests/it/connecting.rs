@@ -41,6 +41,13 @@ async fn assert_connects(sink: SinkType, server: &Server, prefix: &str, success:
         let report = opened.check().await.unwrap_or_else(|error| error.to_string());
         assert!(report.contains(expected), "{url}{report}");
     }
+    let mut exclusive = settings(&sink, &format!("{prefix}{ESCAPED}@{address}"), &certificate);
+    exclusive.set("ca_file_only", "true");
+    let report = sink.open(&exclusive).unwrap().check().await;
+    let report = report.unwrap_or_else(|error| error.to_string());
+    assert!(report.contains(success), "{report}");
+    exclusive.set("ca_file", "");
+    assert!(sink.open(&exclusive).err().unwrap().to_string().contains("needs `ca_file`"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -114,11 +121,11 @@ fn every_sink_refuses_a_misplaced_password_without_quoting_it() {
     for sink in postrider_sinks::all() {
         let SettingKind::Url(schemes) = sink.settings[0].kind else { continue };
         for (rest, advice) in [
-            ("app:x@hidden/9@broker", "%2F"),
+            ("app:x@hidden/9@broker:1", "%2F"),
             ("app:x@hidden.y/9@broker:1", "%2F"),
-            ("app:12/hidden@broker", "%2F"),
+            ("app:12/hidden@broker/0", "%2F"),
             ("app:hidden/x@broker", "%2F"),
-            ("hidden/token@broker", "%2F"),
+            ("hidden/token@broker:1", "%2F"),
             ("app:x@hidden?y@broker", "%3F"),
             ("app:#hidden@broker", "%23"),
             ("app:hidden,x@broker", "%2C"),
