@@ -201,8 +201,7 @@ async fn client_certificates_default_files_and_optional_tls_work_as_in_psql() {
     let rejected = ["types", "list", "--database-url", "sslcert=self.crt sslkey=self.key"];
     let ended = fixture.run(command(&rejected)).await;
     let error = ended.err.split_once("error: ").expect("the login fails").1;
-    let causes = ["rejected the client", "Broken pipe", "Connection reset"];
-    assert!(causes.iter().any(|cause| error.contains(cause)), "{ended:?}");
+    assert!(error.contains("rejected the client"), "{ended:?}");
     // psql skips the missing list, decrypts the key, and knows `system` only since version 16.
     fixture.expect("sslmode=require sslrootcert=root.crt sslcrl=missing", "cannot be read").await;
     fixture.expect("sslcert=client.crt sslkey=encrypted.key", "openssl pkey").await;

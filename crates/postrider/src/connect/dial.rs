@@ -74,8 +74,12 @@ impl Database {
             };
             let is_rejected = tls::rejects_client_certificate(&error);
             let may_retry = with_certificate && (is_rejected || is_reset(&error));
-            if !may_retry || !self.target.parameters.uses_default_certificate() {
-                return Err(refusal::explain(place, error));
+            let parameters = &self.target.parameters;
+            if !may_retry || !parameters.uses_default_certificate() {
+                let is_suspect = is_reset(&error) && parameters.text("sslcert").is_some();
+                let error = refusal::explain(place, error);
+                let hint = "the server may have rejected the client certificate; see its log";
+                return Err(if is_suspect { error.with_hint(hint) } else { error });
             }
             if is_rejected {
                 warn_once(format!(
