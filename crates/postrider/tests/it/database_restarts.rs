@@ -61,7 +61,8 @@ impl Running {
                 self.fixture.sql("update postrider.subscription set paused_at = now()").await;
                 self.record().await;
                 self.fixture.wait_fanned_out().await;
-                let lock = "lock table postrider.subscription in access exclusive mode";
+                // Of all that a worker does, only a claim waits for this lock.
+                let lock = "lock table postrider.job in exclusive mode";
                 other.batch_execute(lock).await.unwrap();
                 self.wait_blocked("-- Claims due jobs%").await;
             }

@@ -31,7 +31,7 @@ async fn jobs_of_a_claim_whose_answer_was_lost_go_back_and_run_with_no_attempt_u
     let other = fixture.db.client().await;
     other
         .batch_execute(&format!(
-            "begin; lock table postrider.subscription in access exclusive mode; {SILENT_CLAIM};
+            "begin; lock table postrider.job in exclusive mode; {SILENT_CLAIM};
              update postrider.subscription set paused_at = null"
         ))
         .await
