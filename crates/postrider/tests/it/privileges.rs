@@ -101,27 +101,23 @@ async fn an_engine_asks_for_exactly_the_privileges_that_its_statements_need() {
     let role = role(&fixture).await;
     let all = fixture.texts(ALL).await;
     assert!(all.len() > 80, "only {} privileges were looked at", all.len());
-    for privilege in &all {
-        fixture.sql(&format!("grant {privilege} to {role}")).await;
-    }
     let explains = explains(client, &OF_SERVER).await;
     let as_role = format!("set role {role}");
     fixture.sql(&as_role).await;
-    assert!(!is_denied(client, &explains).await);
+    let asked = lacking(client).await;
+    for privilege in &asked {
+        assert!(all.contains(privilege), "{privilege}");
+        fixture.sql(&format!("reset role; grant {privilege} to {role}; {as_role}")).await;
+    }
+    client.batch_execute(&explains).await.expect("the privileges suffice");
     let mut needed: BTreeSet<Privilege> = BESIDE.map(str::to_owned).into();
-    for privilege in &all {
+    for privilege in &asked {
         fixture.sql(&format!("reset role; revoke {privilege} from {role}; {as_role}")).await;
         if is_denied(client, &explains).await {
             needed.insert(privilege.clone());
         }
         fixture.sql(&format!("reset role; grant {privilege} to {role}; {as_role}")).await;
     }
-    fixture.sql("reset role").await;
-    for privilege in &all {
-        fixture.sql(&format!("revoke {privilege} from {role}")).await;
-    }
-    fixture.sql(&as_role).await;
-    let asked = lacking(client).await;
     forget(&fixture, &role).await;
     assert_eq!(asked, needed);
 }
