@@ -116,6 +116,8 @@ impl BrokerKind {
                 command
                     .env("HOME", directory)
                     .env("ERL_EPMD_PORT", free_port()?.to_string())
+                    // Erlang spins while it waits, which makes it crawl on a busy machine.
+                    .env("ERL_FLAGS", "+sbwt none +sbwtdcpu none +sbwtdio none")
                     .env("RABBITMQ_NODENAME", format!("postrider-{port}@localhost"))
                     .env("RABBITMQ_NODE_IP_ADDRESS", "127.0.0.1")
                     .env("RABBITMQ_NODE_PORT", port_text)

@@ -181,6 +181,8 @@ fn surround(command: &mut Command, directory: &Path, port: u16) {
         .env("HOME", directory)
         .env("ERL_EPMD_ADDRESS", "127.0.0.1")
         .env("ERL_EPMD_PORT", kept_port("epmd.port"))
+        // Erlang spins while it waits, which makes it crawl on a busy machine.
+        .env("ERL_FLAGS", "+sbwt none +sbwtdcpu none +sbwtdio none")
         .env("RABBITMQ_NODENAME", node(port))
         .env("RABBITMQ_NODE_IP_ADDRESS", "127.0.0.1")
         .env("RABBITMQ_NODE_PORT", port.to_string())
