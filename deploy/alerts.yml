@@ -1,4 +1,4 @@
-# Alert rules for Prometheus over the metrics of docs/telemetry.md.
+# Prometheus alert rules for the metrics in docs/telemetry.md.
 groups:
   - name: postrider
     rules:
@@ -7,13 +7,13 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: Events wait for their fan-out for {{ $value | humanizeDuration }}.
+          summary: Events have been waiting for fan-out for {{ $value | humanizeDuration }}.
           description: "Is a server running? Run: postrider doctor"
       - alert: PostriderPoisoned
         expr: max(postrider_events_poisoned) > 0
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $value }} events cannot be fanned out and wait for a person."
+          summary: "{{ $value }} events cannot be fanned out and need attention."
           description: "See: postrider events list --state poisoned"
       - alert: PostriderSubscriptionLags
         expr: max by (subscription) (postrider_jobs_waiting_oldest_seconds) > 900
@@ -21,7 +21,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "{{ $labels.subscription }} is {{ $value | humanizeDuration }} behind."
-          description: Does a process handle it, and does its receiver answer?
+          description: Check that a worker is running and that the receiver responds.
       - alert: PostriderFailures
         expr: |
           sum(rate(postrider_attempts_total{outcome="failed"}[10m]))
@@ -29,19 +29,19 @@ groups:
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $value | humanize }} attempts fail each second, more than one in five."
+          summary: "Over 20% of attempts are failing ({{ $value | humanize }} per second)."
           description: "See: postrider jobs list --state retryable"
       - alert: PostriderTrouble
         expr: postrider_engine_trouble == 1
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: "The part {{ $labels.part }} of {{ $labels.instance }} cannot do its work."
-          description: Its log says why.
+          summary: "Engine component {{ $labels.part }} is failing on {{ $labels.instance }}."
+          description: See the process's log for the cause.
       - alert: PostriderAbsent
         expr: absent(postrider_processes) or max(postrider_processes) == 0
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: No process runs an engine, or none can be asked.
+          summary: No engine is running, or none can be scraped.
           description: "Start one: postrider serve"

@@ -1,5 +1,5 @@
 # PostgreSQL and Postrider: POSTGRES_PASSWORD=… docker compose -f deploy/compose.yml up
-# Then a token for the panel at http://localhost:8340:
+# Then create a token for the panel at http://localhost:8340:
 #   docker compose -f deploy/compose.yml exec postrider postrider tokens create me --role admin
 services:
   postgres:
@@ -20,7 +20,7 @@ services:
       dockerfile: deploy/Dockerfile
     environment:
       DATABASE_URL: postgres://postgres@postgres/postgres
-      # Outside the URL, no character of the password needs an escape.
+      # Passed separately from the URL, so the password needs no escaping.
       PGPASSWORD: ${POSTGRES_PASSWORD}
     ports:
       - "127.0.0.1:8340:8340"

@@ -1,11 +1,11 @@
-// Pays for an order once and enters it into the ledger once: see ../README.md.
+// Pays for an order and adds it to the ledger, each exactly once. See ../README.md.
 
 import { readFileSync } from "node:fs";
 import pg from "pg";
 
 const event = JSON.parse(readFileSync(0, "utf8"));
 
-// An effect elsewhere: ask as often as it takes, always under the event's id, outside of a transaction.
+// Make the external call outside the transaction. The idempotency key makes it safe to repeat.
 const answer = await fetch(process.env.PAYMENTS_URL, {
   method: "POST",
   headers: { "Content-Type": "application/json", "Idempotency-Key": event.id },
@@ -13,7 +13,7 @@ const answer = await fetch(process.env.PAYMENTS_URL, {
 });
 if (!answer.ok) throw new Error(`the payment service answered ${answer.status}`);
 
-// An effect in this database: the mark and the entry are one transaction.
+// The inbox row and the ledger row commit together.
 const client = new pg.Client({ connectionString: process.env.DATABASE_URL });
 await client.connect();
 await client.query("begin");
@@ -30,4 +30,4 @@ if (rows[0].first_time) {
 await client.query("commit");
 await client.end();
 
-// To end without an error is the acknowledgement. Whatever threw before ends with another exit code.
+// Exit code 0 acknowledges the event. An uncaught error exits with another code, causing a retry.

@@ -1,4 +1,4 @@
-"""Pays for an order once and enters it into the ledger once: see ../README.md."""
+"""Pays for an order and adds it to the ledger, each exactly once. See ../README.md."""
 
 import json
 import os
@@ -9,7 +9,7 @@ import psycopg
 
 event = json.loads(sys.stdin.readline())
 
-# An effect elsewhere: ask as often as it takes, always under the event's id, outside of a transaction.
+# Make the external call outside the transaction. The idempotency key makes it safe to repeat.
 request = urllib.request.Request(
     os.environ["PAYMENTS_URL"],
     data=json.dumps(event["data"]).encode(),
@@ -17,7 +17,7 @@ request = urllib.request.Request(
 )
 urllib.request.urlopen(request, timeout=30).close()
 
-# An effect in this database: the mark and the entry are one transaction.
+# The inbox row and the ledger row commit together.
 with psycopg.connect(os.environ["DATABASE_URL"]) as connection:
     first_time = connection.execute(
         "select postrider.first_time('ledger', %s, %s)", (event["id"], event["occurred_at"])
@@ -28,4 +28,4 @@ with psycopg.connect(os.environ["DATABASE_URL"]) as connection:
             (event["id"], event["data"]["amount"]),
         )
 
-# The transaction is committed. To end without an error is the acknowledgement.
+# The transaction has committed. Exit code 0 acknowledges the event.

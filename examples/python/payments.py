@@ -1,10 +1,10 @@
-"""A payment service for trying the consumers: it pays once for each idempotency key. See ../README.md."""
+"""A stub payment service that pays once per idempotency key. See ../README.md."""
 
 import sys
 from collections import Counter
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-# How often each key was asked for. A real service keeps this, and its answers, in a database.
+# Requests per key. A real service would store the keys and responses in a database.
 asked = Counter()
 
 

@@ -6,23 +6,23 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from standardwebhooks import Webhook, WebhookVerificationError
 
-# As `postrider endpoints create` printed it.
+# The secret printed by `postrider endpoints create`.
 webhook = Webhook(os.environ["POSTRIDER_WEBHOOK_SECRET"])
 
 
 class Receiver(BaseHTTPRequestHandler):
-    # Keeps connections, which spares one for each webhook.
+    # Keep connections alive between webhooks.
     protocol_version = "HTTP/1.1"
 
     def do_POST(self):
-        # The signature is over these bytes, not over what they mean.
+        # The signature covers the raw bytes, so verify before parsing.
         body = self.rfile.read(int(self.headers["content-length"]))
         try:
             event = webhook.verify(body, dict(self.headers))
         except WebhookVerificationError as error:
             return self.answer(401, f"refused: {error}")
-        # A webhook may come again, always with the same id: here is the place to look for it, and to
-        # write down what it means, before it is acknowledged.
+        # A webhook may arrive again with the same id. Deduplicate and store it here, before
+        # responding.
         self.answer(204, f"{self.headers['webhook-id']} {event['type']}")
 
     def answer(self, status, line):

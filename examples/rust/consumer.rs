@@ -1,4 +1,4 @@
-//! Pays for an order once and enters it into the ledger once: see `examples/README.md`.
+//! Pays for an order and adds it to the ledger, each exactly once. See `examples/README.md`.
 
 use std::error::Error;
 
@@ -7,7 +7,7 @@ use tokio_postgres::{NoTls, Transaction};
 
 type AnyError = Box<dyn Error + Send + Sync>;
 
-/// What this consumer reads of an event.
+/// The event fields that this consumer uses.
 #[derive(serde::Deserialize)]
 struct OrderPlaced {
     id: String,
@@ -20,7 +20,7 @@ struct Order {
     amount: i64,
 }
 
-/// Asks for the money, as often as it takes, always under the event's id.
+/// Requests the payment. The idempotency key makes the call safe to repeat.
 async fn pay(url: String, event_id: String, order: &Order) -> Result<(), AnyError> {
     let body = serde_json::to_string(order)?;
     let asking = tokio::task::spawn_blocking(move || {
@@ -31,13 +31,13 @@ async fn pay(url: String, event_id: String, order: &Order) -> Result<(), AnyErro
     Ok(())
 }
 
-/// Consumes one event, as `postrider tail` writes it.
+/// Consumes one event in the output format of `postrider tail`.
 pub async fn consume(event: &str) -> Result<Consumed, AnyError> {
     let event: OrderPlaced = serde_json::from_str(event)?;
-    // An effect elsewhere comes first, outside of any transaction.
+    // Make the external call first, outside the transaction.
     pay(std::env::var("PAYMENTS_URL")?, event.id.clone(), &event.data).await?;
 
-    // An effect in this database: the mark and the entry are one transaction.
+    // The inbox row and the ledger row commit together.
     let (mut client, connection) =
         tokio_postgres::connect(&std::env::var("DATABASE_URL")?, NoTls).await?;
     tokio::spawn(connection);
@@ -46,7 +46,7 @@ pub async fn consume(event: &str) -> Result<Consumed, AnyError> {
         transaction.execute(insert, &[&event.id, &event.data.amount]).await?;
         Ok::<(), AnyError>(())
     };
-    // With a broker, its acknowledgement stands here; with `tail`, it is the end of this program.
+    // With a broker, acknowledge the message here. With `tail`, exit code 0 acknowledges it.
     let acknowledge = async || Ok(());
     let received = Received::from(event.id.as_str()).occurred_at(&event.occurred_at);
     Inbox::new("ledger")?.consume(&mut client, received, enter, acknowledge).await

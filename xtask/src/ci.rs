@@ -1,7 +1,7 @@
 //! `cargo xtask ci`: everything that must pass before a change is merged.
 //!
-//! All of it runs, whatever fails before: the cheapest checks first, and the tests last, so that
-//! their result is the last thing one reads.
+//! All checks run even after a failure. The cheapest run first and the tests last, so the test
+//! result is the last thing printed.
 
 use crate::process::{Failed, announce, cargo, run as run_command, run_quietly};
 use crate::setup::{self, Purpose};
@@ -10,16 +10,16 @@ use anyhow::ensure;
 use std::collections::BTreeSet;
 use std::process::Stdio;
 
-/// With which features of the library its users may compile how many crates at most: to record
-/// alone, and to run an engine.
+/// The maximum number of crates that the library may pull in, by feature: for recording only, and
+/// for running an engine.
 const CRATES_MAX: [(&str, usize); 2] = [("tokio-postgres", 80), ("engine", 130)];
 
 /// Runs every check.
 ///
 /// # Errors
 ///
-/// That of the first check which fails, after all have run. What is not installed and cannot be
-/// ends the run at once, and so does code that cannot be compiled.
+/// The first failure, after all checks have run. A tool that cannot be installed or a compile error
+/// ends the run immediately.
 pub(crate) async fn run() -> anyhow::Result<()> {
     setup::run(Purpose::Everything, false).await?;
     let mut failures = Vec::new();
@@ -31,8 +31,9 @@ pub(crate) async fn run() -> anyhow::Result<()> {
     let built = build::run(&["build"], build::EVERYTHING).await?;
     check(&mut failures, async { built.without_warnings() }).await?;
     // Each of them uses one core.
-    let products = &built.products;
-    let (documented, chosen) = tokio::join!(documentation::run(products), features::run(products));
+    let artifacts = &built.artifacts;
+    let (documented, chosen) =
+        tokio::join!(documentation::run(artifacts), features::run(artifacts));
     check(&mut failures, async { documented }).await?;
     check(&mut failures, async { chosen }).await?;
     test::run(&[], failures).await
@@ -54,40 +55,40 @@ async fn check(
     Ok(())
 }
 
-/// Checks how many crates the library brings along.
+/// Checks how many crates the library pulls in.
 async fn library_size() -> anyhow::Result<()> {
-    for (feature, most) in CRATES_MAX {
+    for (feature, max) in CRATES_MAX {
         let tree = ["tree", "--locked", "--package", "postrider", "--edges", "normal"];
         let mut tree = cargo(tree.into_iter().chain(["--prefix", "none"]));
         tree.args(["--no-default-features", "--features", feature]);
         let listed = tidy::output(&mut tree).await?;
         let crates = distinct(&listed);
-        announce(&format!("the library with `{feature}` alone: {crates} of {most} crates"));
-        ensure!(crates <= most, "the library with `{feature}` alone brings too many crates");
+        announce(&format!("the library with `{feature}` alone: {crates} of {max} crates"));
+        ensure!(crates <= max, "the library with only `{feature}` pulls in too many crates");
     }
     Ok(())
 }
 
-/// How many crates `cargo tree` lists. It marks those that it has shown before.
+/// Counts the distinct crates in the output of `cargo tree`, which marks repeats with `(*)`.
 fn distinct(listed: &str) -> usize {
     listed.lines().map(|line| line.trim_end_matches(" (*)")).collect::<BTreeSet<_>>().len()
 }
 
-/// Checks the dependencies by `deny.toml`.
+/// Checks the dependencies against `deny.toml`.
 async fn dependencies() -> anyhow::Result<()> {
     let check = ["deny", "check", "--hide-inclusion-graph"];
     run_command(cargo(check.into_iter().chain(["licenses", "bans", "sources"]))).await?;
-    // The advisories are in a git repository, which cannot be fetched everywhere. That must not
-    // fail a change, but it must be seen.
+    // The advisory database is a git repository that is not reachable everywhere. Report that, but
+    // do not fail.
     if succeeds(&["deny", "fetch", "db"]).await? {
         return run_command(cargo(check.into_iter().chain(["--disable-fetch", "advisories"])))
             .await;
     }
-    announce("the database of advisories cannot be fetched, so advisories are NOT checked");
+    announce("cannot fetch the advisory database, so advisories are NOT checked");
     Ok(())
 }
 
-/// Whether a cargo command succeeds. What it prints is of no interest.
+/// Returns whether a cargo command succeeds, discarding its output.
 async fn succeeds(arguments: &[&str]) -> anyhow::Result<bool> {
     let mut command = cargo(arguments.iter().copied());
     command.stdout(Stdio::null()).stderr(Stdio::null());

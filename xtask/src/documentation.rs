@@ -1,50 +1,49 @@
-//! Makes the documentation of every crate, and fails when a link in it leads nowhere.
+//! Builds the documentation of every crate, and fails on broken links.
 //!
-//! rustdoc reads the dependencies as they were built for the tests. `cargo doc` would check all of
-//! them first.
+//! rustdoc reuses the dependencies built for the tests. `cargo doc` would check them all again.
 
-use crate::build::Product;
+use crate::build::Artifact;
 use crate::build::recorded::Recorded;
 use crate::process::{announce, command, run_quietly};
 use anyhow::ensure;
 use std::path::Path;
 
-/// Where the pages go, a directory for each crate.
+/// The output directory, with one subdirectory per crate.
 const PAGES: &str = "target/documentation";
 
-/// Makes the documentation of these products.
+/// Builds the documentation of `artifacts`.
 ///
 /// # Errors
 ///
-/// When rustdoc warns of anything; it says where.
-pub(crate) async fn run(products: &[Product]) -> anyhow::Result<()> {
+/// If rustdoc emits a warning.
+pub(crate) async fn run(artifacts: &[Artifact]) -> anyhow::Result<()> {
     announce("documentation");
     let mut failed = Vec::new();
-    for product in products {
-        if !document(product).await? {
-            failed.push(product.path.display().to_string());
+    for artifact in artifacts {
+        if !document(artifact).await? {
+            failed.push(artifact.path.display().to_string());
         }
     }
-    ensure!(failed.is_empty(), "the documentation has mistakes: {}", failed.join(", "));
+    ensure!(failed.is_empty(), "rustdoc failed for: {}", failed.join(", "));
     Ok(())
 }
 
-/// Makes the documentation of one product. Returns whether it is without a fault.
-async fn document(product: &Product) -> anyhow::Result<bool> {
-    let recorded = Recorded::of(&product.path)?;
+/// Builds the documentation of one artifact. Returns whether it built without warnings.
+async fn document(artifact: &Artifact) -> anyhow::Result<bool> {
+    let recorded = Recorded::of(&artifact.path)?;
     let arguments = recorded.only(|option, _| {
-        let of_compiler = ["-C", "--out-dir"].contains(&option);
+        let compiler_only = ["-C", "--out-dir"].contains(&option);
         let starts = ["--emit", "--error-format", "--json", "--allow", "--warn", "--deny"];
-        !of_compiler && !starts.iter().any(|start| option.starts_with(start))
+        !compiler_only && !starts.iter().any(|start| option.starts_with(start))
     });
-    let name = product.path.file_name().unwrap_or_default();
+    let name = artifact.path.file_name().unwrap_or_default();
     let mut rustdoc = command("rustdoc", &arguments);
     rustdoc.args(["-D", "warnings", "--out-dir"]).arg(Path::new(PAGES).join(name));
-    // What `env!` finds when cargo compiles.
-    rustdoc.env("CARGO_MANIFEST_DIR", &product.package);
+    // The variables that cargo would provide to `env!`.
+    rustdoc.env("CARGO_MANIFEST_DIR", &artifact.package);
     rustdoc.env("CARGO_PKG_NAME", "").env("CARGO_PKG_VERSION", env!("CARGO_PKG_VERSION"));
-    if product.is_program {
-        // Nobody else reads it than who reads the code.
+    if artifact.is_program {
+        // Only contributors read the documentation of a binary.
         rustdoc.arg("--document-private-items");
     }
     Ok(run_quietly(rustdoc).await?.success())

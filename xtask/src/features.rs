@@ -1,10 +1,10 @@
-//! Whoever embeds the library chooses among its features. Each choice compiles without a warning.
+//! Checks that the library compiles without warnings under different feature sets.
 //!
-//! The compiler runs as it did for all features, less those that are not chosen and the crates that
-//! they bring. So no dependency is built again; what this cannot see is a feature of a dependency
-//! that only another choice turns on.
+//! Reruns the all-features compiler command without the disabled features and their optional
+//! crates, so no dependency is rebuilt. This cannot detect reliance on a dependency's feature that
+//! only another feature set enables.
 
-use crate::build::Product;
+use crate::build::Artifact;
 use crate::build::recorded::Recorded;
 use crate::process::{announce, command, run_quietly};
 use crate::tidy;
@@ -12,30 +12,31 @@ use anyhow::{Context as _, ensure};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// The library with features for its users.
+/// The crate whose features are checked.
 const LIBRARY: &str = "postrider";
 
-/// The choices that are checked. What else there is only adds to code that all of them have.
-const CHOICES: [&str; 8] =
+/// The feature sets to check. Other features only add to code that all of these share.
+const FEATURE_SETS: [&str; 8] =
     ["", "tokio-postgres", "sqlx", "diesel-async", "sea-orm", "engine", "engine,sqlx", "webhook"];
 
-/// Checks the choices with the library among these products.
+/// Checks each feature set, using the library found in `artifacts`.
 ///
 /// # Errors
 ///
-/// When the compiler warns of anything.
-pub(crate) async fn run(products: &[Product]) -> anyhow::Result<()> {
-    announce("features of the library, chosen as users may");
-    let is_library = |product: &&Product| !product.is_program && product.package.ends_with(LIBRARY);
-    let library = products.iter().find(is_library).context("the library is not built")?;
+/// If the compiler emits a warning.
+pub(crate) async fn run(artifacts: &[Artifact]) -> anyhow::Result<()> {
+    announce("feature sets of the library");
+    let is_library =
+        |artifact: &&Artifact| !artifact.is_program && artifact.package.ends_with(LIBRARY);
+    let library = artifacts.iter().find(is_library).context("the library is not built")?;
     let recorded = Recorded::of(&library.path)?;
     let metadata = tidy::metadata().await?;
     let packages = metadata["packages"].as_array().into_iter().flatten();
     let package = packages.into_iter().find(|package| package["name"] == LIBRARY);
-    let package = package.context("the library is no member")?;
+    let package = package.context("the library is not a workspace member")?;
     let mut failed = Vec::new();
-    for choice in CHOICES {
-        let chosen = Chosen::of(package, choice);
+    for choice in FEATURE_SETS {
+        let chosen = FeatureSet::of(package, choice);
         let arguments = recorded.only(|option, value| match option {
             "--cfg" => chosen.has_feature(value),
             "--extern" => chosen.has_crate(value),
@@ -47,7 +48,7 @@ pub(crate) async fn run(products: &[Product]) -> anyhow::Result<()> {
         rustc.env("CARGO_MANIFEST_DIR", &library.package);
         rustc.env("CARGO_PKG_VERSION", env!("CARGO_PKG_VERSION"));
         if !run_quietly(rustc).await?.success() {
-            eprintln!("that was with the features {choice:?}");
+            eprintln!("the errors above are with the features {choice:?}");
             failed.push(choice);
         }
     }
@@ -55,27 +56,27 @@ pub(crate) async fn run(products: &[Product]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What a choice of features turns on.
+/// A feature set, with everything that it enables.
 #[derive(Debug, Default)]
-struct Chosen {
+struct FeatureSet {
     features: BTreeSet<String>,
-    /// Crates that are there only when a feature wants them, and that none does.
+    /// Optional dependencies that no enabled feature requires.
     absent: BTreeSet<String>,
 }
 
-impl Chosen {
-    /// Follows the features to those that they turn on.
+impl FeatureSet {
+    /// Resolves a comma-separated list of features transitively.
     fn of(package: &Value, choice: &str) -> Self {
         let (mut features, mut crates) = (BTreeSet::new(), BTreeSet::new());
-        let mut open: Vec<&str> = choice.split(',').filter(|name| !name.is_empty()).collect();
-        while let Some(name) = open.pop() {
+        let mut pending: Vec<&str> = choice.split(',').filter(|name| !name.is_empty()).collect();
+        while let Some(name) = pending.pop() {
             if let Some(name) = name.strip_prefix("dep:") {
                 crates.insert(name.to_owned());
             } else if name.contains('/') {
                 // A feature of a dependency, which is on already.
             } else if features.insert(name.to_owned()) {
-                let brings = package["features"][name].as_array().into_iter().flatten();
-                open.extend(brings.filter_map(Value::as_str));
+                let implied = package["features"][name].as_array().into_iter().flatten();
+                pending.extend(implied.filter_map(Value::as_str));
             }
         }
         let dependencies = package["dependencies"].as_array().into_iter().flatten();
@@ -85,15 +86,15 @@ impl Chosen {
         Self { features, absent: absent.map(|name| name.replace('-', "_")).collect() }
     }
 
-    /// Whether a condition such as `feature="engine"` holds.
+    /// Returns whether a condition such as `feature="engine"` holds.
     fn has_feature(&self, condition: &str) -> bool {
         let feature = condition.strip_prefix("feature=\"").map(|name| name.trim_end_matches('"'));
         feature.is_none_or(|feature| self.features.contains(feature))
     }
 
-    /// Whether a crate is there, given as `NAME=FILE`.
-    fn has_crate(&self, place: &str) -> bool {
-        !self.absent.contains(place.split('=').next().unwrap_or(place))
+    /// Returns whether a dependency, given as `NAME=FILE`, is enabled.
+    fn has_crate(&self, argument: &str) -> bool {
+        !self.absent.contains(argument.split('=').next().unwrap_or(argument))
     }
 }
 
@@ -103,7 +104,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_choice_brings_what_its_features_turn_on_and_no_more() {
+    fn a_feature_set_enables_only_its_transitive_features_and_crates() {
         let package = json!({
             "features": {
                 "engine": ["sql", "tokio/rt", "dep:tokio"],
@@ -117,7 +118,7 @@ mod tests {
                 { "name": "serde", "optional": false },
             ],
         });
-        let chosen = Chosen::of(&package, "engine");
+        let chosen = FeatureSet::of(&package, "engine");
         let has =
             ["engine", "sql", "other"].map(|f| chosen.has_feature(&format!("feature=\"{f}\"")));
         assert_eq!(has, [true, true, false]);

@@ -1,6 +1,6 @@
 //! `cargo xtask image`: tests the runtime stage of `deploy/Dockerfile` without a container engine.
 //!
-//! `debootstrap` stands in for the base image and `chroot` for the container, so the chore needs
+//! `debootstrap` stands in for the base image and `chroot` for the container, so the task needs
 //! root. An instruction that it cannot replay is an error, never skipped.
 
 use crate::process::{announce, cargo, command, run as run_command};
@@ -64,7 +64,7 @@ impl Stage {
         run_command(command("rm", &["-rf", "--one-file-system", IMAGE])).await?;
         let mut bootstrap = command("debootstrap", &["--variant=minbase", &self.suite, IMAGE]);
         bootstrap.stdout(Stdio::null());
-        run_command(bootstrap).await.context("the chore needs debootstrap and a Debian mirror")?;
+        run_command(bootstrap).await.context("the task needs debootstrap and a Debian mirror")?;
         // A container engine supplies this file too.
         fs::copy("/etc/hosts", format!("{IMAGE}/etc/hosts"))?;
         for script in &self.scripts {
@@ -76,7 +76,7 @@ impl Stage {
         Ok(())
     }
 
-    /// The image's command, as its user and with its variables, but on a free local port.
+    /// Builds the image's command, with its user and environment but on a free local port.
     fn container(&self, url: &str) -> Command {
         let mut container = command("chroot", &["--userspec", &self.user, IMAGE]);
         container.args(&self.command).env_clear().env("PATH", PATH);
@@ -87,7 +87,7 @@ impl Stage {
     }
 
     async fn check(&self, url: &str) -> anyhow::Result<()> {
-        announce("the program finds the system's authorities");
+        announce("the program finds the system's CA certificates");
         // It loads them before it learns that the private server has no TLS.
         let output = self.container(url).env("PGSSLROOTCERT", "system").output().await?;
         let error = String::from_utf8_lossy(&output.stderr);
@@ -99,9 +99,9 @@ impl Stage {
         let mut child = self.container(url).env("OTEL_EXPORTER_OTLP_ENDPOINT", endpoint).spawn()?;
         let mut lines = BufReader::new(child.stdout.take().context("no output")?).lines();
         eprintln!("{}", lines.next_line().await?.context("the server did not start")?);
-        kill(Pid::from_raw(child.id().context("the server ended")?.try_into()?), Signal::SIGTERM)?;
+        kill(Pid::from_raw(child.id().context("the server exited")?.try_into()?), Signal::SIGTERM)?;
         let status = child.wait().await?;
-        ensure!(status.success(), "the server ended with {status}");
+        ensure!(status.success(), "the server exited with {status}");
         Ok(())
     }
 }
@@ -118,7 +118,7 @@ pub(crate) async fn run(program: Option<&str>) -> anyhow::Result<()> {
         run_command(cargo(["build", "--release", "--locked", "-p", "postrider-server"])).await?;
     }
     let program = program.unwrap_or("target/release/postrider");
-    ensure!(Path::new(program).is_file(), "there is no program {program}");
+    ensure!(Path::new(program).is_file(), "the program {program} does not exist");
     stage.assemble(program).await?;
     let server = PrivateServer::start(ServerOptions::fast_and_unsafe()).await?;
     timeout(LIMIT, stage.check(&server.url())).await.context("the server hangs")??;

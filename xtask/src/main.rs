@@ -1,4 +1,4 @@
-//! The project's own chores, run as `cargo xtask CHORE`.
+//! Development tasks, run as `cargo xtask TASK`.
 
 mod build;
 mod ci;
@@ -17,20 +17,20 @@ mod tidy;
 use setup::Purpose;
 use std::process::ExitCode;
 
-/// The root of the repository, where all chores run.
+/// The root of the repository, where all tasks run.
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
 const HELP: &str = "\
-The project's own chores.
+Development tasks.
 
-Usage: cargo xtask CHORE
+Usage: cargo xtask TASK
 
-Chores:
-  test [-- ARGUMENTS]  run the tests against private services; arguments as `cargo test` takes them.
-                       Installs what is missing first; `test --anyway` goes on without
-  setup                install what tests and checks need, and no more
-  tidy                 check the rules of the project which no other tool knows
-  quick                format, tidiness, lints and fast tests, within a minute after a small change
+Tasks:
+  test [-- ARGUMENTS]  run the tests against private services; takes `cargo test` arguments.
+                       Installs missing tools first; `test --anyway` continues if that fails
+  setup                install the tools that tests and checks need
+  tidy                 check the project rules that no other tool covers
+  quick                formatting, tidy, lints and unit tests; under a minute after a small change
   ci                   everything that must pass before a change is merged
   image [PROGRAM]      run the runtime stage of deploy/Dockerfile in a chroot, with a release build
                        or PROGRAM; needs root and debootstrap
@@ -44,14 +44,14 @@ Examples:
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let (chore, rest) = match arguments.split_first() {
-        Some((chore, rest)) => (chore.as_str(), rest),
+    let (task, rest) = match arguments.split_first() {
+        Some((task, rest)) => (task.as_str(), rest),
         None => ("help", &[][..]),
     };
-    if ["test", "ci"].contains(&chore) {
-        memory::use_it();
+    if ["test", "ci"].contains(&task) {
+        memory::use_for_temp_files();
     }
-    let result = match (chore, rest) {
+    let result = match (task, rest) {
         _ if let Err(error) = std::env::set_current_dir(ROOT) => Err(error.into()),
         ("test", rest) => test::run(rest, Vec::new()).await,
         ("setup", []) => setup::run(Purpose::Everything, false).await,
@@ -65,9 +65,9 @@ async fn main() -> ExitCode {
             return ExitCode::SUCCESS;
         }
         ("setup" | "tidy" | "quick" | "ci", [argument, ..]) => {
-            Err(anyhow::anyhow!("`cargo xtask {chore}` takes no arguments, but got {argument:?}"))
+            Err(anyhow::anyhow!("`cargo xtask {task}` takes no arguments, but got {argument:?}"))
         }
-        (other, _) => Err(anyhow::anyhow!("there is no chore {other:?}\n\n{HELP}")),
+        (other, _) => Err(anyhow::anyhow!("unknown task {other:?}\n\n{HELP}")),
     };
     match result {
         Ok(()) => ExitCode::SUCCESS,
@@ -75,12 +75,12 @@ async fn main() -> ExitCode {
     }
 }
 
-/// Tells the error, unless it is that of a command which has told it already, and passes that
-/// command's exit code through.
+/// Prints the error unless it was already reported, and passes a failed command's exit code
+/// through.
 fn fail(error: &anyhow::Error) -> ExitCode {
-    let told = format!("{error:#}");
-    if !told.is_empty() {
-        eprintln!("xtask: {told}");
+    let message = format!("{error:#}");
+    if !message.is_empty() {
+        eprintln!("xtask: {message}");
     }
     match error.downcast_ref::<process::Failed>() {
         Some(failed) => ExitCode::from(failed.code),

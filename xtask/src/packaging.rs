@@ -1,17 +1,16 @@
 //! Checks the files of `deploy/` with the programs that read them.
 //!
-//! How it fails: with the first file that its program refuses. What is to be checked by a program
-//! that is not installed is announced, and stays unchecked. That dashboard and alert rules ask for
-//! metrics which exist is a test of the server.
+//! A check whose program is not installed is skipped with a notice. A server test checks that the
+//! dashboard and the alert rules only use metrics that exist.
 
 use crate::process::{announce, run as run_command, run_quietly};
 use std::process::Stdio;
 use tokio::process::Command;
 
-/// How to tell that a program is there, and what it checks. Both are for a shell.
+/// Pairs of shell commands: a probe for whether a program is installed, and the check to run.
 const CHECKS: [(&str, &str); 3] = [
-    // It says what it does not know and succeeds all the same. The program of the unit need not be
-    // here.
+    // `systemd-analyze` warns about unknown settings but still succeeds, so check its output. The
+    // unit's binary need not be installed.
     (
         "systemd-analyze --version",
         "mkdir -p target && sed 's|/usr/local/bin/postrider|/bin/true|' deploy/postrider.service \
@@ -19,7 +18,7 @@ const CHECKS: [(&str, &str); 3] = [
          ! systemd-analyze verify target/postrider.service 2>&1 | grep postrider.service",
     ),
     ("promtool --version", "promtool check rules deploy/alerts.yml"),
-    // The Python among the tools, with what reads YAML.
+    // The Python in the tools directory, which has a YAML parser.
     (
         "target/ci-tools/bin/python3 -c 'import yaml'",
         "target/ci-tools/bin/python3 -c \
@@ -31,19 +30,19 @@ const CHECKS: [(&str, &str); 3] = [
 const COMPOSE: &str =
     "target/ci-tools/bin/check-jsonschema --builtin-schema vendor.compose-spec deploy/compose.yml";
 
-/// Validates the compose file, and runs those other checks whose programs are there.
+/// Validates the compose file and runs every other check whose program is installed.
 ///
 /// # Errors
 ///
-/// That of the first check which fails.
+/// The error of the first check that fails.
 pub(crate) async fn run() -> anyhow::Result<()> {
     run_command(shell(COMPOSE)).await?;
-    for (is_there, check) in CHECKS {
-        let mut look = shell(is_there);
-        look.stdout(Stdio::null()).stderr(Stdio::null());
-        match run_quietly(look).await?.success() {
+    for (probe, check) in CHECKS {
+        let mut command = shell(probe);
+        command.stdout(Stdio::null()).stderr(Stdio::null());
+        match run_quietly(command).await?.success() {
             true => run_command(shell(check)).await?,
-            false => announce(&format!("`{is_there}` fails, so this is NOT checked: {check}")),
+            false => announce(&format!("`{probe}` fails, so this is NOT checked: {check}")),
         }
     }
     Ok(())

@@ -1,7 +1,7 @@
-//! Runs one command and takes care that nothing of it stays behind.
+//! Runs commands without leaving processes behind.
 //!
-//! A command runs in a process group of its own. On Ctrl-C or SIGTERM the whole group is ended,
-//! test programs included, and the chore goes on to stop what it has started itself.
+//! Each command runs in its own process group. On Ctrl-C or SIGTERM the whole group is killed,
+//! including test binaries, and the task then stops the services it started.
 
 use anyhow::Context as _;
 use nix::sys::signal::{Signal, killpg};
@@ -15,32 +15,32 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 use tokio::signal::unix::{SignalKind, signal};
 
-/// How long a command may take to end after SIGTERM.
-const PATIENCE: Duration = Duration::from_secs(5);
+/// How long a command may take to exit after SIGTERM.
+const GRACE_PERIOD: Duration = Duration::from_secs(5);
 
-/// What the shell makes of a process that was interrupted.
+/// The shell's exit code for an interrupted process.
 const INTERRUPTED: u8 = 130;
 
-/// How variables begin that tell of the package which cargo runs.
-const OF_OUR_PACKAGE: [&[u8]; 2] = [b"CARGO_PKG_", b"CARGO_MANIFEST_"];
+/// Prefixes of the variables that cargo sets to describe the running package.
+const PACKAGE_VARIABLES: [&[u8]; 2] = [b"CARGO_PKG_", b"CARGO_MANIFEST_"];
 
-/// A command failed, and has said why itself.
+/// A command failed and has printed its own diagnostics.
 #[derive(Debug)]
 pub(crate) struct Failed {
-    /// Empty when it has been told already.
-    what: String,
+    /// Empty if the failure has already been reported.
+    message: String,
     /// The exit code to pass through.
     pub(crate) code: u8,
 }
 
 impl Failed {
-    /// What is left of an error that has been told: the exit code.
-    pub(crate) fn told(error: &anyhow::Error) -> anyhow::Error {
+    /// Reduces an already reported error to its exit code.
+    pub(crate) fn reported(error: &anyhow::Error) -> anyhow::Error {
         let code = error.downcast_ref::<Self>().map_or(1, |failed| failed.code);
-        Self { what: String::new(), code }.into()
+        Self { message: String::new(), code }.into()
     }
 
-    /// Whether somebody wants the chore to end.
+    /// Returns whether the error is an interruption by a signal.
     pub(crate) fn is_interrupt(error: &anyhow::Error) -> bool {
         error.downcast_ref::<Self>().is_some_and(|failed| failed.code == INTERRUPTED)
     }
@@ -48,48 +48,48 @@ impl Failed {
 
 impl std::fmt::Display for Failed {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&self.what)
+        f.write_str(&self.message)
     }
 }
 
 impl std::error::Error for Failed {}
 
-/// Where programs are looked for: in `PATH`, and where we install what is missing there.
+/// Returns the directories searched for programs: `PATH`, and those we install tools into.
 pub(crate) fn search_path() -> Vec<PathBuf> {
     broker_places()
 }
 
-/// A program with its arguments, which finds what we have installed.
+/// Creates a command whose `PATH` includes the installed tools.
 pub(crate) fn command(program: impl AsRef<OsStr>, arguments: &[&str]) -> Command {
     let mut command = Command::new(program);
     command.args(arguments);
-    // A place with a colon in its name cannot be in `PATH`, and is not in ours either.
+    // Joining fails if a directory name contains a colon; `PATH` is then inherited.
     if let Ok(path) = std::env::join_paths(search_path()) {
         command.env("PATH", path);
     }
     command
 }
 
-/// The cargo that runs us, with the given arguments.
+/// Creates a command for the cargo that started this process.
 pub(crate) fn cargo<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Command {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut command = command(cargo, &arguments.into_iter().collect::<Vec<_>>());
-    // Who runs us by cargo has our package in the environment. Some dependencies are built anew
-    // when that changes, and with them all that depends on them.
+    // `cargo run` puts xtask's package variables in the environment. Some dependencies are rebuilt
+    // when those change, along with everything that depends on them.
     for (name, _) in std::env::vars_os() {
-        if OF_OUR_PACKAGE.iter().any(|start| name.as_encoded_bytes().starts_with(start)) {
+        if PACKAGE_VARIABLES.iter().any(|start| name.as_encoded_bytes().starts_with(start)) {
             command.env_remove(name);
         }
     }
     command
 }
 
-/// Says what is being done, in a line that stands out among the output of commands.
+/// Prints a heading that stands out from command output.
 pub(crate) fn announce(step: &str) {
     eprintln!("\n==> {step}");
 }
 
-/// Announces a command and runs it to its end.
+/// Announces a command and runs it to completion.
 ///
 /// # Errors
 ///
@@ -100,11 +100,11 @@ pub(crate) async fn run(command: Command) -> anyhow::Result<()> {
     succeeded(&shown, run_quietly(command).await?)
 }
 
-/// As [`run`], and gives each line of its standard output to `read`, which may print it.
+/// Announces and runs a command, passing each line of its standard output to `read`.
 ///
 /// # Errors
 ///
-/// Those of [`run`].
+/// [`Failed`] if the command fails or is interrupted.
 pub(crate) async fn run_and_read(
     mut command: Command,
     mut read: impl FnMut(&str),
@@ -113,7 +113,7 @@ pub(crate) async fn run_and_read(
     announce(&shown);
     command.stdout(Stdio::piped());
     let status = run_with(command, async |child| {
-        let output = child.stdout.take().context("its output is a pipe")?;
+        let output = child.stdout.take().context("the command's output is not piped")?;
         let mut lines = BufReader::new(output).lines();
         while let Some(line) = lines.next_line().await? {
             read(&line);
@@ -123,25 +123,25 @@ pub(crate) async fn run_and_read(
     succeeded(&shown, status.await?)
 }
 
-/// The error of a command that did not succeed.
+/// Converts an unsuccessful exit status into an error.
 fn succeeded(shown: &str, status: ExitStatus) -> anyhow::Result<()> {
     if status.success() {
         return Ok(());
     }
     let code = status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(1);
-    Err(Failed { what: format!("`{shown}` failed ({status})"), code }.into())
+    Err(Failed { message: format!("`{shown}` failed ({status})"), code }.into())
 }
 
-/// Runs a command to its end without a word of ours.
+/// Runs a command to completion without announcing it.
 ///
 /// # Errors
 ///
-/// [`Failed`] when it is interrupted; that it does not succeed is in the status.
+/// [`Failed`] if the command is interrupted. An unsuccessful exit is returned as the status.
 pub(crate) async fn run_quietly(command: Command) -> anyhow::Result<ExitStatus> {
     run_with(command, async |child| Ok(child.wait().await?)).await
 }
 
-/// Starts a command and lets `wait` see to its end, unless it is interrupted.
+/// Starts a command and awaits `wait`, killing the command on an interrupt.
 async fn run_with(
     mut command: Command,
     wait: impl AsyncFnOnce(&mut Child) -> anyhow::Result<ExitStatus>,
@@ -156,23 +156,23 @@ async fn run_with(
         _ = interrupt.recv() => {}
         _ = terminate.recv() => {}
     }
-    end(&mut child).await;
-    Err(Failed { what: format!("`{shown}` was interrupted"), code: INTERRUPTED }.into())
+    kill_group(&mut child).await;
+    Err(Failed { message: format!("`{shown}` was interrupted"), code: INTERRUPTED }.into())
 }
 
-/// Ends a command and all its children.
-async fn end(child: &mut Child) {
+/// Terminates a command and all its children.
+async fn kill_group(child: &mut Child) {
     let Some(group) = child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw) else {
         return;
     };
-    // A signal cannot be sent only when nobody is left in the group, which is what we want.
+    // Signalling fails only if the group is already empty, which is the goal.
     let _ = killpg(group, Signal::SIGTERM);
-    let _ = tokio::time::timeout(PATIENCE, child.wait()).await;
+    let _ = tokio::time::timeout(GRACE_PERIOD, child.wait()).await;
     let _ = killpg(group, Signal::SIGKILL);
     let _ = child.wait().await;
 }
 
-/// A command as one would type it.
+/// Formats a command as it would be typed.
 fn show(command: &Command) -> String {
     let command = command.as_std();
     let program = std::path::Path::new(command.get_program());
@@ -207,8 +207,8 @@ mod tests {
         let output = tokio::process::ChildStdout::into_owned_fd(child.stdout.take().unwrap());
         let mut output = std::io::BufReader::new(std::fs::File::from(output.unwrap()));
         std::io::BufRead::read_line(&mut output, &mut line).unwrap();
-        end(&mut child).await;
-        // Nobody holds the other end any more, so that reading comes to an end.
+        kill_group(&mut child).await;
+        // The read reaches EOF only once no process holds the write end.
         assert_eq!(std::io::Read::read_to_string(&mut output, &mut line).unwrap(), 0);
     }
 }

@@ -1,19 +1,18 @@
-//! `cargo xtask quick`: what is worth knowing after each small change, within a minute.
+//! `cargo xtask quick`: the checks to run after each small change, in under a minute.
 //!
-//! Format, tidiness, lints, and the tests beside the code, which need no services. The first
-//! failure ends the run.
+//! Formatting, tidy, lints and unit tests, which need no services. Stops at the first failure.
 
 use crate::process::{self, run as run_command};
 use crate::{build, tidy};
 
-/// What the tests beside the code are built from.
+/// The targets that contain unit tests.
 const TARGETS: [&str; 2] = ["--lib", "--bins"];
 
 /// Runs the checks.
 ///
 /// # Errors
 ///
-/// That of the first check which fails.
+/// The error of the first check that fails.
 pub(crate) async fn run() -> anyhow::Result<()> {
     run_command(process::cargo(["fmt", "--all", "--check"])).await?;
     tidy::run().await?;

@@ -1,8 +1,8 @@
-//! The services that tests run against: given, started, or missing.
+//! Finds or starts the services that tests run against.
 //!
-//! PostgreSQL is required, and a run without it ends at once. Brokers are started beside it, all at
-//! the same time. One that is missing is reported with how to get it, and the tests which need it
-//! fail: none of them is left out in silence.
+//! PostgreSQL is required: without it the run ends immediately. Brokers start concurrently with it.
+//! A missing broker is reported with installation instructions, and the tests that need it fail
+//! instead of being skipped.
 
 mod databases;
 
@@ -15,7 +15,7 @@ use tokio::task::JoinHandle;
 
 /// Where tests find PostgreSQL.
 const DATABASE_VARIABLE: &str = "POSTRIDER_TEST_DATABASE_URL";
-/// Where a RabbitMQ listens that was installed as a package.
+/// The port of a RabbitMQ installed as a system package.
 const RABBITMQ_PORT: u16 = 5672;
 
 /// One service.
@@ -27,20 +27,20 @@ struct Service {
 
 #[derive(Debug)]
 enum State {
-    /// Somebody runs it for us.
-    Given { place: String },
-    /// Somebody runs it, and tests do not know where.
+    /// Running externally, and configured in the environment.
+    Configured { location: String },
+    /// Running externally; tests need `variable` to find it.
     Found { variable: (&'static str, String) },
-    /// We run it, and stop it at the end.
+    /// Started by this run, and stopped at its end.
     Started { version: String, variable: (&'static str, String), process: Process },
-    /// It is not there. `how` says how to get it.
+    /// Not installed. `how` holds the installation instructions.
     Missing { how: String },
 }
 
 /// A process that we have to stop.
 #[derive(Debug)]
 enum Process {
-    // Boxed, because they are much larger than what else there is to say.
+    // Boxed, because they are much larger than the other variants of `State`.
     PostgreSql(Box<PrivateServer>, JoinHandle<()>),
     Broker(Box<PrivateBroker>),
 }
@@ -49,12 +49,12 @@ enum Process {
 #[derive(Debug)]
 pub(crate) struct Services(Vec<Service>);
 
-/// Starts what is not given, and reports each service in a line. The brokers are left out when no
-/// test of the run can need one.
+/// Starts the services that are not configured in the environment, and prints one status line for
+/// each. Brokers are started only if `with_brokers` is set.
 ///
 /// # Errors
 ///
-/// When PostgreSQL is missing, or a service that is there does not start.
+/// If PostgreSQL is missing, or an installed service fails to start.
 pub(crate) async fn start(with_brokers: bool) -> anyhow::Result<Services> {
     let brokers = async {
         if !with_brokers {
@@ -83,15 +83,17 @@ pub(crate) async fn start(with_brokers: bool) -> anyhow::Result<Services> {
 async fn postgresql() -> anyhow::Result<Service> {
     let service = |state| Service { name: "PostgreSQL", state };
     if is_set(DATABASE_VARIABLE) {
-        return Ok(service(State::Given { place: format!("the server in {DATABASE_VARIABLE}") }));
+        return Ok(service(State::Configured {
+            location: format!("the server in {DATABASE_VARIABLE}"),
+        }));
     }
     match PrivateServer::start(ServerOptions::fast_and_unsafe()).await {
         Ok(server) => Ok(service(State::Started {
             version: server.version().to_string(),
             variable: (DATABASE_VARIABLE, server.url()),
             process: {
-                let tidying = tokio::spawn(databases::tidy_up(server.url()));
-                Process::PostgreSql(Box::new(server), tidying)
+                let cleanup = tokio::spawn(databases::tidy_up(server.url()));
+                Process::PostgreSql(Box::new(server), cleanup)
             },
         })),
         Err(StartError::Find(error)) => Ok(service(State::Missing { how: error.to_string() })),
@@ -99,12 +101,12 @@ async fn postgresql() -> anyhow::Result<Service> {
     }
 }
 
-/// A broker, private to the run; but for a RabbitMQ that runs already, since starting one takes ten
-/// seconds.
+/// Starts a private broker. A RabbitMQ that is already running is reused, because starting one
+/// takes ten seconds.
 async fn broker(kind: BrokerKind, variable: &'static str) -> anyhow::Result<Service> {
     let service = |state| Service { name: kind.name(), state };
     if is_set(variable) {
-        return Ok(service(State::Given { place: format!("the one in {variable}") }));
+        return Ok(service(State::Configured { location: format!("the one in {variable}") }));
     }
     if kind == BrokerKind::Rabbitmq
         && TcpStream::connect(("127.0.0.1", RABBITMQ_PORT)).await.is_ok()
@@ -124,22 +126,22 @@ async fn broker(kind: BrokerKind, variable: &'static str) -> anyhow::Result<Serv
     }
 }
 
-/// Whether an environment variable has a value.
+/// Returns whether an environment variable has a value.
 fn is_set(variable: &str) -> bool {
     std::env::var_os(variable).is_some_and(|value| !value.is_empty())
 }
 
 impl Services {
-    /// The environment variables by which tests find the services that are not given.
+    /// Returns the environment variables that point tests to the services started or found.
     pub(crate) fn environment(&self) -> impl Iterator<Item = (&'static str, &str)> {
         self.0.iter().filter_map(|service| match &service.state {
             State::Started { variable: (name, value), .. }
             | State::Found { variable: (name, value) } => Some((*name, value.as_str())),
-            State::Given { .. } | State::Missing { .. } => None,
+            State::Configured { .. } | State::Missing { .. } => None,
         })
     }
 
-    /// Stops what we have started.
+    /// Stops the services that this run started.
     ///
     /// # Errors
     ///
@@ -147,12 +149,12 @@ impl Services {
     pub(crate) async fn stop(self) -> anyhow::Result<()> {
         for service in self.0 {
             match service.state {
-                State::Started { process: Process::PostgreSql(server, tidying), .. } => {
-                    tidying.abort();
+                State::Started { process: Process::PostgreSql(server, cleanup), .. } => {
+                    cleanup.abort();
                     server.stop().await?;
                 }
                 State::Started { process: Process::Broker(broker), .. } => broker.stop().await?,
-                State::Given { .. } | State::Found { .. } | State::Missing { .. } => {}
+                State::Configured { .. } | State::Found { .. } | State::Missing { .. } => {}
             }
         }
         Ok(())
@@ -163,8 +165,8 @@ impl Service {
     fn report(&self) -> String {
         let name = self.name;
         match &self.state {
-            State::Given { place } => format!("{name}: found, {place}"),
-            State::Found { variable: (_, place) } => format!("{name}: found at {place}"),
+            State::Configured { location } => format!("{name}: found, {location}"),
+            State::Found { variable: (_, location) } => format!("{name}: found at {location}"),
             State::Started { version, .. } => format!("{name}: started, {version}"),
             State::Missing { how } => {
                 format!("{name}: missing, so tests which need it fail; {how}")
@@ -178,7 +180,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_missing_service_says_what_follows_and_how_to_get_it() {
+    fn a_missing_service_reports_the_consequence_and_how_to_install_it() {
         let state = State::Missing { how: "install it".to_owned() };
         let service = Service { name: "Broker", state };
         let expected = "Broker: missing, so tests which need it fail; install it";
@@ -186,10 +188,10 @@ mod tests {
     }
 
     #[test]
-    fn what_tests_know_already_needs_no_variable() {
-        let given = State::Given { place: "elsewhere".to_owned() };
+    fn a_configured_service_needs_no_variable() {
+        let configured = State::Configured { location: "elsewhere".to_owned() };
         let found = State::Found { variable: ("WHERE", "here".to_owned()) };
-        let services = [given, found].map(|state| Service { name: "Broker", state });
+        let services = [configured, found].map(|state| Service { name: "Broker", state });
         let services = Services(services.into());
         assert_eq!(services.environment().collect::<Vec<_>>(), [("WHERE", "here")]);
     }

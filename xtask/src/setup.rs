@@ -1,14 +1,13 @@
-//! `cargo xtask setup`: installs what tests and checks need and the machine does not have.
+//! `cargo xtask setup`: installs the missing tools that tests and checks need.
 //!
-//! How it fails: what is missing is named, with the one command that brings it. Nothing is left out
-//! in silence.
+//! A tool that cannot be installed is reported with the command that installs it, never skipped.
 
 mod install;
-mod needs;
+mod requirements;
 
 use crate::process::announce;
 use anyhow::bail;
-use needs::{NEEDS, Need, Of, Source};
+use requirements::{REQUIREMENTS, Requirement, Scope, Source};
 
 /// What a run is going to do.
 #[derive(Debug, Clone, Copy)]
@@ -20,37 +19,37 @@ pub(crate) enum Purpose<'a> {
 }
 
 impl Purpose<'_> {
-    fn needs(self, need: &Need) -> bool {
-        match (self, &need.of) {
-            (Self::Everything, _) | (Self::Tests(_), Of::Tests) => true,
-            (Self::Tests(_), Of::Checks) => false,
-            (Self::Tests(named), Of::Packages(packages)) => {
+    fn needs(self, need: &Requirement) -> bool {
+        match (self, &need.scope) {
+            (Self::Everything, _) | (Self::Tests(_), Scope::Tests) => true,
+            (Self::Tests(_), Scope::Checks) => false,
+            (Self::Tests(named), Scope::Packages(packages)) => {
                 // A pattern such as `postrider*` may mean any package.
-                let is_meant =
+                let matches =
                     |name: &String| name.contains('*') || packages.contains(&name.as_str());
-                named.is_empty() || named.iter().any(is_meant)
+                named.is_empty() || named.iter().any(matches)
             }
         }
     }
 
-    fn missing(self) -> Vec<&'static Need> {
-        NEEDS.iter().filter(|need| self.needs(need) && !(need.is_there)()).collect()
+    fn missing(self) -> Vec<&'static Requirement> {
+        REQUIREMENTS.iter().filter(|need| self.needs(need) && !(need.is_installed)()).collect()
     }
 }
 
-/// Installs what is missing for `purpose`. With `anyway`, what can be installed is, even if not all
-/// can.
+/// Installs the tools missing for `purpose`. With `anyway`, installs the other tools even if the
+/// system packages fail.
 ///
 /// # Errors
 ///
-/// When something cannot be installed or is not for us to install.
+/// If an installation fails or requires root.
 pub(crate) async fn run(purpose: Purpose<'_>, anyway: bool) -> anyhow::Result<()> {
     let missing = purpose.missing();
     if missing.is_empty() {
         return Ok(());
     }
     announce("not installed yet");
-    for Need { name, purpose, .. } in &missing {
+    for Requirement { name, purpose, .. } in &missing {
         eprintln!("{name}: {purpose}");
     }
     let packages = match missing.iter().any(|need| matches!(need.source, Source::System { .. })) {
@@ -66,7 +65,7 @@ pub(crate) async fn run(purpose: Purpose<'_>, anyway: bool) -> anyhow::Result<()
     }
     let left: Vec<&str> = purpose.missing().iter().map(|need| need.name).collect();
     if !left.is_empty() {
-        bail!("installed, and not found all the same: {}", left.join(", "));
+        bail!("still not found after installation: {}", left.join(", "));
     }
     Ok(())
 }
@@ -76,11 +75,11 @@ mod tests {
     use super::*;
 
     fn needed(purpose: Purpose<'_>, name: &str) -> bool {
-        purpose.needs(NEEDS.iter().find(|need| need.name == name).unwrap())
+        purpose.needs(REQUIREMENTS.iter().find(|need| need.name == name).unwrap())
     }
 
     #[test]
-    fn tests_of_one_package_need_only_what_is_theirs() {
+    fn tests_of_one_package_require_only_its_tools() {
         let core = ["postrider-core".to_owned()];
         assert!(needed(Purpose::Tests(&core), "PostgreSQL"));
         assert!(!needed(Purpose::Tests(&core), "Chromium"));
@@ -89,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn all_tests_need_all_but_what_checks_need() {
+    fn tests_do_not_require_the_tools_of_other_checks() {
         assert!(needed(Purpose::Tests(&[]), "Chromium"));
         assert!(!needed(Purpose::Tests(&[]), "cargo-deny"));
         assert!(needed(Purpose::Everything, "cargo-deny"));

@@ -1,7 +1,7 @@
 //! `cargo xtask test`: all tests, against services which start and stop with them.
 //!
-//! cargo-nextest runs them, each in a process of its own, and doc tests follow. All of them run,
-//! whatever fails before. What is printed last says how many passed and failed.
+//! cargo-nextest runs each test in its own process, and doc tests follow. All tests run even after
+//! a failure. The last line printed says how many passed and failed.
 
 mod report;
 mod selection;
@@ -17,18 +17,18 @@ use selection::Selection;
 use std::time::Instant;
 use tokio::process::Command;
 
-/// Where cargo-nextest writes its report; `.config/nextest.toml` says so.
+/// The path of cargo-nextest's report, as configured in `.config/nextest.toml`.
 const JUNIT: &str = "target/nextest/default/junit.xml";
 
-/// The package whose tests start the program `postrider`, and do not build it.
+/// The package whose tests run the `postrider` binary but do not build it.
 const WITH_PROGRAM: &str = "postrider-released";
 
-/// Goes on without what cannot be installed. Tests that need it fail.
+/// The flag to continue when a tool cannot be installed. Tests that need the tool fail.
 const ANYWAY: &str = "--anyway";
 
-/// Installs what is missing, builds, starts the services, runs the tests that the arguments choose,
-/// and stops the services, whatever happens in between. `failures` are those of checks that ran
-/// before; they are told again where one looks, just before the result of the tests.
+/// Installs missing tools, builds, starts the services, runs the selected tests, and always stops
+/// the services. `failures` come from earlier checks and are printed again just before the test
+/// summary.
 ///
 /// # Errors
 ///
@@ -44,13 +44,13 @@ pub(crate) async fn run(
     };
     let selection = Selection::of(arguments);
     if let Err(error) = setup::run(Purpose::Tests(&selection.packages), is_anyway).await {
-        ensure!(is_anyway, "{error:#}\nOr go on without, by `cargo xtask test {ANYWAY}`.");
+        ensure!(is_anyway, "{error:#}\nTo continue anyway, run `cargo xtask test {ANYWAY}`.");
         announce(&format!("{error:#}\nTests that need it fail."));
     }
     if selection.packages.iter().any(|name| name == WITH_PROGRAM) {
         run_command(cargo(["build", "--package=postrider-server", "--all-features"])).await?;
     }
-    if !selection.is_doc_alone() {
+    if !selection.is_doc_only() {
         let mut build = cargo(["nextest", "run", "--no-run", "--all-features"]);
         build.args(selection.for_nextest());
         run_command(build).await?;
@@ -62,13 +62,13 @@ pub(crate) async fn run(
     failures.extend(services.stop().await.err());
     eprintln!("\nafter {:.0} s:", begin.elapsed().as_secs_f64());
     for name in &report.flaky {
-        eprintln!("flaky, failed at first and passed later: {name}");
+        eprintln!("flaky, passed on a retry: {name}");
     }
     for failure in &failures {
         eprintln!("{failure:#}");
     }
     println!("{report}");
-    failures.first().map_or(Ok(()), |first| Err(Failed::told(first)))
+    failures.first().map_or(Ok(()), |first| Err(Failed::reported(first)))
 }
 
 async fn test(
@@ -81,8 +81,8 @@ async fn test(
         command
     };
     let mut result = Ok(());
-    if !selection.is_doc_alone() {
-        // That of the run before.
+    if !selection.is_doc_only() {
+        // Delete the previous run's report.
         let _ = std::fs::remove_file(JUNIT);
         let mut tests = cargo(["nextest", "run", "--no-tests=pass", "--all-features"]);
         tests.args(selection.for_nextest());
@@ -103,6 +103,6 @@ async fn test(
         let tested = tested.await;
         result = result.and(tested);
     }
-    ensure!(result.is_err() || report.ran() > 0, "no test has such a name");
+    ensure!(result.is_err() || report.ran() > 0, "no test matches the filter");
     result
 }

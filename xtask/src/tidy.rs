@@ -1,8 +1,8 @@
 //! `cargo xtask tidy`: the rules of this project which no other tool checks.
 //!
-//! A rule that matters is code. Each rule is a function from a file (or from the manifests) to the
-//! problems in it, with a test that shows it fail on a bad sample. Rules have no exceptions but
-//! one: SQL in a Rust string is accepted after a comment `// tidy: sql — REASON`.
+//! Each rule is a function from a file (or the manifests) to its problems, with a test that shows
+//! it failing on a bad sample. There is one escape hatch: SQL in a Rust string is accepted after a
+//! `// tidy: sql — REASON` comment.
 
 mod edges;
 mod layers;
@@ -24,11 +24,11 @@ struct File {
     text: String,
 }
 
-/// Something to mend.
+/// A rule violation.
 #[derive(Debug, PartialEq, Eq)]
 struct Problem {
     path: String,
-    /// From 1; 0 when the problem is of the whole file.
+    /// 1-based; 0 if the problem concerns the whole file.
     line: usize,
     message: String,
 }
@@ -42,7 +42,7 @@ impl File {
         self.path.ends_with(".rs")
     }
 
-    /// The lines with their numbers, from 1.
+    /// Returns the lines with their 1-based numbers.
     fn lines(&self) -> impl Iterator<Item = (usize, &str)> {
         (1..).zip(self.text.lines())
     }
@@ -82,7 +82,7 @@ fn check(file: &File) -> Vec<Problem> {
     problems
 }
 
-/// Reads all files that are tracked or could be, except those that are not text.
+/// Reads all text files that git does not ignore.
 async fn files() -> anyhow::Result<Vec<File>> {
     let root = output(Command::new("git").args(["rev-parse", "--show-toplevel"])).await?;
     let root = Path::new(root.trim());
@@ -101,7 +101,7 @@ async fn files() -> anyhow::Result<Vec<File>> {
     Ok(files)
 }
 
-/// The names of the packages with a library.
+/// Returns the names of the packages that have a library.
 ///
 /// # Errors
 ///
@@ -115,7 +115,7 @@ pub(crate) async fn libraries() -> anyhow::Result<Vec<String>> {
     Ok(with_library.filter_map(|package| package["name"].as_str().map(str::to_owned)).collect())
 }
 
-/// What cargo knows of our packages.
+/// Returns the `cargo metadata` of the workspace packages.
 ///
 /// # Errors
 ///
@@ -125,11 +125,11 @@ pub(crate) async fn metadata() -> anyhow::Result<serde_json::Value> {
     Ok(serde_json::from_str(&output(&mut command).await?)?)
 }
 
-/// What a command prints.
+/// Runs a command and returns its standard output.
 ///
 /// # Errors
 ///
-/// When it cannot be run or fails; with what it said.
+/// If the command cannot be run or fails. The error includes its standard error.
 pub(crate) async fn output(command: &mut Command) -> anyhow::Result<String> {
     let program = command.as_std().get_program().to_string_lossy().into_owned();
     let output = command.output().await.with_context(|| format!("cannot run `{program}`"))?;
@@ -158,13 +158,13 @@ mod samples {
 
     use super::{File, Problem};
 
-    /// A file with the given path and content.
+    /// Creates a file with the given path and content.
     pub(super) fn file(path: &str, text: &str) -> File {
         File { path: path.to_owned(), text: text.to_owned() }
     }
 
-    /// The problems as "LINE: MESSAGE".
-    pub(super) fn told(problems: &[Problem]) -> Vec<String> {
+    /// Formats the problems as "LINE: MESSAGE".
+    pub(super) fn messages(problems: &[Problem]) -> Vec<String> {
         problems.iter().map(|problem| format!("{}: {}", problem.line, problem.message)).collect()
     }
 }

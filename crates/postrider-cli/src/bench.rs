@@ -1,17 +1,17 @@
-//! `postrider bench`: how fast, as a ratio against hand-written SQL on the same server.
+//! `postrider bench`: performance relative to hand-written SQL on the same server.
 //!
-//! What it is: each bench runs both sides in turns for some rounds and compares medians of ratios.
-//! Absolute figures are printed and mean nothing across machines or days.
+//! Each benchmark alternates between the two sides for several rounds and reports the median ratio.
+//! Absolute figures are printed too, but are not comparable across machines or days.
 //!
-//! How it fails: exit code 1 when a bar is not met. Invariant: without a database URL it measures
-//! on a private server with fsync on.
+//! The exit code is 1 if a target is missed. Without a database URL, benchmarks run on a private
+//! server with fsync on.
 
+mod db;
 mod endurance;
 mod lanes;
 mod latency;
 mod load;
 mod panel;
-mod place;
 mod report;
 mod rounds;
 mod sink;
@@ -25,7 +25,7 @@ use std::process::ExitCode;
 use postrider_embedded::BrokerKind;
 use postrider_http::Pages;
 
-use self::place::Place;
+use self::db::BenchDb;
 
 /// What to measure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -36,79 +36,78 @@ pub(crate) enum Kind {
     Fanout,
     /// No-op handlers against a hand-written drain.
     Drain,
-    /// From a commit to the start of its handler.
+    /// Time from a commit to the start of its handler.
     Latency,
-    /// Fan-out and settles while somebody holds vacuum up, see --holder, and a restart beside it.
+    /// Fan-out rate, settle rate and restart time while vacuum is blocked (see --holder).
     Held,
-    /// Fan-out with five million events owed.
+    /// Fan-out with a backlog of five million events.
     Backlog,
-    /// The pages of the panel with five million jobs, and what it and telemetry cost a drain.
+    /// Panel response times with five million jobs, and the overhead of panel and telemetry.
     Panel,
-    /// Events on their way to a broker, see --sink, against its client alone.
+    /// Delivery to a broker (see --sink) against the bare broker client.
     Sink,
-    /// The jobs of other keys beside 200,000 that wait for one.
+    /// Throughput of other keys while one key has 200,000 waiting jobs.
     Hotkey,
-    /// An ordered drain against one without order.
+    /// An ordered drain against an unordered one.
     Ordered,
-    /// The single job of a small tenant behind 100,000 of another.
+    /// Delay of a small tenant's job behind another tenant's 100,000 jobs.
     Tenants,
     /// Signed deliveries against the bare HTTP client.
     Webhook,
-    /// Watched tables against a trigger written by hand, and against none.
+    /// Watched tables against a hand-written trigger and against no trigger.
     Watch,
 }
 
-/// Options of a bench.
+/// Benchmark options.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// What to measure.
     kind: Kind,
-    /// How many rounds, each with both sides [default: 5; 1 for `held` and `backlog`, which take
-    /// long].
+    /// Number of rounds; each runs both sides [default: 5, or 1 for the slow `held` and `backlog`].
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1000))]
     rounds: Option<u16>,
-    /// Seconds for each side of a round, where a side is timed.
+    /// Seconds per side and round, for fixed-duration benchmarks.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=600))]
     seconds: u64,
-    /// Events or jobs of a round, where a side is counted.
+    /// Events or jobs per round, for fixed-size benchmarks.
     #[arg(long, value_parser = clap::value_parser!(i64).range(1_000..=10_000_000))]
     events: Option<i64>,
-    /// Who holds vacuum up in `held`.
+    /// The kind of transaction that blocks vacuum in `held`.
     #[arg(long, value_enum, default_value_t = Holder::Reader)]
     holder: Holder,
     /// How many jobs run at once in `drain`.
     #[arg(long, default_value_t = 2000, value_parser = clap::value_parser!(u16).range(1..=10_000))]
     concurrency: u16,
-    /// The broker of `sink`: kafka, mqtt, nats, rabbitmq or redis.
+    /// The broker for `sink`: kafka, mqtt, nats, rabbitmq or redis.
     #[arg(long, value_name = "NAME", value_parser = crate::broker::parse)]
     #[arg(required_if_eq("kind", "sink"))]
     sink: Option<BrokerKind>,
-    /// Where that broker is. Without it a private one is started from the programs on this machine.
+    /// The broker's URL. By default a private broker is started from locally installed binaries.
     #[arg(long, value_name = "URL", requires = "sink")]
     sink_url: Option<String>,
 }
 
-/// Who holds vacuum up.
+/// The kind of transaction that blocks vacuum.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Holder {
-    /// One that keeps an old snapshot.
+    /// A transaction that holds an old snapshot.
     Reader,
-    /// One that has a transaction id and is idle.
+    /// An idle transaction that has a transaction id.
     Writer,
 }
 
-/// The options as the benches take them.
+/// The resolved options passed to each benchmark.
 struct Settings {
     rounds: usize,
     seconds: u64,
     events: Option<i64>,
     holder: Holder,
     concurrency: usize,
-    /// What serves pages.
+    /// Serves the panel's pages.
     pages: Pages,
 }
 
-/// Runs one bench. `url` of none means a private server.
+/// Runs one benchmark, on a private server if `url` is `None`.
 pub(crate) fn main(args: &Args, url: Option<&str>, json: bool, pages: Pages) -> ExitCode {
     let runtime = tokio::runtime::Runtime::new();
     let outcome = match runtime {
@@ -137,26 +136,27 @@ async fn run(args: &Args, url: Option<&str>, pages: Pages) -> Result<report::Rep
         concurrency: args.concurrency.into(),
         pages,
     };
-    let place = Place::new(url).await?;
+    let db = BenchDb::new(url).await?;
     let report = match args.kind {
-        Kind::Write => rounds::write(&place, &settings).await?,
-        Kind::Fanout => rounds::fanout(&place, &settings).await?,
-        Kind::Drain => rounds::drain(&place, &settings).await?,
-        Kind::Latency => latency::latency(&place, &settings).await?,
-        Kind::Held => Box::pin(endurance::held(&place, &settings)).await?,
-        Kind::Backlog => endurance::backlog(&place, &settings).await?,
-        Kind::Panel => Box::pin(panel::panel(&place, &settings)).await?,
+        Kind::Write => rounds::write(&db, &settings).await?,
+        Kind::Fanout => rounds::fanout(&db, &settings).await?,
+        Kind::Drain => rounds::drain(&db, &settings).await?,
+        Kind::Latency => latency::latency(&db, &settings).await?,
+        Kind::Held => Box::pin(endurance::held(&db, &settings)).await?,
+        Kind::Backlog => endurance::backlog(&db, &settings).await?,
+        Kind::Panel => Box::pin(panel::panel(&db, &settings)).await?,
         Kind::Sink => {
-            let kind = args.sink.ok_or_else(|| BenchError::new("--sink says to which broker"))?;
-            Box::pin(sink::sink(&place, &settings, kind, args.sink_url.as_deref())).await?
+            let kind =
+                args.sink.ok_or_else(|| BenchError::new("this benchmark requires --sink"))?;
+            Box::pin(sink::sink(&db, &settings, kind, args.sink_url.as_deref())).await?
         }
-        Kind::Hotkey => lanes::hotkey(&place, &settings).await?,
-        Kind::Ordered => lanes::ordered(&place, &settings).await?,
-        Kind::Tenants => Box::pin(lanes::tenants(&place, &settings)).await?,
-        Kind::Webhook => webhook::webhook(&place, &settings).await?,
-        Kind::Watch => watch::watch(&place, &settings).await?,
+        Kind::Hotkey => lanes::hotkey(&db, &settings).await?,
+        Kind::Ordered => lanes::ordered(&db, &settings).await?,
+        Kind::Tenants => Box::pin(lanes::tenants(&db, &settings)).await?,
+        Kind::Webhook => webhook::webhook(&db, &settings).await?,
+        Kind::Watch => watch::watch(&db, &settings).await?,
     };
-    place.leave().await?;
+    db.close().await?;
     Ok(report)
 }
 

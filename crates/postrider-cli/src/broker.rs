@@ -1,21 +1,19 @@
-//! The broker that the demo and the benches send to: one that was named, or a private one.
-//!
-//! How it fails: with a sentence that says what to install. Invariant: a private one is gone with
-//! this process.
+//! The broker used by the demo and the benchmarks: either the user's, or a private one that stops
+//! with this process.
 
 use postrider::{SinkKind, SinkType};
 use postrider_embedded::{BrokerKind, PrivateBroker};
 use postrider_sinks::trial::{self, Trial};
 use uuid::Uuid;
 
-/// A broker with a destination that nobody else has.
+/// A broker with a uniquely named destination.
 pub(crate) struct Broker {
     pub(crate) sink: SinkType,
     pub(crate) trial: Box<dyn Trial>,
     _private: Option<PrivateBroker>,
 }
 
-/// Brokers by the word of their sink.
+/// Parses a sink name as a broker kind.
 pub(crate) fn parse(word: &str) -> Result<BrokerKind, String> {
     match word {
         "kafka" => Ok(BrokerKind::Kafka),
@@ -23,12 +21,12 @@ pub(crate) fn parse(word: &str) -> Result<BrokerKind, String> {
         "nats" => Ok(BrokerKind::Nats),
         "rabbitmq" => Ok(BrokerKind::Rabbitmq),
         "redis" => Ok(BrokerKind::Redis),
-        _ => Err("there are kafka, mqtt, nats, rabbitmq and redis".to_owned()),
+        _ => Err("expected kafka, mqtt, nats, rabbitmq or redis".to_owned()),
     }
 }
 
 impl Broker {
-    /// Uses the broker of a URL, or starts a private one.
+    /// Connects to the broker at `url`, or starts a private one.
     pub(crate) async fn find(kind: BrokerKind, url: Option<&str>) -> Result<Self, String> {
         let known = SinkKind::ALL.into_iter().find(|known| known.as_str() == kind.name());
         let mut sinks = postrider_sinks::all().into_iter();

@@ -1,8 +1,7 @@
-//! The command line: one variant for each command, one file for each group.
+//! The command line: one enum variant per command, one file per command group.
 //!
-//! How it fails: clap refuses what it cannot parse with exit code 2; a command's own failure is
-//! written by [`main`] as `error: …` and `hint: …`, never as a debug dump. Invariants: standard
-//! output carries results alone; everything else goes to standard error.
+//! clap rejects invalid arguments with exit code 2. [`main`] prints other failures as `error: …`
+//! and `hint: …`. Only results go to standard output; everything else goes to standard error.
 
 mod alerts;
 mod completions;
@@ -12,10 +11,10 @@ mod deliveries;
 mod doctor;
 mod endpoints;
 mod events;
-mod fail;
+mod failure;
 mod files;
+mod held_keys;
 mod jobs;
-mod keys;
 mod lanes;
 mod listen;
 mod logs;
@@ -46,14 +45,14 @@ use clap::parser::ValueSource;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use config::Config;
 use context::{Context, Global};
-use fail::Failure;
+use failure::Failure;
 use postrider_http::Pages;
 
 use crate::{bench, demo, telemetry};
 
 const AFTER_HELP: &str = "\
 Start here:
-  postrider demo                                   see what it does, nothing needed
+  postrider demo                                   see it in action, no setup required
   postrider up                                     a development server with its own PostgreSQL
   export DATABASE_URL=postgres://user:password@host/database
   postrider migrate                                install the schema
@@ -62,12 +61,12 @@ Start here:
   postrider record order.placed order:42 --data '{\"amount\": 12}'
   postrider tail --subscription mail
 
-Exit codes: 0 done, 1 a negative answer or a failed operation (a bad line of
-NDJSON is one), 2 usage, configuration, or input on the command line that is
-refused, 3 database unreachable.";
+Exit codes: 0 success, 1 a negative result or a failed operation (including an
+invalid NDJSON line), 2 invalid usage, configuration or command-line input, 3
+database unreachable.";
 
 const BENCH_HELP: &str = "\
-Exit code 1 when a bar is not met.
+Exits with code 1 if a target is missed.
 
 Examples:
   postrider bench write
@@ -86,15 +85,15 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Watch a small shop record events, a worker die, and nothing get lost.
+    /// Run a demo shop that records events, kills a worker and loses nothing.
     Demo(demo::Args),
-    /// Run a development server on a private PostgreSQL; its data are kept.
+    /// Run a development server on a private PostgreSQL; data persists between runs.
     Up(up::Args),
-    /// Run the relay, maintenance, the panel and the HTTP API until told to stop.
+    /// Run the relay, maintenance, the panel and the HTTP API until stopped.
     Serve(serve::Args),
     /// Bring the schema up to date, or print it as SQL.
     Migrate(migrate::Args),
-    /// Declare event types and list them.
+    /// Declare, list and export event types.
     #[command(subcommand)]
     Types(types::Command),
     /// Create, list, pause, resume and delete subscriptions.
@@ -104,67 +103,67 @@ enum Command {
     Record(record::Args),
     /// Print a subscription's events, or run a command for each.
     Tail(tail::Args),
-    /// List events, look at one, requeue or skip a poisoned one.
+    /// List and inspect events; requeue or skip events whose fan-out failed.
     #[command(subcommand)]
     Events(events::Command),
-    /// List jobs, look at one, retry or cancel it or many; enqueue jobs and declare their kinds.
+    /// List, inspect, enqueue, retry and cancel jobs; declare job kinds.
     #[command(subcommand)]
     Jobs(jobs::Command),
-    /// List keys whose jobs are held, pause and release them, and give them limits of their own.
+    /// List keys whose jobs are on hold; pause, release and limit individual keys.
     #[command(subcommand)]
-    Keys(keys::Command),
+    Keys(held_keys::Command),
     /// Limit, pause and resume queues across all processes; wait until work is done.
     #[command(subcommand)]
     Queues(queues::Command),
     /// Declare, list, pause, resume, run and delete periodic jobs.
     #[command(subcommand)]
     Periodic(periodic::Command),
-    /// List what a person should see to, and set from when on.
+    /// List alerts and set their thresholds.
     #[command(subcommand)]
     Alerts(alerts::Command),
-    /// Make, list and revoke tokens for the HTTP API and the panel.
+    /// Create, list and revoke tokens for the HTTP API and the panel.
     #[command(subcommand)]
     Tokens(tokens::Command),
-    /// Create, list, change, test and delete the endpoints that get webhooks.
+    /// Create, list, update, test and delete webhook endpoints.
     Endpoints(Box<endpoints::Args>),
-    /// Look at what was sent to endpoints and what came back, and send it again.
+    /// Inspect webhook requests and responses, and redeliver webhooks.
     Deliveries(Box<deliveries::Args>),
     /// Receive webhooks on this machine, verify and print them.
     Listen(listen::Args),
-    /// Make each change of a table an event, recorded by the database; list the watched tables.
+    /// Record an event for every change to a table, using triggers; list watched tables.
     Watch(watch::WatchArgs),
-    /// End a watch.
+    /// Stop watching a table.
     Unwatch(watch::UnwatchArgs),
-    /// Make the triggers of a watched table anew, around a change that they are in the way of.
+    /// Recreate a watched table's triggers, optionally around a schema change that they block.
     Rewatch(watch::RewatchArgs),
-    /// Say what `apply` would change to make the database as a file says.
+    /// Show what `apply` would change to make the database match a file.
     Plan(plan::PlanArgs),
-    /// Make types, subscriptions and watched tables as a file says.
+    /// Create and update types, subscriptions, endpoints and more to match a file.
     Apply(plan::ApplyArgs),
-    /// Look for everything that keeps Postrider from doing well.
+    /// Check the database and the installation for problems.
     Doctor(doctor::Args),
-    /// Print or run the statements that give a role of the database what it needs, and no more.
+    /// Print or run the SQL that grants a database role the minimum privileges it needs.
     Roles(roles::Args),
-    /// Check the signature of a webhook, and say why it does not verify.
+    /// Verify a webhook signature, and explain any failure.
     Verify(verify::Args),
-    /// Print completions for a shell.
+    /// Print shell completions.
     Completions(completions::Args),
-    /// Measure against hand-written SQL on the same server, as ratios; on a private server unless a
-    /// database is named.
+    /// Benchmark against hand-written SQL on the same server and report ratios. Uses a private
+    /// server unless a database is given.
     #[command(after_help = BENCH_HELP)]
     Bench(bench::Args),
 }
 
-/// Parses, runs, and says how it ended. `serve`, `up` and `bench` serve the pages.
+/// Runs the command line and returns the exit code. `serve`, `up` and `bench` serve `pages`.
 pub fn main(pages: Pages) -> ExitCode {
     if std::env::args_os().len() == 1 {
-        // Whoever says nothing wants to know what can be said.
+        // Without arguments, show the help.
         eprint!("{}", Cli::command().render_help());
-        return ExitCode::from(fail::USAGE);
+        return ExitCode::from(failure::USAGE);
     }
     let config = match Config::find(&Cli::command()) {
         Ok(config) => config,
-        Err(failure) => return failure.tell(),
+        Err(failure) => return failure.report(),
     };
     let matches = match config.apply(Cli::command()).try_get_matches() {
         Ok(matches) => matches,
@@ -175,24 +174,24 @@ pub fn main(pages: Pages) -> ExitCode {
         Err(error) => {
             let failure =
                 context::misplaced_url(&error, &config).or_else(|| config.explain(&error));
-            return failure.unwrap_or_else(|| error.exit()).tell();
+            return failure.unwrap_or_else(|| error.exit()).report();
         }
     };
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     if let (Command::Demo(_) | Command::Bench(_), Some(url)) = (&cli.command, cli.global.url())
         && let Err(failure) = postrider::Database::new(url).map_err(Failure::from)
     {
-        return failure.tell();
+        return failure.report();
     }
-    let names_database = matches.value_source("database_url") == Some(ValueSource::CommandLine);
-    // These bring a runtime of their own, or need none.
+    let has_database_flag = matches.value_source("database_url") == Some(ValueSource::CommandLine);
+    // These commands create their own runtime or need none.
     let command = match cli.command {
         Command::Demo(args) => return demo::main(args),
         Command::Completions(args) => return completions::run(&args),
         Command::Bench(args) => {
             return bench::main(&args, cli.global.url(), cli.global.json, pages);
         }
-        Command::Up(_) if names_database => return up::needs_no_database().tell(),
+        Command::Up(_) if has_database_flag => return up::database_url_rejected().report(),
         command => command,
     };
     let delivers = matches!(command, Command::Serve(_) | Command::Up(_) | Command::Tail(_));
@@ -200,7 +199,7 @@ pub fn main(pages: Pages) -> ExitCode {
     let otel = telemetry::Variables::from_environment();
     let collector = otel.traces_url(cli.global.otlp_endpoint.as_deref(), is_flag);
     if let Err(failure) = logs::start(&cli.global, collector.as_deref().filter(|_| delivers)) {
-        return config.with_origin(failure).tell();
+        return config.with_origin(failure).report();
     }
     config.warn_of_empty_variables();
     if delivers && let Some(warning) = otel.endpoint_warning() {
@@ -219,29 +218,28 @@ fn run(command: Command, context: &Context) -> ExitCode {
     let outcome = builder
         .enable_all()
         .build()
-        .map_err(|error| Failure::operation(format!("the runtime cannot start: {error}")))
+        .map_err(|error| Failure::operation(format!("cannot start the runtime: {error}")))
         .and_then(|runtime| {
             let outcome = runtime.block_on(dispatch(command, context));
-            // A read of standard input may hang forever; it must not keep the process.
+            // A read from standard input can block forever and must not keep the process alive.
             runtime.shutdown_background();
             outcome
         });
     telemetry::flush();
     match outcome {
         Ok(code) => code,
-        Err(failure) => context.config.with_origin(failure).in_schema(&context.schema).tell(),
+        Err(failure) => context.config.with_origin(failure).in_schema(&context.schema).report(),
     }
 }
 
-/// What a running server would be started with now: the same command line and environment, and the
-/// file as it has become.
-fn server_again(config: &Config) -> Result<(context::Global, serve::Args), Failure> {
+/// Parses the arguments of the running `serve` command again, with a reloaded configuration file.
+fn reparse_serve_args(config: &Config) -> Result<(context::Global, serve::Args), Failure> {
     let matches = config.apply(Cli::command()).try_get_matches_from(std::env::args_os());
     let cli = matches.and_then(|matches| Cli::from_arg_matches(&matches));
-    let cli = cli.map_err(|error| config.refusal(&error))?;
+    let cli = cli.map_err(|error| config.usage_failure(&error))?;
     match cli.command {
         Command::Serve(args) => Ok((cli.global, args)),
-        _ => Err(Failure::usage("only `serve` reads its settings again")),
+        _ => Err(Failure::usage("only `serve` can reload its settings")),
     }
 }
 
@@ -257,7 +255,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Tail(args) => Box::pin(tail::run(args, context)).await,
         Command::Events(command) => events::run(command, context).await,
         Command::Jobs(command) => jobs::run(command, context).await,
-        Command::Keys(command) => keys::run(command, context).await,
+        Command::Keys(command) => held_keys::run(command, context).await,
         Command::Queues(command) => queues::run(command, context).await,
         Command::Periodic(command) => periodic::run(command, context).await,
         Command::Alerts(command) => alerts::run(command, context).await,
@@ -281,7 +279,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_command_line_holds_together() {
+    fn the_clap_definition_is_valid() {
         Cli::command().debug_assert();
     }
 
@@ -290,7 +288,7 @@ mod tests {
         fn check(command: &clap::Command) {
             let is_group = command.has_subcommands();
             let help = command.get_after_help().map(ToString::to_string).unwrap_or_default();
-            // The demo's help is its own.
+            // The demo has its own help format.
             if !is_group && !["demo", "help"].contains(&command.get_name()) {
                 assert!(help.contains("postrider "), "{} has no example", command.get_name());
             }

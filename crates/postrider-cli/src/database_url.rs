@@ -1,6 +1,6 @@
 //! A database URL as commands pass it around. Only the library parses it.
 //!
-//! Invariant: `Debug` shows nothing of it, since it may hold a password.
+//! `Debug` omits the URL, because it may contain a password.
 
 use postrider::{Database, Error};
 use postrider_embedded::PrivateServer;
@@ -25,7 +25,7 @@ impl DatabaseUrl {
         }
     }
 
-    /// Hands the URL to a child in its environment: every user can read a command line.
+    /// Passes the URL to a child through its environment, because any user can read a command line.
     pub(crate) fn pass_to(&self, command: &mut tokio::process::Command) {
         command.env("DATABASE_URL", &self.text);
         for (name, _) in std::env::vars_os() {

@@ -1,32 +1,32 @@
-//! `postrider demo`: a small shop records events, a worker dies, and a verdict says what became of
-//! them.
+//! `postrider demo`: a small shop records events, a worker is killed, and a verdict checks the
+//! results.
 //!
-//! What it is: this process is the shop ([`producer`]), the receivers of its webhooks
-//! ([`partners`]), the audience ([`watch`], [`view`]) and the saboteur ([`chaos`]); the subscribers
-//! run in processes of their own ([`crew`], [`worker`]); [`place`] finds or starts PostgreSQL;
-//! [`verdict`] judges.
+//! This process runs the shop ([`producer`]), the webhook receivers ([`partners`]), the live
+//! display ([`monitor`], [`view`]) and the fault injection ([`chaos`]). The subscribers run in
+//! separate processes ([`supervisor`], [`worker`]). [`db`] finds or starts PostgreSQL, and
+//! [`verdict`] checks the outcome.
 //!
-//! How it fails: every failure is a sentence with what to do and an exit code: 1 when a promise was
-//! broken or the demo could not finish, 2 when there is no PostgreSQL or a foreign schema is in the
-//! way, 3 when the database does not answer. Invariants: whatever happens, worker processes, the
-//! private server and the schemas are gone at the end, unless they are to be kept.
+//! The exit code is 1 if a guarantee was violated or the demo could not finish, 2 if there is no
+//! PostgreSQL or a schema name is taken, and 3 if the database is unreachable. However the demo
+//! ends, it stops its workers and, unless `--keep` is set, removes the private server and the
+//! schemas.
 
 mod args;
-mod chance;
 mod chaos;
-mod crew;
+mod db;
 mod failure;
+mod monitor;
 mod orders;
-mod outlet;
 mod partners;
-mod place;
 mod producer;
 mod progress;
-mod scene;
+mod rng;
 mod signals;
+mod sink;
+mod stats;
+mod supervisor;
 mod verdict;
 mod view;
-mod watch;
 mod worker;
 
 use std::process::ExitCode;
@@ -38,26 +38,26 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 pub(crate) use args::Args;
-use chance::Chance;
 use chaos::{Chaos, Tally};
-use crew::Crew;
+use db::DemoDb;
 use failure::Failure;
+use monitor::Monitor;
 use partners::Partners;
-use place::Place;
 use progress::Progress;
-use scene::Scene;
+use rng::Rng;
 use signals::Signals;
+use stats::Stats;
+use supervisor::Supervisor;
 use verdict::Verdict;
 use view::{View, counted};
-use watch::Watch;
 
-/// How many events a visitor sees who says nothing.
+/// The default number of events.
 const EVENTS: u32 = 2_000;
-/// The pace for them, events a second.
-const FRIENDLY_RATE: f64 = 120.0;
-/// With `--events` the recording takes about this long, if the machine can.
+/// The default rate, in events per second.
+const DEFAULT_RATE: f64 = 120.0;
+/// The target duration of recording with `--events`, in seconds.
 const RECORDING: f64 = 10.0;
-/// No pace is slower than this, in events a second.
+/// The lowest rate derived from `--events`, in events per second.
 const RATE_MIN: f64 = 100.0;
 /// Worker processes.
 const WORKERS: usize = 2;
@@ -65,8 +65,8 @@ const WORKERS: usize = 2;
 const ONE_KILL: &[i64] = &[45];
 const CHAOS: &[i64] = &[20, 50, 80];
 
-/// How long called-off tasks may take to end before the place is closed all the same.
-const USERS_GONE_WITHIN: Duration = Duration::from_secs(5);
+/// How long cleanup waits for cancelled tasks to release the database.
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Runs the demo, one of its workers, or its verdict.
 pub(crate) fn main(args: Args) -> ExitCode {
@@ -75,7 +75,7 @@ pub(crate) fn main(args: Args) -> ExitCode {
         Err(error) => return Failure::from(error).report(),
     };
     let result = runtime.block_on(dispatch(args));
-    // Not waiting for a read of standard input that never ends.
+    // Do not wait for a read of standard input, which may block forever.
     runtime.shutdown_background();
     match result {
         Ok(true) => ExitCode::SUCCESS,
@@ -94,93 +94,93 @@ async fn dispatch(args: Args) -> Result<bool, Failure> {
         let url = url.ok_or_else(|| {
             Failure::configuration("--verdict-only needs a database", "add --database-url")
         })?;
-        let place = Place::reopen(url, &view).await?;
-        return judge(&args, &place).await;
+        let db = DemoDb::reopen(url, &view).await?;
+        return recheck(&args, &db).await;
     }
     run(&args, url, &view).await
 }
 
-/// Finds the place, shows the demo there, judges, and cleans up whatever happened.
+/// Sets up the database, runs the demo, prints the verdict and always cleans up.
 async fn run(args: &Args, url: Option<&str>, view: &View) -> Result<bool, Failure> {
     let mut signals = Signals::new()?;
-    let place = tokio::select! {
-        place = Place::find(url, args.keep, view) => Arc::new(place?),
+    let db = tokio::select! {
+        db = DemoDb::find(url, args.keep, view) => Arc::new(db?),
         () = signals.any() => return Err(Failure::new("interrupted")),
     };
     let outcome = tokio::select! {
-        outcome = show(args, &place, view) => outcome,
+        outcome = run_scenario(args, &db, view) => outcome,
         () = signals.any() => Err(Failure::new("interrupted")),
     };
     view.leave();
     if let Ok(verdict) = &outcome {
         print_verdict(args, verdict);
-        if let (true, Some(url)) = (args.keep, place.private_url()) {
-            view.tell(&format!("\nThe private PostgreSQL runs on until Ctrl-C:\npsql '{url}'"));
+        if let (true, Some(url)) = (args.keep, db.private_url()) {
+            view.print(&format!("\nThe private PostgreSQL stays up until Ctrl-C:\npsql '{url}'"));
             signals.any().await;
         }
     }
     tokio::select! {
-        closed = close(&place) => closed?,
-        // A second signal: the watchdog of the private server sees to the rest.
+        closed = close(&db) => closed?,
+        // After a second signal, the private server's watchdog finishes the cleanup.
         () = signals.any() => return Err(Failure::new("interrupted while cleaning up")),
     }
-    Ok(outcome?.objections(args.chaos).is_empty())
+    Ok(outcome?.violations(args.chaos).is_empty())
 }
 
-/// Runs shop, workers, chaos and watch to their end, and takes the verdict.
-async fn show(args: &Args, place: &Arc<Place>, view: &View) -> Result<Verdict, Failure> {
-    place.prepare(view).await?;
+/// Runs the shop, workers, chaos and monitor to completion and returns the verdict.
+async fn run_scenario(args: &Args, db: &Arc<DemoDb>, view: &View) -> Result<Verdict, Failure> {
+    db.prepare(view).await?;
     let tally = Arc::new(Tally::default());
-    let _partners = Partners::open(place, view, &tally).await?;
-    let broker = outlet::open(args, place, view).await?;
-    let crew = Crew::start(place.clone(), view.clone(), args.seed, WORKERS).await?;
-    let crew = Arc::new(Mutex::new(crew));
-    play(args, place, view, &crew, tally).await?;
-    let client = place.database("verdict")?.connect().await?;
+    let _partners = Partners::open(db, view, &tally).await?;
+    let broker = sink::open(args, db, view).await?;
+    let supervisor = Supervisor::start(db.clone(), view.clone(), args.seed, WORKERS).await?;
+    let supervisor = Arc::new(Mutex::new(supervisor));
+    run_workload(args, db, view, &supervisor, tally).await?;
+    let client = db.database("verdict")?.connect().await?;
     client.execute(include_str!("demo/sql/run_finish.sql"), &[]).await?;
-    if let Some(crew) = Arc::into_inner(crew) {
-        crew.into_inner().stop().await;
+    if let Some(supervisor) = Arc::into_inner(supervisor) {
+        supervisor.into_inner().stop().await;
     }
     if let Some(broker) = &broker {
-        outlet::note_arrived(broker, &client).await?;
+        sink::store_received(broker, &client).await?;
     }
     Verdict::take(&client).await
 }
 
 /// Records all events and returns when they are handled and the last kill is over.
-async fn play(
+async fn run_workload(
     args: &Args,
-    place: &Arc<Place>,
+    db: &Arc<DemoDb>,
     view: &View,
-    crew: &Arc<Mutex<Crew>>,
+    supervisor: &Arc<Mutex<Supervisor>>,
     tally: Arc<Tally>,
 ) -> Result<(), Failure> {
-    let wanted = i64::from(args.events.unwrap_or(EVENTS));
+    let target = i64::from(args.events.unwrap_or(EVENTS));
     let rate = pace(args);
-    introduce(args, wanted, view);
-    let progress = Arc::new(Progress::new(wanted, rate));
-    let mut tasks = producers(args, place, &progress, rate);
+    introduce(args, target, view);
+    let progress = Arc::new(Progress::new(target, rate));
+    let mut tasks = producers(args, db, &progress, rate);
     let chaos = Chaos {
-        place: place.clone(),
+        db: db.clone(),
         progress: progress.clone(),
-        crew: crew.clone(),
+        supervisor: supervisor.clone(),
         tally: tally.clone(),
         view: view.clone(),
         at_percent: if args.chaos { CHAOS } else { ONE_KILL },
     };
     tasks.spawn(async { chaos.run().await.map_err(|failure| failure.while_doing("killing")) });
-    let limit = args.give_up_after.map_or(60.0 + wanted as f64 / 100.0, f64::from);
-    let mut watch = Watch {
-        client: place.database("watch")?.connect().await?,
+    let limit = args.give_up_after.map_or(60.0 + target as f64 / 100.0, f64::from);
+    let mut monitor = Monitor {
+        client: db.database("watch")?.connect().await?,
         progress: progress.clone(),
-        crew: crew.clone(),
+        supervisor: supervisor.clone(),
         tally,
         view: view.clone(),
-        scene: Scene { wanted, ..Scene::default() },
+        stats: Stats { target, ..Stats::default() },
         deadline: Instant::now() + Duration::from_secs_f64(limit),
     };
     let finished = tokio::select! {
-        watched = watch.run() => watched.map_err(|failure| failure.while_doing("watching")),
+        watched = monitor.run() => watched.map_err(|failure| failure.while_doing("watching")),
         Err(failure) = all(&mut tasks) => Err(failure),
     };
     progress.set_idle();
@@ -191,51 +191,52 @@ async fn play(
     finished
 }
 
-/// Says what is about to happen.
-fn introduce(args: &Args, wanted: i64, view: &View) {
-    view.tell(
-        "In both run the same three subscribers: search.index keeps the latest state of each \
-         order, told by the watched table itself, \
-         billing.ledger books each payment exactly once, audit fails now and then and tries again.",
+/// Prints what the demo is about to do.
+fn introduce(args: &Args, target: i64, view: &View) {
+    view.print(
+        "Both workers run three subscribers: search.index follows changes to the orders table and \
+         keeps each order's latest state, billing.ledger books each payment exactly once, and \
+         audit sometimes fails and is retried.",
     );
-    view.tell(
-        "Three partners get webhooks about the first orders: prompt takes each at once, shaky \
-         refuses its first ones and recovers, slow takes its time and keeps nobody waiting.",
+    view.print(
+        "Three partners receive webhooks for the first orders: `prompt` accepts them immediately, \
+         `shaky` rejects a few and then recovers, and `slow` responds slowly without delaying the \
+         others.",
     );
-    view.tell(&format!(
+    view.print(&format!(
         "The shop records {} from {}; some of its transactions roll back, some commit late.\n",
-        counted(wanted as usize, "event"),
+        counted(target as usize, "event"),
         counted(args.producers as usize, "connection")
     ));
 }
 
-/// How many events a second are begun at most.
+/// Returns the maximum recording rate, in events per second.
 fn pace(args: &Args) -> f64 {
     match (args.rate, args.events) {
         (Some(rate), _) => f64::from(rate),
         (None, Some(events)) => (f64::from(events) / RECORDING).max(RATE_MIN),
-        (None, None) => FRIENDLY_RATE,
+        (None, None) => DEFAULT_RATE,
     }
 }
 
 fn producers(
     args: &Args,
-    place: &Arc<Place>,
+    db: &Arc<DemoDb>,
     progress: &Arc<Progress>,
     rate: f64,
 ) -> JoinSet<Result<(), Failure>> {
-    // At a high rate transactions are larger, as those of busy services are.
+    // Higher rates use larger transactions, as busy services do.
     let events_max = (rate / 250.0).clamp(4.0, 60.0) as u64;
     let mut tasks = JoinSet::new();
     for number in 0..args.producers {
-        let chance = Chance::new(args.seed, u64::from(number));
-        let producer = producer::run(place.clone(), progress.clone(), chance, events_max);
+        let rng = Rng::new(args.seed, u64::from(number));
+        let producer = producer::run(db.clone(), progress.clone(), rng, events_max);
         tasks.spawn(async { producer.await.map_err(|failure| failure.while_doing("recording")) });
     }
     tasks
 }
 
-/// Waits for all tasks; the first failure is the answer.
+/// Waits for all tasks, or returns the first failure.
 async fn all(tasks: &mut JoinSet<Result<(), Failure>>) -> Result<(), Failure> {
     while let Some(ended) = tasks.join_next().await {
         ended.map_err(|error| Failure::new(format!("a task panicked: {error}")))??;
@@ -243,19 +244,19 @@ async fn all(tasks: &mut JoinSet<Result<(), Failure>>) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Closes the place when the last of its users is gone: tasks that were called off, and workers.
-async fn close(place: &Arc<Place>) -> Result<(), Failure> {
-    let deadline = Instant::now() + USERS_GONE_WITHIN;
-    while Arc::strong_count(place) > 1 && Instant::now() < deadline {
+/// Closes the database once cancelled tasks and workers have released it.
+async fn close(db: &Arc<DemoDb>) -> Result<(), Failure> {
+    let deadline = Instant::now() + RELEASE_TIMEOUT;
+    while Arc::strong_count(db) > 1 && Instant::now() < deadline {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
-    place.close().await.map_err(|failure| failure.while_doing("cleaning up"))
+    db.close().await.map_err(|failure| failure.while_doing("cleaning up"))
 }
 
-async fn judge(args: &Args, place: &Place) -> Result<bool, Failure> {
-    let verdict = Verdict::take(&place.database("verdict")?.connect().await?).await?;
+async fn recheck(args: &Args, db: &DemoDb) -> Result<bool, Failure> {
+    let verdict = Verdict::take(&db.database("verdict")?.connect().await?).await?;
     print_verdict(args, &verdict);
-    Ok(verdict.objections(args.chaos).is_empty())
+    Ok(verdict.violations(args.chaos).is_empty())
 }
 
 fn print_verdict(args: &Args, verdict: &Verdict) {
@@ -263,8 +264,8 @@ fn print_verdict(args: &Args, verdict: &Verdict) {
         print!("{}", verdict.text(args.chaos));
         return;
     }
-    for objection in verdict.objections(args.chaos) {
-        eprintln!("error: {objection}");
+    for violation in verdict.violations(args.chaos) {
+        eprintln!("error: {violation}");
     }
     let line = serde_json::to_string(verdict).expect("numbers can be written as JSON");
     println!("{line}");

@@ -1,8 +1,9 @@
-//! What the program `postrider` does: its commands, with the demo and the benches among them.
+//! The commands of the `postrider` program, including the demo and the benchmarks.
 //!
-//! How it fails: every error is a sentence on standard error with what to do, and an exit code: 1 a
-//! negative answer or a failed operation, 2 usage or configuration, 3 database unreachable.
-//! Invariant: it serves pages that it is given, so that a change of them does not compile it anew.
+//! Errors go to standard error with a hint. The exit code is 1 for a negative result or a failed
+//! operation, 2 for invalid usage or configuration, and 3 for an unreachable database.
+//!
+//! The caller supplies the panel's pages, so that changing them does not recompile this crate.
 
 mod bench;
 mod broker;

@@ -1,8 +1,7 @@
-//! Spans of deliveries to a collector, by OTLP over HTTP.
+//! Exports delivery spans to a collector with OTLP over HTTP.
 //!
-//! How it fails: a collector that is away loses spans and nothing else; they are sent from a thread
-//! of their own. Invariants: only events whose caller keeps the trace have spans; no payload, key
-//! or subject is in them.
+//! Spans are sent from a dedicated thread, so an unreachable collector only loses spans. Only
+//! events with a sampled trace have spans, and spans never contain a payload, key or subject.
 
 mod collector;
 mod tls;
@@ -28,18 +27,18 @@ use tracing_subscriber::registry::LookupSpan;
 use collector::Collector;
 pub(crate) use variables::Variables;
 
-/// The target of the spans that are sent.
+/// The tracing target of exported spans.
 const TARGET: &str = "postrider::trace";
-/// How long the last spans may take at the end of the process.
+/// The timeout for flushing spans at exit.
 const FLUSH_MAX: Duration = Duration::from_secs(5);
 
-/// Sends the spans of deliveries.
+/// A tracing layer that exports delivery spans.
 pub(crate) struct Spans(Arc<BatchSpanProcessor>);
 
-/// What is to be flushed at the end: the subscriber lives as long as the process.
+/// The processor to flush at exit, because the global subscriber is never dropped.
 static PROCESSOR: OnceLock<Arc<BatchSpanProcessor>> = OnceLock::new();
 
-/// Sends what is left, at the end of the process.
+/// Sends the remaining spans before the process exits.
 pub(crate) fn flush() {
     if let Some(processor) = PROCESSOR.get()
         && let Err(error) = processor.shutdown_with_timeout(FLUSH_MAX)
@@ -59,7 +58,7 @@ impl Spans {
             .with_protocol(Protocol::HttpBinary)
             .with_endpoint(url)
             .build()
-            .map_err(|error| format!("traces cannot be sent: {error}"))?;
+            .map_err(|error| format!("cannot export traces: {error}"))?;
         let mut processor = BatchSpanProcessor::builder(exporter).build();
         let service = variables.service_name().to_owned();
         processor.set_resource(&Resource::builder().with_service_name(service).build());
@@ -68,7 +67,7 @@ impl Spans {
         Ok(Self(processor))
     }
 
-    /// The same for one target alone: whatever else is logged is not looked at.
+    /// Returns this layer, filtered to the exported target.
     pub(crate) fn layer<S>(self) -> impl Layer<S>
     where
         S: Subscriber + for<'a> LookupSpan<'a>,
@@ -76,20 +75,19 @@ impl Spans {
         self.with_filter(Self::sent())
     }
 
-    /// What is sent.
+    /// Returns the filter that selects the exported spans.
     pub(crate) fn sent() -> Targets {
         Targets::new().with_target(TARGET, LevelFilter::TRACE)
     }
 }
 
-/// What is known about a span that is open.
-struct Open {
+/// The state of an open span.
+struct OpenSpan {
     started: SystemTime,
     fields: Fields,
 }
 
-/// The fields of a span: three ids, a start and an end where they are past, and the rest as
-/// attributes.
+/// The fields of a span: its ids, explicit times if it is recorded after the fact, and attributes.
 #[derive(Default)]
 struct Fields {
     trace_id: Option<TraceId>,
@@ -147,13 +145,13 @@ where
         let mut fields = Fields::default();
         attributes.record(&mut fields);
         if let Some(span) = context.span(id) {
-            span.extensions_mut().insert(Open { started: SystemTime::now(), fields });
+            span.extensions_mut().insert(OpenSpan { started: SystemTime::now(), fields });
         }
     }
 
     fn on_record(&self, id: &Id, values: &Record<'_>, context: Context<'_, S>) {
         if let Some(span) = context.span(id)
-            && let Some(open) = span.extensions_mut().get_mut::<Open>()
+            && let Some(open) = span.extensions_mut().get_mut::<OpenSpan>()
         {
             values.record(&mut open.fields);
         }
@@ -161,16 +159,16 @@ where
 
     fn on_close(&self, id: Id, context: Context<'_, S>) {
         let Some(span) = context.span(&id) else { return };
-        let Some(open) = span.extensions_mut().remove::<Open>() else { return };
+        let Some(open) = span.extensions_mut().remove::<OpenSpan>() else { return };
         if let Some(data) = data(span.metadata(), open) {
             self.0.on_end(data);
         }
     }
 }
 
-/// The span as a collector gets it.
-fn data(metadata: &Metadata<'_>, open: Open) -> Option<SpanData> {
-    let Open { started, fields } = open;
+/// Converts a closed span to the exporter's format.
+fn data(metadata: &Metadata<'_>, open: OpenSpan) -> Option<SpanData> {
+    let OpenSpan { started, fields } = open;
     let id = |id: u64| SpanId::from_bytes(id.to_be_bytes());
     let (flags, state) = (TraceFlags::SAMPLED, TraceState::default());
     let at = |us: u64| SystemTime::UNIX_EPOCH + Duration::from_micros(us);
@@ -184,7 +182,7 @@ fn data(metadata: &Metadata<'_>, open: Open) -> Option<SpanData> {
     Some(SpanData {
         span_context: SpanContext::new(fields.trace_id?, id(fields.span_id), flags, false, state),
         parent_span_id: id(fields.parent_id),
-        // That one is the caller's; the others are below a span of ours.
+        // The parent of `deliver` is the caller's span; all other parents are local.
         parent_span_is_remote: metadata.name() == "deliver",
         span_kind: SpanKind::Consumer,
         name: metadata.name().to_owned().into(),

@@ -1,8 +1,7 @@
-//! What becomes of the events of a batch, noted by a sink while it delivers them.
+//! The per-event results that a sink reports while it delivers a batch.
 //!
-//! How it fails: it does not. Invariants: the first answer for an event counts, also when the rest
-//! of the batch takes too long; an event that reached nobody is told from one that failed, since
-//! only the latter has used up an attempt.
+//! The first result for an event wins, and is kept even if the rest of the batch times out. An
+//! unreachable destination differs from a failure: only a failure consumes an attempt.
 
 use std::fmt::Display;
 use std::future::Future;
@@ -10,92 +9,90 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::Outcome;
 
-/// What is known of one event of a batch.
+/// The result for one event of a batch.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub enum Answer {
-    /// The attempt ended so.
+    /// The attempt ended with this outcome.
     Outcome(Outcome),
-    /// Nobody has the event. That uses up no attempt.
+    /// The event did not reach the destination. This does not consume an attempt.
     #[non_exhaustive]
     Unreachable {
-        /// Why, for a person to read.
+        /// A human-readable reason.
         error: String,
-        /// Whether nobody is there for any event, so that it comes again within a minute. Else it
-        /// waits as after a failure.
+        /// Whether the whole destination is down. If so, the event is retried within a minute;
+        /// otherwise the normal backoff applies.
         is_outage: bool,
     },
-    /// The other side had the event already, from an attempt whose answer was lost.
+    /// The destination already had the event, from an attempt whose response was lost.
     Duplicate,
 }
 
-/// The answers for a batch, each noted as soon as it is known.
+/// Collects the results for a batch as they become known.
 #[derive(Debug)]
-pub struct Answers(Mutex<Noted>);
+pub struct Answers(Mutex<State>);
 
 #[derive(Debug)]
-struct Noted {
+struct State {
     answers: Vec<Option<Answer>>,
-    /// Whether the sink has no connection yet, so that nobody has what has no answer.
+    /// Whether the sink is still connecting, so events without a result count as unreachable.
     is_connecting: bool,
 }
 
 impl Answers {
-    /// Room for the answers to `count` events.
+    /// Creates a collector for a batch of `count` events.
     #[must_use]
     pub fn new(count: usize) -> Self {
         let answers = (0..count).map(|_| None).collect();
-        Self(Mutex::new(Noted { answers, is_connecting: false }))
+        Self(Mutex::new(State { answers, is_connecting: false }))
     }
 
-    fn noted(&self) -> MutexGuard<'_, Noted> {
+    fn state(&self) -> MutexGuard<'_, State> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn note(&self, index: usize, answer: Answer) {
-        if let Some(place @ None) = self.noted().answers.get_mut(index) {
-            *place = Some(answer);
+    fn report(&self, index: usize, answer: Answer) {
+        if let Some(entry @ None) = self.state().answers.get_mut(index) {
+            *entry = Some(answer);
         }
     }
 
-    fn note_all(&self, answer: &Answer) {
-        for place in self.noted().answers.iter_mut().filter(|place| place.is_none()) {
-            *place = Some(answer.clone());
+    fn report_all(&self, answer: &Answer) {
+        for entry in self.state().answers.iter_mut().filter(|entry| entry.is_none()) {
+            *entry = Some(answer.clone());
         }
     }
 
-    /// Notes the outcome of the event at `index` of the batch.
+    /// Sets the outcome of the event at `index` in the batch.
     pub fn set(&self, index: usize, outcome: Outcome) {
-        self.note(index, Answer::Outcome(outcome));
+        self.report(index, Answer::Outcome(outcome));
     }
 
-    /// Notes the same outcome for every event that has no answer yet.
+    /// Sets the outcome of every event that has no result yet.
     pub fn set_all(&self, outcome: &Outcome) {
-        self.note_all(&Answer::Outcome(outcome.clone()));
+        self.report_all(&Answer::Outcome(outcome.clone()));
     }
 
-    /// Notes that the event at `index` reached nobody, since there is no place for it on the other
-    /// side. It is tried again as after a failure, for five days, and uses up no attempt.
+    /// Reports that the destination of the event at `index` is unreachable, such as a missing
+    /// queue. The event is retried with backoff for five days, without consuming attempts.
     pub fn unreachable(&self, index: usize, error: impl Into<String>) {
-        self.note(index, Answer::Unreachable { error: error.into(), is_outage: false });
+        self.report(index, Answer::Unreachable { error: error.into(), is_outage: false });
     }
 
-    /// Notes for every event that has no answer yet that it reached nobody, since the other side is
-    /// away or takes nothing. It is tried again within a minute, for five days, and uses up no
-    /// attempt.
+    /// Reports an outage for every event that has no result yet: the destination is down or accepts
+    /// nothing. The events are retried within a minute, for five days, without consuming attempts.
     pub fn unreachable_all(&self, error: impl Into<String>) {
-        self.note_all(&Answer::Unreachable { error: error.into(), is_outage: true });
+        self.report_all(&Answer::Unreachable { error: error.into(), is_outage: true });
     }
 
-    /// Notes that the other side had the event at `index` already, from an attempt whose answer was
-    /// lost: it is delivered, and there is no new copy of it.
+    /// Reports that the destination already had the event at `index`, from an attempt whose
+    /// response was lost. The event counts as delivered, and no second copy was stored.
     pub fn duplicate(&self, index: usize) {
-        self.note(index, Answer::Duplicate);
+        self.report(index, Answer::Duplicate);
     }
 
-    /// Waits for a connection. While there is none, events without an answer have reached nobody,
-    /// also when the time of the attempt ends meanwhile. Returns nothing when there will be none;
-    /// that is noted then.
+    /// Waits for a connection. If connecting fails, reports an outage and returns `None`. An
+    /// attempt that times out while connecting also counts as an outage.
     ///
     /// ```
     /// use postrider_core::Answers;
@@ -108,19 +105,19 @@ impl Answers {
         &self,
         connecting: impl Future<Output = Result<T, E>>,
     ) -> impl Future<Output = Option<T>> {
-        // Clients make large ones of it.
+        // Boxed because the futures of client libraries are large.
         let connecting = Box::pin(connecting);
         async move {
-            self.noted().is_connecting = true;
+            self.state().is_connecting = true;
             let connected = connecting.await;
-            self.noted().is_connecting = false;
+            self.state().is_connecting = false;
             connected.map_err(|error| self.unreachable_all(error.to_string())).ok()
         }
     }
 
-    /// Notes that the connection broke or fell silent, for `reason`, while events without an answer
-    /// were on their way. Whether that is an outage shows when the sink connects anew. If it can,
-    /// the attempts have failed: an event may be what ends connections. Returns the new connection.
+    /// Reconnects after the connection broke or stalled with events in flight, and returns the new
+    /// connection. If reconnecting fails, this is an outage. If it succeeds, the events in flight
+    /// fail with `reason`, because one of them may have broken the connection.
     pub fn lost<T, E: Display>(
         &self,
         reason: &str,
@@ -130,7 +127,7 @@ impl Answers {
         async move {
             let connecting = async {
                 let connected = connecting.await;
-                connected.map_err(|error| format!("{reason}; and no new connection: {error}"))
+                connected.map_err(|error| format!("{reason}; reconnecting failed: {error}"))
             };
             let connection = self.connected(connecting).await?;
             self.set_all(&Outcome::Retry(reason.to_owned()));
@@ -138,7 +135,7 @@ impl Answers {
         }
     }
 
-    /// Takes out what was noted, as outcomes; `None` for an event that nobody spoke of.
+    /// Takes the results as outcomes, with `None` for each event that has no result.
     #[must_use]
     pub fn take(&self) -> Vec<Option<Outcome>> {
         let outcome = |answer| match answer {
@@ -149,16 +146,16 @@ impl Answers {
         self.take_answers().into_iter().map(|answer| answer.map(outcome)).collect()
     }
 
-    /// Takes out what was noted; `None` for an event that nobody spoke of.
+    /// Takes the results, with `None` for each event that has no result.
     #[must_use]
     pub fn take_answers(&self) -> Vec<Option<Answer>> {
-        let mut noted = self.noted();
-        let silence = noted.is_connecting.then(|| Answer::Unreachable {
-            error: "no connection was made in the time of the attempt".to_owned(),
+        let mut state = self.state();
+        let fallback = state.is_connecting.then(|| Answer::Unreachable {
+            error: "no connection was made before the attempt timed out".to_owned(),
             is_outage: true,
         });
-        let answers = std::mem::take(&mut noted.answers);
-        answers.into_iter().map(|answer| answer.or_else(|| silence.clone())).collect()
+        let answers = std::mem::take(&mut state.answers);
+        answers.into_iter().map(|answer| answer.or_else(|| fallback.clone())).collect()
     }
 }
 
@@ -170,26 +167,26 @@ mod tests {
 
     use super::*;
 
-    /// Polls a future once, as one is that ends at once or never.
+    /// Polls a future once, which is enough if it completes immediately or never.
     fn poll<T>(future: impl Future<Output = T>) -> Poll<T> {
         pin!(future).poll(&mut Context::from_waker(Waker::noop()))
     }
 
-    /// A word for each answer.
-    fn words(answers: &Answers) -> Vec<String> {
-        let word = |answer| match answer {
-            None => "silence".to_owned(),
+    /// Describes each result.
+    fn summaries(answers: &Answers) -> Vec<String> {
+        let summary = |answer| match answer {
+            None => "no result".to_owned(),
             Some(Answer::Outcome(Outcome::Retry(error))) => format!("failed: {error}"),
             Some(Answer::Outcome(_)) => "done".to_owned(),
             Some(Answer::Unreachable { error, is_outage: true }) => format!("outage: {error}"),
-            Some(Answer::Unreachable { error, .. }) => format!("no place: {error}"),
+            Some(Answer::Unreachable { error, .. }) => format!("unreachable: {error}"),
             Some(Answer::Duplicate) => "duplicate".to_owned(),
         };
-        answers.take_answers().into_iter().map(word).collect()
+        answers.take_answers().into_iter().map(summary).collect()
     }
 
     #[test]
-    fn the_first_answer_counts_and_silence_shows() {
+    fn the_first_result_wins_and_a_missing_one_is_none() {
         let answers = Answers::new(2);
         answers.set(1, Outcome::Done(None));
         answers.set(1, Outcome::Retry("late".into()));
@@ -198,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn who_asks_for_outcomes_alone_hears_of_an_outage_as_of_a_failure() {
+    fn take_maps_unreachable_to_retry() {
         let answers = Answers::new(3);
         answers.duplicate(0);
         answers.unreachable(1, "no queue");
@@ -211,30 +208,34 @@ mod tests {
     }
 
     #[test]
-    fn without_a_connection_every_event_that_has_no_answer_reached_nobody() {
+    fn events_without_a_result_are_unreachable_until_connected() {
         let answers = Answers::new(2);
         answers.set(0, Outcome::Done(None));
         let refused = poll(answers.connected(ready(Err::<(), _>("refused"))));
         assert_eq!(refused, Poll::Ready(None));
-        assert_eq!(words(&answers), ["done", "outage: refused"]);
+        assert_eq!(summaries(&answers), ["done", "outage: refused"]);
 
         let answers = Answers::new(1);
         assert!(poll(answers.connected(pending::<Result<(), &str>>())).is_pending());
-        let expected = "outage: no connection was made in the time of the attempt";
-        assert_eq!(words(&answers), [expected]);
+        let expected = "outage: no connection was made before the attempt timed out";
+        assert_eq!(summaries(&answers), [expected]);
 
         let answers = Answers::new(1);
         assert_eq!(poll(answers.connected(ready(Ok::<_, &str>(7)))), Poll::Ready(Some(7)));
-        assert_eq!(words(&answers), ["silence"], "from here on it may have arrived");
+        assert_eq!(
+            summaries(&answers),
+            ["no result"],
+            "once connected, the event may have arrived"
+        );
     }
 
     #[test]
-    fn a_lost_connection_is_an_outage_only_if_there_is_no_other() {
+    fn a_lost_connection_is_an_outage_only_if_reconnecting_fails() {
         let answers = Answers::new(1);
         assert_eq!(poll(answers.lost("reset", ready(Ok::<_, &str>(7)))), Poll::Ready(Some(7)));
-        assert_eq!(words(&answers), ["failed: reset"]);
+        assert_eq!(summaries(&answers), ["failed: reset"]);
         let answers = Answers::new(1);
         assert_eq!(poll(answers.lost("reset", ready(Err::<(), _>("refused")))), Poll::Ready(None));
-        assert_eq!(words(&answers), ["outage: reset; and no new connection: refused"]);
+        assert_eq!(summaries(&answers), ["outage: reset; reconnecting failed: refused"]);
     }
 }

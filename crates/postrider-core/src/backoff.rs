@@ -1,7 +1,7 @@
-//! How long a job waits before it is tried again.
+//! Retry delays.
 //!
-//! How it fails: [`Invalid`] for a policy that makes no sense. Invariant: the delay is at least
-//! one millisecond and at most the cap plus ten percent, for every attempt number up to `i32::MAX`.
+//! A delay is at least one millisecond and at most the cap plus ten percent, for every attempt
+//! number up to `i32::MAX`.
 
 use std::time::Duration;
 
@@ -9,14 +9,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::Invalid;
 
-/// The longest delay a policy may name: 30 days.
+/// The longest allowed delay: 30 days.
 const DELAY_MAX_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 
-/// The part by which a delay is moved at random, up or down, so that jobs that failed together do
-/// not come back together.
+/// The fraction by which a delay varies at random, so that jobs that failed together are not
+/// retried together.
 const JITTER: f64 = 0.1;
 
-/// The waits between the attempts of a job.
+/// The delays between the attempts of a job.
 ///
 /// ```
 /// use std::time::Duration;
@@ -33,14 +33,14 @@ const JITTER: f64 = 0.1;
 pub enum Backoff {
     /// Doubles from `base_ms` after the first failure up to `max_ms`.
     Exponential {
-        /// The wait after the first failure, in milliseconds, 1 or more.
+        /// The delay after the first failure in milliseconds, at least 1.
         base_ms: u64,
-        /// The longest wait, in milliseconds, `base_ms` to 30 days.
+        /// The maximum delay in milliseconds, from `base_ms` to 30 days.
         max_ms: u64,
     },
-    /// A fixed list; past its end the last wait repeats.
+    /// A fixed list of delays, of which the last repeats.
     List {
-        /// The waits in milliseconds, each 1 to 30 days; 1 to 100 of them.
+        /// 1 to 100 delays in milliseconds, each from 1 millisecond to 30 days.
         delays_ms: Vec<u64>,
     },
 }
@@ -63,49 +63,49 @@ impl Backoff {
         Ok(backoff)
     }
 
-    /// Waits as the list says; past its end the last wait repeats.
+    /// Uses the given delays in order, then repeats the last one.
     ///
     /// # Errors
-    /// [`Invalid`] when the list is empty, longer than 100, or holds a wait under a millisecond or
-    /// over 30 days.
+    /// [`Invalid`] if the list is empty, has more than 100 entries, or contains a delay under a
+    /// millisecond or over 30 days.
     pub fn list(delays: impl IntoIterator<Item = Duration>) -> Result<Self, Invalid> {
         let backoff = Self::List { delays_ms: delays.into_iter().map(millis).collect() };
         backoff.check()?;
         Ok(backoff)
     }
 
-    /// Checks a policy that came from outside.
+    /// Validates a backoff that was deserialized or constructed directly.
     ///
     /// # Errors
-    /// As [`Backoff::exponential`] and [`Backoff::list`].
+    /// [`Invalid`] if it violates the limits of [`Backoff::exponential`] or [`Backoff::list`].
     pub fn check(&self) -> Result<(), Invalid> {
         let in_range = |ms: &u64| (1..=DELAY_MAX_MS).contains(ms);
         let problem = match self {
             Self::Exponential { base_ms, max_ms } if !in_range(base_ms) || !in_range(max_ms) => {
-                "waits are 1 millisecond to 30 days"
+                "delays must be from 1 millisecond to 30 days"
             }
             Self::Exponential { base_ms, max_ms } if max_ms < base_ms => {
-                "the longest wait is below the first"
+                "the maximum delay must not be shorter than the initial delay"
             }
             Self::List { delays_ms } if delays_ms.is_empty() || delays_ms.len() > 100 => {
-                "a list has 1 to 100 waits"
+                "the list must have 1 to 100 delays"
             }
             Self::List { delays_ms } if !delays_ms.iter().all(in_range) => {
-                "waits are 1 millisecond to 30 days"
+                "delays must be from 1 millisecond to 30 days"
             }
             _ => return Ok(()),
         };
         Err(Invalid::new("backoff", problem))
     }
 
-    /// The wait after failed attempt number `attempt` (1 is the first).
+    /// Returns the delay after failed attempt number `attempt`, counted from 1.
     ///
-    /// `chance` in −1.0 to 1.0 moves it by up to ten percent; the caller draws it, so that this
-    /// stays a pure function. Values outside are clamped.
+    /// `jitter`, clamped to −1.0 to 1.0, shifts the delay by up to ten percent. The caller supplies
+    /// this random value to keep the function pure.
     #[must_use]
-    pub fn delay(&self, attempt: i32, chance: f64) -> Duration {
+    pub fn delay(&self, attempt: i32, jitter: f64) -> Duration {
         let failures = u32::try_from(attempt.max(1)).unwrap_or(1) - 1;
-        let plain_ms = match self {
+        let nominal_ms = match self {
             Self::Exponential { base_ms, max_ms } => {
                 let factor = 1_u64.checked_shl(failures).unwrap_or(u64::MAX);
                 base_ms.saturating_mul(factor).min(*max_ms)
@@ -115,9 +115,9 @@ impl Backoff {
                 delays_ms.get(index).or(delays_ms.last()).copied().unwrap_or(DELAY_MAX_MS)
             }
         };
-        let chance = if chance.is_finite() { chance.clamp(-1.0, 1.0) } else { 0.0 };
-        let plain = Duration::from_millis(plain_ms.clamp(1, DELAY_MAX_MS));
-        plain.mul_f64(1.0 + JITTER * chance).max(Duration::from_millis(1))
+        let jitter = if jitter.is_finite() { jitter.clamp(-1.0, 1.0) } else { 0.0 };
+        let nominal = Duration::from_millis(nominal_ms.clamp(1, DELAY_MAX_MS));
+        nominal.mul_f64(1.0 + JITTER * jitter).max(Duration::from_millis(1))
     }
 }
 
@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn senseless_policies_are_refused() {
+    fn out_of_range_backoffs_are_rejected() {
         let second = Duration::from_secs(1);
         assert!(Backoff::exponential(Duration::ZERO, second).is_err());
         assert!(Backoff::exponential(second, Duration::from_millis(1)).is_err());
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn past_the_end_of_a_list_the_last_wait_repeats() {
+    fn the_last_delay_of_a_list_repeats() {
         let list = Backoff::list([Duration::from_secs(5), Duration::from_secs(300)]).expect("ok");
         assert_eq!(list.delay(1, 0.0).as_secs(), 5);
         assert_eq!(list.delay(2, 0.0).as_secs(), 300);
@@ -156,11 +156,11 @@ mod tests {
             base_ms in 1_u64..=DELAY_MAX_MS,
             more in 0_u64..=DELAY_MAX_MS,
             attempt in any::<i32>(),
-            chance in any::<f64>(),
+            jitter in any::<f64>(),
         ) {
             let max_ms = (base_ms + more).min(DELAY_MAX_MS);
             let backoff = Backoff::Exponential { base_ms, max_ms };
-            let delay = backoff.delay(attempt, chance);
+            let delay = backoff.delay(attempt, jitter);
             prop_assert!(delay >= Duration::from_millis(1));
             prop_assert!(delay <= Duration::from_millis(max_ms).mul_f64(1.1001));
         }

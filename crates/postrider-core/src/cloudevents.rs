@@ -1,11 +1,10 @@
-//! CloudEvents 1.0: how an event looks to those who know nothing of Postrider.
+//! Encodes events as CloudEvents 1.0.
 //!
-//! What it is: the attributes of an event, and the message that a sink sends: with the attributes
-//! in its headers (binary), as one JSON document (structured), or the bare data (plain).
+//! A sink sends a message in one of three formats: with the attributes in headers (binary), as one
+//! JSON document (structured), or as the payload alone (plain).
 //!
-//! How it fails: [`Invalid`] for a source that is no URI reference. Invariants: JSON data are
-//! passed on as they are stored, digit by digit; `sequence` orders events as text; an event's own
-//! headers go along as headers of the message in every format.
+//! JSON payloads are forwarded exactly as stored, and `sequence` sorts correctly as a string. The
+//! event's headers become message headers in every format.
 
 use std::fmt::Write as _;
 
@@ -17,18 +16,18 @@ use crate::{Event, Headers, Invalid, Payload, Setting, SettingKind, Settings, Tr
 
 /// The content type of a structured message.
 pub const STRUCTURED_CONTENT_TYPE: &str = "application/cloudevents+json; charset=UTF-8";
-/// The formats by the words of the setting `format`.
+/// The values of the `format` setting.
 const FORMATS: &[&str] = &["binary", "structured", "plain"];
 
-/// The setting `format`, which every sink that sends messages has.
+/// The `format` setting, shared by all sinks that send messages.
 pub const FORMAT_SETTING: Setting = Setting::with_default(
     "format",
     SettingKind::Choice(FORMATS),
     "binary",
-    "How a message looks: CloudEvents with the attributes in headers (binary) or as one JSON \
-     document (structured), or the bare data (plain).",
+    "The message format: CloudEvents with the attributes in headers (binary) or as one JSON \
+     document (structured), or only the payload (plain).",
 );
-/// The setting `source`, which every sink that sends messages has.
+/// The `source` setting, shared by all sinks that send messages.
 pub const SOURCE_SETTING: Setting = Setting::with_default(
     "source",
     SettingKind::Text,
@@ -36,56 +35,56 @@ pub const SOURCE_SETTING: Setting = Setting::with_default(
     "The `source` of the CloudEvents: a URI reference that names this instance.",
 );
 
-/// How the messages of a sink look.
+/// The message format of a sink.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Format {
     /// CloudEvents, with the attributes in headers and the data as the body.
     Binary,
     /// CloudEvents, as one JSON document.
     Structured,
-    /// The data as they are, and no attributes.
+    /// The payload alone, without attributes.
     Plain,
 }
 
-/// What makes messages of events.
+/// Converts events to messages.
 #[derive(Debug, Clone)]
 pub struct Envelope {
     format: Format,
     source: String,
 }
 
-/// A message, before it is put into the words of a broker.
+/// A broker-independent message.
 #[derive(Debug, Clone)]
 pub struct Message<'a> {
-    /// The attributes of CloudEvents that go into headers, without a prefix, `datacontenttype` not
-    /// among them: it is the content type.
+    /// The CloudEvents attributes to send as headers, without a prefix. Excludes `datacontenttype`,
+    /// which is sent as the content type.
     pub attributes: Vec<(&'static str, String)>,
     /// The event's own headers.
     pub headers: &'a Headers,
     /// The media type of the body.
     pub content_type: &'a str,
-    /// What is sent.
+    /// The message body.
     pub body: Vec<u8>,
 }
 
 impl Envelope {
-    /// Messages of a format; `source` is a URI reference that names the instance.
+    /// Creates an envelope. `source` is a URI reference that identifies the instance.
     ///
     /// # Errors
-    /// [`Invalid`] when the source is empty or holds what no URI may.
+    /// [`Invalid`] if the source is empty or contains a character that URIs do not allow.
     pub fn new(format: Format, source: impl Into<String>) -> Result<Self, Invalid> {
         let source = source.into();
         let allowed = |c: char| c.is_ascii_graphic() && !"\"<>\\^`{|}".contains(c);
         match !source.is_empty() && source.chars().all(allowed) {
             true => Ok(Self { format, source }),
-            false => Err(Invalid::new("source", "is no URI reference such as /shop")),
+            false => Err(Invalid::new("source", "must be a URI reference such as /shop")),
         }
     }
 
-    /// As the settings [`FORMAT_SETTING`] and [`SOURCE_SETTING`] say.
+    /// Creates an envelope from [`FORMAT_SETTING`] and [`SOURCE_SETTING`].
     ///
     /// # Errors
-    /// As [`Envelope::new`].
+    /// [`Invalid`] if the source is not a URI reference.
     pub fn of(settings: &Settings) -> Result<Self, Invalid> {
         let format = match settings.text(FORMAT_SETTING.name) {
             "structured" => Format::Structured,
@@ -95,14 +94,14 @@ impl Envelope {
         Self::new(format, settings.text(SOURCE_SETTING.name))
     }
 
-    /// The message that tells of an event. `is_replay` marks it as a repetition of the past.
+    /// Builds the message for an event. `is_replay` adds the `replay` attribute.
     #[must_use]
     pub fn message<'a>(&self, event: &'a Event, is_replay: bool) -> Message<'a> {
         let attributes = || attributes(event, &self.source, is_replay);
         let headers = &event.headers;
         if self.format == Format::Structured {
             let document = Document { event, attributes: attributes() };
-            // Texts and a checked JSON value always serialize.
+            // Strings and validated JSON always serialize.
             let body = serde_json::to_vec(&document).unwrap_or_default();
             let content_type = STRUCTURED_CONTENT_TYPE;
             return Message { attributes: Vec::new(), headers, content_type, body };
@@ -116,7 +115,7 @@ impl Envelope {
     }
 }
 
-/// The attributes of an event, but for `datacontenttype`.
+/// Returns the CloudEvents attributes of an event, except `datacontenttype`.
 #[must_use]
 pub fn attributes(event: &Event, source: &str, is_replay: bool) -> Vec<(&'static str, String)> {
     let mut attributes = vec![
@@ -125,7 +124,7 @@ pub fn attributes(event: &Event, source: &str, is_replay: bool) -> Vec<(&'static
         ("source", source.to_owned()),
         ("type", event.event_type.clone()),
         ("subject", event.subject.clone()),
-        // An event of the year 10000 has no time that others could read.
+        // RFC 3339 cannot represent years after 9999, so such a time is omitted.
         ("time", event.occurred_at.format(&Rfc3339).unwrap_or_default()),
         ("partitionkey", event.key.clone()),
         ("sequence", format!("{:019}", event.seq)),
@@ -144,8 +143,8 @@ pub fn attributes(event: &Event, source: &str, is_replay: bool) -> Vec<(&'static
     attributes
 }
 
-/// A text as headers take it that hold printable ASCII alone: everything else, spaces, quotes and
-/// percent signs become `%` and two digits for each byte.
+/// Percent-encodes spaces, double quotes, percent signs and every byte that is not printable ASCII,
+/// for use in a header.
 #[must_use]
 pub fn header_value(text: &str) -> String {
     text.bytes().fold(String::with_capacity(text.len()), |mut value, byte| {
@@ -208,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn the_attributes_tell_order_key_trace_and_replay() {
+    fn attributes_include_sequence_key_trace_and_replay() {
         let mut event = Event { seq: 42, tenant: "acme".into(), ..sample() };
         event.headers.insert("Traceparent".into(), "00-1-2-01".into());
         let attributes = attributes(&event, "/shop", true);
@@ -224,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_are_base_64_in_a_document_and_bare_elsewhere() {
+    fn bytes_are_base64_encoded_only_in_the_structured_format() {
         let payload = Payload::Bytes { content_type: "image/png".into(), body: vec![0, 255] };
         let event = Event { payload, ..sample() };
         let message = envelope(Format::Structured).message(&event, false);
@@ -236,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn headers_get_printable_ascii_alone() {
+    fn header_values_are_printable_ascii() {
         assert_eq!(header_value("Euro € 100%"), "Euro%20%E2%82%AC%20100%25");
         assert!(Envelope::new(Format::Binary, "a b").is_err());
     }

@@ -1,7 +1,6 @@
-//! Events: as a caller hands them over, and as a subscriber gets them.
+//! Events, before and after they are recorded.
 //!
-//! How it fails: [`Invalid`] for a field that breaks a limit. Invariant: JSON payloads are kept as
-//! text and never pass through a binary number, so their digits stay as they were.
+//! JSON payloads are kept as text, so numbers never lose precision.
 
 use std::collections::BTreeMap;
 
@@ -16,23 +15,23 @@ use crate::invalid::{check_optional_text, check_text};
 use crate::json::check_json;
 use crate::{Invalid, TypeName};
 
-/// The longest subject in bytes.
+/// The maximum subject length in bytes.
 pub const SUBJECT_BYTES_MAX: usize = 1024;
-/// The longest ordering key in bytes: it defaults to the subject, so it must hold one.
+/// The maximum ordering key length in bytes. A subject must fit, since it is the default key.
 pub const KEY_BYTES_MAX: usize = 1024;
-/// The longest tenant in bytes.
+/// The maximum tenant length in bytes.
 pub const TENANT_BYTES_MAX: usize = 255;
-/// The most bytes that all headers may take together: brokers and proxies refuse much more.
+/// The maximum total size of the headers in bytes. Brokers and proxies reject much larger ones.
 pub const HEADERS_BYTES_MAX: usize = 8 * 1024;
-/// The most bytes of payload, unless the setting `data_bytes_max` says otherwise.
+/// The maximum payload size in bytes, unless the `data_bytes_max` setting overrides it.
 pub const DATA_BYTES_MAX: usize = 256 * 1024;
-/// Headers that begin so are Postrider's own; `webhook-`, `ce-` and `content-type` are too.
+/// The prefix of Postrider's headers. `webhook-*`, `ce-*` and `content-type` are also reserved.
 pub const RESERVED_HEADER_PREFIX: &str = "postrider-";
 
-/// The headers of an event: names to texts.
+/// The headers of an event, by name.
 pub type Headers = BTreeMap<String, String>;
 
-/// What an event carries.
+/// The payload of an event.
 #[derive(Debug, Clone)]
 pub enum Payload {
     /// A JSON document, as text.
@@ -50,7 +49,7 @@ impl Payload {
     /// Serializes `value` as a JSON payload.
     ///
     /// # Errors
-    /// [`Invalid`] when `value` cannot be written as JSON (a map with keys that are no text, say).
+    /// [`Invalid`] if `value` cannot be serialized as JSON, such as a map with non-string keys.
     pub fn json<T: Serialize + ?Sized>(value: &T) -> Result<Self, Invalid> {
         serde_json::value::to_raw_value(value)
             .map(Self::Json)
@@ -83,24 +82,24 @@ pub struct NewEvent {
     pub event_type: TypeName,
     /// What the event is about.
     pub subject: String,
-    /// What it carries. Defaults to the empty JSON object.
+    /// The payload. Defaults to an empty JSON object.
     pub payload: Payload,
     /// The ordering key. Defaults to the subject.
     pub key: Option<String>,
-    /// The owner. Defaults to the empty text: there is only one.
+    /// The tenant. Defaults to the empty string, for single-tenant applications.
     pub tenant: String,
     /// Extra headers. Defaults to none.
     pub headers: Headers,
-    /// The id, when the caller makes it so that a repeated record is recognised. Defaults to one
-    /// made by the database.
+    /// A caller-supplied id, which makes recording idempotent. By default the database generates
+    /// the id.
     pub id: Option<Uuid>,
 }
 
 impl NewEvent {
-    /// An event of `event_type` about `subject`, with an empty JSON object as data.
+    /// Creates an event of `event_type` about `subject`, with an empty JSON object as its payload.
     ///
     /// # Errors
-    /// [`Invalid`] when the type or the subject breaks its rules.
+    /// [`Invalid`] if the type or the subject is invalid.
     pub fn new(event_type: impl Into<String>, subject: impl Into<String>) -> Result<Self, Invalid> {
         let subject = subject.into();
         check_text("subject", &subject, SUBJECT_BYTES_MAX)?;
@@ -124,7 +123,7 @@ impl NewEvent {
         Ok(self)
     }
 
-    /// Sets the data to a JSON text that stays as it is, digits included.
+    /// Sets the data to raw JSON, preserving the digits of its numbers.
     #[must_use]
     pub fn raw_json(mut self, text: Box<RawValue>) -> Self {
         self.payload = Payload::Json(text);
@@ -149,7 +148,7 @@ impl NewEvent {
     /// Sets the ordering key.
     ///
     /// # Errors
-    /// [`Invalid`] when it is empty, longer than 1,024 bytes or holds control characters.
+    /// [`Invalid`] if the key is empty, longer than 1,024 bytes or contains control characters.
     pub fn key(mut self, key: impl Into<String>) -> Result<Self, Invalid> {
         let key = key.into();
         check_text("key", &key, KEY_BYTES_MAX)?;
@@ -160,7 +159,7 @@ impl NewEvent {
     /// Sets the tenant.
     ///
     /// # Errors
-    /// [`Invalid`] when it is longer than 255 bytes or holds control characters.
+    /// [`Invalid`] if the tenant is longer than 255 bytes or contains control characters.
     pub fn tenant(mut self, tenant: impl Into<String>) -> Result<Self, Invalid> {
         let tenant = tenant.into();
         check_optional_text("tenant", &tenant, TENANT_BYTES_MAX)?;
@@ -171,7 +170,7 @@ impl NewEvent {
     /// Adds a header, replacing one of the same name.
     ///
     /// # Errors
-    /// [`Invalid`] when the name is reserved or no HTTP token, or the value holds control
+    /// [`Invalid`] if the name is reserved or not an HTTP token, or the value contains control
     /// characters.
     pub fn header(
         mut self,
@@ -184,19 +183,19 @@ impl NewEvent {
         Ok(self)
     }
 
-    /// Sets the id, which makes a repeated record within the idempotency window a no-op.
+    /// Sets the id. Recording the same id again within the idempotency window is a no-op.
     #[must_use]
     pub fn id(mut self, id: Uuid) -> Self {
         self.id = Some(id);
         self
     }
 
-    /// Checks every field, for an event whose fields were set one by one. Recording does it, so
-    /// that what can be refused here costs no round trip and leaves the transaction usable.
+    /// Validates every field, including those assigned directly. Recording calls this first, so an
+    /// invalid event costs no round trip and leaves the transaction usable.
     ///
     /// # Errors
-    /// [`Invalid`] for the first field that breaks a rule, among them JSON that PostgreSQL cannot
-    /// hold: NUL and halves of surrogate pairs.
+    /// [`Invalid`] for the first invalid field. This includes JSON that PostgreSQL cannot store:
+    /// NUL characters and unpaired surrogates.
     pub fn check(&self) -> Result<(), Invalid> {
         check_text("subject", &self.subject, SUBJECT_BYTES_MAX)?;
         if let Some(key) = &self.key {
@@ -213,21 +212,21 @@ impl NewEvent {
     }
 }
 
-/// Refuses what is no media type.
+/// Validates a media type.
 fn check_content_type(content_type: &str) -> Result<(), Invalid> {
     check_text("content_type", content_type, 255)?;
     match content_type.split_once('/') {
         Some((kind, rest)) if !kind.is_empty() && !rest.is_empty() && !rest.contains('/') => Ok(()),
-        _ => Err(Invalid::new("content_type", "is no media type such as `image/png`")),
+        _ => Err(Invalid::new("content_type", "must be a media type such as `image/png`")),
     }
 }
 
-/// Refuses a header that could not be sent, or that is Postrider's own.
+/// Rejects a malformed or reserved header.
 fn check_header(name: &str, value: &str) -> Result<(), Invalid> {
     check_text("headers", name, 128)?;
     let token = |c: char| c.is_ascii_alphanumeric() || "!#$%&'*+-.^_`|~".contains(c);
     if !name.chars().all(token) {
-        return Err(Invalid::new("headers", format!("`{name}` is no header name")));
+        return Err(Invalid::new("headers", format!("`{name}` is not a valid header name")));
     }
     let lower = name.to_ascii_lowercase();
     let reserved = [RESERVED_HEADER_PREFIX, "webhook-", "ce-"];
@@ -237,14 +236,14 @@ fn check_header(name: &str, value: &str) -> Result<(), Invalid> {
     check_optional_text("headers", value, HEADERS_BYTES_MAX)
 }
 
-/// An event as it was recorded, as handlers and sinks get it.
+/// A recorded event, as handlers and sinks receive it.
 #[derive(Debug, Clone)]
 pub struct Event {
-    /// The id: a UUIDv7 unless the caller gave another.
+    /// The id: a UUIDv7 unless the caller supplied one.
     pub id: Uuid,
-    /// The place in the order of recording; gaps are normal.
+    /// The sequence number, in recording order; gaps are normal.
     pub seq: i64,
-    /// The owner; empty when there is only one.
+    /// The tenant; empty in a single-tenant application.
     pub tenant: String,
     /// The type.
     pub event_type: String,
@@ -254,7 +253,7 @@ pub struct Event {
     pub key: String,
     /// When it was recorded, by the database's clock.
     pub occurred_at: OffsetDateTime,
-    /// What it carries.
+    /// The payload.
     pub payload: Payload,
     /// Extra headers.
     pub headers: Headers,
@@ -276,8 +275,8 @@ impl Event {
 }
 
 impl Serialize for Event {
-    /// The shape of `tail`, `events show` and the API: payload under `data`, or as base-16 text
-    /// under `body` beside its `content_type`.
+    /// Writes the format used by `tail`, `events show` and the API: a JSON payload as `data`, any
+    /// other payload as a hex-encoded `body` with its `content_type`.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut map = serializer.serialize_map(None)?;
         map.serialize_entry("id", &self.id)?;
@@ -299,17 +298,17 @@ impl Serialize for Event {
     }
 }
 
-/// The shape that [`Event`] is written in.
+/// The JSON representation of an event.
 #[cfg(feature = "openapi")]
 #[derive(utoipa::ToSchema)]
 #[schema(as = Event)]
-#[expect(dead_code, reason = "it is read by the generator of schemas alone")]
+#[expect(dead_code, reason = "only the schema generator reads the fields")]
 struct EventShape {
-    /// The id: a UUIDv7 unless the caller gave another.
+    /// The id: a UUIDv7 unless the caller supplied one.
     id: Uuid,
-    /// The place in the order of recording; gaps are normal.
+    /// The sequence number, in recording order; gaps are normal.
     seq: i64,
-    /// The owner; empty when there is only one.
+    /// The tenant; empty in a single-tenant application.
     tenant: String,
     /// The type.
     #[schema(example = "order.placed")]
@@ -320,13 +319,13 @@ struct EventShape {
     key: String,
     /// When it was recorded, by the database's clock.
     occurred_at: OffsetDateTime,
-    /// What it carries, unless that is no JSON.
+    /// The payload, if it is JSON.
     #[schema(required = false)]
     data: serde_json::Value,
-    /// The media type of what it carries, when that is no JSON.
+    /// The media type of a non-JSON payload.
     #[schema(required = false, nullable = false)]
     content_type: Option<String>,
-    /// What it carries, in base 16, when that is no JSON.
+    /// A non-JSON payload, hex-encoded.
     #[schema(required = false, nullable = false)]
     body: Option<String>,
     /// Extra headers.
@@ -374,13 +373,13 @@ pub(crate) mod tests {
         }
     }
 
-    /// A payload of this text.
+    /// Wraps JSON text in a payload.
     pub(crate) fn json(text: &str) -> Payload {
         Payload::Json(RawValue::from_string(text.to_owned()).expect("JSON"))
     }
 
     #[test]
-    fn bad_fields_are_refused_by_name() {
+    fn errors_name_the_invalid_field() {
         let event = || NewEvent::new("a.b", "s").expect("valid");
         assert_eq!(NewEvent::new("a.b", "").unwrap_err().field(), "subject");
         assert_eq!(NewEvent::new("a.b", "x\0").unwrap_err().field(), "subject");
@@ -392,32 +391,32 @@ pub(crate) mod tests {
         }
         assert!(event().header("x", "a\r\nb: c").is_err());
         for media_type in ["png", "image/", "/png", "a/b/c", ""] {
-            let refused = event().bytes(media_type, vec![1]).unwrap_err();
-            assert_eq!(refused.field(), "content_type", "{media_type}");
+            let rejected = event().bytes(media_type, vec![1]).unwrap_err();
+            assert_eq!(rejected.field(), "content_type", "{media_type}");
         }
     }
 
     #[test]
-    fn fields_that_were_set_one_by_one_are_checked_as_a_whole() {
-        let refused = |change: fn(&mut NewEvent)| {
+    fn check_validates_directly_assigned_fields() {
+        let rejected = |change: fn(&mut NewEvent)| {
             let mut event = NewEvent::new("a.b", "s").expect("valid");
             assert!(event.check().is_ok());
             change(&mut event);
-            event.check().expect_err("it was spoilt").field()
+            event.check().expect_err("the field is invalid").field()
         };
-        assert_eq!(refused(|event| event.subject.clear()), "subject");
-        assert_eq!(refused(|event| event.key = Some(String::new())), "key");
-        assert_eq!(refused(|event| event.tenant = "\n".into()), "tenant");
+        assert_eq!(rejected(|event| event.subject.clear()), "subject");
+        assert_eq!(rejected(|event| event.key = Some(String::new())), "key");
+        assert_eq!(rejected(|event| event.tenant = "\n".into()), "tenant");
         assert_eq!(
-            refused(|event| drop(event.headers.insert("ce-id".into(), "1".into()))),
+            rejected(|event| drop(event.headers.insert("ce-id".into(), "1".into()))),
             "headers"
         );
         let bytes = |event: &mut NewEvent| {
             event.payload = Payload::Bytes { content_type: "png".into(), body: vec![] };
         };
-        assert_eq!(refused(bytes), "content_type");
+        assert_eq!(rejected(bytes), "content_type");
         let nul = |event: &mut NewEvent| event.payload = Payload::json("\0").expect("JSON");
-        assert_eq!(refused(nul), "data");
+        assert_eq!(rejected(nul), "data");
     }
 
     #[test]

@@ -1,7 +1,6 @@
-//! Event types: their names, who may see them, and their declarations.
+//! Event types: names, exposure and declarations.
 //!
-//! How it fails: [`Invalid`] for a name that breaks the rules. Invariant: a [`TypeName`] is always
-//! one or more non-empty segments of `[A-Za-z0-9_-]`, 255 bytes at most.
+//! A [`TypeName`] is always one or more non-empty segments of `[A-Za-z0-9_-]`, 255 bytes at most.
 
 use std::fmt;
 
@@ -9,10 +8,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Check, Invalid, TypeSchema};
 
-/// The longest type name and glob in bytes: a name must fit every broker's topic.
+/// The maximum length of a type name or glob in bytes. A name must fit in any broker's topic.
 pub const TYPE_BYTES_MAX: usize = 255;
 
-/// Types below this prefix are Postrider's own and cannot be declared or recorded by callers.
+/// The prefix of Postrider's built-in types, which callers cannot declare or record.
 pub const RESERVED_TYPE_PREFIX: &str = "postrider.";
 
 /// The name of an event type: a dotted noun, then a verb, such as `order.item.added`.
@@ -30,10 +29,10 @@ pub const RESERVED_TYPE_PREFIX: &str = "postrider.";
 pub struct TypeName(String);
 
 impl TypeName {
-    /// Checks `name` and takes it.
+    /// Parses a type name.
     ///
     /// # Errors
-    /// [`Invalid`] when the name is empty, longer than 255 bytes, has an empty segment, or holds a
+    /// [`Invalid`] if the name is empty, longer than 255 bytes, has an empty segment, or contains a
     /// character other than letters, digits, `_`, `-` and the dot between segments.
     pub fn parse(name: impl Into<String>) -> Result<Self, Invalid> {
         let name = name.into();
@@ -63,30 +62,33 @@ impl fmt::Display for TypeName {
     }
 }
 
-/// Refuses a dotted name that is empty or too long.
+/// Rejects a dotted name that is empty or too long.
 pub(crate) fn check_dotted(field: &'static str, name: &str) -> Result<(), Invalid> {
     if name.is_empty() {
         return Err(Invalid::new(field, "is empty; write a dotted name such as `order.placed`"));
     }
     if name.len() > TYPE_BYTES_MAX {
         let found = name.len();
-        let problem = format!("is {found} bytes long, at most {TYPE_BYTES_MAX} fit");
+        let problem = format!("is {found} bytes long; the limit is {TYPE_BYTES_MAX}");
         return Err(Invalid::new(field, problem));
     }
     Ok(())
 }
 
-/// Refuses a literal segment that is empty or holds a character outside `[A-Za-z0-9_-]`.
+/// Rejects a literal segment that is empty or contains a character outside `[A-Za-z0-9_-]`.
 pub(crate) fn check_segment(field: &'static str, segment: &str) -> Result<(), Invalid> {
     if segment.is_empty() {
-        return Err(Invalid::new(field, "has an empty segment (a dot at an end, or two in a row)"));
+        return Err(Invalid::new(
+            field,
+            "has an empty segment (a leading, trailing or double dot)",
+        ));
     }
-    let odd = segment.chars().find(|c| !(c.is_ascii_alphanumeric() || *c == '_' || *c == '-'));
-    match odd {
+    let invalid = segment.chars().find(|c| !(c.is_ascii_alphanumeric() || *c == '_' || *c == '-'));
+    match invalid {
         None => Ok(()),
-        Some(odd) => {
+        Some(invalid) => {
             let problem = format!(
-                "segment `{}` holds {odd:?}; segments are letters, digits, `_` and `-`",
+                "segment `{}` contains {invalid:?}; use only letters, digits, `_` and `-`",
                 segment.escape_debug()
             );
             Err(Invalid::new(field, problem))
@@ -99,15 +101,15 @@ pub(crate) fn check_segment(field: &'static str, segment: &str) -> Result<(), In
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum Exposure {
-    /// Never leaves the instance: only handlers in a process of the owner get it.
+    /// Never leaves the instance: only the application's own handlers receive it.
     #[default]
     Internal,
-    /// Webhooks, brokers and pull clients may have it too.
+    /// May also be delivered to webhooks, brokers and pull clients.
     External,
 }
 
 impl Exposure {
-    /// The word used in SQL, JSON and on the command line.
+    /// The name used in SQL, JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -124,15 +126,17 @@ impl std::str::FromStr for Exposure {
         match word {
             "internal" => Ok(Self::Internal),
             "external" => Ok(Self::External),
-            _ => Err(Invalid::new("exposure", format!("is `{word}`; say internal or external"))),
+            _ => {
+                Err(Invalid::new("exposure", format!("is `{word}`; expected internal or external")))
+            }
         }
     }
 }
 
 /// A declaration of an event type.
 ///
-/// Declarations carry a version: of two that differ the higher one stands, whatever the order in
-/// which processes start, so that an old process cannot undo what a newer one declared.
+/// Declarations are versioned. The higher version wins regardless of the order in which processes
+/// start, so an old process cannot undo a newer declaration.
 ///
 /// ```
 /// use postrider_core::{EventType, Exposure};
@@ -144,16 +148,15 @@ impl std::str::FromStr for Exposure {
 pub struct EventType {
     /// The name.
     pub name: TypeName,
-    /// What the event tells, for people. Defaults to the empty text.
+    /// A human-readable description. Empty by default.
     pub description: String,
-    /// Who may have it. Defaults to [`Exposure::Internal`].
+    /// Whether events may leave the instance. Defaults to [`Exposure::Internal`].
     pub exposure: Exposure,
     /// The version of this declaration, 1 or more. Defaults to 1.
     pub version: i32,
-    /// The JSON Schema of its data. Defaults to none, which leaves one that was declared before as
-    /// it is.
+    /// The JSON Schema of the payload. The default, `None`, keeps any previously declared schema.
     pub schema: Option<TypeSchema>,
-    /// What becomes of an event whose data break the schema. Defaults to [`Check::Enforce`].
+    /// How schema violations are handled. Defaults to [`Check::Enforce`].
     pub check: Check,
 }
 
@@ -161,11 +164,11 @@ impl EventType {
     /// Declares `name` as internal, without description, at version 1.
     ///
     /// # Errors
-    /// [`Invalid`] when the name breaks the rules of [`TypeName`] or is reserved.
+    /// [`Invalid`] if the name is reserved or not a valid [`TypeName`].
     pub fn new(name: impl Into<String>) -> Result<Self, Invalid> {
         let name = TypeName::parse(name)?;
         if name.is_reserved() {
-            let problem = format!("`{name}` is reserved: `postrider.` names are Postrider's own");
+            let problem = format!("`{name}` is reserved: `postrider.` is for built-in types");
             return Err(Invalid::new("type", problem));
         }
         let (description, exposure) = (String::new(), Exposure::Internal);
@@ -186,7 +189,7 @@ impl EventType {
         self
     }
 
-    /// Sets the JSON Schema of its data and what becomes of events that break it.
+    /// Sets the JSON Schema of the payload and how violations are handled.
     ///
     /// ```
     /// use postrider_core::{Check, EventType, TypeSchema};
@@ -214,20 +217,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_that_break_a_rule_are_refused_with_the_rule() {
-        for (name, says) in [
+    fn invalid_names_are_rejected_with_the_reason() {
+        for (name, expected) in [
             ("", "empty"),
             (".", "empty segment"),
             ("a.", "empty segment"),
             (".a", "empty segment"),
             ("a..b", "empty segment"),
-            ("a b", "holds ' '"),
-            ("a*", "holds '*'"),
-            ("é", "holds 'é'"),
-            ("a\u{0}", "holds"),
+            ("a b", "contains ' '"),
+            ("a*", "contains '*'"),
+            ("é", "contains 'é'"),
+            ("a\u{0}", "contains"),
         ] {
-            let refused = TypeName::parse(name).expect_err(name).to_string();
-            assert!(refused.contains(says), "{name:?}: {refused}");
+            let error = TypeName::parse(name).expect_err(name).to_string();
+            assert!(error.contains(expected), "{name:?}: {error}");
         }
         assert!(TypeName::parse("a".repeat(256)).is_err());
         assert!(TypeName::parse("a".repeat(255)).is_ok());

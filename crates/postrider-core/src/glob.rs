@@ -3,8 +3,8 @@
 //! `*` is exactly one segment, `**` is zero or more whole segments, everything else is a literal
 //! segment. Matching is anchored at both ends and case-sensitive.
 //!
-//! How it fails: [`Invalid`] for a glob that could never match a type. Invariant: matching takes
-//! at most (segments of the glob) × (segments of the name) steps.
+//! A glob that could never match a type is [`Invalid`]. Matching takes at most (segments of the
+//! glob) × (segments of the name) steps.
 
 use std::fmt;
 
@@ -30,7 +30,7 @@ use crate::{Invalid, TypeName};
 pub struct Glob(String);
 
 impl Glob {
-    /// Checks `glob` and takes it.
+    /// Parses a glob.
     ///
     /// # Errors
     /// [`Invalid`] when it is empty, longer than 255 bytes, has an empty segment, or has a segment
@@ -60,13 +60,13 @@ impl Glob {
         &self.0
     }
 
-    /// Whether the whole of `name` fits the glob.
+    /// Whether the glob matches all of `name`.
     #[must_use]
     pub fn matches(&self, name: &TypeName) -> bool {
         matches_segments(&self.0, name.as_str())
     }
 
-    /// The same pattern as an anchored POSIX regular expression, for filters that run in SQL.
+    /// Converts the glob to an anchored POSIX regular expression, for filters that run in SQL.
     ///
     /// ```
     /// let glob = postrider_core::Glob::parse("a.*.**")?;
@@ -76,8 +76,7 @@ impl Glob {
     #[must_use]
     pub fn to_regex(&self) -> String {
         let mut regex = String::from("^");
-        // Whether a segment that must exist already stands to the left, so that the next one
-        // starts with a dot.
+        // Whether a required segment has been written, so that the next one starts with a dot.
         let mut anchored = false;
         // Whether everything so far may be empty, so that the dot after it is optional too.
         let mut optional = false;
@@ -124,7 +123,7 @@ impl From<Glob> for String {
     }
 }
 
-/// Matches segment by segment; on a mismatch falls back to the last `**` and lets it eat one more.
+/// Matches segment by segment. On a mismatch, backtracks and extends the last `**` by one segment.
 fn matches_segments(glob: &str, name: &str) -> bool {
     let glob: Vec<&str> = glob.split('.').collect();
     let name: Vec<&str> = name.split('.').collect();
@@ -137,10 +136,10 @@ fn matches_segments(glob: &str, name: &str) -> bool {
         } else if g < glob.len() && (glob[g] == "*" || glob[g] == name[n]) {
             g += 1;
             n += 1;
-        } else if let Some((wild, eaten)) = last_wild {
-            last_wild = Some((wild, eaten + 1));
+        } else if let Some((wild, consumed)) = last_wild {
+            last_wild = Some((wild, consumed + 1));
             g = wild + 1;
-            n = eaten + 1;
+            n = consumed + 1;
         } else {
             return false;
         }
@@ -155,7 +154,7 @@ fn matches_segments(glob: &str, name: &str) -> bool {
 pub struct Globs(Vec<Glob>);
 
 impl Globs {
-    /// Takes the globs in the order given, dropping repeats.
+    /// Collects the globs in order, dropping duplicates.
     #[must_use]
     pub fn new(globs: impl IntoIterator<Item = Glob>) -> Self {
         let mut kept: Vec<Glob> = Vec::new();
@@ -167,10 +166,10 @@ impl Globs {
         Self(kept)
     }
 
-    /// Parses each text as a glob.
+    /// Parses each string as a glob.
     ///
     /// # Errors
-    /// [`Invalid`] for the first text that is no glob.
+    /// [`Invalid`] for the first invalid glob.
     pub fn parse<T: Into<String>>(globs: impl IntoIterator<Item = T>) -> Result<Self, Invalid> {
         Ok(Self::new(globs.into_iter().map(Glob::parse).collect::<Result<Vec<_>, _>>()?))
     }
@@ -186,19 +185,19 @@ impl Globs {
         self.0.iter()
     }
 
-    /// The globs as texts, in order.
+    /// Returns the globs as strings, in order.
     #[must_use]
     pub fn to_texts(&self) -> Vec<String> {
         self.0.iter().map(|glob| glob.0.clone()).collect()
     }
 
-    /// How many globs there are.
+    /// The number of globs.
     #[must_use]
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// Whether there is none; an empty set matches nothing.
+    /// Whether the set is empty. An empty set matches nothing.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
@@ -245,7 +244,7 @@ mod tests {
     ];
 
     #[test]
-    fn the_table_of_globs_holds() {
+    fn globs_match_as_documented() {
         for (glob, name, expected) in TABLE {
             let parsed = Glob::parse(*glob).expect(glob);
             let found = parsed.matches(&TypeName::parse(*name).expect(name));
@@ -254,9 +253,9 @@ mod tests {
     }
 
     #[test]
-    fn globs_that_can_match_nothing_are_refused() {
+    fn globs_that_can_match_nothing_are_rejected() {
         for glob in ["", "a.", ".a", "a..b", "a%", "[ab].*", "a*", "*a", "***", "a.***", "a b"] {
-            assert!(Glob::parse(glob).is_err(), "{glob:?} was taken");
+            assert!(Glob::parse(glob).is_err(), "{glob:?} was accepted");
         }
     }
 
@@ -267,7 +266,7 @@ mod tests {
         assert!(globs.matches(&TypeName::parse("order.placed").expect("valid")));
     }
 
-    /// The definition itself, slow and obvious.
+    /// A slow but obviously correct reference implementation.
     fn by_definition(glob: &[&str], name: &[&str]) -> bool {
         match (glob.first(), name.first()) {
             (None, None) => true,

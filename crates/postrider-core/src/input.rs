@@ -1,7 +1,7 @@
 //! Input as people and their tools write it: encodings, JSON, times and switches.
 //!
 //! Every text file, standard input and JSON body is decoded here. Byte payloads and signed bodies
-//! are not text and never pass through this module. Ambiguous input is refused with an
+//! are not text and never pass through this module. Ambiguous input is rejected with an
 //! [`InputError`] that names the cause and the position.
 
 mod duplicates;
@@ -37,7 +37,7 @@ impl InputError {
         Self { position: Some(position), ..self }
     }
 
-    /// The path of the refused field, such as `policy.max_attempts` or `[2].subject`.
+    /// The path of the rejected field, such as `policy.max_attempts` or `[2].subject`.
     #[must_use]
     pub fn field(&self) -> Option<&str> {
         self.field.as_deref()
@@ -103,7 +103,7 @@ pub fn parse_switch(word: &str) -> Result<bool, InputError> {
 /// Collects headers that were typed one by one, with their names in lower case.
 ///
 /// # Errors
-/// [`Invalid`] for a name that has two different values. The values are not repeated.
+/// [`Invalid`] for a name that has two different values. The error does not include the values.
 pub fn collect_headers(
     pairs: impl IntoIterator<Item = (String, String)>,
 ) -> Result<Headers, Invalid> {
@@ -117,8 +117,8 @@ pub fn collect_headers(
     Ok(headers)
 }
 
-/// Whether an event to record is a copy of a printed [`Event`](crate::Event). Only a copy, known by
-/// its `seq`, may have `occurred_at`; the database assigns both anew.
+/// Whether an event to record is a copy of a printed [`Event`](crate::Event). Only a copy, which
+/// has a `seq`, may have `occurred_at`; the database reassigns both.
 ///
 /// # Errors
 /// [`Invalid`] for `occurred_at` alone, whose author expects to set the time.
@@ -147,7 +147,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_header_with_two_values_is_refused() {
+    fn a_header_with_two_values_is_rejected() {
         let collect = |value| {
             collect_headers([("X-A", "1"), ("x-a", value)].map(|(n, v)| (n.into(), v.into())))
         };

@@ -1,16 +1,16 @@
-//! The one error of this crate: a value from outside that cannot be accepted.
+//! The validation error of this crate.
 //!
-//! How it fails: it does not. Invariant: the text names the field and says what would be right.
+//! Its message names the field and says what is expected.
 
 use std::error::Error;
 use std::fmt;
 
-/// A value that was refused, with the field it was meant for and what would be right.
+/// A validation error: the name of a field and the problem with its value.
 ///
 /// ```
-/// let refused = postrider_core::TypeName::parse("order..placed").unwrap_err();
-/// assert_eq!(refused.field(), "type");
-/// assert!(refused.to_string().contains("empty segment"));
+/// let error = postrider_core::TypeName::parse("order..placed").unwrap_err();
+/// assert_eq!(error.field(), "type");
+/// assert!(error.to_string().contains("empty segment"));
 /// ```
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Invalid {
@@ -19,12 +19,12 @@ pub struct Invalid {
 }
 
 impl Invalid {
-    /// Refuses the value of `field`; `problem` is a lower-case sentence fragment for a person.
+    /// Creates an error for `field`. `problem` is a human-readable, lower-case sentence fragment.
     pub fn new(field: &'static str, problem: impl Into<String>) -> Self {
         Self { field, problem: problem.into() }
     }
 
-    /// The field that was refused, in the words of the documentation.
+    /// The name of the invalid field, as used in the documentation.
     #[must_use]
     pub fn field(&self) -> &'static str {
         self.field
@@ -39,7 +39,7 @@ impl fmt::Display for Invalid {
 
 impl Error for Invalid {}
 
-/// Refuses text that is empty, longer than `bytes_max`, or holds a NUL or control character.
+/// Rejects text that is empty, longer than `bytes_max`, or contains a control character.
 pub(crate) fn check_text(
     field: &'static str,
     value: &str,
@@ -51,7 +51,7 @@ pub(crate) fn check_text(
     check_optional_text(field, value, bytes_max)
 }
 
-/// As [`check_text`], where the empty text is allowed.
+/// Rejects text that is longer than `bytes_max` or contains a control character.
 pub(crate) fn check_optional_text(
     field: &'static str,
     value: &str,
@@ -59,12 +59,15 @@ pub(crate) fn check_optional_text(
 ) -> Result<(), Invalid> {
     if value.len() > bytes_max {
         let found = value.len();
-        return Err(Invalid::new(field, format!("is {found} bytes long, at most {bytes_max} fit")));
+        return Err(Invalid::new(
+            field,
+            format!("is {found} bytes long; the limit is {bytes_max}"),
+        ));
     }
     if value.chars().any(char::is_control) {
         return Err(Invalid::new(
             field,
-            "holds a control character (NUL, line break, tab or such)",
+            "contains a control character, such as NUL, a line break or a tab",
         ));
     }
     Ok(())

@@ -1,29 +1,29 @@
-//! The states of a job, the one table of its transitions, and the words of a settle.
+//! Job states, their transitions, and the result of settling a job.
 //!
-//! How it fails: it does not. Invariant: [`JobState::may_become`] is the only place that says
-//! which moves exist; the database repeats it as CHECK constraints.
+//! [`JobState::may_become`] defines the allowed transitions. The database mirrors it in CHECK
+//! constraints.
 
 use serde::{Deserialize, Serialize};
 
-/// Where a job stands. A future time is a column (`due_at`), not a state.
+/// The state of a job. A scheduled job is pending with a future `due_at`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum JobState {
-    /// Waits for a worker, now or from `due_at` on.
+    /// Waiting for a worker, or for its `due_at` time.
     Pending,
-    /// A worker's session holds it under a lease.
+    /// Leased to a worker's session.
     Running,
     /// Done. Final.
     Completed,
-    /// Given up: permanent error, or no attempt left. Final, but a person may retry it.
+    /// Failed permanently or ran out of attempts. Final, but can be retried manually.
     Discarded,
-    /// Called off by a person, or its subscription was deleted. Final, but may be retried.
+    /// Cancelled manually, or its subscription was deleted. Final, but can be retried manually.
     Cancelled,
 }
 
 impl JobState {
-    /// Every state, in the order of a job's life.
+    /// All states, in lifecycle order.
     pub const ALL: [Self; 5] =
         [Self::Pending, Self::Running, Self::Completed, Self::Discarded, Self::Cancelled];
 
@@ -32,11 +32,11 @@ impl JobState {
     /// | from | to | who |
     /// |---|---|---|
     /// | pending | running | a worker claims it |
-    /// | pending | cancelled | a person, or the subscription was deleted |
+    /// | pending | cancelled | an operator, or the subscription was deleted |
     /// | pending | discarded | its filter failed, or its last attempt died with its process |
     /// | running | pending | retry, snooze, graceful stop, rescue |
     /// | running | completed, discarded, cancelled | its worker settles it |
-    /// | discarded, cancelled | pending | a person retries it |
+    /// | discarded, cancelled | pending | an operator retries it |
     ///
     /// ```
     /// use postrider_core::JobState::{Completed, Pending, Running};
@@ -54,13 +54,13 @@ impl JobState {
         )
     }
 
-    /// Whether nothing moves the job on by itself any more.
+    /// Whether no automatic transition leaves this state.
     #[must_use]
     pub fn is_final(self) -> bool {
         matches!(self, Self::Completed | Self::Discarded | Self::Cancelled)
     }
 
-    /// The word used in SQL, JSON and on the command line.
+    /// The name used in SQL, JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -78,11 +78,11 @@ impl JobState {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum Origin {
-    /// The relay made it for an event and a subscription: at most one for each pair.
+    /// Created by the relay, at most once per event and subscription.
     Fanout,
     /// A replay of past events.
     Replay,
-    /// A person sent a delivery again.
+    /// A manual redelivery.
     Redeliver,
     /// A test event to one endpoint.
     Test,
@@ -90,15 +90,15 @@ pub enum Origin {
     Enqueue,
 }
 
-/// What a settle found.
+/// The result of settling a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Settled {
-    /// The job was under the caller's lease and is settled now.
+    /// The caller held the lease, and the job is now settled.
     Settled,
-    /// The lease had been lost: somebody else holds the job or has settled it since. The caller's
-    /// result was not taken.
+    /// The lease was lost: another worker holds the job or has settled it. The caller's result was
+    /// ignored.
     Stale,
 }
 

@@ -1,18 +1,17 @@
-//! JSON that PostgreSQL can hold: a little less than all JSON, and numbers whose digits fit.
+//! Checks that PostgreSQL can store a JSON document, without decoding or rewriting it.
 //!
-//! How it fails: [`Invalid`] for an escape that stands for no character that can be stored.
-//! Invariant: nothing is decoded or written anew, so the text stays as it was.
+//! `jsonb` rejects some valid escapes and expands the exponents of numbers.
 
 use crate::Invalid;
 
-/// Refuses the escapes that `jsonb` cannot hold: NUL, and halves of surrogate pairs. `text` is
-/// JSON otherwise; an escape that is cut short is left for the parser to refuse.
+/// Rejects the escapes that `jsonb` cannot store: NUL and unpaired surrogates. Other errors, such
+/// as a truncated escape, are left to the parser.
 pub(crate) fn check_json(field: &'static str, text: &str) -> Result<(), Invalid> {
     let mut rest = text;
     while let Some(at) = rest.find('\\') {
         rest = &rest[at..];
         let Some(unit) = code_unit(rest) else {
-            // The escaped character may itself be a backslash: both are done with.
+            // Skip the escaped character too, which may itself be a backslash.
             rest = rest.get(2..).unwrap_or_default();
             continue;
         };
@@ -20,15 +19,17 @@ pub(crate) fn check_json(field: &'static str, text: &str) -> Result<(), Invalid>
         rest = &rest[6..];
         match unit {
             0 => {
-                let problem = format!("holds {escape}, the NUL character, which cannot be stored");
+                let problem =
+                    format!("contains {escape}, the NUL character, which cannot be stored");
                 return Err(Invalid::new(field, problem));
             }
             0xD800..=0xDBFF if matches!(code_unit(rest), Some(0xDC00..=0xDFFF)) => {
                 rest = &rest[6..];
             }
             0xD800..=0xDFFF => {
-                let problem =
-                    format!("holds {escape}, half of a surrogate pair, which is no character");
+                let problem = format!(
+                    "contains {escape}, half of a surrogate pair, which is invalid Unicode"
+                );
                 return Err(Invalid::new(field, problem));
             }
             _ => {}
@@ -37,9 +38,9 @@ pub(crate) fn check_json(field: &'static str, text: &str) -> Result<(), Invalid>
     Ok(())
 }
 
-/// Whether the exponents of its numbers make JSON over thirty times as long once PostgreSQL writes
-/// it, which keeps all digits: `1e5000` has 5,001. The functions of the database judge events in
-/// the same way; this is for what gets into a table without them.
+/// Whether exponents would make the JSON over thirty times longer in PostgreSQL, which writes out
+/// every digit: `1e5000` has 5,001. The SQL functions apply the same check to events; this one is
+/// for values that are stored without them.
 #[must_use]
 pub fn has_large_exponents(json: &str) -> bool {
     let (mut in_string, mut escaped, mut digits) = (false, false, 0_usize);
@@ -51,7 +52,7 @@ pub fn has_large_exponents(json: &str) -> bool {
             b'e' | b'E' if !in_string => {
                 let exponent = json[at + 1..].trim_start_matches(['+', '-']);
                 let end = exponent.find(|c: char| !c.is_ascii_digit()).unwrap_or(exponent.len());
-                // Also the end of `true` and `false`, where no number follows.
+                // The final `e` of `true` and `false` also gets here, and counts as 0.
                 digits = digits.saturating_add(exponent[..end].parse().unwrap_or(0));
             }
             _ => {}
@@ -60,7 +61,7 @@ pub fn has_large_exponents(json: &str) -> bool {
     digits > 1024 && digits / 32 > json.len()
 }
 
-/// The number in the escape `\uXXXX` with which `text` begins, if it does.
+/// Parses a leading `\uXXXX` escape.
 fn code_unit(text: &str) -> Option<u16> {
     let digits = text.strip_prefix("\\u")?.get(..4)?;
     u16::from_str_radix(digits, 16).ok()
@@ -71,24 +72,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn escapes_that_cannot_be_stored_are_refused() {
-        for (text, says) in [
-            (r#""\u0000""#, "holds \\u0000, the NUL"),
+    fn escapes_that_cannot_be_stored_are_rejected() {
+        for (text, expected) in [
+            (r#""\u0000""#, "contains \\u0000, the NUL"),
             (r#"{"\u0000":1}"#, "NUL"),
-            (r#""\ud800""#, "holds \\ud800, half"),
-            (r#""\udc00\ud800""#, "holds \\udc00, half"),
-            (r#""\ud800\ud800\udc00""#, "holds \\ud800, half"),
-            (r#""\uD83Dx\uDE00""#, "holds \\uD83D, half"),
+            (r#""\ud800""#, "contains \\ud800, half"),
+            (r#""\udc00\ud800""#, "contains \\udc00, half"),
+            (r#""\ud800\ud800\udc00""#, "contains \\ud800, half"),
+            (r#""\uD83Dx\uDE00""#, "contains \\uD83D, half"),
             (r#""\\\u0000""#, "NUL"),
         ] {
-            let refused = check_json("data", text).expect_err(text);
-            assert_eq!(refused.field(), "data");
-            assert!(refused.to_string().contains(says), "{text}: {refused}");
+            let error = check_json("data", text).expect_err(text);
+            assert_eq!(error.field(), "data");
+            assert!(error.to_string().contains(expected), "{text}: {error}");
         }
     }
 
     #[test]
-    fn exponents_count_with_their_digits() {
+    fn large_exponents_are_detected() {
         for text in ["1e5000", "[1E+131000,2]", r#"{"a\\":-0e-16383}"#] {
             assert!(has_large_exponents(text), "{text}");
         }

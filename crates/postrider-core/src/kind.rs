@@ -1,7 +1,6 @@
-//! Kinds: what an enqueued job is, with its policy and the type of its arguments.
+//! Job kinds: the name, policy and argument type of enqueued jobs.
 //!
-//! How it fails: [`Invalid`] for a name that breaks its rules. Invariant: a kind is a subscription
-//! without globs, so that everything that holds for the jobs of subscriptions holds for its jobs.
+//! A job kind is a subscription without globs, so its jobs have the same guarantees as deliveries.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -9,7 +8,7 @@ use std::marker::PhantomData;
 use crate::subscription::check_name;
 use crate::{Globs, Invalid, Lanes, Policy, Settings, SinkKind, Source, Subscription};
 
-/// A kind of jobs whose arguments are of the type `A`.
+/// A job kind with arguments of type `A`.
 ///
 /// ```
 /// use postrider_core::{Kind, Policy};
@@ -26,11 +25,11 @@ pub struct Kind<A> {
 }
 
 impl<A> Kind<A> {
-    /// A kind with the default policy. Its name is unique among kinds and subscriptions: letters,
-    /// digits, `.`, `_`, `-`; at most 128 bytes.
+    /// Creates a job kind with the default policy. The name must be unique among job kinds and
+    /// subscriptions, and consist of at most 128 letters, digits, `.`, `_` and `-`.
     ///
     /// # Errors
-    /// [`Invalid`] when the name breaks its rules.
+    /// [`Invalid`] if the name is invalid.
     pub fn named(name: impl Into<String>) -> Result<Self, Invalid> {
         let name = name.into();
         check_name("kind", &name)?;
@@ -56,8 +55,8 @@ impl<A> Kind<A> {
         self
     }
 
-    /// Gives jobs that share a key or a tenant a limit across all processes, or an order: with
-    /// [`Lanes::in_order`] the jobs of a key run one at a time, as they were enqueued.
+    /// Limits or orders the jobs that share a key or tenant, across all processes. With
+    /// [`Lanes::in_order`], the jobs of a key run one at a time in the order they were enqueued.
     #[must_use]
     pub fn lanes(mut self, lanes: Lanes) -> Self {
         self.declared.policy.lanes = Some(lanes);
@@ -65,7 +64,7 @@ impl<A> Kind<A> {
     }
 
     /// Sets the version of the declaration, 1 or more; raise it when the policy changes. A lower
-    /// one never overwrites. Defaults to 1.
+    /// version never overwrites a higher one. Defaults to 1.
     #[must_use]
     pub fn version(mut self, version: i32) -> Self {
         self.declared.version = version;
@@ -78,7 +77,7 @@ impl<A> Kind<A> {
         &self.declared.name
     }
 
-    /// The subscription without globs that it is.
+    /// Converts the job kind to its underlying subscription, which has no globs.
     #[must_use]
     pub fn into_subscription(self) -> Subscription {
         self.declared
@@ -102,11 +101,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_kind_is_a_valid_subscription_without_globs_and_no_other_is() {
+    fn only_a_job_kind_may_have_no_globs() {
         let kind = Kind::<()>::named("mail.receipt").expect("a name").into_subscription();
         assert!(kind.check().is_ok() && kind.globs.is_empty());
-        let odd = Subscription { source: Source::Events, ..kind };
-        assert_eq!(odd.check().expect_err("no globs").field(), "globs");
+        let invalid = Subscription { source: Source::Events, ..kind };
+        assert_eq!(invalid.check().expect_err("no globs").field(), "globs");
         assert_eq!(Kind::<()>::named("a b").expect_err("a space").field(), "kind");
     }
 }

@@ -1,7 +1,6 @@
-//! Lanes: jobs of one subscription that share a limit, a rate or an order.
+//! Lanes: groups of a subscription's jobs that share a concurrency limit, rate limit or order.
 //!
-//! How it fails: [`Invalid`] for a value out of range. Invariant: lanes in order run one job at a
-//! time and are by key.
+//! Ordered lanes are always grouped by key and run one job at a time.
 
 use std::time::Duration;
 
@@ -9,10 +8,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::Invalid;
 
-/// The most jobs of one lane that may run at once.
+/// The highest concurrency limit of a lane.
 pub const LANE_RUNNING_MAX: i32 = 1_000;
 
-/// What the lanes of a subscription are by.
+/// How the jobs of a subscription are grouped into lanes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
@@ -26,7 +25,7 @@ pub enum LaneBy {
 }
 
 impl LaneBy {
-    /// The word used in SQL, JSON and on the command line.
+    /// The name used in SQL, JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -45,27 +44,27 @@ impl std::str::FromStr for LaneBy {
             .into_iter()
             .find(|by| by.as_str().eq_ignore_ascii_case(word))
             .ok_or_else(|| {
-                Invalid::new("lanes", format!("`{word}` is none of key, tenant, subscription"))
+                Invalid::new("lanes", format!("`{word}` is not one of key, tenant, subscription"))
             })
     }
 }
 
-/// What becomes of a key whose first delivery failed for good.
+/// What happens to an ordered key when its oldest delivery fails permanently.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum OnFailure {
-    /// The delivery is not given up: it is tried again at the longest wait of its policy until it
-    /// succeeds or a person decides, and its key waits behind it.
+    /// The delivery is retried at its policy's maximum delay until it succeeds or an operator
+    /// intervenes. Later deliveries for the key wait.
     Block,
-    /// The delivery is discarded and its key waits for a person.
+    /// The delivery is discarded, and the key is held until an operator intervenes.
     Park,
-    /// The delivery is discarded and its key goes on.
+    /// The delivery is discarded, and the key continues with the next one.
     Skip,
 }
 
 impl OnFailure {
-    /// The word used in SQL, JSON and on the command line.
+    /// The name used in SQL, JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -82,26 +81,26 @@ impl std::str::FromStr for OnFailure {
     fn from_str(word: &str) -> Result<Self, Invalid> {
         [Self::Block, Self::Park, Self::Skip]
             .into_iter()
-            .find(|then| then.as_str().eq_ignore_ascii_case(word))
+            .find(|action| action.as_str().eq_ignore_ascii_case(word))
             .ok_or_else(|| {
-                Invalid::new("on_failure", format!("`{word}` is none of block, park, skip"))
+                Invalid::new("on_failure", format!("`{word}` is not one of block, park, skip"))
             })
     }
 }
 
-/// How many jobs of a lane may start within a time: as many at once, and then as they come back one
-/// by one over that time.
+/// The rate limit of a lane. Up to `jobs` may start in a burst, and that allowance refills evenly
+/// over the period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = LaneRate))]
 #[serde(deny_unknown_fields)]
 pub struct Rate {
-    /// How many, 1 to 1,000,000.
+    /// The number of jobs per period, 1 to 1,000,000.
     pub jobs: i32,
-    /// Within how many milliseconds, 1 to 24 hours.
+    /// The period in milliseconds, from 1 millisecond to 24 hours.
     pub per_ms: i64,
 }
 
-/// The lanes of a subscription or kind of jobs.
+/// The lanes of a subscription or job kind: groups of jobs that share limits or an order.
 ///
 /// ```
 /// use std::time::Duration;
@@ -114,16 +113,16 @@ pub struct Rate {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Lanes {
-    /// What they are by.
+    /// How jobs are grouped.
     pub by: LaneBy,
-    /// How many jobs of a lane run at once across all processes, 1 to 1,000. Defaults to 1.
+    /// The concurrency limit per lane across all processes, 1 to 1,000. Defaults to 1.
     #[serde(default = "one")]
     pub running_max: i32,
-    /// Whether a lane runs its jobs strictly in order, and what becomes of it when one fails for
-    /// good. Defaults to no order.
+    /// If set, each lane runs its jobs strictly in order and handles a permanent failure this way.
+    /// Unordered by default.
     #[serde(default)]
     pub in_order: Option<OnFailure>,
-    /// How many jobs of a lane may start within a time. Defaults to no limit.
+    /// The rate limit per lane. Unlimited by default.
     #[serde(default)]
     pub rate: Option<Rate>,
 }
@@ -133,20 +132,20 @@ fn one() -> i32 {
 }
 
 impl Lanes {
-    /// Lanes that run up to `running_max` jobs each, 1 to 1,000. The one that was served longest
-    /// ago goes next.
+    /// Creates lanes that each run up to `running_max` jobs at once, 1 to 1,000. The least recently
+    /// served lane goes next.
     #[must_use]
     pub fn by(by: LaneBy, running_max: i32) -> Self {
         Self { by, running_max, in_order: None, rate: None }
     }
 
-    /// A lane for each key, which runs its deliveries one at a time in the order of their events.
+    /// Creates one lane per key, which runs its deliveries one at a time in event order.
     #[must_use]
     pub fn in_order(on_failure: OnFailure) -> Self {
         Self { by: LaneBy::Key, running_max: 1, in_order: Some(on_failure), rate: None }
     }
 
-    /// Lets at most `jobs` of a lane start within `per`; 1 to 1,000,000 within up to 24 hours.
+    /// Limits each lane to starting `jobs` jobs (1 to 1,000,000) per period (up to 24 hours).
     #[must_use]
     pub fn rate(mut self, jobs: i32, per: Duration) -> Self {
         let per_ms = i64::try_from(per.as_millis()).unwrap_or(i64::MAX);
@@ -160,14 +159,17 @@ impl Lanes {
     /// [`Invalid`] for the first value out of range.
     pub fn check(&self) -> Result<(), Invalid> {
         if !(1..=LANE_RUNNING_MAX).contains(&self.running_max) {
-            return Err(Invalid::new("running_max", "is out of range; 1 to 1,000 are possible"));
+            return Err(Invalid::new("running_max", "is out of range; expected 1 to 1,000"));
         }
         if self.in_order.is_some() && (self.by != LaneBy::Key || self.running_max != 1) {
-            return Err(Invalid::new("in_order", "order is by key, one delivery at a time"));
+            return Err(Invalid::new(
+                "in_order",
+                "requires lanes by key with a concurrency limit of 1",
+            ));
         }
         let Some(rate) = self.rate else { return Ok(()) };
         if !(1..=1_000_000).contains(&rate.jobs) || !(1..=86_400_000).contains(&rate.per_ms) {
-            let problem = "is out of range; 1 to 1,000,000 jobs within up to 24 hours are possible";
+            let problem = "is out of range; expected 1 to 1,000,000 jobs in at most 24 hours";
             return Err(Invalid::new("rate", problem));
         }
         Ok(())
@@ -179,7 +181,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lanes_out_of_range_are_refused_by_the_field() {
+    fn errors_name_the_out_of_range_field() {
         let ordered = Lanes::in_order(OnFailure::Skip);
         let second = Duration::from_secs(1);
         for (lanes, field) in [

@@ -1,14 +1,14 @@
-//! The vocabulary of Postrider and every decision that needs no database.
+//! Postrider's core types, and the logic that needs no database.
 //!
-//! What it is: events and their types, the globs that select them, subscriptions and their
-//! policies, the states of a job and the outcomes of a handler. Nothing here does I/O, knows SQL
-//! or needs a runtime, so third-party sinks and test tools can depend on it alone.
+//! This crate defines events and their types, globs, subscriptions and their policies, job states
+//! and handler outcomes. It uses no I/O, SQL or async runtime, so third-party sinks and test tools
+//! can depend on it alone.
 //!
-//! How it fails: every constructor that takes text from outside returns [`Invalid`], which names
-//! the field, says what was wrong and what would be right.
+//! Constructors reject bad input with [`Invalid`], which names the field, the problem and the
+//! expected value.
 //!
-//! Invariants: a value that exists is valid (parse, don't validate); a backoff is never negative,
-//! never zero for a retry and never above its cap; a job moves only along [`JobState::may_become`].
+//! Invariants: a parsed value is valid; a retry delay is positive and exceeds its cap only by
+//! jitter; a job changes state only as [`JobState::may_become`] allows.
 
 mod answers;
 mod backoff;
@@ -55,5 +55,5 @@ pub use subscription::{GLOBS_MAX, NAME_BYTES_MAX, SinkKind, Source, Subscription
 pub use template::{Escape, Template};
 pub use trace::TraceContext;
 pub use type_schema::{Check, TypeSchema};
-/// The type of event ids, so that nobody has to match the version of its crate.
+/// The type of event ids, re-exported so that callers need no matching `uuid` dependency.
 pub use uuid::Uuid;

@@ -1,7 +1,6 @@
 //! A job that an application enqueues.
 //!
-//! How it fails: [`Invalid`] for what breaks a rule. Invariant: a checked job holds nothing that
-//! the database would refuse for its form; whether its kind is declared only the database knows.
+//! The fields are validated here. Only the database can check that the job kind is declared.
 
 use std::time::Duration;
 
@@ -14,11 +13,11 @@ use crate::invalid::{check_optional_text, check_text};
 use crate::subscription::check_name;
 use crate::{Invalid, JobState, Priority};
 
-/// The most bytes of the arguments of a job unless the instance sets another limit.
+/// The maximum size of a job's arguments in bytes, unless the instance overrides it.
 pub const ARGUMENTS_BYTES_MAX: usize = crate::DATA_BYTES_MAX;
-/// The longest wait: a year and a day.
+/// The maximum delay: 366 days.
 const WAIT_MAX: Duration = Duration::from_secs(366 * 24 * 60 * 60);
-/// The most arguments that may be named for uniqueness.
+/// The maximum number of argument names in a uniqueness rule.
 const UNIQUE_NAMES_MAX: usize = 20;
 
 /// A job to enqueue.
@@ -40,28 +39,28 @@ pub struct NewJob {
     pub kind: String,
     /// The arguments as JSON. Defaults to `{}`.
     pub arguments: Box<RawValue>,
-    /// From when on it may run. Defaults to at once.
+    /// The earliest time to run. By default the job is due immediately.
     pub run_at: Option<OffsetDateTime>,
-    /// How long it waits at least, up to a year; instead of `run_at`.
+    /// The minimum delay before running, up to a year. An alternative to `run_at`.
     pub delay: Option<Duration>,
-    /// Which due job goes first. Defaults to what the kind says.
+    /// The priority. Defaults to that of the job kind.
     pub priority: Option<Priority>,
-    /// How often it is tried, 1 to 1,000. Defaults to what the kind says; is kept as a difference
-    /// to that, so it moves along when the kind changes.
+    /// The maximum number of attempts, 1 to 1,000. Defaults to the job kind's limit. It is stored
+    /// as an offset from that limit, so it shifts when the job kind changes.
     pub max_attempts: Option<i32>,
-    /// Its owner. Defaults to the empty text.
+    /// The tenant. Empty by default.
     pub tenant: String,
-    /// What it is about, for people and for order by key; at most 1,024 bytes.
+    /// The key, used for display and ordering; at most 1,024 bytes.
     pub key: Option<String>,
-    /// Whether it is enqueued only if no other job stands for it. Defaults to always.
+    /// The rule for detecting duplicates. By default the job is always enqueued.
     pub unique: Option<Unique>,
 }
 
 impl NewJob {
-    /// A job of `kind` with the arguments `{}`.
+    /// Creates a job of `kind` with the arguments `{}`.
     ///
     /// # Errors
-    /// [`Invalid`] when the name breaks its rules.
+    /// [`Invalid`] if the name is invalid.
     pub fn new(kind: impl Into<String>) -> Result<Self, Invalid> {
         let kind = kind.into();
         check_name("kind", &kind)?;
@@ -87,59 +86,59 @@ impl NewJob {
         Ok(self)
     }
 
-    /// Runs it at this time or later.
+    /// Sets the earliest time to run.
     #[must_use]
     pub fn run_at(mut self, at: OffsetDateTime) -> Self {
         self.run_at = Some(at);
         self
     }
 
-    /// Runs it after this time, by the database's clock, up to a year.
+    /// Delays the job by up to a year, measured by the database's clock.
     #[must_use]
     pub fn delay(mut self, delay: Duration) -> Self {
         self.delay = Some(delay);
         self
     }
 
-    /// Sets which due job goes first.
+    /// Sets the priority.
     #[must_use]
     pub fn priority(mut self, priority: Priority) -> Self {
         self.priority = Some(priority);
         self
     }
 
-    /// Sets how often it is tried, 1 to 1,000.
+    /// Sets the maximum number of attempts, 1 to 1,000.
     #[must_use]
     pub fn max_attempts(mut self, attempts: i32) -> Self {
         self.max_attempts = Some(attempts);
         self
     }
 
-    /// Sets its owner.
+    /// Sets the tenant.
     #[must_use]
     pub fn tenant(mut self, tenant: impl Into<String>) -> Self {
         self.tenant = tenant.into();
         self
     }
 
-    /// Sets what it is about.
+    /// Sets the key, used for display and ordering.
     #[must_use]
     pub fn key(mut self, key: impl Into<String>) -> Self {
         self.key = Some(key.into());
         self
     }
 
-    /// Enqueues it only if no other job stands for it.
+    /// Enqueues the job only if no duplicate exists.
     #[must_use]
     pub fn unique(mut self, unique: Unique) -> Self {
         self.unique = Some(unique);
         self
     }
 
-    /// The time from which on it may run, as RFC 3339.
+    /// Formats `run_at` as RFC 3339.
     ///
     /// # Errors
-    /// [`Invalid`] for a year that the format cannot hold.
+    /// [`Invalid`] for a year that the format cannot represent.
     pub fn run_at_text(&self) -> Result<Option<String>, Invalid> {
         let text = self.run_at.map(|at| at.format(&time::format_description::well_known::Rfc3339));
         text.transpose().map_err(|_| Invalid::new("run_at", "is out of range"))
@@ -148,7 +147,7 @@ impl NewJob {
     /// Checks every field.
     ///
     /// # Errors
-    /// [`Invalid`] for the first field that breaks a rule.
+    /// [`Invalid`] for the first invalid field.
     pub fn check(&self) -> Result<(), Invalid> {
         check_name("kind", &self.kind)?;
         check_optional_text("tenant", &self.tenant, TENANT_BYTES_MAX)?;
@@ -156,24 +155,24 @@ impl NewJob {
             check_text("key", key, KEY_BYTES_MAX)?;
         }
         if !self.max_attempts.is_none_or(|attempts| (1..=1000).contains(&attempts)) {
-            return Err(Invalid::new("max_attempts", "is out of range; 1 to 1,000 are possible"));
+            return Err(Invalid::new("max_attempts", "is out of range; expected 1 to 1,000"));
         }
         check_wait("delay", self.delay)?;
         let debounce = self.unique.as_ref().and_then(|unique| unique.debounce);
         let times =
             [self.run_at.is_some(), self.delay.is_some(), debounce.is_some()].map(usize::from);
         if times.iter().sum::<usize>() > 1 {
-            let problem = "only one of a time, a delay and a debounce is possible";
+            let problem = "set only one of a run time, a delay and a debounce";
             return Err(Invalid::new("run_at", problem));
         }
         self.unique.as_ref().map_or(Ok(()), Unique::check)
     }
 }
 
-/// By what a job is unique, among the jobs of its kind and tenant.
+/// The rule for detecting duplicates among the jobs of one kind and tenant.
 ///
-/// A job that waits stands for the new one; one that runs does not, since it may have read what
-/// the caller is about to change. See [`Unique::also_while_running`].
+/// By default a pending job counts as a duplicate. A running job does not, since it may have read
+/// data that the caller is about to change. See [`Unique::also_while_running`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Unique {
     by: Vec<String>,
@@ -184,13 +183,13 @@ pub struct Unique {
 }
 
 impl Unique {
-    /// By all arguments.
+    /// Compares all arguments.
     #[must_use]
     pub fn by_arguments() -> Self {
         Self::by(["*"])
     }
 
-    /// By the arguments of these names, at the top level; 20 at most.
+    /// Compares the named top-level arguments, at most 20.
     pub fn by<N: Into<String>>(names: impl IntoIterator<Item = N>) -> Self {
         Self {
             by: names.into_iter().map(Into::into).collect(),
@@ -201,37 +200,37 @@ impl Unique {
         }
     }
 
-    /// By kind and tenant alone: one job of the kind.
+    /// Ignores the arguments, allowing one job per kind and tenant.
     #[must_use]
     pub fn by_kind() -> Self {
         Self::by::<String>([])
     }
 
-    /// A job that runs stands for the new one too. Work that arrives during its run is then left to
-    /// that run, which may have missed it.
+    /// Counts running jobs as duplicates too. Work that arrives during a run is then left to that
+    /// run, which may miss it.
     #[must_use]
     pub fn also_while_running(self) -> Self {
         self.in_states([JobState::Pending, JobState::Running])
     }
 
-    /// Sets the states in which a job stands for the new one. `Pending` is a job that waits for any
-    /// time or attempt. Finished states reach back as far as history is kept, or for the period of
-    /// [`Unique::within`]. Defaults to `Pending`.
+    /// Sets the states in which a job counts as a duplicate. The default, `Pending`, includes
+    /// scheduled jobs and retries. Finished jobs count for as long as history is retained, or for
+    /// the period of [`Unique::within`].
     #[must_use]
     pub fn in_states(mut self, states: impl IntoIterator<Item = JobState>) -> Self {
         self.states = states.into_iter().collect();
         self
     }
 
-    /// Only a job that was enqueued less than this long ago stands for the new one; up to a year.
+    /// Counts only jobs enqueued within the last `period`, up to a year.
     #[must_use]
     pub fn within(mut self, period: Duration) -> Self {
         self.within = Some(period);
         self
     }
 
-    /// The latest wins: the job runs when none was enqueued for `wait`, with the latest arguments,
-    /// and `longest` after the first was enqueued in any case.
+    /// Debounces the job: it runs with the latest arguments once no duplicate has been enqueued for
+    /// `wait`, or at the latest `longest` after it was first enqueued.
     ///
     /// ```
     /// use std::time::Duration;
@@ -247,25 +246,25 @@ impl Unique {
         self
     }
 
-    /// The names of the arguments; one `*` for all.
+    /// The names of the compared arguments, or a single `*` for all.
     #[must_use]
     pub fn names(&self) -> &[String] {
         &self.by
     }
 
-    /// The states in which a job stands for the new one.
+    /// The states in which a job counts as a duplicate.
     #[must_use]
     pub fn states(&self) -> &[JobState] {
         &self.states
     }
 
-    /// For how long a job stands.
+    /// How long after being enqueued a job counts as a duplicate.
     #[must_use]
     pub fn period(&self) -> Option<Duration> {
         self.within
     }
 
-    /// The wait of a debounced job and the longest one.
+    /// The debounce delay and its maximum.
     #[must_use]
     pub fn debounced(&self) -> Option<(Duration, Duration)> {
         self.debounce.zip(self.debounce_max)
@@ -273,13 +272,13 @@ impl Unique {
 
     fn check(&self) -> Result<(), Invalid> {
         if self.by.len() > UNIQUE_NAMES_MAX {
-            return Err(Invalid::new("unique_by", "at most 20 names of arguments are possible"));
+            return Err(Invalid::new("unique_by", "at most 20 argument names are allowed"));
         }
         for name in &self.by {
             check_text("unique_by", name, KEY_BYTES_MAX)?;
         }
         if self.states.is_empty() {
-            return Err(Invalid::new("unique_states", "no state is named"));
+            return Err(Invalid::new("unique_states", "at least one state is required"));
         }
         check_wait("unique_for", self.within)?;
         check_wait("debounce", self.debounce)?;
@@ -304,7 +303,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_cannot_be_enqueued_is_refused_by_the_field() {
+    fn errors_name_the_invalid_field() {
         let new = || NewJob::new("a").expect("a kind");
         let (hour, years) = (Duration::from_secs(3600), WAIT_MAX * 2);
         let wrong = [

@@ -1,7 +1,7 @@
-//! What a handler says about a job when it is done with it.
+//! The outcome that a handler reports for a job.
 //!
-//! How it fails: it does not. Invariant: every way a handler can end maps to exactly one
-//! [`Outcome`]; an error that is not marked otherwise means "try again".
+//! Every handler result maps to exactly one [`Outcome`]. Errors are retried unless they are marked
+//! as permanent.
 
 use std::error::Error;
 use std::fmt;
@@ -12,21 +12,21 @@ use serde_json::value::RawValue;
 
 use crate::Invalid;
 
-/// The end of one attempt.
+/// The result of one attempt.
 #[derive(Debug, Clone)]
 pub enum Outcome {
     /// The work is done; the output, if any, is kept with the job.
     Done(Option<Box<RawValue>>),
-    /// The attempt failed; try again as the policy says, until the attempts are used up.
+    /// The attempt failed. The job is retried according to its policy while attempts remain.
     Retry(String),
-    /// Not now: come back after this time. Uses no attempt.
+    /// Run the job again after this delay, without consuming an attempt.
     Snooze(Duration),
-    /// It will never work: give the job up at once.
+    /// The failure is permanent: discard the job immediately.
     Discard(String),
 }
 
 impl Outcome {
-    /// Done, with an output that can be read with the job, as JSON.
+    /// Completes the job and stores `output` with it as JSON.
     ///
     /// # Errors
     /// [`Invalid`] when the value cannot be written as JSON.
@@ -37,16 +37,16 @@ impl Outcome {
     }
 }
 
-/// The error of a handler: retried, unless it says that it is permanent.
+/// A handler error. The job is retried unless the error is permanent.
 ///
-/// Any error becomes one through `?`, and means "try again".
+/// The `?` operator converts any error to a retryable one.
 ///
 /// ```
 /// use postrider_core::HandlerError;
 /// fn handle(text: &str) -> Result<(), HandlerError> {
 ///     let amount: i64 = text.parse()?; // a retry
 ///     if amount < 0 {
-///         return Err(HandlerError::permanent("a negative amount will not get better"));
+///         return Err(HandlerError::permanent("the amount is negative"));
 ///     }
 ///     Ok(())
 /// }
@@ -58,12 +58,12 @@ pub struct HandlerError {
 }
 
 impl HandlerError {
-    /// An error after which the job is tried again.
+    /// Creates an error that causes a retry.
     pub fn retry(cause: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
         Self { cause: cause.into(), permanent: false }
     }
 
-    /// An error that no further attempt can mend: the job is discarded.
+    /// Creates an error that retrying cannot fix, so the job is discarded.
     pub fn permanent(cause: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
         Self { cause: cause.into(), permanent: true }
     }
@@ -97,7 +97,7 @@ impl fmt::Debug for HandlerError {
     }
 }
 
-/// Everything a handler may return.
+/// A value that a handler may return.
 pub trait IntoOutcome {
     /// Turns the value into the outcome of the attempt.
     fn into_outcome(self) -> Outcome;

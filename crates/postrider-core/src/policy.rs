@@ -1,7 +1,6 @@
-//! The policy of a subscription or job kind: data, so that people can read and change it.
+//! The policy of a subscription or job kind, stored as data so that operators can change it.
 //!
-//! How it fails: [`Invalid`] for a value out of range. Invariant: a checked policy always ends,
-//! by its attempts and its timeout.
+//! A valid policy limits both the number of attempts and the duration of each.
 
 use std::time::Duration;
 
@@ -9,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Backoff, Invalid, Lanes};
 
-/// Which of two due jobs of one queue goes first.
+/// The order in which the due jobs of a queue run.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
@@ -21,7 +20,7 @@ pub enum Priority {
     /// The default.
     #[default]
     Normal,
-    /// After what is normal.
+    /// After normal jobs.
     Low,
     /// When nothing else is due.
     Bulk,
@@ -39,7 +38,7 @@ impl Priority {
         }
     }
 
-    /// The word used in SQL, JSON and on the command line.
+    /// The name used in SQL, JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -57,7 +56,7 @@ impl std::str::FromStr for Priority {
     fn from_str(word: &str) -> Result<Self, Invalid> {
         let all = [Self::High, Self::Normal, Self::Low, Self::Bulk];
         all.into_iter().find(|priority| priority.as_str().eq_ignore_ascii_case(word)).ok_or_else(
-            || Invalid::new("priority", format!("`{word}` is none of high, normal, low, bulk")),
+            || Invalid::new("priority", format!("`{word}` is not one of high, normal, low, bulk")),
         )
     }
 }
@@ -75,17 +74,17 @@ impl std::str::FromStr for Priority {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct Policy {
-    /// The queue whose limit the jobs share. Defaults to `default`.
+    /// The queue whose concurrency limit the jobs share. Defaults to `default`.
     pub queue: String,
-    /// How often a job is tried before it is discarded, 1 to 1,000. Defaults to 20.
+    /// The number of attempts before a job is discarded, 1 to 1,000. Defaults to 20.
     pub max_attempts: i32,
-    /// The waits between attempts. Defaults to 2 seconds doubling to 6 hours.
+    /// The delays between attempts. Defaults to 2 seconds doubling to 6 hours.
     pub backoff: Backoff,
-    /// How long one attempt may take, in milliseconds, 1 to 24 hours. Defaults to 60 seconds.
+    /// The timeout per attempt in milliseconds, from 1 ms to 24 hours. Defaults to 60 seconds.
     pub timeout_ms: i64,
-    /// Which due job goes first. Defaults to normal.
+    /// The priority within the queue. Defaults to normal.
     pub priority: Priority,
-    /// Which jobs share a limit across all processes, a rate or an order. Defaults to none.
+    /// Concurrency limits, rate limits or ordering across all processes. Defaults to none.
     pub lanes: Option<Lanes>,
 }
 
@@ -110,17 +109,17 @@ impl Policy {
     pub fn check(&self) -> Result<(), Invalid> {
         crate::subscription::check_name("queue", &self.queue)?;
         if !(1..=1000).contains(&self.max_attempts) {
-            return Err(Invalid::new("max_attempts", "is out of range; 1 to 1,000 are possible"));
+            return Err(Invalid::new("max_attempts", "is out of range; expected 1 to 1,000"));
         }
         if !(1..=86_400_000).contains(&self.timeout_ms) {
-            let problem = "is out of range; 1 millisecond to 24 hours are possible";
+            let problem = "is out of range; expected 1 millisecond to 24 hours";
             return Err(Invalid::new("timeout_ms", problem));
         }
         self.lanes.as_ref().map_or(Ok(()), Lanes::check)?;
         self.backoff.check()
     }
 
-    /// How long one attempt may take.
+    /// The timeout per attempt.
     #[must_use]
     pub fn timeout(&self) -> Duration {
         Duration::from_millis(u64::try_from(self.timeout_ms).unwrap_or(1))

@@ -1,9 +1,8 @@
-//! The settings of a sink: texts by name, which may hold secrets.
+//! The settings of a sink: named strings, which may contain secrets.
 //!
-//! How it fails: it does not; what a sink makes of its settings is checked by
-//! [`SinkType`](crate::SinkType). Invariant: secrets never show. Whatever prints settings (`Debug`,
-//! `Serialize`) prints [`HIDDEN`] instead of a password in a URL and of a value whose name ends in
-//! one of the words of [`is_secret`]; only [`Settings::to_stored`] has them.
+//! [`SinkType`](crate::SinkType) validates them. `Debug` and `Serialize` print [`HIDDEN`] in place
+//! of URL credentials and of values whose name matches [`is_secret`]. Use [`Settings::to_stored`]
+//! to serialize them with their secrets.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -12,11 +11,11 @@ use std::net::IpAddr;
 use serde::de::{Deserializer, Error as _};
 use serde::{Deserialize, Serialize, Serializer};
 
-/// How a value begins that is sealed under a master key.
+/// The prefix of a value that is encrypted with a master key.
 pub const SEALED: &str = "sealed:";
-/// What stands for a secret wherever settings are shown.
+/// The placeholder for a redacted secret.
 pub const HIDDEN: &str = "***";
-/// The most settings of a subscription, and the longest value in bytes.
+/// The maximum number of settings per subscription, and the maximum value length in bytes.
 const SETTINGS_MAX: usize = 64;
 const VALUE_BYTES_MAX: usize = 16 * 1024;
 
@@ -39,7 +38,7 @@ pub fn is_secret(name: &str) -> bool {
     ["password", "token", "secret", "credentials"].iter().any(|word| name.ends_with(word))
 }
 
-/// Whether the value of a setting holds a secret: by its name, or since it is a URL with a login.
+/// Whether a setting contains a secret, judging by its name or by credentials in a URL.
 #[must_use]
 pub fn holds_secret(name: &str, value: &str) -> bool {
     !value.is_empty() && (is_secret(name) || !logins(name, value).is_empty())
@@ -76,7 +75,7 @@ fn is_virtual_host(authority: &str, path: &str) -> bool {
 }
 
 impl Settings {
-    /// Sets one; returns the value that it had.
+    /// Sets a value and returns the previous one.
     pub fn set(&mut self, name: impl Into<String>, value: impl Into<String>) -> Option<String> {
         self.0.insert(name.into(), value.into())
     }
@@ -87,47 +86,47 @@ impl Settings {
         self.0.get(name).map_or("", String::as_str)
     }
 
-    /// A setting that was checked to be a number; 0 when it is not set.
+    /// The value of a validated numeric setting; 0 when it is not set.
     #[must_use]
     pub fn number(&self, name: &str) -> u64 {
         self.text(name).parse().unwrap_or(0)
     }
 
-    /// A setting that was checked to be `true` or `false`.
+    /// The value of a validated boolean setting.
     #[must_use]
     pub fn flag(&self, name: &str) -> bool {
         self.text(name) == "true"
     }
 
-    /// Whether there is none.
+    /// Whether there are no settings.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// All of them by name, with their secrets.
+    /// Iterates over the settings in name order, including secrets.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().map(|(name, value)| (name.as_str(), value.as_str()))
     }
 
-    /// All of them by name, fit for people to see.
+    /// Iterates over the settings in name order, with secrets redacted.
     pub fn shown(&self) -> impl Iterator<Item = (&str, String)> {
         let is_hidden =
             |name, value: &str| is_secret(name) && !value.is_empty() || value.starts_with(SEALED);
         self.iter().map(move |(name, value)| match is_hidden(name, value) {
             true => (name, HIDDEN.to_owned()),
-            false => (name, hide(value, &logins(name, value))),
+            false => (name, redact(value, &logins(name, value))),
         })
     }
 
-    /// All of them with their secrets, as they are stored.
+    /// Returns the settings for storage, including secrets.
     #[must_use]
     pub fn to_stored(&self) -> BTreeMap<String, String> {
         self.0.clone()
     }
 
-    /// The text without the secrets of these settings: for errors of clients, which may repeat what
-    /// they were told.
+    /// Redacts the secrets of these settings from `text`. Use it on errors from client libraries,
+    /// which may echo their configuration.
     #[must_use]
     pub fn scrub(&self, text: &str) -> String {
         let mut secrets: Vec<&str> = Vec::new();
@@ -138,9 +137,9 @@ impl Settings {
                 secrets.extend(login.split_once(':').map(|(_, password)| password));
             }
         }
-        // The longest first, so that no part of one is left over.
+        // Longest first, so that no secret is left partly visible.
         secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
-        hide(text, &secrets)
+        redact(text, &secrets)
     }
 }
 
@@ -160,7 +159,7 @@ fn logins<'a>(name: &str, text: &'a str) -> Vec<&'a str> {
     text.match_indices("://").filter_map(login).collect()
 }
 
-fn hide(text: &str, secrets: &[&str]) -> String {
+fn redact(text: &str, secrets: &[&str]) -> String {
     let hidden = |text: String, secret: &&str| match secret.is_empty() {
         true => text,
         false => text.replace(secret, HIDDEN),
@@ -187,14 +186,14 @@ impl fmt::Debug for Settings {
 }
 
 impl Serialize for Settings {
-    /// Without secrets.
+    /// Serializes the settings with secrets redacted.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_map(self.shown())
     }
 }
 
 impl<'de> Deserialize<'de> for Settings {
-    /// Texts, numbers and truth values; the latter two become texts.
+    /// Accepts strings, numbers and booleans, and converts them all to strings.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         #[derive(Deserialize)]
         #[serde(untagged, expecting = "expected a string, a number, true or false")]
@@ -208,7 +207,7 @@ impl<'de> Deserialize<'de> for Settings {
             return Err(D::Error::custom(format!("there are more than {SETTINGS_MAX} settings")));
         }
         let texts = values.into_iter().map(|(name, value)| match value {
-            // A seal takes more than what is in it.
+            // An encrypted value is longer than its plaintext.
             Value::Text(text)
                 if text.len() > VALUE_BYTES_MAX * if text.starts_with(SEALED) { 2 } else { 1 } =>
             {
@@ -226,7 +225,7 @@ impl<'de> Deserialize<'de> for Settings {
 mod tests {
     use super::*;
 
-    fn secretive() -> Settings {
+    fn with_secrets() -> Settings {
         Settings::from([
             ("url", "amqp://app:s3cr3t@a:5672/%2f,amqp://token@b"),
             ("sasl_password", "hunter2"),
@@ -236,7 +235,7 @@ mod tests {
 
     #[test]
     fn no_way_of_printing_settings_shows_a_secret() {
-        let settings = secretive();
+        let settings = with_secrets();
         let json = serde_json::to_string(&settings).expect("serializes");
         for text in [format!("{settings:?}"), json] {
             for secret in ["s3cr3t", "token", "hunter2", "app:"] {
@@ -249,13 +248,13 @@ mod tests {
     }
 
     #[test]
-    fn what_a_client_repeats_of_its_secrets_is_taken_out_of_its_errors() {
-        let said = "login of app:s3cr3t refused: s3cr3t is not hunter2";
-        assert_eq!(secretive().scrub(said), "login of *** refused: *** is not ***");
+    fn scrub_redacts_secrets_from_client_errors() {
+        let error = "login of app:s3cr3t refused: s3cr3t is not hunter2";
+        assert_eq!(with_secrets().scrub(error), "login of *** refused: *** is not ***");
     }
 
     #[test]
-    fn numbers_and_truth_values_become_texts() {
+    fn numbers_and_booleans_become_strings() {
         let read: Settings = serde_json::from_str(r#"{"a":"x","b":12,"c":true}"#).expect("valid");
         assert_eq!(read, Settings::from([("a", "x"), ("b", "12"), ("c", "true")]));
         assert_eq!((read.number("b"), read.flag("c"), read.text("d")), (12, true, ""));
@@ -263,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn a_password_with_unescaped_delimiters_is_hidden_and_sealed() {
+    fn a_password_with_unescaped_delimiters_is_treated_as_a_secret() {
         for password in ["a b", "1/b", "a@b/c", "a?b", "a#b", "a,b", "a://b"] {
             let url = format!("nats://app:{password}@one, nats://two");
             assert!(holds_secret("url", &url), "{url}");

@@ -1,13 +1,12 @@
-//! Sinks: the seam between the engine and whatever takes events outside of it.
+//! Sinks: the interface between the engine and external destinations.
 //!
-//! What it is: a [`SinkType`] describes one kind of sink and its settings; opened with the settings
-//! of a subscription it gives a [`Sink`], which takes batches. Validation, help, forms and
-//! documentation come from the description.
+//! A [`SinkType`] describes one kind of sink and its settings. Validation, help, forms and
+//! documentation are derived from it. Opening it with a subscription's settings returns a [`Sink`],
+//! which delivers batches.
 //!
-//! How it fails: [`Invalid`] for settings that cannot work, when the subscription is made; an
-//! [`Answer`](crate::Answer) for each event that could not be delivered. Invariants: opening a sink
-//! connects to nothing; the answer for one event says nothing of another; only the engine tries
-//! again, never a sink or its client.
+//! Unusable settings are rejected with [`Invalid`] when the subscription is created. Opening a sink
+//! does not connect. Each event gets an independent [`Answer`](crate::Answer). Only the engine
+//! retries, never a sink or its client library.
 
 use std::fmt;
 use std::future::Future;
@@ -18,7 +17,7 @@ use crate::cloudevents::Envelope;
 use crate::settings::SEALED;
 use crate::{Answers, Event, HandlerError, Invalid, Settings, SinkKind};
 
-/// A future on the heap.
+/// A boxed future.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// One event on its way to the sink of one subscription.
@@ -30,49 +29,49 @@ pub struct Outgoing {
     pub subscription: Arc<str>,
     /// The number of this attempt, 1 for the first.
     pub attempt: i32,
-    /// Whether this repeats the past: a replay or a person's redelivery.
+    /// Whether this is a replay or a manual redelivery.
     pub is_replay: bool,
 }
 
-/// Where the events of one subscription go, ready to take them.
+/// Delivers the events of one subscription to their destination.
 pub trait Sink: Send + Sync {
-    /// Delivers a batch and notes the answer for each event by its index.
+    /// Delivers a batch and reports the result for each event by its index.
     ///
-    /// The events are in the order in which they are due, and those of one key must reach the other
-    /// side in it. The engine drops the future when the time of the attempt is over; what has no
-    /// answer then is tried again. Done means that the other side has taken responsibility, not
-    /// that bytes were sent. An outage of the other side is told apart from a failure by
-    /// [`Answers::connected`] and [`Answers::lost`]: it uses up no attempt.
+    /// The events are sorted by due time, and events with the same key must arrive in that order.
+    /// When the attempt times out, the engine drops the future and retries the events without a
+    /// result. Report an event as done only once the destination has taken responsibility for it,
+    /// not when it was sent. Use [`Answers::connected`] and [`Answers::lost`] to report outages,
+    /// which do not consume an attempt.
     fn deliver<'a>(&'a self, batch: &'a [Outgoing], answers: &'a Answers) -> BoxFuture<'a, ()>;
 
-    /// Looks whether the other side would take events now. Says in a sentence what was found, or
-    /// what is in the way.
+    /// Checks whether the destination can accept events now. Returns a one-sentence status, or an
+    /// error that describes the problem.
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>>;
 
-    /// The function that takes the events, where the other side is the engine's own database. The
-    /// engine then calls it, checks it, and asks for nothing else here.
+    /// Returns the function to call if the destination is the engine's own database. The engine
+    /// then calls and checks that function itself, and uses no other method of this trait.
     fn function(&self) -> Option<&SqlFunction> {
         None
     }
 }
 
-/// A function of the engine's database that takes events, each in the transaction that settles it.
+/// A function in the engine's database, called in the transaction that settles each delivery.
 #[derive(Debug, Clone)]
 pub struct SqlFunction {
-    /// Its name with its schema, as it would stand in SQL.
+    /// The schema-qualified name, as written in SQL.
     pub name: String,
-    /// What makes its argument, a JSON document.
+    /// Builds the function's argument, a JSON document.
     pub envelope: Envelope,
 }
 
-/// What may stand in a setting.
+/// The type of a setting's value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SettingKind {
     /// Any text.
     Text,
-    /// One URL or several, joined by commas, with one of these schemes.
+    /// One or more comma-separated URLs, each with one of these schemes.
     Url(&'static [&'static str]),
-    /// A text that is never shown; its name says so, see [`is_secret`](crate::settings::is_secret).
+    /// Text that is never shown. The name must match [`is_secret`](crate::settings::is_secret).
     Secret,
     /// A whole number in this range.
     Number(u64, u64),
@@ -80,45 +79,45 @@ pub enum SettingKind {
     Flag,
     /// One of these words.
     Choice(&'static [&'static str]),
-    /// A text with fields of the event, see [`Template`](crate::Template).
+    /// A [`Template`](crate::Template) with placeholders for event fields.
     Template,
 }
 
-/// One setting of a kind of sink, as everybody needs to know it.
+/// The definition of one sink setting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Setting {
     /// Its name: lower-case words joined by `_`.
     pub name: &'static str,
-    /// What may stand in it.
+    /// The type of its value.
     pub kind: SettingKind,
-    /// What it is when it is not given; `None` when there is nothing to assume.
+    /// The default value, if any.
     pub default: Option<&'static str>,
-    /// Whether it must be given.
+    /// Whether the setting is required.
     pub required: bool,
-    /// What it is for, in a sentence or two.
+    /// One or two sentences of help text.
     pub help: &'static str,
 }
 
-/// What opens a sink from complete and checked settings.
+/// Opens a sink from complete, validated settings.
 type Open = dyn Fn(&Settings) -> Result<Arc<dyn Sink>, Invalid> + Send + Sync;
 
-/// A kind of sink: what it is called, which settings it takes, and how it is opened.
+/// A kind of sink: its name, its settings, and a function that opens it.
 #[derive(Clone)]
 pub struct SinkType {
-    /// The word by which subscriptions name it.
+    /// The name that subscriptions use to select this sink.
     pub kind: SinkKind,
-    /// What it does, in a sentence.
+    /// A one-sentence description.
     pub summary: &'static str,
     /// Its settings, the most important first.
     pub settings: Vec<Setting>,
-    /// The most events of one batch.
+    /// The maximum number of events per batch.
     pub batch_max: usize,
     open: Arc<Open>,
 }
 
 impl SinkType {
-    /// Describes a kind of sink. `open` gets settings with every default filled in; it checks what
-    /// their description cannot say, and connects to nothing.
+    /// Describes a kind of sink. `open` receives the settings with defaults applied. It does any
+    /// validation that their definitions cannot express, and must not connect.
     pub fn new(
         kind: SinkKind,
         summary: &'static str,
@@ -132,13 +131,13 @@ impl SinkType {
     /// Opens a sink with the settings of a subscription.
     ///
     /// # Errors
-    /// [`Invalid`] for a setting that is unknown, missing or cannot work.
+    /// [`Invalid`] for an unknown, missing or invalid setting.
     pub fn open(&self, given: &Settings) -> Result<Arc<dyn Sink>, Invalid> {
         (self.open)(&self.complete(given)?)
     }
 
-    /// The settings in the spelling that is stored, such as `true` for `yes`. Nothing is checked,
-    /// and no default is added.
+    /// Normalizes settings for storage, such as `yes` to `true`, without validating them or adding
+    /// defaults.
     #[must_use]
     pub fn canonical(&self, given: &Settings) -> Settings {
         let pairs = given.iter().map(|(name, value)| {
@@ -148,7 +147,7 @@ impl SinkType {
         pairs.collect()
     }
 
-    /// Checks settings against their description and fills in what was not given.
+    /// Validates settings against their definitions and applies defaults.
     fn complete(&self, given: &Settings) -> Result<Settings, Invalid> {
         for (name, _) in given.iter() {
             if !self.settings.iter().any(|setting| setting.name == name) {
@@ -162,14 +161,14 @@ impl SinkType {
         for setting in &self.settings {
             let value = setting.canonical(given.text(setting.name));
             if value.starts_with(SEALED) {
-                let problem = "is sealed under a master key that this process does not have";
+                let problem = "is encrypted with a master key that this process does not have";
                 return Err(Invalid::new(setting.name, problem));
             }
             if !value.is_empty() {
                 setting.check(value)?;
                 complete.set(setting.name, value);
             } else if setting.required {
-                let problem = format!("is missing, and the sink `{}` needs it", self.kind.as_str());
+                let problem = format!("is missing; the sink `{}` requires it", self.kind.as_str());
                 return Err(Invalid::new(setting.name, problem));
             } else if let Some(default) = setting.default {
                 complete.set(setting.name, default);
@@ -186,13 +185,13 @@ impl fmt::Debug for SinkType {
 }
 
 impl Setting {
-    /// A setting that must be given.
+    /// Defines a required setting.
     #[must_use]
     pub const fn required(name: &'static str, kind: SettingKind, help: &'static str) -> Self {
         Self { name, kind, default: None, required: true, help }
     }
 
-    /// A setting with a default.
+    /// Defines a setting with a default.
     #[must_use]
     pub const fn with_default(
         name: &'static str,
@@ -203,13 +202,13 @@ impl Setting {
         Self { name, kind, default: Some(default), required: false, help }
     }
 
-    /// A setting that may be left out.
+    /// Defines an optional setting without a default.
     #[must_use]
     pub const fn optional(name: &'static str, kind: SettingKind, help: &'static str) -> Self {
         Self { name, kind, default: None, required: false, help }
     }
 
-    /// The one spelling of a value. Free text stays as it is.
+    /// Normalizes a value. Free text is unchanged.
     fn canonical<'a>(&self, value: &'a str) -> &'a str {
         let trimmed = value.trim();
         match self.kind {
@@ -225,39 +224,38 @@ impl Setting {
         }
     }
 
-    /// Refuses a value that its kind does not allow. The value itself is not repeated where it may
-    /// be a secret.
+    /// Validates a value against the setting's type. Errors omit values that may be secret.
     fn check(&self, value: &str) -> Result<(), Invalid> {
         let problem = match self.kind {
             SettingKind::Text | SettingKind::Template if value.chars().any(char::is_control) => {
-                "holds a control character (NUL, line break, tab or such)".to_owned()
+                "contains a control character, such as NUL, a line break or a tab".to_owned()
             }
             SettingKind::Text | SettingKind::Secret | SettingKind::Template => return Ok(()),
             SettingKind::Url(schemes) => {
-                let fits = |url: &str| {
+                let is_valid = |url: &str| {
                     let after = |scheme: &&str| url.strip_prefix(*scheme)?.strip_prefix("://");
                     schemes.iter().find_map(after).is_some_and(|rest| !rest.is_empty())
                 };
-                if value.split(',').all(|url| fits(url.trim())) {
+                if value.split(',').all(|url| is_valid(url.trim())) {
                     return Ok(());
                 }
                 let advice = if value.starts_with(['"', '\'']) {
                     "; remove the quotes"
-                } else if fits(value) {
+                } else if is_valid(value) {
                     "; a comma starts the next URL, so write a comma in a password as %2C"
                 } else {
                     ""
                 };
-                format!("is no URL that begins with {}://{advice}", schemes.join(":// or "))
+                format!("must be a URL that begins with {}://{advice}", schemes.join(":// or "))
             }
-            SettingKind::Number(least, most) => match value.parse::<u64>() {
-                Ok(number) if (least..=most).contains(&number) => return Ok(()),
-                _ => format!("`{value}` is no whole number from {least} to {most}"),
+            SettingKind::Number(min, max) => match value.parse::<u64>() {
+                Ok(number) if (min..=max).contains(&number) => return Ok(()),
+                _ => format!("`{value}` is not a whole number from {min} to {max}"),
             },
             SettingKind::Flag if matches!(value, "true" | "false") => return Ok(()),
             SettingKind::Flag => format!("`{value}` is neither true nor false"),
             SettingKind::Choice(words) if words.contains(&value) => return Ok(()),
-            SettingKind::Choice(words) => format!("`{value}` is none of {}", words.join(", ")),
+            SettingKind::Choice(words) => format!("`{value}` is not one of {}", words.join(", ")),
         };
         Err(Invalid::new(self.name, problem))
     }
@@ -267,9 +265,9 @@ impl Setting {
 mod tests {
     use super::*;
 
-    struct Nowhere;
+    struct NullSink;
 
-    impl Sink for Nowhere {
+    impl Sink for NullSink {
         fn deliver<'a>(&'a self, _: &'a [Outgoing], _: &'a Answers) -> BoxFuture<'a, ()> {
             Box::pin(async {})
         }
@@ -279,7 +277,7 @@ mod tests {
         }
     }
 
-    fn nowhere() -> SinkType {
+    fn null_sink() -> SinkType {
         let settings = vec![
             Setting::required("url", SettingKind::Url(&["nats", "tls"]), ""),
             Setting::with_default("size", SettingKind::Number(1, 9), "3", ""),
@@ -288,29 +286,29 @@ mod tests {
         ];
         SinkType::new(SinkKind::Nats, "", settings, 10, |settings| {
             assert_eq!(settings.number("size"), 3, "the default was filled in");
-            Ok(Arc::new(Nowhere))
+            Ok(Arc::new(NullSink))
         })
     }
 
     #[test]
     fn settings_are_checked_against_their_description() {
         let url = ("url", "nats://a, tls://b");
-        assert!(nowhere().open(&Settings::from([url])).is_ok());
-        let refused = |given: &[(&str, &str)]| {
+        assert!(null_sink().open(&Settings::from([url])).is_ok());
+        let error = |given: &[(&str, &str)]| {
             let given: Settings = given.iter().copied().collect();
-            nowhere().open(&given).err().expect("refused").to_string()
+            null_sink().open(&given).err().expect("refused").to_string()
         };
-        assert!(nowhere().open(&Settings::from([url, ("size", " 3\n")])).is_ok());
-        assert!(refused(&[("url", "'nats://a'")]).contains("remove the quotes"));
-        assert!(refused(&[]).contains("url: is missing"));
-        assert!(refused(&[("url", "http://a")]).contains("nats:// or tls://"));
-        assert!(refused(&[("url", "nats://")]).contains("is no URL"));
-        assert!(refused(&[url, ("size", "10")]).contains("`10` is no whole number from 1 to 9"));
-        assert!(refused(&[url, ("loud", "very")]).contains("neither true nor false"));
-        let read = nowhere().complete(&Settings::from([url, ("loud", "Yes"), ("mode", "B")]));
+        assert!(null_sink().open(&Settings::from([url, ("size", " 3\n")])).is_ok());
+        assert!(error(&[("url", "'nats://a'")]).contains("remove the quotes"));
+        assert!(error(&[]).contains("url: is missing"));
+        assert!(error(&[("url", "http://a")]).contains("nats:// or tls://"));
+        assert!(error(&[("url", "nats://")]).contains("must be a URL"));
+        assert!(error(&[url, ("size", "10")]).contains("`10` is not a whole number from 1 to 9"));
+        assert!(error(&[url, ("loud", "very")]).contains("neither true nor false"));
+        let read = null_sink().complete(&Settings::from([url, ("loud", "Yes"), ("mode", "B")]));
         assert!(read.is_ok_and(|read| read.flag("loud") && read.text("mode") == "b"));
-        assert!(refused(&[url, ("mode", "c")]).contains("none of a, b"));
-        assert!(refused(&[url, ("urk", "x")]).contains("no setting `urk`; it has url, size"));
+        assert!(error(&[url, ("mode", "c")]).contains("not one of a, b"));
+        assert!(error(&[url, ("urk", "x")]).contains("no setting `urk`; it has url, size"));
     }
 
     #[test]
@@ -323,7 +321,7 @@ mod tests {
             ("mode", "B ", "b"),
             ("unknown", " x", " x"),
         ] {
-            let canonical = nowhere().canonical(&Settings::from([(name, typed)]));
+            let canonical = null_sink().canonical(&Settings::from([(name, typed)]));
             assert_eq!(canonical, Settings::from([(name, stored)]));
         }
     }

@@ -1,16 +1,16 @@
 //! Subscriptions: a durable, named interest in event types.
 //!
-//! How it fails: [`Invalid`] for a name, glob or policy that breaks a rule. Invariant: a checked
-//! subscription has a name, at least one glob and a policy that ends.
+//! A valid subscription has a name, a bounded policy and, unless it is a job kind, at least one
+//! glob.
 
 use serde::{Deserialize, Serialize};
 
 use crate::invalid::check_text;
 use crate::{Glob, Globs, Invalid, Lanes, OnFailure, Policy, Settings};
 
-/// The longest name of a subscription or queue in bytes.
+/// The maximum length of a subscription or queue name in bytes.
 pub const NAME_BYTES_MAX: usize = 128;
-/// The most globs of one subscription.
+/// The maximum number of globs per subscription.
 pub const GLOBS_MAX: usize = 100;
 
 /// Where the jobs of a subscription go.
@@ -54,7 +54,7 @@ impl SinkKind {
         Self::Pull,
     ];
 
-    /// The word used in SQL, JSON and on the command line.
+    /// The name used in SQL, JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -70,7 +70,7 @@ impl SinkKind {
         }
     }
 
-    /// Whether events leave the instance here, so that only external types may go.
+    /// Whether this sink sends events out of the instance, and so only receives external types.
     #[must_use]
     pub fn is_external(self) -> bool {
         !matches!(self, Self::Handler | Self::Sql)
@@ -82,10 +82,10 @@ impl SinkKind {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum Source {
-    /// The relay makes them for events that match.
+    /// The relay creates them for matching events.
     #[default]
     Events,
-    /// Applications enqueue them: the subscription is a kind of jobs.
+    /// Applications enqueue them: the subscription is a job kind.
     Enqueue,
 }
 
@@ -96,11 +96,11 @@ impl std::str::FromStr for SinkKind {
         Self::ALL
             .into_iter()
             .find(|sink| sink.as_str().eq_ignore_ascii_case(word))
-            .ok_or_else(|| Invalid::new("sink", format!("`{word}` is no kind of sink")))
+            .ok_or_else(|| Invalid::new("sink", format!("`{word}` is not a known sink")))
     }
 }
 
-/// What a subscription asks for.
+/// The declaration of a subscription.
 ///
 /// ```
 /// use postrider_core::Subscription;
@@ -114,16 +114,16 @@ impl std::str::FromStr for SinkKind {
 pub struct Subscription {
     /// The unique name, such as `search.index`: letters, digits, `.`, `_`, `-`; at most 128 bytes.
     pub name: String,
-    /// The types it wants, 1 to 100 globs; none for a kind of jobs.
+    /// The event types to receive, as 1 to 100 globs. Empty for a job kind.
     pub globs: Globs,
     /// Where its jobs come from. Defaults to events.
     #[serde(default)]
     pub source: Source,
-    /// The tenant whose events it gets. Defaults to none, which means all.
+    /// The tenant whose events are delivered. Defaults to all tenants.
     #[serde(default)]
     pub tenant: Option<String>,
-    /// A PostgreSQL JSON path over the event (`$.type`, `$.subject`, `$.data.…`): the event is
-    /// wanted when the first value it yields is neither false nor null. Defaults to none.
+    /// A PostgreSQL JSON path over the event (`$.type`, `$.subject`, `$.data.…`). An event matches
+    /// if the first result is neither false nor null. Defaults to none.
     #[serde(default)]
     pub filter: Option<String>,
     /// Where the jobs go. Defaults to a handler.
@@ -132,14 +132,15 @@ pub struct Subscription {
     /// The settings of the sink; a handler has none. Printed without secrets.
     #[serde(default, skip_serializing_if = "Settings::is_empty")]
     pub settings: Settings,
-    /// Whether, within one relay batch, one job for the latest event of each (tenant, subject)
-    /// stands for all. Only for handlers that read current state. Defaults to false.
+    /// Whether to deliver only the latest event per tenant and subject within each relay batch.
+    /// Only suitable for handlers that read current state. Defaults to false.
     #[serde(default)]
     pub coalesce: bool,
     /// How the jobs are run.
     #[serde(default)]
     pub policy: Policy,
-    /// The version of this declaration, 1 or more: a lower one never overwrites. Defaults to 1.
+    /// The version of this declaration, 1 or more. A lower version never overwrites a higher one.
+    /// Defaults to 1.
     #[serde(default = "first_version")]
     pub version: i32,
 }
@@ -149,10 +150,10 @@ fn first_version() -> i32 {
 }
 
 impl Subscription {
-    /// A subscription to `globs` with the default policy.
+    /// Creates a subscription to `globs` with the default policy.
     ///
     /// # Errors
-    /// [`Invalid`] when the name or a glob breaks its rules, or there is no glob.
+    /// [`Invalid`] if the name or a glob is invalid, or there are no globs.
     pub fn new<T: Into<String>>(
         name: impl Into<String>,
         globs: impl IntoIterator<Item = T>,
@@ -173,49 +174,49 @@ impl Subscription {
         Ok(subscription)
     }
 
-    /// Checks every field, for a subscription that came from outside.
+    /// Validates every field, for example after deserializing.
     ///
     /// # Errors
-    /// [`Invalid`] for the first field that breaks a rule.
+    /// [`Invalid`] for the first invalid field.
     pub fn check(&self) -> Result<(), Invalid> {
         check_name("name", &self.name)?;
         match self.source {
             Source::Events if self.globs.is_empty() || self.globs.len() > GLOBS_MAX => {
-                return Err(Invalid::new("globs", "a subscription has 1 to 100 globs"));
+                return Err(Invalid::new("globs", "a subscription must have 1 to 100 globs"));
             }
             Source::Enqueue if !self.globs.is_empty() => {
-                return Err(Invalid::new("globs", "a kind of jobs has none"));
+                return Err(Invalid::new("globs", "a job kind cannot have globs"));
             }
             Source::Enqueue if self.tenant.is_some() || self.filter.is_some() || self.coalesce => {
-                let problem = "a kind of jobs has no tenant, no filter and no coalescing";
+                let problem = "a job kind cannot have a tenant, a filter or coalescing";
                 return Err(Invalid::new("source", problem));
             }
             Source::Events | Source::Enqueue => {}
         }
         if self.version < 1 {
-            return Err(Invalid::new("version", "is below 1"));
+            return Err(Invalid::new("version", "must be at least 1"));
         }
         if let Some(filter) = &self.filter {
             check_text("filter", filter, 4096)?;
         }
-        let takes_none = matches!(self.sink, SinkKind::Handler | SinkKind::Pull);
-        if takes_none && !self.settings.is_empty() {
-            return Err(Invalid::new("settings", "handlers and pull clients have none"));
+        let takes_no_settings = matches!(self.sink, SinkKind::Handler | SinkKind::Pull);
+        if takes_no_settings && !self.settings.is_empty() {
+            return Err(Invalid::new("settings", "handlers and pull clients take no settings"));
         }
         if self.coalesce && self.policy.lanes.is_some_and(|lanes| lanes.in_order.is_some()) {
-            return Err(Invalid::new("in_order", "does not go with coalescing"));
+            return Err(Invalid::new("in_order", "cannot be combined with coalescing"));
         }
         self.policy.check()
     }
 
-    /// Wants only the events of `tenant`.
+    /// Restricts the subscription to the events of `tenant`.
     #[must_use]
     pub fn tenant(mut self, tenant: impl Into<String>) -> Self {
         self.tenant = Some(tenant.into());
         self
     }
 
-    /// Wants only the events for which the JSON path yields neither false nor null first.
+    /// Selects only the events for which the JSON path's first result is neither false nor null.
     #[must_use]
     pub fn filter(mut self, json_path: impl Into<String>) -> Self {
         self.filter = Some(json_path.into());
@@ -230,7 +231,7 @@ impl Subscription {
         self
     }
 
-    /// Lets one job stand for all events of a subject within a relay batch.
+    /// Delivers only the latest event per subject within each relay batch.
     #[must_use]
     pub fn coalesce(mut self) -> Self {
         self.coalesce = true;
@@ -244,17 +245,17 @@ impl Subscription {
         self
     }
 
-    /// Handles the events of one key strictly in order, one at a time, across all relays and
-    /// workers, through retries and crashes; keys beside each other.
+    /// Handles the events of each key strictly in order, one at a time, across all relays and
+    /// workers, even after retries and crashes. Different keys run concurrently.
     ///
-    /// The promise: commit order per key, provided that the writers of a key serialise on their own
-    /// row before they call `record` (`record` can take a key lock for those that don't).
+    /// This guarantees commit order per key, provided that the writers of a key serialise on their
+    /// own row before they call `record` (`record` can take a key lock for those that don't).
     #[must_use]
     pub fn in_order(self, on_failure: OnFailure) -> Self {
         self.lanes(Lanes::in_order(on_failure))
     }
 
-    /// Gives jobs that share a key or a tenant a limit across all processes.
+    /// Limits the jobs that share a key or tenant, across all processes.
     #[must_use]
     pub fn lanes(mut self, lanes: Lanes) -> Self {
         self.policy.lanes = Some(lanes);
@@ -268,14 +269,14 @@ impl Subscription {
         self
     }
 
-    /// The globs of this subscription and of `other`, without repeats.
+    /// Returns the globs of this subscription and `other`, without duplicates.
     #[must_use]
     pub fn union_globs(&self, other: &Globs) -> Globs {
         Globs::new(self.globs.iter().chain(other.iter()).cloned().collect::<Vec<Glob>>())
     }
 }
 
-/// Refuses a name of a subscription, queue or consumer that is empty, too long or oddly spelled.
+/// Validates the length and characters of a subscription, queue or consumer name.
 ///
 /// # Errors
 /// [`Invalid`] that names `field` and what is wrong.
@@ -289,6 +290,6 @@ pub fn check_name(field: &'static str, name: &str) -> Result<(), Invalid> {
     if name.chars().all(|c| c.is_ascii_alphanumeric() || ".-_".contains(c)) {
         return Ok(());
     }
-    let problem = format!("`{name}` holds characters other than letters, digits, `.`, `_`, `-`");
+    let problem = format!("`{name}` may only contain letters, digits, `.`, `_`, `-`");
     Err(Invalid::new(field, problem))
 }

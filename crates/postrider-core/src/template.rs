@@ -1,15 +1,13 @@
 //! Destinations that depend on the event, such as `events.{tenant}.{type}`.
 //!
-//! How it fails: [`Invalid`] for a field that there is not and for a brace out of place.
-//! Invariants: a value cannot change the form of a destination, since every character that a broker
-//! refuses or gives a meaning is escaped; two values never become the same text.
+//! A value cannot change the structure of a destination, because every character that a broker
+//! rejects or treats specially is escaped. Distinct values remain distinct after escaping.
 
 use std::fmt::Write as _;
 
 use crate::{Event, Invalid};
 
-/// A destination with fields of the event in it: `{id}`, `{tenant}`, `{type}`, `{subject}`,
-/// `{key}`.
+/// A destination with placeholders: `{id}`, `{tenant}`, `{type}`, `{subject}`, `{key}`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Template(Vec<Part>);
 
@@ -28,26 +26,26 @@ enum Field {
     Key,
 }
 
-/// How the values of an event are written into a destination.
+/// How event fields are escaped in a destination.
 ///
-/// A type stays as it is: its letters, digits, `.`, `_` and `-` mean no harm anywhere. In every
-/// other value each byte of a character that is not allowed becomes the mark and two hexadecimal
-/// digits, and an empty value becomes `-`.
+/// The type is never escaped, since letters, digits, `.`, `_` and `-` are safe everywhere. In other
+/// values, each byte of a disallowed character becomes `mark` and two hexadecimal digits. An empty
+/// value becomes `-`.
 #[derive(Debug, Clone, Copy)]
 pub struct Escape {
-    /// Whether a character stays as it is. The mark never does.
+    /// Whether a character may appear unescaped. `mark` is always escaped.
     pub allows: fn(char) -> bool,
-    /// What begins an escape.
+    /// The escape character.
     pub mark: char,
 }
 
 impl Template {
-    /// Reads a template for the setting `name`.
+    /// Parses a template for the setting `name`.
     ///
     /// # Errors
-    /// [`Invalid`] when it is empty, names a field that there is not, or has a brace out of place.
+    /// [`Invalid`] if the template is empty, names an unknown field, or has an unmatched brace.
     pub fn parse(name: &'static str, text: &str) -> Result<Self, Invalid> {
-        let stray = || Invalid::new(name, "has a brace that belongs to no field such as {type}");
+        let stray = || Invalid::new(name, "has an unmatched brace; write fields like {type}");
         let (mut parts, mut rest) = (Vec::new(), text);
         while let Some(open) = rest.find(['{', '}']) {
             let (before, from) = rest.split_at(open);
@@ -62,7 +60,7 @@ impl Template {
                 "key" => Field::Key,
                 _ => {
                     let known = "{id}, {tenant}, {type}, {subject} and {key}";
-                    let problem = format!("there is no field {{{field}}}; there are {known}");
+                    let problem = format!("there is no field {{{field}}}; choose from {known}");
                     return Err(Invalid::new(name, problem));
                 }
             }));
@@ -75,7 +73,7 @@ impl Template {
         }
     }
 
-    /// The destination of an event.
+    /// Renders the destination for an event.
     #[must_use]
     pub fn render(&self, event: &Event, escape: Escape) -> String {
         let mut text = String::with_capacity(64);
@@ -92,7 +90,7 @@ impl Template {
         text
     }
 
-    /// The destination with `x` for each value: what can be judged before there is an event.
+    /// Renders `x` for each field, so that the destination can be validated without an event.
     #[must_use]
     pub fn sample(&self) -> String {
         let text = |part: &Part| match part {
@@ -102,7 +100,7 @@ impl Template {
         self.0.iter().map(text).collect()
     }
 
-    /// The destination, when it is the same for all events.
+    /// Returns the destination if it has no placeholders.
     #[must_use]
     pub fn fixed(&self) -> Option<&str> {
         match self.0.as_slice() {
@@ -116,7 +114,7 @@ impl Escape {
     fn push(self, text: &mut String, value: &str) {
         match value {
             "" => text.push('-'),
-            // Not the same as nothing.
+            // Escaped to distinguish it from the empty value.
             "-" => self.push_escaped(text, '-'),
             _ => value.chars().for_each(|c| match c != self.mark && (self.allows)(c) {
                 true => text.push(c),
@@ -148,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn fields_of_the_event_take_their_places() {
+    fn placeholders_are_replaced_with_event_fields() {
         let text = rendered("events.{tenant}.{type}.{key}", |event| event.tenant = "acme".into());
         assert_eq!(text, "events.acme.order.placed.order:1");
     }
@@ -170,21 +168,21 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_template_is_refused() {
-        for (text, says) in [
+    fn invalid_templates_are_rejected() {
+        for (text, expected) in [
             ("", "is empty"),
             ("a.{typ}", "no field {typ}"),
-            ("a.{type", "a brace"),
-            ("a}", "a brace"),
+            ("a.{type", "unmatched brace"),
+            ("a}", "unmatched brace"),
             ("{a{type}}", "no field {a{type}"),
         ] {
-            let refused = Template::parse("subject", text).expect_err(text).to_string();
-            assert!(refused.starts_with("subject: ") && refused.contains(says), "{refused}");
+            let error = Template::parse("subject", text).expect_err(text).to_string();
+            assert!(error.starts_with("subject: ") && error.contains(expected), "{error}");
         }
     }
 
     #[test]
-    fn what_is_the_same_for_all_events_can_be_looked_at_beforehand() {
+    fn a_template_can_be_inspected_without_an_event() {
         let parse = |text| Template::parse("topic", text).expect("valid");
         assert_eq!(parse("orders").fixed(), Some("orders"));
         assert_eq!(parse("orders.{type}").fixed(), None);

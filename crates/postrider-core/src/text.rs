@@ -1,16 +1,15 @@
-//! Text that comes from outside: fit to be stored, and fit to be shown.
+//! Sanitizes untrusted text for storage and display.
 //!
-//! How it fails: it does not; whatever comes in, something that can be stored or shown comes out.
-//! Invariants: what is stored holds no NUL and is at most [`ERROR_BYTES_MAX`] bytes long; what is
-//! shown holds no character that [`is_unseen`].
+//! Stored text contains no NUL and is at most [`ERROR_BYTES_MAX`] bytes long. In displayed text,
+//! characters that match [`is_unseen`] are escaped.
 
 use std::fmt::Write as _;
 
 /// The longest error text kept, in bytes: enough for a chain of causes, too little to fill a disk.
 pub const ERROR_BYTES_MAX: usize = 4096;
 
-/// Makes `text` safe to store: NUL becomes U+FFFD, and what is over [`ERROR_BYTES_MAX`] is cut at
-/// a character boundary and marked with an ellipsis.
+/// Makes `text` safe to store. Replaces NUL with U+FFFD, and truncates to [`ERROR_BYTES_MAX`] at a
+/// character boundary with an ellipsis.
 ///
 /// ```
 /// assert_eq!(postrider_core::text::storable("bad\0byte"), "bad\u{FFFD}byte");
@@ -28,15 +27,14 @@ pub fn storable(text: &str) -> String {
     format!("{}…", &clean[..end])
 }
 
-/// As [`storable`], for bytes that may not be UTF-8: what is not becomes U+FFFD.
+/// Replaces invalid UTF-8 with U+FFFD, then applies [`storable`].
 #[must_use]
 pub fn storable_bytes(bytes: &[u8]) -> String {
     storable(&String::from_utf8_lossy(bytes))
 }
 
-/// Whether a character does something where it is shown instead of being seen: control characters,
-/// which a terminal takes for orders, and those that turn the direction of writing, behind which
-/// text can be hidden.
+/// Whether a character is unsafe to display: a control character, which a terminal may interpret,
+/// or a bidirectional control, which can hide text.
 #[must_use]
 pub fn is_unseen(c: char) -> bool {
     c.is_control()
@@ -44,59 +42,60 @@ pub fn is_unseen(c: char) -> bool {
         || matches!(c, '\u{2066}'..='\u{2069}')
 }
 
-/// A text on one line of a terminal.
+/// Escapes text for display on a single terminal line.
 ///
 /// ```
 /// assert_eq!(postrider_core::text::for_terminal("a\x1b[2J\nb"), "a\\u{1b}[2J\\nb");
 /// ```
 #[must_use]
 pub fn for_terminal(text: &str) -> String {
-    let mut shown = String::with_capacity(text.len());
+    let mut escaped = String::with_capacity(text.len());
     for c in text.chars() {
         match c {
-            '\n' => shown.push_str("\\n"),
-            '\t' => shown.push(' '),
-            c if is_unseen(c) => shown.extend(c.escape_unicode()),
-            c => shown.push(c),
+            '\n' => escaped.push_str("\\n"),
+            '\t' => escaped.push(' '),
+            c if is_unseen(c) => escaped.extend(c.escape_unicode()),
+            c => escaped.push(c),
         }
     }
-    shown
+    escaped
 }
 
-/// As [`for_terminal`], for a text that has lines and columns of its own.
+/// Escapes text for a terminal, keeping newlines and tabs.
 #[must_use]
 pub fn lines_for_terminal(text: &str) -> String {
-    let mut shown = String::with_capacity(text.len());
+    let mut escaped = String::with_capacity(text.len());
     for c in text.chars() {
         match c {
-            '\n' | '\t' => shown.push(c),
-            c if is_unseen(c) => shown.extend(c.escape_unicode()),
-            c => shown.push(c),
+            '\n' | '\t' => escaped.push(c),
+            c if is_unseen(c) => escaped.extend(c.escape_unicode()),
+            c => escaped.push(c),
         }
     }
-    shown
+    escaped
 }
 
-/// A JSON document that says the same to a parser and commands no terminal.
+/// Escapes a JSON document for a terminal without changing its parsed value.
 ///
 /// ```
 /// assert_eq!(postrider_core::text::json_for_terminal("\"\u{9b}\""), r#""\u009b""#);
 /// ```
 #[must_use]
 pub fn json_for_terminal(json: &str) -> String {
-    let mut shown = String::with_capacity(json.len());
+    let mut escaped = String::with_capacity(json.len());
     for c in json.chars() {
-        // Below the space there are only the line breaks between values: in texts they are escaped.
+        // JSON strings already escape characters below U+0020, so any here are white space.
         match is_unseen(c) && c >= ' ' {
-            true => push_escape(&mut shown, c),
-            false => shown.push(c),
+            true => push_escape(&mut escaped, c),
+            false => escaped.push(c),
         }
     }
-    shown
+    escaped
 }
 
-/// An HTML page whose texts show what would not be seen. Values of attributes and of text areas,
-/// which go back with a form, stay the same, though no mark of direction stands in them as such.
+/// Makes unsafe characters visible in the text of an HTML page. Attributes and text areas keep
+/// their values, because forms submit them; bidirectional controls in them become character
+/// references.
 ///
 /// ```
 /// let page = postrider_core::text::for_page("<a title=\"\u{202e}\">\u{202e}</a>");
@@ -105,7 +104,7 @@ pub fn json_for_terminal(json: &str) -> String {
 #[must_use]
 pub fn for_page(html: &str) -> String {
     const AREA: &str = "textarea";
-    let mut shown = String::with_capacity(html.len());
+    let mut escaped = String::with_capacity(html.len());
     let (mut in_tag, mut in_area) = (false, false);
     for (at, c) in html.char_indices() {
         match c {
@@ -116,24 +115,24 @@ pub fn for_page(html: &str) -> String {
             '>' => in_tag = false,
             '\n' | '\t' | '\r' => {}
             c if !is_unseen(c) => {}
-            // A reference to one of these stands for another character.
+            // HTML would decode a reference to a control character as a different character.
             c if (in_tag || in_area) && c.is_control() => {}
             c if in_tag || in_area => {
                 // Writing to a String cannot fail.
-                let _ = write!(shown, "&#x{:x};", u32::from(c));
+                let _ = write!(escaped, "&#x{:x};", u32::from(c));
                 continue;
             }
             c => {
-                push_escape(&mut shown, c);
+                push_escape(&mut escaped, c);
                 continue;
             }
         }
-        shown.push(c);
+        escaped.push(c);
     }
-    shown
+    escaped
 }
 
-/// As JSON escapes a character; all that are not seen have four digits.
+/// Appends a JSON-style escape. Every unsafe character fits in four hexadecimal digits.
 fn push_escape(text: &mut String, c: char) {
     let _ = write!(text, "\\u{:04x}", u32::from(c));
 }
@@ -143,9 +142,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_could_command_a_terminal_is_escaped() {
-        let odd = "a\x1b[2Jb\nc\u{202e}d\u{9b}e\u{7f}";
-        assert_eq!(for_terminal(odd), "a\\u{1b}[2Jb\\nc\\u{202e}d\\u{9b}e\\u{7f}");
+    fn terminal_control_characters_are_escaped() {
+        let input = "a\x1b[2Jb\nc\u{202e}d\u{9b}e\u{7f}";
+        assert_eq!(for_terminal(input), "a\\u{1b}[2Jb\\nc\\u{202e}d\\u{9b}e\\u{7f}");
         assert_eq!(lines_for_terminal("a\tb\nc\r"), "a\tb\nc\\u{d}");
         assert_eq!(for_terminal("Grüße, שלום, 日本"), "Grüße, שלום, 日本");
     }
@@ -155,14 +154,14 @@ mod tests {
         for text in ["a\u{9b}31m\u{85}", "\u{202e}\u{2066}\u{200f}", "\x1b\0\u{7f}", "é\\\u{80}\""]
         {
             let value = serde_json::json!({ text: [text] });
-            let shown = json_for_terminal(&format!("{value:#}"));
-            assert!(!shown.chars().any(|c| is_unseen(c) && c != '\n'), "{shown:?}");
-            assert_eq!(serde_json::from_str::<serde_json::Value>(&shown).expect("JSON"), value);
+            let escaped = json_for_terminal(&format!("{value:#}"));
+            assert!(!escaped.chars().any(|c| is_unseen(c) && c != '\n'), "{escaped:?}");
+            assert_eq!(serde_json::from_str::<serde_json::Value>(&escaped).expect("JSON"), value);
         }
     }
 
     #[test]
-    fn a_page_shows_what_would_turn_its_text_and_keeps_what_a_form_sends() {
+    fn pages_reveal_bidi_controls_and_preserve_form_values() {
         let page =
             "<p title=\"a\u{202e}\">x\u{202e}y\u{9b}</p><textarea>\u{202e}</textarea>\u{2067}\n";
         assert_eq!(

@@ -1,13 +1,11 @@
-//! Where an event stands in a trace: the headers `traceparent` and `tracestate` of W3C Trace
-//! Context.
+//! W3C Trace Context: the `traceparent` and `tracestate` headers.
 //!
-//! How it fails: a header that is no trace is none; the event is delivered all the same. Invariant:
-//! the spans of a job have the same ids wherever they are computed, so that processes that share
-//! nothing but the event agree on who is whose parent.
+//! An invalid header is ignored, and the event is still delivered. The span ids of a job are
+//! deterministic, so processes that share only the event agree on each span's parent.
 
 use std::fmt;
 
-/// The place of a span in its trace.
+/// Identifies a span and its trace.
 ///
 /// ```
 /// use postrider_core::TraceContext;
@@ -26,10 +24,10 @@ pub struct TraceContext {
 }
 
 impl TraceContext {
-    /// The header that carries it.
+    /// The name of the header.
     pub const HEADER: &'static str = "traceparent";
 
-    /// Reads the header, if it names a trace. A later version is read like version 00.
+    /// Parses the header, or returns `None` if it is invalid. Later versions are read like 00.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let mut parts = text.trim_ascii().split('-');
@@ -38,8 +36,8 @@ impl TraceContext {
         let is_hex = |part: &str, digits: usize| {
             part.len() == digits && part.bytes().all(|c| matches!(c, b'0'..=b'9' | b'a'..=b'f'))
         };
-        let fits = is_hex(version, 2) && is_hex(trace, 32) && is_hex(span, 16) && is_hex(flags, 2);
-        if !fits || version == "ff" || version == "00" && parts.next().is_some() {
+        let valid = is_hex(version, 2) && is_hex(trace, 32) && is_hex(span, 16) && is_hex(flags, 2);
+        if !valid || version == "ff" || version == "00" && parts.next().is_some() {
             return None;
         }
         let trace_id = u128::from_str_radix(trace, 16).ok().filter(|id| *id != 0)?;
@@ -49,8 +47,8 @@ impl TraceContext {
         Some(Self { trace_id, span_id, flags: u8::from_str_radix(flags, 16).ok()? & known_flags })
     }
 
-    /// What of a `tracestate` is passed on: whole entries, at most 512 bytes together, as the
-    /// standard asks for. Entries over 128 bytes go first, then the last ones.
+    /// Truncates a `tracestate` to 512 bytes of whole entries, as the standard asks. Entries over
+    /// 128 bytes are dropped first, then entries at the end.
     ///
     /// ```
     /// let long = format!("a=1,b={},c=3", "x".repeat(600));
@@ -75,28 +73,28 @@ impl TraceContext {
         })
     }
 
-    /// The trace.
+    /// The trace id.
     #[must_use]
     pub fn trace_id(self) -> u128 {
         self.trace_id
     }
 
-    /// The span within it.
+    /// The span id.
     #[must_use]
     pub fn span_id(self) -> u64 {
         self.span_id
     }
 
-    /// Whether whoever began the trace keeps it.
+    /// Whether the sampled flag is set.
     #[must_use]
     pub fn is_sampled(self) -> bool {
         self.flags & 1 == 1
     }
 
-    /// A span below this one, the same for the same number.
+    /// Derives a child span. The same `number` always gives the same span id.
     #[must_use]
     pub fn below(self, number: u64) -> Self {
-        // The finaliser of SplitMix64: neighbouring numbers give ids that have nothing in common.
+        // The SplitMix64 finaliser, so that adjacent numbers give unrelated ids.
         let mut id = self.span_id ^ number.wrapping_mul(0x9e37_79b9_7f4a_7c15);
         id = (id ^ (id >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         id = (id ^ (id >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
@@ -116,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_state_is_passed_on_in_whole_entries_that_fit() {
+    fn tracestate_is_truncated_at_entry_boundaries() {
         let long: Vec<String> = (0..100).map(|number| format!("vendor{number}=12345678")).collect();
         let kept = TraceContext::state(&long.join(","));
         assert!(kept.len() <= 512 && kept.len() > 480, "{kept}");
@@ -125,10 +123,10 @@ mod tests {
     }
 
     #[test]
-    fn what_names_no_trace_is_none() {
+    fn an_invalid_traceparent_is_ignored() {
         let good = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
         assert!(TraceContext::parse(good).is_some_and(TraceContext::is_sampled));
-        for odd in [
+        for invalid in [
             "",
             "00-1-2-01",
             &good[1..],
@@ -138,12 +136,12 @@ mod tests {
             &good.replace("b7ad6b7169203331", "0000000000000000"),
             &good.replace("0af7651916cd43dd8448eb211c80319c", &"0".repeat(32)),
         ] {
-            assert_eq!(TraceContext::parse(odd), None, "{odd}");
+            assert_eq!(TraceContext::parse(invalid), None, "{invalid}");
         }
     }
 
     #[test]
-    fn a_later_version_is_read_as_far_as_it_is_known() {
+    fn known_fields_of_a_later_version_are_parsed() {
         let ids = "0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331";
         for later in [format!("01-{ids}-01"), format!("cc-{ids}-09-more-fields")] {
             let parsed = TraceContext::parse(&later).expect(&later);

@@ -1,11 +1,11 @@
-//! JSON Schema of a type's data, compiled into what PostgreSQL can check while it records.
+//! Compiles the JSON Schema of an event type into checks that PostgreSQL runs while recording.
 //!
-//! Each keyword becomes a predicate in PostgreSQL's JSON path language that is true when, and only
-//! when, the data break it; strict mode makes a predicate over something absent unknown, which is
-//! not true. So all of a schema is one predicate, and checking costs `record` one call.
+//! Each keyword becomes a JSON path predicate that is true if and only if the payload violates it.
+//! In strict mode, a predicate over a missing value is unknown rather than true. The predicates are
+//! combined into one, so validation costs `record` a single call.
 //!
-//! How it fails: [`Invalid`] that names the place, for a keyword that is misspelled or that cannot
-//! be checked. Invariant: a schema is checked as a whole, or refused when it is declared.
+//! A schema is never partly enforced. A misspelled or unsupported keyword is rejected at
+//! declaration, with an [`Invalid`] that gives its location.
 
 mod compile;
 mod format;
@@ -17,25 +17,25 @@ use serde_json::Value;
 
 use crate::{Invalid, has_large_exponents};
 
-/// The largest schema, and the largest predicate that it may become, in bytes.
+/// The maximum size in bytes of a schema, and of its compiled predicate.
 const BYTES_MAX: usize = 64 * 1024;
 
-/// What becomes of an event whose data break the schema of its type.
+/// What happens to an event whose payload violates the schema of its type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum Check {
     /// Nothing is checked; the schema is documentation.
     Off,
-    /// It is recorded, with a warning to the client and in the server's log.
+    /// The event is recorded, with a warning to the client and in the server's log.
     Warn,
-    /// It is refused.
+    /// The event is rejected.
     #[default]
     Enforce,
 }
 
 impl Check {
-    /// The word used in SQL, JSON and on the command line.
+    /// The name used in SQL, JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -51,25 +51,24 @@ impl std::str::FromStr for Check {
 
     fn from_str(word: &str) -> Result<Self, Invalid> {
         let all = [Self::Off, Self::Warn, Self::Enforce];
-        all.into_iter()
-            .find(|check| check.as_str().eq_ignore_ascii_case(word))
-            .ok_or_else(|| Invalid::new("check", format!("`{word}` is none of off, warn, enforce")))
+        all.into_iter().find(|check| check.as_str().eq_ignore_ascii_case(word)).ok_or_else(|| {
+            Invalid::new("check", format!("`{word}` is not one of off, warn, enforce"))
+        })
     }
 }
 
-/// A schema that was accepted, with what PostgreSQL checks for it.
+/// A validated schema and its compiled rules.
 ///
-/// Known are the keywords of JSON Schema 2020-12 but `unevaluatedProperties`, `unevaluatedItems`,
-/// `maxContains`, anchors and dynamic references, and a `$ref` that contains itself or leads
-/// elsewhere. Annotations, also those of other tools, are kept and not checked. OpenAPI's
-/// `nullable: true` allows null.
+/// JSON Schema 2020-12 is supported, except for `unevaluatedProperties`, `unevaluatedItems`,
+/// `maxContains`, anchors, and dynamic, recursive or external references. Annotations, including
+/// those of other tools, are kept but not checked. OpenAPI's `nullable: true` allows null.
 ///
 /// ```
 /// use postrider_core::TypeSchema;
 /// let schema = serde_json::json!({"type": "object", "required": ["amount"]});
 /// assert!(TypeSchema::new(schema).is_ok());
-/// let refused = TypeSchema::new(serde_json::json!({"maxContains": 2})).unwrap_err();
-/// assert!(refused.to_string().contains("maxContains"));
+/// let error = TypeSchema::new(serde_json::json!({"maxContains": 2})).unwrap_err();
+/// assert!(error.to_string().contains("maxContains"));
 /// ```
 #[derive(Debug, Clone, PartialEq)]
 pub struct TypeSchema {
@@ -77,16 +76,16 @@ pub struct TypeSchema {
     rules: Vec<Rule>,
 }
 
-/// One thing that the data may break.
+/// One constraint on the payload.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(crate) struct Rule {
-    /// Where, as a JSON pointer; `*` is any item.
+    /// The location as a JSON pointer, in which `*` is any item.
     at: String,
-    /// What the value there must do, for people.
+    /// The requirement, worded to follow "must" in an error message.
     must: String,
-    /// A JSON path: a predicate that is true when the rule is broken, or the values to measure.
+    /// A JSON path: a predicate that is true on a violation, or the values to measure.
     path: String,
-    /// The fewest and the most, for a rule that measures values.
+    /// The minimum and maximum, for a rule that measures values.
     #[serde(skip_serializing_if = "Option::is_none")]
     length: Option<(u32, u32)>,
     /// Which values are measured.
@@ -98,12 +97,12 @@ pub(crate) struct Rule {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 enum Measured {
-    /// How many characters a text has.
+    /// The number of characters in a string.
     #[serde(rename = "string")]
     Text,
-    /// How many fields an object has.
+    /// The number of properties in an object.
     Object,
-    /// How many items of a list are there before.
+    /// The number of duplicate items in an array.
     Array,
 }
 
@@ -117,8 +116,7 @@ impl TypeSchema {
     /// Compiles a schema.
     ///
     /// # Errors
-    /// [`Invalid`] for a keyword that cannot be checked, a value that it cannot have, or a schema
-    /// over 64 KiB.
+    /// [`Invalid`] for an unsupported keyword, an invalid keyword value, or a schema over 64 KiB.
     pub fn new(schema: Value) -> Result<Self, Invalid> {
         let text = schema.to_string();
         if text.len() > BYTES_MAX {
@@ -130,7 +128,7 @@ impl TypeSchema {
         crate::json::check_json("schema", &text)?;
         let rules = compile::compile(&schema)?;
         if rules.iter().map(|rule| rule.path.len()).sum::<usize>() > BYTES_MAX {
-            return Err(Invalid::new("schema", "is too involved to be checked while recording"));
+            return Err(Invalid::new("schema", "is too complex to be checked while recording"));
         }
         Ok(Self { schema, rules })
     }
@@ -141,8 +139,8 @@ impl TypeSchema {
         &self.schema
     }
 
-    /// What the database keeps: one predicate for all rules, the texts to measure, and each rule by
-    /// itself, to say which was broken.
+    /// Returns the rules as the database stores them: the combined predicate, the rules that
+    /// measure values, and the individual predicates, which identify a violation.
     #[must_use]
     pub fn rules(&self) -> Value {
         let (texts, predicates): (Vec<&Rule>, Vec<&Rule>) =
@@ -160,17 +158,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_cannot_be_checked_is_refused_with_its_place() {
-        for (schema, says) in [
+    fn unsupported_schemas_are_rejected_with_the_location() {
+        for (schema, expected) in [
             (json!({"title": "\0"}), "NUL"),
-            (json!(3), "is no object"),
+            (json!(3), "must be an object"),
             (json!({"properties": {"a": {"maxContains": 1}}}), "/properties/a: `maxContains`"),
             (json!({"unevaluatedProperties": false}), "`additionalProperties` beside"),
             (json!({"not": {"uniqueItems": true}}), "within alternatives"),
             (json!({"items": [{"type": "string"}]}), "called `prefixItems`"),
             (json!({"format": "regex"}), "the format `regex`"),
-            (json!({"type": "text"}), "`text` is no type"),
-            (json!({"enum": 1}), "`enum` is no list"),
+            (json!({"type": "text"}), "`text` is not a JSON Schema type"),
+            (json!({"enum": 1}), "`enum` must be an array"),
             (json!({"enum": vec![1e300; 100]}), "exponents"),
             (json!({"$ref": "http://elsewhere"}), "within the schema"),
             (
@@ -178,16 +176,16 @@ mod tests {
                 "itself",
             ),
             (json!({"minLength": -1}), "whole number"),
-            (json!({"required": "a"}), "list of texts"),
+            (json!({"required": "a"}), "array of strings"),
             (json!({"multipleOf": 0}), "above zero"),
         ] {
-            let refused = TypeSchema::new(schema.clone()).expect_err(&schema.to_string());
-            assert!(refused.to_string().contains(says), "{schema}: {refused}");
+            let error = TypeSchema::new(schema.clone()).expect_err(&schema.to_string());
+            assert!(error.to_string().contains(expected), "{schema}: {error}");
         }
     }
 
     #[test]
-    fn parts_that_double_with_each_reference_are_refused_before_they_take_long() {
+    fn exponential_expansion_is_rejected_early() {
         let doubled = |keyword: &str| {
             let mut defs = serde_json::Map::new();
             defs.insert("a15".to_owned(), json!({"type": "string"}));
@@ -200,8 +198,8 @@ mod tests {
         let nested = (0..30).fold(json!({"const": 1}), |inner, _| json!({"not": inner}));
         let many = vec![json!({"const": 1}); 4000];
         for schema in [doubled("allOf"), doubled("anyOf"), nested, json!({"oneOf": many})] {
-            let refused = TypeSchema::new(schema).expect_err("too large");
-            assert!(refused.to_string().contains("too large once"), "{refused}");
+            let error = TypeSchema::new(schema).expect_err("too large");
+            assert!(error.to_string().contains("too large once"), "{error}");
         }
     }
 

@@ -16,15 +16,15 @@ const CANDIDATES: [&str; 2] = ["postgres", "nobody"];
 /// The account that the server's processes run as.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Account {
-    /// The same as this process.
+    /// The account of this process.
     Ours,
-    /// Another one, because we are root.
+    /// An unprivileged account, used when this process is root.
     Other { uid: u32, gid: u32, name: String },
 }
 
 impl Account {
-    /// The account for a server whose data, if there are any yet, are in `data`: PostgreSQL insists
-    /// on running as the owner of its data.
+    /// Chooses the account for a server with the data directory `data`. If the directory exists,
+    /// PostgreSQL must run as its owner.
     ///
     /// # Errors
     ///
@@ -51,43 +51,43 @@ impl Account {
         }
     }
 
-    /// Gives `path` itself, not what is in it, to this account.
-    pub(crate) fn give(&self, path: &Path) -> Result<(), StartError> {
+    /// Makes this account the owner of `path`, non-recursively.
+    pub(crate) fn chown(&self, path: &Path) -> Result<(), StartError> {
         let Self::Other { uid, gid, name } = self else {
             return Ok(());
         };
         std::os::unix::fs::chown(path, Some(*uid), Some(*gid))
-            .map_err(StartError::io(format!("give {} to {name}", path.display())))
+            .map_err(StartError::io(format!("change the owner of {} to {name}", path.display())))
     }
 
-    /// Checks that this account can reach `path`: every directory above it must let it pass.
+    /// Checks that this account can traverse every directory above `path`.
     ///
     /// # Errors
     ///
-    /// [`StartError::Directory`] which names the first directory that does not.
-    pub(crate) fn check_reach(&self, path: &Path) -> Result<(), StartError> {
+    /// [`StartError::Directory`], naming the first directory that denies access.
+    pub(crate) fn check_access(&self, path: &Path) -> Result<(), StartError> {
         let Self::Other { uid, gid, name } = self else {
             return Ok(());
         };
-        let blocked = |directory: &&Path| !passable(directory, *uid, *gid);
-        let Some(wall) = path.ancestors().skip(1).find(blocked) else {
+        let blocked = |directory: &&Path| !is_traversable(directory, *uid, *gid);
+        let Some(denied) = path.ancestors().skip(1).find(blocked) else {
             return Ok(());
         };
         Err(StartError::Directory {
             path: path.to_path_buf(),
             reason: format!(
-                "we are root, so the server runs as {name}, and {} does not let {name} pass: give \
-                 another directory, set TMPDIR to one, or run `chmod o+x {}`",
-                wall.display(),
-                wall.display()
+                "this process is root, so the server runs as {name}, but {} is not accessible to \
+                 {name}: choose another directory, set TMPDIR to one, or run `chmod o+x {}`",
+                denied.display(),
+                denied.display()
             ),
         })
     }
 }
 
-/// Whether the permission bits of `directory` let the account pass through. What cannot be examined
-/// counts as passable: the server itself will complain with the exact reason.
-fn passable(directory: &Path, uid: u32, gid: u32) -> bool {
+/// Returns whether the permission bits let the account traverse `directory`. A directory that
+/// cannot be inspected passes: the server itself will report the exact problem.
+fn is_traversable(directory: &Path, uid: u32, gid: u32) -> bool {
     let directory = if directory.as_os_str().is_empty() { Path::new(".") } else { directory };
     let Ok(metadata) = std::fs::metadata(directory) else {
         return true;
@@ -105,7 +105,7 @@ fn passable(directory: &Path, uid: u32, gid: u32) -> bool {
 /// Makes `path` absolute, so that it means the same in the server's processes.
 pub(crate) fn absolute(path: &Path) -> Result<PathBuf, StartError> {
     std::path::absolute(path)
-        .map_err(StartError::io(format!("find out where {} is", path.display())))
+        .map_err(StartError::io(format!("resolve the path {}", path.display())))
 }
 
 #[cfg(test)]
@@ -114,18 +114,19 @@ mod tests {
     use std::os::unix::fs::DirBuilderExt as _;
 
     #[test]
-    fn a_directory_that_bars_the_account_is_named() {
-        let wall = std::env::temp_dir().join(format!("postrider-wall-{}", crate::random::hex(6)));
-        std::fs::DirBuilder::new().mode(0o700).create(&wall).unwrap();
+    fn the_error_names_the_inaccessible_directory() {
+        let denied =
+            std::env::temp_dir().join(format!("postrider-denied-{}", crate::random::hex(6)));
+        std::fs::DirBuilder::new().mode(0o700).create(&denied).unwrap();
         let account = Account::Other { uid: 54_321, gid: 54_321, name: "somebody".into() };
-        let error = account.check_reach(&wall.join("server")).unwrap_err().to_string();
-        std::fs::remove_dir(&wall).unwrap();
-        let expected = format!("{} does not let somebody pass", wall.display());
+        let error = account.check_access(&denied.join("server")).unwrap_err().to_string();
+        std::fs::remove_dir(&denied).unwrap();
+        let expected = format!("{} is not accessible to somebody", denied.display());
         assert!(error.contains(&expected), "{error}");
     }
 
     #[test]
     fn our_own_account_is_not_checked() {
-        assert!(Account::Ours.check_reach(Path::new("/nonexistent/server")).is_ok());
+        assert!(Account::Ours.check_access(Path::new("/nonexistent/server")).is_ok());
     }
 }

@@ -1,7 +1,7 @@
-//! PostgreSQL's programs: which directory holds them and of what version they are.
+//! The location and version of the PostgreSQL binaries.
 //!
-//! A place that was named on purpose (`POSTRIDER_POSTGRES_BIN`) must serve, or it is an error.
-//! The usual places are looked at in turn, and the first that serves is taken.
+//! If `POSTRIDER_POSTGRES_BIN` is set, that directory must be usable. Otherwise the usual locations
+//! are searched in order and the first usable one wins.
 
 use crate::search;
 use crate::{FindError, Version};
@@ -26,7 +26,8 @@ pub struct Binaries {
 }
 
 impl Binaries {
-    /// The programs in `directory`. Runs `postgres --version`, so it blocks for some milliseconds.
+    /// Uses the binaries in `directory`. Runs `postgres --version`, which blocks for a few
+    /// milliseconds.
     ///
     /// # Errors
     ///
@@ -40,22 +41,22 @@ impl Binaries {
         }
     }
 
-    /// The directory which holds the programs.
+    /// Returns the directory that contains the binaries.
     pub fn directory(&self) -> &Path {
         &self.directory
     }
 
-    /// The version that `postgres --version` told.
+    /// Returns the version reported by `postgres --version`.
     pub fn version(&self) -> Version {
         self.version
     }
 
-    /// The path of `initdb`, which makes a database cluster.
+    /// Returns the path of `initdb`, which creates a database cluster.
     pub fn initdb(&self) -> PathBuf {
         self.directory.join("initdb")
     }
 
-    /// The path of `postgres`, the server.
+    /// Returns the path of `postgres`, the server.
     pub fn postgres(&self) -> PathBuf {
         self.directory.join("postgres")
     }
@@ -63,32 +64,36 @@ impl Binaries {
 
 /// Finds PostgreSQL's server programs on this machine.
 ///
-/// Looks at the directory in `POSTRIDER_POSTGRES_BIN` and at nothing else if that is set; otherwise
-/// at what `pg_config --bindir` says, at `PATH`, and at the places where Debian, Fedora, Homebrew,
-/// Postgres.app and a build from source put them, the highest version first. Blocks for some
-/// milliseconds, because it runs the programs that it finds.
+/// If `POSTRIDER_POSTGRES_BIN` is set, only that directory is checked. Otherwise searches
+/// `pg_config --bindir`, `PATH`, and the install locations of Debian, Fedora, Homebrew,
+/// Postgres.app and source builds, highest version first. Blocks for a few milliseconds, because it
+/// runs the binaries it finds.
 ///
 /// # Errors
 ///
-/// [`FindError::Unusable`] when `POSTRIDER_POSTGRES_BIN` is set and does not serve, and
-/// [`FindError::NotFound`] when no place serves; its message says what to install.
+/// [`FindError::Unusable`] if `POSTRIDER_POSTGRES_BIN` names an unusable directory, and
+/// [`FindError::NotFound`] if the search finds nothing usable; its message says what to install.
 pub fn find_binaries() -> Result<Binaries, FindError> {
     if let Some(directory) = std::env::var_os(BIN_VARIABLE).filter(|path| !path.is_empty()) {
-        return named_on_purpose(PathBuf::from(directory));
+        return from_variable(PathBuf::from(directory));
     }
     let mut looked_at = Vec::new();
-    for place in search::places() {
-        match Binaries::at(&place.directory) {
+    for candidate in search::candidates() {
+        match Binaries::at(&candidate.directory) {
             Ok(binaries) => return Ok(binaries),
             Err(FindError::Unusable { reason, .. }) => {
-                looked_at.push(format!("{} ({}): {reason}", place.directory.display(), place.why));
+                looked_at.push(format!(
+                    "{} ({}): {reason}",
+                    candidate.directory.display(),
+                    candidate.origin
+                ));
             }
             Err(other) => return Err(other),
         }
     }
     looked_at.push(format!(
-        "{BIN_VARIABLE}, pg_config, PATH, and where Debian, Fedora, Homebrew and Postgres.app \
-         install: nothing else there"
+        "{BIN_VARIABLE}, pg_config, PATH, and the install locations of Debian, Fedora, Homebrew \
+         and Postgres.app: nothing else found"
     ));
     Err(FindError::NotFound { looked_at })
 }
@@ -96,11 +101,11 @@ pub fn find_binaries() -> Result<Binaries, FindError> {
 /// Finds PostgreSQL's server programs on this machine, like [`find_binaries`], or else downloads
 /// them into the user's cache directory, if this crate was built with the feature `download`.
 ///
-/// A download takes about 20 MB and happens once.
+/// The download is about 20 MB and happens once.
 ///
 /// # Errors
 ///
-/// Those of [`find_binaries`], and [`FindError::Download`] when the download fails.
+/// Any error from [`find_binaries`], and [`FindError::Download`] if the download fails.
 ///
 /// # Panics
 ///
@@ -115,30 +120,30 @@ pub async fn find_or_download() -> Result<Binaries, FindError> {
     found
 }
 
-fn named_on_purpose(directory: PathBuf) -> Result<Binaries, FindError> {
+fn from_variable(directory: PathBuf) -> Result<Binaries, FindError> {
     Binaries::at(directory).map_err(|error| match error {
         FindError::Unusable { directory, reason } => {
-            let reason = format!("{reason} ({BIN_VARIABLE} names it; correct or unset it)");
+            let reason = format!("{reason} (from {BIN_VARIABLE}; correct or unset it)");
             FindError::Unusable { directory, reason }
         }
         other => other,
     })
 }
 
-/// The version of the programs in `directory`, or what is wrong with them.
+/// Returns the version of the binaries in `directory`, or the reason they are unusable.
 fn version_of(directory: &Path) -> Result<Version, String> {
     for program in ["initdb", "postgres"] {
         if !directory.join(program).is_file() {
-            return Err(format!("there is no program `{program}` in it"));
+            return Err(format!("it does not contain `{program}`"));
         }
     }
     let output = Command::new(directory.join("postgres"))
         .arg("--version")
         .output()
-        .map_err(|error| format!("`postgres --version` does not run: {error}"))?;
+        .map_err(|error| format!("cannot run `postgres --version`: {error}"))?;
     let line = String::from_utf8_lossy(&output.stdout);
     let version = Version::parse(&line).ok_or_else(|| {
-        format!("`postgres --version` says {:?}, which is no version", line.trim())
+        format!("`postgres --version` printed {:?}, which is not a version", line.trim())
     })?;
     if version < Version::OLDEST {
         let oldest = Version::OLDEST.major();
@@ -153,14 +158,14 @@ mod tests {
     use std::fs::Permissions;
     use std::os::unix::fs::PermissionsExt as _;
 
-    /// A directory with an `initdb` and a `postgres` that prints `says`, for the time of `check`.
-    fn with_fake_programs(says: &str, check: impl FnOnce(&Path)) {
+    /// Calls `check` with a temporary directory whose `initdb` and `postgres` print `output`.
+    fn with_fake_programs(output: &str, check: impl FnOnce(&Path)) {
         let directory =
             std::env::temp_dir().join(format!("postrider-bin-{}", crate::random::hex(6)));
         std::fs::create_dir(&directory).unwrap();
         for program in ["initdb", "postgres"] {
             let path = directory.join(program);
-            std::fs::write(&path, format!("#!/bin/sh\necho '{says}'\n")).unwrap();
+            std::fs::write(&path, format!("#!/bin/sh\necho '{output}'\n")).unwrap();
             std::fs::set_permissions(&path, Permissions::from_mode(0o755)).unwrap();
         }
         check(&directory);
@@ -168,16 +173,16 @@ mod tests {
     }
 
     #[test]
-    fn a_version_that_is_too_old_is_refused_by_name() {
+    fn an_old_version_is_rejected_and_named() {
         with_fake_programs("postgres (PostgreSQL) 13.9", |directory| {
-            let error = named_on_purpose(directory.to_path_buf()).unwrap_err().to_string();
+            let error = from_variable(directory.to_path_buf()).unwrap_err().to_string();
             assert!(error.contains("it is version 13.9; Postrider needs 14 or later"), "{error}");
             assert!(error.contains("correct or unset it"), "{error}");
         });
     }
 
     #[test]
-    fn a_version_of_today_is_taken() {
+    fn a_supported_version_is_accepted() {
         with_fake_programs("postgres (PostgreSQL) 17.2", |directory| {
             let binaries = Binaries::at(directory).unwrap();
             assert_eq!(binaries.version().to_string(), "17.2");
@@ -186,8 +191,8 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_without_the_programs_is_refused() {
+    fn a_directory_without_the_programs_is_rejected() {
         let error = Binaries::at("/nonexistent").unwrap_err().to_string();
-        assert!(error.contains("no program `initdb`"), "{error}");
+        assert!(error.contains("does not contain `initdb`"), "{error}");
     }
 }

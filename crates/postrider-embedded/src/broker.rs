@@ -1,8 +1,7 @@
-//! Message brokers for tests and for trying things out, as private as the PostgreSQL beside them.
+//! Private message brokers for tests and demos.
 //!
-//! How it fails: [`BrokerError`] says what to install, or what the broker said last. Invariants: a
-//! broker listens on 127.0.0.1 alone and never outlives its [`PrivateBroker`] or the process which
-//! owns that; its data go with it.
+//! A broker listens only on 127.0.0.1 and never outlives its [`PrivateBroker`] or the owning
+//! process. Its data is deleted with it.
 
 mod programs;
 
@@ -18,14 +17,14 @@ use tokio::process::{Child, Command};
 use crate::BrokerError;
 pub use programs::BrokerKind;
 
-/// How long a broker may take until it answers: the slowest needs some ten seconds of a busy
+/// How long a broker may take to accept connections. The slowest needs about ten seconds on a busy
 /// machine.
-const PATIENCE: Duration = Duration::from_secs(90);
-/// The wait between two looks whether it answers.
-const LOOK_AGAIN: Duration = Duration::from_millis(20);
-/// Becomes the program, after it has left somebody behind who ends the whole group when the pipe
-/// from us closes: with us, that is.
-const WATCHED: &str =
+const START_TIMEOUT: Duration = Duration::from_secs(90);
+/// The interval between readiness checks.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Forks a watchdog, then execs the broker. The watchdog kills the process group when its pipe
+/// closes, which happens when this process exits.
+const WATCHDOG: &str =
     r#"exec 3<&0; { read -r _; kill -KILL -- "-$$"; } <&3 & exec "$@" 3<&- </dev/null"#;
 
 /// A running broker.
@@ -34,7 +33,7 @@ const WATCHED: &str =
 /// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
 /// use postrider_embedded::{BrokerKind, PrivateBroker};
 /// let broker = PrivateBroker::start(BrokerKind::Nats).await?;
-/// println!("NATS answers at {}", broker.url());
+/// println!("NATS listens at {}", broker.url());
 /// # Ok(())
 /// # }
 /// ```
@@ -47,21 +46,21 @@ pub struct PrivateBroker {
 }
 
 impl PrivateBroker {
-    /// Starts a broker on a free port, and returns when it answers.
+    /// Starts a broker on a free port and waits until it accepts connections.
     ///
     /// # Errors
-    /// [`BrokerError::Missing`] says how to get it.
+    /// [`BrokerError::Missing`], with installation instructions, if the broker is not installed.
     pub async fn start(kind: BrokerKind) -> Result<Self, BrokerError> {
-        let program =
-            find(kind).ok_or(BrokerError::Missing { name: kind.name(), how: kind.how() })?;
+        let program = find(kind)
+            .ok_or(BrokerError::Missing { name: kind.name(), how: kind.install_hint() })?;
         let port = free_port()?;
         let directory = std::env::temp_dir().join(format!("postrider-{}-{port}", kind.name()));
         std::fs::create_dir_all(&directory)?;
         let log = directory.join("output.log");
         let output = std::fs::File::create(&log)?;
         let mut command = Command::new("sh");
-        command.args(["-c", WATCHED, "sh"]).arg(program);
-        kind.arrange(&mut command, port, &directory)?;
+        command.args(["-c", WATCHDOG, "sh"]).arg(program);
+        kind.configure(&mut command, port, &directory)?;
         let child = command
             .current_dir(&directory)
             .stdin(Stdio::piped())
@@ -73,37 +72,37 @@ impl PrivateBroker {
         match broker.wait_ready().await? {
             None => Ok(broker),
             Some(problem) => {
-                Err(BrokerError::Silent { name: kind.name(), problem, words: end_of(&log) })
+                Err(BrokerError::Silent { name: kind.name(), problem, words: log_tail(&log) })
             }
         }
     }
 
-    /// Waits until it answers. Returns what is wrong if it does not.
+    /// Waits until the broker accepts connections. Returns the problem if it exits or times out.
     async fn wait_ready(&mut self) -> std::io::Result<Option<String>> {
         let begin = Instant::now();
         while TcpStream::connect(("127.0.0.1", self.port)).await.is_err() {
             if let Some(status) = self.child.try_wait()? {
                 let status: ExitStatus = status;
-                return Ok(Some(format!("ended ({status})")));
+                return Ok(Some(format!("exited ({status})")));
             }
-            if begin.elapsed() > PATIENCE {
-                return Ok(Some(format!("does not answer on port {}", self.port)));
+            if begin.elapsed() > START_TIMEOUT {
+                return Ok(Some(format!("is not accepting connections on port {}", self.port)));
             }
-            tokio::time::sleep(LOOK_AGAIN).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         Ok(None)
     }
 
-    /// Where it listens, as a sink takes it.
+    /// Returns the broker's URL in the form that its sink expects.
     #[must_use]
     pub fn url(&self) -> String {
         self.kind.url(self.port)
     }
 
-    /// Ends it with all that it started. Its data are of no use to anybody.
+    /// Kills the broker and its child processes, and deletes its data.
     ///
     /// # Errors
-    /// When the system does not tell of its end.
+    /// If waiting for the process fails.
     pub async fn stop(mut self) -> std::io::Result<()> {
         self.kill();
         self.child.wait().await.map(|_| ())
@@ -111,7 +110,7 @@ impl PrivateBroker {
 
     fn kill(&self) {
         if let Some(group) = self.child.id().and_then(|id| i32::try_from(id).ok()) {
-            // It fails only when nobody is left in the group.
+            // Fails only if the group is already empty.
             let _ = killpg(Pid::from_raw(group), Signal::SIGKILL);
         }
     }
@@ -120,25 +119,25 @@ impl PrivateBroker {
 impl Drop for PrivateBroker {
     fn drop(&mut self) {
         self.kill();
-        // What was killed a moment ago may still write; the directory is a temporary one.
+        // May fail if a killed process is still writing. The directory is temporary anyway.
         let _ = std::fs::remove_dir_all(&self.directory);
     }
 }
 
-/// The last lines of a log.
-fn end_of(log: &Path) -> String {
+/// Returns the last lines of a log.
+fn log_tail(log: &Path) -> String {
     let text = std::fs::read_to_string(log).unwrap_or_default();
     let lines: Vec<&str> = text.lines().collect();
     lines[lines.len().saturating_sub(10)..].join("\n")
 }
 
-/// A port that nobody uses at the moment.
+/// Returns a port that is currently unused.
 fn free_port() -> std::io::Result<u16> {
     Ok(std::net::TcpListener::bind(("127.0.0.1", 0))?.local_addr()?.port())
 }
 
-/// Where programs of brokers are looked for: in `PATH`, where Debian keeps servers, and where
-/// `cargo xtask setup` of this project puts its tools.
+/// Returns the directories searched for broker binaries: `PATH`, Debian's `sbin` directories, and
+/// the tools directory of `cargo xtask setup`.
 #[must_use]
 pub fn broker_places() -> Vec<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
@@ -147,11 +146,11 @@ pub fn broker_places() -> Vec<PathBuf> {
     std::env::split_paths(&path).chain(servers).chain([tools]).collect()
 }
 
-/// The program of a broker.
+/// Finds a broker's binary.
 fn find(kind: BrokerKind) -> Option<PathBuf> {
-    let known = kind.own_place().map(PathBuf::from).filter(|file| file.is_file());
+    let known = kind.preferred_path().map(PathBuf::from).filter(|file| file.is_file());
     let named = || {
-        let files = broker_places().into_iter().map(|place| place.join(kind.program()));
+        let files = broker_places().into_iter().map(|dir| dir.join(kind.program()));
         files.into_iter().find(|file| file.is_file())
     };
     known.or_else(named)

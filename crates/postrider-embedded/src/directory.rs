@@ -2,15 +2,15 @@
 //!
 //! ```text
 //! DIRECTORY/lock           held while a process owns the server
-//! DIRECTORY/data/          the database cluster; there only when complete
-//! DIRECTORY/data.new/      a cluster in the making
-//! DIRECTORY/password       of the superuser; mode 0600
-//! DIRECTORY/postgres.log   of the present run
-//! DIRECTORY/postgres.log.1 of the run before
+//! DIRECTORY/data/          the database cluster; exists only once complete
+//! DIRECTORY/data.new/      a cluster being created
+//! DIRECTORY/password       the superuser's password; mode 0600
+//! DIRECTORY/postgres.log   the log of the current run
+//! DIRECTORY/postgres.log.1 the log of the previous run
 //! ```
 //!
-//! A temporary directory is made anew and removed when dropped. A directory that was given is kept,
-//! and refused when it holds anything but the above: as root we would change its owner.
+//! A temporary directory is created fresh and deleted on drop. A caller's directory is kept. It is
+//! rejected if it contains anything else, because as root we would change its owner.
 
 use crate::account::{Account, absolute};
 use crate::{StartError, random};
@@ -19,8 +19,9 @@ use std::io::Write as _;
 use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
-/// What may be in the directory of a server.
-const OURS: [&str; 6] = ["lock", "data", "data.new", "password", "postgres.log", "postgres.log.1"];
+/// The entries allowed in a server's directory.
+const KNOWN_ENTRIES: [&str; 6] =
+    ["lock", "data", "data.new", "password", "postgres.log", "postgres.log.1"];
 
 /// How much of the log an error shows, in lines.
 const LOG_LINES: usize = 15;
@@ -36,8 +37,8 @@ pub(crate) struct Directory {
 }
 
 impl Directory {
-    /// Takes the directory that was given, or makes a temporary one.
-    pub(crate) fn take(given: Option<&Path>) -> Result<Self, StartError> {
+    /// Locks the given directory, or creates a temporary one.
+    pub(crate) fn acquire(given: Option<&Path>) -> Result<Self, StartError> {
         let temporary = given.is_none();
         let path = match given {
             Some(path) => absolute(path)?,
@@ -45,11 +46,11 @@ impl Directory {
                 .join(format!("postrider-postgres-{}", random::hex(8))),
         };
         let account = Account::choose(&path.join("data"))?;
-        account.check_reach(&path)?;
+        account.check_access(&path)?;
         create_private(&path)?;
-        refuse_foreign_contents(&path)?;
+        reject_unknown_entries(&path)?;
         let lock = lock(&path)?;
-        account.give(&path)?;
+        account.chown(&path)?;
         Ok(Self { path, temporary, account, _lock: lock })
     }
 
@@ -69,7 +70,7 @@ impl Directory {
         self.path.join("data")
     }
 
-    pub(crate) fn data_in_the_making(&self) -> PathBuf {
+    pub(crate) fn staging_data(&self) -> PathBuf {
         self.path.join("data.new")
     }
 
@@ -81,13 +82,13 @@ impl Directory {
         self.path.join("postgres.log")
     }
 
-    /// The major version that wrote the data, or `None` when there are no data yet.
+    /// Returns the major version that wrote the data, or `None` if there is no data yet.
     pub(crate) fn data_major(&self) -> Option<String> {
         let text = std::fs::read_to_string(self.data().join("PG_VERSION")).ok()?;
         Some(text.trim().to_owned())
     }
 
-    /// The superuser's password, from the file.
+    /// Reads the superuser's password from its file.
     pub(crate) fn read_password(&self) -> Result<String, StartError> {
         let file = self.password_file();
         let text = std::fs::read_to_string(&file)
@@ -99,18 +100,18 @@ impl Directory {
     pub(crate) fn write_password(&self, password: &str) -> Result<(), StartError> {
         let file = self.password_file();
         let write = || {
-            // Removed first, so that the mode holds even if there was a file with another one.
-            remove_if_there(&file)?;
+            // Delete any existing file first, because the mode only applies to a new one.
+            remove_if_exists(&file)?;
             let mut options = OpenOptions::new();
             options.write(true).create_new(true).mode(0o600);
             options.open(&file)?.write_all(password.as_bytes())
         };
         write().map_err(StartError::io(format!("write the password to {}", file.display())))?;
-        self.account.give(&file)
+        self.account.chown(&file)
     }
 
-    /// Keeps the log of the run before, so that [`Self::last_words`] are those of this run and logs
-    /// cannot grow over the runs.
+    /// Renames the previous run's log, so that [`Self::log_tail`] covers only this run and logs
+    /// do not grow across runs.
     pub(crate) fn rotate_log(&self) -> Result<(), StartError> {
         let log = self.log();
         match std::fs::rename(&log, self.path.join("postgres.log.1")) {
@@ -121,8 +122,8 @@ impl Directory {
         }
     }
 
-    /// The end of the log of the present run, for people to read.
-    pub(crate) fn last_words(&self) -> String {
+    /// Returns the last lines of the current log, for error messages.
+    pub(crate) fn log_tail(&self) -> String {
         let bytes = std::fs::read(self.log()).unwrap_or_default();
         let text = String::from_utf8_lossy(&bytes);
         let lines: Vec<_> = text.lines().collect();
@@ -130,7 +131,7 @@ impl Directory {
         if tail.is_empty() { "(its log is empty)".to_owned() } else { tail.join("\n") }
     }
 
-    /// Removes a temporary directory now, so that a failure can be told. Does nothing to others.
+    /// Deletes the directory if it is temporary. Unlike dropping it, this reports failure.
     pub(crate) fn remove_if_temporary(&mut self) -> std::io::Result<()> {
         if !self.temporary {
             return Ok(());
@@ -144,12 +145,12 @@ impl Directory {
 
 impl Drop for Directory {
     fn drop(&mut self) {
-        // Whoever wants to know about a failure calls `remove_if_temporary` before.
+        // Callers that need the error call `remove_if_temporary` first.
         let _ = self.remove_if_temporary();
     }
 }
 
-/// Makes the directory, which only its owner may enter, and the directories above it.
+/// Creates the directory, accessible only to its owner, and any missing parents.
 fn create_private(path: &Path) -> Result<(), StartError> {
     let create = || {
         if let Some(parent) = path.parent() {
@@ -163,24 +164,24 @@ fn create_private(path: &Path) -> Result<(), StartError> {
     create().map_err(StartError::io(format!("create the directory {}", path.display())))
 }
 
-fn refuse_foreign_contents(path: &Path) -> Result<(), StartError> {
+fn reject_unknown_entries(path: &Path) -> Result<(), StartError> {
     let entries = std::fs::read_dir(path)
         .map_err(StartError::io(format!("read the directory {}", path.display())))?;
     let foreign = entries
         .flatten()
         .map(|entry| entry.file_name())
-        .find(|name| !OURS.iter().any(|ours| name == ours));
+        .find(|name| !KNOWN_ENTRIES.iter().any(|known| name == known));
     let Some(name) = foreign else { return Ok(()) };
     Err(StartError::Directory {
         path: path.to_path_buf(),
         reason: format!(
-            "it holds {name:?}, which is not ours: give an empty directory, or one that does not \
-             exist yet"
+            "it contains the unrelated entry {name:?}: choose an empty directory, or one that does \
+             not exist yet"
         ),
     })
 }
 
-/// Locks the directory for this process. The lock ends with the process, however it ends.
+/// Locks the directory. The lock is released when this process exits, even if it crashes.
 fn lock(path: &Path) -> Result<File, StartError> {
     let file = path.join("lock");
     let action = || format!("lock {}", file.display());
@@ -195,13 +196,13 @@ fn lock(path: &Path) -> Result<File, StartError> {
         Ok(()) => Ok(lock),
         Err(TryLockError::WouldBlock) => Err(StartError::AlreadyRunning {
             directory: path.to_path_buf(),
-            owner: "a living process holds its lock".to_owned(),
+            owner: "a running process holds its lock".to_owned(),
         }),
         Err(TryLockError::Error(error)) => Err(StartError::io(action())(error)),
     }
 }
 
-fn remove_if_there(file: &Path) -> std::io::Result<()> {
+fn remove_if_exists(file: &Path) -> std::io::Result<()> {
     match std::fs::remove_file(file) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),

@@ -1,9 +1,8 @@
-//! Fetches PostgreSQL's programs when the machine has none.
+//! Downloads the PostgreSQL binaries if none are installed.
 //!
-//! The archive comes with a digest, which is checked before anything is unpacked. It is unpacked
-//! under another name and renamed, so that an interrupted download is never taken for a complete
-//! one, and processes which download at the same time do not disturb each other. How it fails:
-//! [`FindError::Download`], with what to install instead.
+//! The archive's digest is verified first. The archive is then unpacked under a temporary name and
+//! renamed, so an interrupted download is never mistaken for a complete one and concurrent
+//! downloads do not interfere.
 
 use crate::{Binaries, FindError};
 use flate2::read::GzDecoder;
@@ -19,16 +18,16 @@ use ureq::tls::{RootCerts, TlsConfig};
 
 /// The major version to fetch: one that has been in use for a year and is supported until 2029.
 const MAJOR: &str = "17";
-/// The release of it. That one is named spares a question to an interface which answers each
-/// address only sixty times an hour.
+/// The exact release. Pinning it avoids a call to an API that allows only 60 requests per hour per
+/// address.
 const RELEASE: &str = "17.9.0";
-/// Where each release has an archive for each platform, and a file with its digest.
+/// The base URL of the archives and their digest files, one per release and platform.
 const SOURCE: &str = "https://github.com/theseus-rs/postgresql-binaries/releases/download";
-/// How long a download may take, and how large it may be. An archive has about 20 MB.
+/// The time and size limits of a download. An archive is about 20 MB.
 const TIMEOUT: Duration = Duration::from_secs(600);
 const ARCHIVE_BYTES_MAX: u64 = 200 * 1024 * 1024;
 
-/// The programs in the cache directory, after downloading them if they are not there yet.
+/// Returns the cached binaries, downloading them first if necessary.
 pub(crate) async fn binaries() -> Result<Binaries, FindError> {
     let target = cache_directory()?.join(MAJOR);
     if !target.exists() {
@@ -47,30 +46,30 @@ fn fetch(source: &str, target: &Path) -> Result<(), FindError> {
     let digest = get(&agent, &format!("{url}.sha256"))?;
     let archive = get(&agent, &url)?;
     let found: String = Sha256::digest(&archive).iter().map(|byte| format!("{byte:02x}")).collect();
-    // The digest stands before the name of the file.
+    // The digest file contains the digest followed by the file name.
     if !digest.to_ascii_lowercase().starts_with(found.as_bytes()) {
-        return Err(failed(format!("what {url} gave is damaged: its digest is {found}")));
+        return Err(failed(format!("the download from {url} is corrupt: its digest is {found}")));
     }
-    let beside = target.with_extension(format!("part-{}", crate::random::hex(6)));
-    let unpacked = unpack(&archive, &beside, target);
-    // What cannot be removed stays in the way of nobody, under a name of its own.
-    let _ = std::fs::remove_dir_all(&beside);
+    let staging = target.with_extension(format!("part-{}", crate::random::hex(6)));
+    let unpacked = unpack(&archive, &staging, target);
+    // A leftover is harmless, because its name is unique.
+    let _ = std::fs::remove_dir_all(&staging);
     // Another process may have been faster; its copy is as good.
     unpacked.or_else(|error| if target.is_dir() { Ok(()) } else { Err(failed(error)) })
 }
 
-/// Unpacks an archive in the directory `beside`, and makes the only directory in it `target`.
-fn unpack(archive: &[u8], beside: &Path, target: &Path) -> std::io::Result<()> {
-    std::fs::create_dir_all(beside)?;
-    tar::Archive::new(GzDecoder::new(archive)).unpack(beside)?;
-    let inner = std::fs::read_dir(beside)?.next();
+/// Unpacks an archive into `staging` and renames its only directory to `target`.
+fn unpack(archive: &[u8], staging: &Path, target: &Path) -> std::io::Result<()> {
+    std::fs::create_dir_all(staging)?;
+    tar::Archive::new(GzDecoder::new(archive)).unpack(staging)?;
+    let inner = std::fs::read_dir(staging)?.next();
     let inner = inner.ok_or_else(|| std::io::Error::other("the archive is empty"))??.path();
     // The account that the server runs as when we are root must be able to enter.
     std::fs::set_permissions(&inner, Permissions::from_mode(0o755))?;
     std::fs::rename(inner, target)
 }
 
-/// A client that uses the proxies of the environment, and trusts whom the system trusts.
+/// Builds a client that honours the proxy variables and uses the system's trust store.
 fn agent() -> ureq::Agent {
     let tls = TlsConfig::builder()
         .root_certs(RootCerts::PlatformVerifier)
@@ -81,26 +80,26 @@ fn agent() -> ureq::Agent {
 
 fn get(agent: &ureq::Agent, url: &str) -> Result<Vec<u8>, FindError> {
     let from = |error: &dyn Display| failed(format!("{error} (from {url})"));
-    let answer = agent.get(url).call().map_err(|error| from(&error))?;
+    let response = agent.get(url).call().map_err(|error| from(&error))?;
     let mut bytes = Vec::new();
-    let mut reader = answer.into_body().into_with_config().limit(ARCHIVE_BYTES_MAX).reader();
+    let mut reader = response.into_body().into_with_config().limit(ARCHIVE_BYTES_MAX).reader();
     reader.read_to_end(&mut bytes).map_err(|error| from(&error))?;
     Ok(bytes)
 }
 
-/// This platform, as archives are named after it.
+/// Returns this platform's name as used in archive names.
 fn platform() -> Result<String, FindError> {
     let system = match std::env::consts::OS {
         "linux" if cfg!(target_env = "musl") => "unknown-linux-musl",
         "linux" => "unknown-linux-gnu",
         "macos" => "apple-darwin",
-        other => return Err(failed(format!("there is none for {other}"))),
+        other => return Err(failed(format!("no build is available for {other}"))),
     };
     Ok(format!("{}-{system}", std::env::consts::ARCH))
 }
 
-/// Where downloads are kept. Root keeps them outside its home directory, because the account that
-/// the server runs as cannot enter that.
+/// Returns the download cache. For root it is outside the home directory, which the server's
+/// account cannot enter.
 fn cache_directory() -> Result<PathBuf, FindError> {
     let cache = if nix::unistd::geteuid().is_root() {
         PathBuf::from("/var/cache")
@@ -126,7 +125,7 @@ mod tests {
     use std::io::{BufRead as _, BufReader, Write as _};
     use std::net::{TcpListener, TcpStream};
 
-    /// An archive as the source has them, with one program in it.
+    /// Builds an archive with the real layout and a single binary.
     fn archive() -> Vec<u8> {
         let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
         let mut header = tar::Header::new_gnu();
@@ -136,19 +135,19 @@ mod tests {
         archive.into_inner().unwrap().finish().unwrap()
     }
 
-    /// Answers two requests: for a file with a digest, and for the archive.
+    /// Serves two requests: one for the digest file and one for the archive.
     fn serve(digest: String) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let source = format!("http://{}", listener.local_addr().unwrap());
         std::thread::spawn(move || {
             for stream in listener.incoming().take(2) {
-                answer(stream.unwrap(), &digest);
+                respond(stream.unwrap(), &digest);
             }
         });
         source
     }
 
-    fn answer(mut stream: TcpStream, digest: &str) {
+    fn respond(mut stream: TcpStream, digest: &str) {
         let lines = BufReader::new(&stream).lines().map(Result::unwrap);
         let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
         let body = match head[0].contains(".sha256") {
@@ -161,7 +160,7 @@ mod tests {
         stream.write_all(&body).unwrap();
     }
 
-    /// What a download from a source that tells `digest` comes to, and where.
+    /// Downloads from a server that advertises `digest`. Returns the result and the target path.
     fn fetched(digest: String) -> (Result<(), FindError>, PathBuf) {
         let parent =
             std::env::temp_dir().join(format!("postrider-fetch-{}", crate::random::hex(6)));
@@ -181,10 +180,10 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_archive_is_refused_before_it_is_unpacked() {
+    fn a_damaged_archive_is_rejected_before_it_is_unpacked() {
         let (result, target) = fetched("00".repeat(32));
         let error = result.unwrap_err().to_string();
-        assert!(error.contains("is damaged"), "{error}");
+        assert!(error.contains("is corrupt"), "{error}");
         assert!(!target.parent().unwrap().exists());
     }
 }

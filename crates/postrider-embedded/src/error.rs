@@ -1,35 +1,35 @@
-//! What can go wrong, told to the person who has to mend it.
+//! Error types. Each message says what went wrong and how to fix it.
 
 use crate::Version;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// How to get PostgreSQL on the usual systems, and the way around it.
+/// Installation instructions for common systems, and the alternatives to installing.
 const HOW_TO_INSTALL: &str = "Install the server:
   Debian, Ubuntu   apt-get install postgresql
   Fedora, RHEL     dnf install postgresql-server
   macOS            brew install postgresql
-or set POSTRIDER_POSTGRES_BIN to the directory which holds `initdb` and `postgres`,
-or use a server that already runs: --database-url or DATABASE_URL.";
+or set POSTRIDER_POSTGRES_BIN to the directory that contains `initdb` and `postgres`,
+or use a server that is already running: --database-url or DATABASE_URL.";
 
 /// Why no PostgreSQL programs can be used.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum FindError {
-    /// There are none in the usual places, or what is there cannot be used.
+    /// No usable binaries were found in the usual locations.
     #[error(
         "there are no PostgreSQL server programs ({version} or later) on this machine.\n\
-         Looked at:\n{}\n{HOW_TO_INSTALL}",
+         Searched:\n{}\n{HOW_TO_INSTALL}",
         bullets(looked_at),
         version = Version::OLDEST.major()
     )]
     NotFound {
-        /// Each place, with what was wrong there.
+        /// Each location searched, with the reason it was rejected.
         looked_at: Vec<String>,
     },
-    /// A directory that was named on purpose does not serve.
+    /// An explicitly configured directory is unusable.
     #[error(
-        "{} cannot be used as the directory of PostgreSQL's programs: {reason}",
+        "cannot use the PostgreSQL programs in {}: {reason}",
         directory.display()
     )]
     Unusable {
@@ -38,13 +38,13 @@ pub enum FindError {
         /// What is wrong with it.
         reason: String,
     },
-    /// There are no programs here, and fetching them failed as well.
+    /// No binaries are installed, and the download failed.
     #[error(
         "there are no PostgreSQL server programs on this machine, and they cannot be downloaded: \
          {reason}\n{HOW_TO_INSTALL}"
     )]
     Download {
-        /// What the download answered.
+        /// Why the download failed.
         reason: String,
     },
 }
@@ -53,26 +53,26 @@ pub enum FindError {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum BrokerError {
-    /// Its program is not on this machine.
+    /// The broker is not installed.
     #[error("{name} is not installed: {how}")]
     Missing {
-        /// What the broker is called.
+        /// The broker's name.
         name: &'static str,
-        /// How to get it.
+        /// Installation instructions.
         how: &'static str,
     },
-    /// It ended, or does not answer; with the end of what it said.
+    /// The broker exited, or did not accept connections in time.
     #[error("{name} {problem}: {words}")]
     Silent {
-        /// What the broker is called.
+        /// The broker's name.
         name: &'static str,
-        /// What was seen.
+        /// Whether the broker exited or timed out.
         problem: String,
-        /// Its last words.
+        /// The last lines of the broker's output.
         words: String,
     },
-    /// The system refused a file, a port or a process.
-    #[error("a private broker cannot be started: {0}")]
+    /// A file, socket or process operation failed.
+    #[error("cannot start a private broker: {0}")]
     System(#[from] std::io::Error),
 }
 
@@ -83,8 +83,8 @@ pub enum StartError {
     /// There is no PostgreSQL to start.
     #[error(transparent)]
     Find(#[from] FindError),
-    /// The directory cannot hold a server.
-    #[error("{} cannot hold a PostgreSQL server: {reason}", path.display())]
+    /// The directory cannot be used for a server.
+    #[error("cannot use {} for a PostgreSQL server: {reason}", path.display())]
     Directory {
         /// The directory, or the one of its parents that is in the way.
         path: PathBuf,
@@ -94,9 +94,9 @@ pub enum StartError {
     /// A file or a program could not be used.
     #[error("cannot {action}")]
     Io {
-        /// What was tried, with the path.
+        /// The operation that failed, including the path.
         action: String,
-        /// What the operating system answered.
+        /// The operating system's error.
         #[source]
         source: std::io::Error,
     },
@@ -107,18 +107,18 @@ pub enum StartError {
     )]
     NoAccount,
     /// `initdb` failed.
-    #[error("initdb could not make a database cluster in {}:\n{output}", directory.display())]
+    #[error("initdb could not create a database cluster in {}:\n{output}", directory.display())]
     Init {
-        /// Where the cluster was to be.
+        /// The directory of the server.
         directory: PathBuf,
         /// What initdb printed.
         output: String,
     },
-    /// The data were written by another major version.
+    /// The data was written by another major version.
     #[error(
-        "the data in {} are of PostgreSQL {data_major}, but the programs found are of {found}: set \
-         POSTRIDER_POSTGRES_BIN to the programs of version {data_major}, move the data with \
-         pg_upgrade, or give another directory",
+        "the data in {} is from PostgreSQL {data_major}, but version {found} was found: set \
+         POSTRIDER_POSTGRES_BIN to the programs of version {data_major}, upgrade the data with \
+         pg_upgrade, or choose another directory",
         directory.display()
     )]
     OtherVersion {
@@ -129,35 +129,35 @@ pub enum StartError {
         /// The version of the programs.
         found: Version,
     },
-    /// Another server works in the directory.
+    /// Another server is running in the directory.
     #[error(
-        "another server runs in {}{}: stop it, or give another directory",
+        "another server is running in {}{}: stop it, or choose another directory",
         directory.display(),
         in_brackets(owner)
     )]
     AlreadyRunning {
         /// The directory of the server.
         directory: PathBuf,
-        /// Who holds it, as far as that is known; may be empty.
+        /// The process that holds the directory; empty if unknown.
         owner: String,
     },
-    /// The server ended before it answered.
-    #[error("the PostgreSQL server ended ({status}) before it was ready. Its last words:\n{log}")]
+    /// The server exited before it was ready.
+    #[error("the PostgreSQL server exited ({status}) before it was ready. End of its log:\n{log}")]
     Ended {
         /// The exit status.
         status: String,
         /// The end of its log.
         log: String,
     },
-    /// The server runs but did not answer in time.
+    /// The server started but was not ready in time.
     #[error(
-        "the PostgreSQL server did not answer within {} s: {last}. Its last words:\n{log}",
+        "the PostgreSQL server was not ready within {} s: {last}. End of its log:\n{log}",
         limit.as_secs()
     )]
     NotReady {
-        /// How long it was waited for.
+        /// The start timeout.
         limit: Duration,
-        /// What the last attempt to connect said.
+        /// The error of the last connection attempt.
         last: String,
         /// The end of its log.
         log: String,
@@ -165,34 +165,34 @@ pub enum StartError {
     /// Every port tried was taken.
     #[error("there is no free port on 127.0.0.1 for the PostgreSQL server{}", in_brackets(detail))]
     NoPort {
-        /// Which port was asked for, if one was; may be empty.
+        /// The port that was tried, if any; may be empty.
         detail: String,
     },
 }
 
-/// Why a private server did not stop as it should.
+/// Why a private server did not stop cleanly.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum StopError {
     /// The server process survived every signal, which means that it hangs inside the kernel.
-    #[error("the PostgreSQL server (process {pid}) did not end, not even by SIGKILL")]
+    #[error("the PostgreSQL server (process {pid}) did not exit, even after SIGKILL")]
     Survived {
-        /// The process.
+        /// The process ID.
         pid: u32,
     },
     /// The temporary data could not be removed.
-    #[error("cannot remove the temporary data in {}: remove them by hand", path.display())]
+    #[error("cannot delete the temporary data in {}: delete it manually", path.display())]
     Cleanup {
-        /// What is left over.
+        /// The directory that was left behind.
         path: PathBuf,
-        /// What the operating system answered.
+        /// The operating system's error.
         #[source]
         source: std::io::Error,
     },
 }
 
 impl StartError {
-    /// An [`StartError::Io`], for use in `map_err`.
+    /// Returns a closure that builds a [`StartError::Io`], for use in `map_err`.
     pub(crate) fn io(action: impl Into<String>) -> impl FnOnce(std::io::Error) -> Self {
         let action = action.into();
         move |source| Self::Io { action, source }
@@ -212,7 +212,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whoever_lacks_postgresql_reads_what_to_install_and_how_to_do_without() {
+    fn not_found_lists_install_commands_and_alternatives() {
         let error = FindError::NotFound { looked_at: vec!["PATH: no initdb".into()] };
         let text = error.to_string();
         for expected in [

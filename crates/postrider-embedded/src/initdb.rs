@@ -1,7 +1,7 @@
-//! Makes the database cluster of a private server with `initdb`.
+//! Creates the database cluster of a private server with `initdb`.
 //!
-//! The cluster is made under another name and renamed when complete. Whatever interrupts us, the
-//! next start finds either a whole cluster or none.
+//! The cluster is created under a temporary name and renamed when complete, so after any
+//! interruption the next start finds either a whole cluster or none.
 
 use crate::directory::Directory;
 use crate::options::ServerOptions;
@@ -11,7 +11,7 @@ use std::process::Command;
 /// The superuser of every private server.
 pub(crate) const SUPERUSER: &str = "postrider";
 
-/// Makes the cluster unless there is one, and returns the superuser's password.
+/// Creates the cluster unless it exists, and returns the superuser's password.
 ///
 /// # Errors
 ///
@@ -40,18 +40,18 @@ fn create_cluster(
     binaries: &Binaries,
     options: &ServerOptions,
 ) -> Result<String, StartError> {
-    let making = directory.data_in_the_making();
-    if making.exists() {
-        std::fs::remove_dir_all(&making)
-            .map_err(StartError::io(format!("remove the unfinished {}", making.display())))?;
+    let staging = directory.staging_data();
+    if staging.exists() {
+        std::fs::remove_dir_all(&staging)
+            .map_err(StartError::io(format!("remove the unfinished {}", staging.display())))?;
     }
     let password = random::hex(16);
     directory.write_password(&password)?;
     run_initdb(directory, binaries, options)?;
     let data = directory.data();
-    std::fs::rename(&making, &data).map_err(StartError::io(format!(
+    std::fs::rename(&staging, &data).map_err(StartError::io(format!(
         "rename {} to {}",
-        making.display(),
+        staging.display(),
         data.display()
     )))?;
     Ok(password)
@@ -65,7 +65,7 @@ fn run_initdb(
     let mut command = Command::new(binaries.initdb());
     command
         .arg("--pgdata")
-        .arg(directory.data_in_the_making())
+        .arg(directory.staging_data())
         .arg("--pwfile")
         .arg(directory.password_file())
         .args(["--username", SUPERUSER, "--auth", "scram-sha-256"])
@@ -84,8 +84,8 @@ fn run_initdb(
     Err(StartError::Init { directory: directory.path().to_path_buf(), output: text })
 }
 
-/// Makes `command` run as the server's account, at a place which that account can enter, and free
-/// of the variables by which PostgreSQL's programs would take their settings from our environment.
+/// Makes `command` run as the server's account, in a directory that account can enter, and without
+/// inheriting `PG*` variables.
 pub(crate) fn prepare(command: &mut Command, directory: &Directory) {
     directory.account().apply(command);
     command.current_dir(directory.path());
@@ -94,6 +94,6 @@ pub(crate) fn prepare(command: &mut Command, directory: &Directory) {
             command.env_remove(name);
         }
     }
-    // Our search for the reason in the server's log relies on English.
+    // Startup failures are diagnosed by matching English text in the log.
     command.env("LC_ALL", "C");
 }

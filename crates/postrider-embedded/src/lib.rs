@@ -1,20 +1,20 @@
 //! Finds the PostgreSQL server on this machine, or runs a private one.
 //!
-//! Postrider needs a PostgreSQL. Whoever tries it out, and every test, should get one without
-//! administering anything: [`PrivateServer::start`] makes a database cluster, starts a server that
-//! only this process knows the password of, and takes both away again.
+//! Demos and tests need PostgreSQL without any setup. [`PrivateServer::start`] creates a database
+//! cluster and starts a server whose password only this process knows. Both are cleaned up
+//! afterwards.
 //!
-//! # How it fails
+//! # Failure handling
 //!
-//! - No server programs on this machine: [`FindError`] says what to install and how else to go on.
+//! - PostgreSQL is not installed: [`FindError`] says what to install and lists the alternatives.
 //! - The server does not come up: [`StartError`] carries the last lines of its log.
 //! - Our process dies, even by SIGKILL: a watchdog stops the server and removes temporary data.
 //!
 //! # Invariants
 //!
-//! - A server never outlives its [`PrivateServer`] or the process which owns that.
+//! - A server never outlives its [`PrivateServer`] or the owning process.
 //! - A server listens on 127.0.0.1 only, and every connection needs a random password.
-//! - A cluster that exists is complete: it is made under another name and renamed.
+//! - An existing cluster is always complete: it is created under a temporary name and renamed.
 //! - At most one [`PrivateServer`] holds a directory at any time.
 //!
 //! # Example
@@ -24,7 +24,7 @@
 //!
 //! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
 //! let server = PrivateServer::start(ServerOptions::new()).await?;
-//! println!("PostgreSQL {} answers at {}", server.version(), server.url());
+//! println!("PostgreSQL {} listens at {}", server.version(), server.url());
 //! server.stop().await?;
 //! # Ok(())
 //! # }

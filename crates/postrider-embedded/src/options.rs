@@ -1,4 +1,4 @@
-//! How a private server is to be started.
+//! Options for starting a private server.
 
 use crate::Binaries;
 use std::collections::BTreeMap;
@@ -7,11 +7,11 @@ use std::time::Duration;
 
 /// Settings of every private server, which [`ServerOptions::setting`] can override.
 const SETTINGS: [(&str, &str); 6] = [
-    // Tests open many connections at the same time, each of them idle for most of it.
+    // Tests open many concurrent connections, most of them idle.
     ("max_connections", "200"),
-    // So that code which uses two-phase commit can be tried.
+    // Allows testing two-phase commit.
     ("max_prepared_transactions", "20"),
-    // So that logical decoding can be tried.
+    // Allows testing logical decoding.
     ("wal_level", "logical"),
     ("shared_buffers", "128MB"),
     ("timezone", "UTC"),
@@ -27,8 +27,8 @@ const UNSAFE_SETTINGS: [(&str, &str); 3] = [
     ("checkpoint_timeout", "1h"),
 ];
 
-/// How a private server is to be started. Defaults to a temporary server which is as safe as any
-/// other: fsync is on.
+/// Options for starting a private server. The default is a temporary server with normal durability:
+/// fsync is on.
 ///
 /// ```
 /// use postrider_embedded::ServerOptions;
@@ -49,7 +49,7 @@ pub struct ServerOptions {
 }
 
 impl ServerOptions {
-    /// A temporary server which keeps its data safe while it runs.
+    /// Returns options for a temporary server with normal durability.
     pub fn new() -> Self {
         Self {
             directory: None,
@@ -61,8 +61,8 @@ impl ServerOptions {
         }
     }
 
-    /// A temporary server for tests: commits do not wait for the disk. What was committed survives
-    /// a crash of the server's processes, but not one of the machine.
+    /// Returns options for a temporary test server whose commits do not wait for the disk.
+    /// Committed data survives a server crash, but not a machine crash.
     pub fn fast_and_unsafe() -> Self {
         let mut options = Self::new();
         options.settings.extend(owned(&UNSAFE_SETTINGS));
@@ -70,21 +70,21 @@ impl ServerOptions {
         options
     }
 
-    /// Keeps the server's data, password and log in `directory`, which is made if need be, and uses
-    /// again what an earlier server left there. Defaults to a temporary directory which is removed
-    /// when the server stops.
+    /// Keeps the server's data, password and log in `directory`, creating it if necessary and
+    /// reusing any existing cluster. Defaults to a temporary directory that is deleted when the
+    /// server stops.
     pub fn directory(mut self, directory: impl Into<PathBuf>) -> Self {
         self.directory = Some(directory.into());
         self
     }
 
-    /// The programs to run. Defaults to what [`crate::find_or_download`] finds.
+    /// Sets the binaries to run. Defaults to the result of [`crate::find_or_download`].
     pub fn binaries(mut self, binaries: Binaries) -> Self {
         self.binaries = Some(binaries);
         self
     }
 
-    /// The port to listen on at 127.0.0.1. Defaults to any free port between 20000 and 31999.
+    /// Sets the port on 127.0.0.1. Defaults to any free port between 20000 and 31999.
     pub fn port(mut self, port: u16) -> Self {
         self.port = Some(port);
         self
@@ -98,8 +98,8 @@ impl ServerOptions {
         self
     }
 
-    /// How long to wait until the server answers. Defaults to 30 s; recovery after a crash of a big
-    /// database may take longer.
+    /// Sets how long to wait for the server to be ready. Defaults to 30 s; crash recovery of a
+    /// large database may take longer.
     pub fn start_timeout(mut self, limit: Duration) -> Self {
         self.start_timeout = limit;
         self
@@ -121,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn safety_is_the_default_and_speed_is_asked_for() {
+    fn fsync_is_on_by_default() {
         assert!(!ServerOptions::new().settings.contains_key("fsync"));
         assert_eq!(ServerOptions::fast_and_unsafe().settings["fsync"], "off");
     }

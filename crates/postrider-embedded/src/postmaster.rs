@@ -1,9 +1,8 @@
-//! The server's first process, which PostgreSQL calls the postmaster, on a leash.
+//! Runs the server's main process, the postmaster, under a watchdog.
 //!
-//! The postmaster is started by a small shell script (`watchdog.sh`), which reads from a pipe whose
-//! other end we hold. If we end in any way, SIGKILL included, the script sees the end of the pipe,
-//! stops the server and removes temporary data. This needs no unsafe code and no feature of one
-//! particular operating system.
+//! A small shell script (`watchdog.sh`) starts the postmaster and reads from a pipe whose other end
+//! we hold. If this process exits for any reason, including SIGKILL, the script sees EOF, stops the
+//! server and deletes temporary data. This needs no unsafe or OS-specific code.
 
 use crate::directory::Directory;
 use crate::initdb::prepare;
@@ -16,27 +15,27 @@ use std::os::unix::process::CommandExt as _;
 use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
-/// The script that holds the leash.
+/// The script that starts and supervises the server.
 const WATCHDOG: &str = include_str!("watchdog.sh");
 
-/// How often to look whether the server has ended.
-const LOOK_EVERY: Duration = Duration::from_millis(10);
+/// How often to check whether the server has exited.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A signal, and how long to wait for its effect before the next one.
 pub(crate) type Step = (Signal, Duration);
 
-/// Ends sessions, writes everything to disk, ends. Then ever harder.
+/// Closes sessions and flushes to disk, then escalates if the server does not exit.
 pub(crate) const STOP_CLEANLY: [Step; 3] = [
     (Signal::SIGINT, Duration::from_secs(10)),
     (Signal::SIGQUIT, Duration::from_secs(5)),
     (Signal::SIGKILL, Duration::from_secs(5)),
 ];
 
-/// For data that will be thrown away: nothing is written to disk any more.
-pub(crate) const STOP_AT_ONCE: [Step; 2] =
+/// Stops without flushing, for data that will be deleted.
+pub(crate) const STOP_IMMEDIATELY: [Step; 2] =
     [(Signal::SIGQUIT, Duration::from_secs(3)), (Signal::SIGKILL, Duration::from_secs(3))];
 
-/// For data that are kept, when the caller cannot wait for long.
+/// Stops cleanly with shorter timeouts, for persistent data when the caller cannot wait long.
 pub(crate) const STOP_SOON: [Step; 3] = [
     (Signal::SIGINT, Duration::from_secs(5)),
     (Signal::SIGQUIT, Duration::from_secs(2)),
@@ -46,30 +45,30 @@ pub(crate) const STOP_SOON: [Step; 3] = [
 /// A running server.
 #[derive(Debug)]
 pub(crate) struct Postmaster {
-    /// Ends when the server has ended, with the same status.
+    /// Exits when the server does, with the same status.
     shell: Child,
-    /// `None` once the watchdog has been told that the server ended.
-    leash: Option<ChildStdin>,
+    /// The watchdog's stdin. `None` once the watchdog has been notified that the server exited.
+    pipe: Option<ChildStdin>,
     pid: Pid,
 }
 
 impl Postmaster {
-    /// Starts the server, which will need some time until it answers.
+    /// Starts the server without waiting for it to be ready.
     pub(crate) fn spawn(
         directory: &Directory,
         binaries: &Binaries,
         port: u16,
         settings: &BTreeMap<String, String>,
     ) -> Result<Self, StartError> {
-        let (scrap, polite) = match directory.is_temporary() {
+        let (temp_dir, stop_signal) = match directory.is_temporary() {
             true => (directory.path().as_os_str(), "QUIT"),
             false => ("".as_ref(), "INT"),
         };
         let mut command = Command::new("/bin/sh");
-        command.args(["-c", WATCHDOG, "postrider-watchdog"]).arg(scrap).arg(polite);
+        command.args(["-c", WATCHDOG, "postrider-watchdog"]).arg(temp_dir).arg(stop_signal);
         command.arg(directory.log()).arg(binaries.postgres()).arg("-D").arg(directory.data());
         command.arg("-p").arg(port.to_string());
-        // Only this machine, and no socket file whose path may be too long for the system.
+        // Loopback only, and no Unix socket, whose path might exceed the system limit.
         for (name, value) in [("listen_addresses", "127.0.0.1"), ("unix_socket_directories", "")] {
             command.arg("-c").arg(format!("{name}={value}"));
         }
@@ -77,34 +76,34 @@ impl Postmaster {
             command.arg("-c").arg(format!("{name}={value}"));
         }
         prepare(&mut command, directory);
-        // In a process group of its own, so that Ctrl-C at the terminal reaches only us: we decide
-        // when the server goes.
+        // A separate process group keeps Ctrl-C from reaching the server, so we decide when it
+        // stops.
         command.process_group(0).stdin(Stdio::piped()).stdout(Stdio::piped());
         Self::read_pid(command).map_err(StartError::io("start the server through /bin/sh"))
     }
 
     fn read_pid(mut command: Command) -> std::io::Result<Self> {
         let mut shell = command.spawn()?;
-        let leash = shell.stdin.take();
+        let pipe = shell.stdin.take();
         let output = shell.stdout.take().expect("standard output is a pipe");
         let mut line = String::new();
         BufReader::new(output).read_line(&mut line)?;
         let pid = line.trim().parse().map_err(|_| {
-            std::io::Error::other(format!("the shell told {line:?} as the process of the server"))
+            std::io::Error::other(format!("the shell printed {line:?} instead of the server's PID"))
         })?;
-        Ok(Self { shell, leash, pid: Pid::from_raw(pid) })
+        Ok(Self { shell, pipe, pid: Pid::from_raw(pid) })
     }
 
     pub(crate) fn pid(&self) -> u32 {
         self.pid.as_raw().cast_unsigned()
     }
 
-    /// How the server ended, or `None` while it runs. Also tells the watchdog to go.
+    /// Returns the exit status and dismisses the watchdog, or returns `None` while the server runs.
     pub(crate) fn ended(&mut self) -> Option<ExitStatus> {
         let status = self.shell.try_wait().ok().flatten()?;
-        if let Some(mut leash) = self.leash.take() {
-            // It fails when somebody killed the watchdog, which then needs no word any more.
-            let _ = leash.write_all(b"done\n");
+        if let Some(mut pipe) = self.pipe.take() {
+            // Fails only if the watchdog was killed, in which case there is nothing to do.
+            let _ = pipe.write_all(b"done\n");
         }
         Some(status)
     }
@@ -112,18 +111,19 @@ impl Postmaster {
     /// Sends a signal to the server, if it still runs.
     pub(crate) fn signal(&mut self, signal: Signal) {
         if self.ended().is_none() {
-            // It fails only if the server ended in this instant.
+            // Fails only if the server has just exited.
             let _ = kill(self.pid, signal);
         }
     }
 
-    /// Stops the server, blocking until it has ended. Returns whether it has.
+    /// Stops the server, blocking until it exits or the last step times out. Returns whether it
+    /// exited.
     pub(crate) fn stop(&mut self, steps: &[Step]) -> bool {
-        steps.iter().any(|&(signal, patience)| {
+        steps.iter().any(|&(signal, timeout)| {
             self.signal(signal);
-            let deadline = Instant::now() + patience;
+            let deadline = Instant::now() + timeout;
             while self.ended().is_none() && Instant::now() < deadline {
-                std::thread::sleep(LOOK_EVERY);
+                std::thread::sleep(POLL_INTERVAL);
             }
             self.ended().is_some()
         })

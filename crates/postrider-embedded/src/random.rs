@@ -1,4 +1,4 @@
-//! Random words from the operating system: passwords, ports and names of directories.
+//! Random passwords, ports and directory names, from the operating system's generator.
 
 use std::net::{Ipv4Addr, TcpListener};
 
@@ -8,10 +8,10 @@ use std::net::{Ipv4Addr, TcpListener};
 /// the server cannot get its port back.
 const PORTS: std::ops::Range<u16> = 20_000..32_000;
 
-/// How many taken ports to pass over before giving up.
+/// How many ports to try before giving up.
 const PORT_TRIES: usize = 200;
 
-/// A random word of `bytes` × 2 hexadecimal digits.
+/// Returns a random string of `bytes` × 2 hexadecimal digits.
 pub(crate) fn hex(bytes: usize) -> String {
     let mut buffer = vec![0; bytes];
     // Without randomness there is no safe password, and nothing a caller could do about it.
@@ -19,8 +19,8 @@ pub(crate) fn hex(bytes: usize) -> String {
     buffer.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// A port on 127.0.0.1 on which nobody listens now. Somebody may take it before the server does,
-/// so callers try again when the server cannot bind it.
+/// Returns a currently unused port on 127.0.0.1. Another process may take it first, so callers
+/// retry if the server cannot bind it.
 pub(crate) fn free_port() -> Option<u16> {
     (0..PORT_TRIES).map(|_| random_port()).find(|&port| is_free(port))
 }
@@ -40,7 +40,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_have_the_asked_length_and_differ() {
+    fn hex_strings_have_the_requested_length_and_differ() {
         assert_eq!(hex(16).len(), 32);
         assert_ne!(hex(16), hex(16));
     }

@@ -1,28 +1,29 @@
 //! Where to look for PostgreSQL's programs.
 //!
-//! Only the order and the places are here; whether a place serves is for
-//! [`crate::Binaries::at`] to say. Distributions keep the server's programs out of `PATH`, each in
-//! its own place, with several versions side by side; the highest version comes first.
+//! This module only lists candidates; [`crate::Binaries::at`] decides whether one is usable.
+//! Distributions install the server binaries outside `PATH`, often several versions side by side.
+//! The highest version comes first.
 
 use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// A directory which may hold PostgreSQL's programs, and why it is looked at.
+/// A directory that may contain the PostgreSQL binaries, and where the suggestion came from.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Place {
-    pub(crate) why: &'static str,
+pub(crate) struct Candidate {
+    pub(crate) origin: &'static str,
     pub(crate) directory: PathBuf,
 }
 
-/// All places to look at, best first.
-pub(crate) fn places() -> Vec<Place> {
-    let mut places = Vec::new();
-    let mut add = |why, directories: Vec<PathBuf>| {
+/// Returns all candidate directories, best first.
+pub(crate) fn candidates() -> Vec<Candidate> {
+    let mut candidates = Vec::new();
+    let mut add = |origin, directories: Vec<PathBuf>| {
         for directory in directories {
-            let known = places.iter().any(|place: &Place| place.directory == directory);
+            let known =
+                candidates.iter().any(|candidate: &Candidate| candidate.directory == directory);
             if !known {
-                places.push(Place { why, directory });
+                candidates.push(Candidate { origin, directory });
             }
         }
     };
@@ -35,11 +36,11 @@ pub(crate) fn places() -> Vec<Place> {
     add("Homebrew", versioned("/usr/local/opt", "postgresql", "bin"));
     let postgres_app = "/Applications/Postgres.app/Contents/Versions";
     add("Postgres.app", versioned(postgres_app, "", "bin"));
-    places
+    candidates
 }
 
-/// What `pg_config` says. It comes with the development files of the client library, too, so the
-/// directory need not hold a server.
+/// Returns the output of `pg_config --bindir`. That tool also ships with the client development
+/// files, so the directory may not contain a server.
 fn pg_config() -> Option<PathBuf> {
     let output = Command::new("pg_config").arg("--bindir").stderr(Stdio::null()).output().ok()?;
     let line = String::from_utf8(output.stdout).ok()?;
@@ -47,8 +48,8 @@ fn pg_config() -> Option<PathBuf> {
     (output.status.success() && !line.is_empty()).then(|| PathBuf::from(line))
 }
 
-/// Directories in `PATH` with an `initdb` in them. Links are followed, because a link often leads
-/// to the real directory where the other programs are.
+/// Returns the directories in `PATH` that contain `initdb`. Follows symlinks, which often lead to
+/// the directory with the other binaries.
 fn on_path() -> Vec<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path)
@@ -64,7 +65,7 @@ fn existing(directory: &str) -> Vec<PathBuf> {
     Some(PathBuf::from(directory)).filter(|path| path.is_dir()).into_iter().collect()
 }
 
-/// Directories `parent/PREFIX*/sub` which exist, the one with the highest number first.
+/// Returns the existing directories that match `parent/PREFIX*/sub`, highest version first.
 fn versioned(parent: impl AsRef<Path>, prefix: &str, sub: &str) -> Vec<PathBuf> {
     let Ok(entries) = std::fs::read_dir(parent) else {
         return Vec::new();
@@ -82,7 +83,7 @@ fn versioned(parent: impl AsRef<Path>, prefix: &str, sub: &str) -> Vec<PathBuf> 
     found.into_iter().map(|(_, directory)| directory).collect()
 }
 
-/// The first number in a name such as "15", "@16" or "9.6"; 0 when there is none.
+/// Returns the first number in a name such as "15", "@16" or "9.6", or 0 if there is none.
 fn version_in(name: &str) -> u32 {
     let digits: String =
         name.chars().skip_while(|c| !c.is_ascii_digit()).take_while(char::is_ascii_digit).collect();

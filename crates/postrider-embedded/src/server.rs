@@ -5,7 +5,7 @@ mod launch;
 use crate::directory::Directory;
 use crate::initdb::{SUPERUSER, ensure_cluster};
 use crate::options::ServerOptions;
-use crate::postmaster::{Postmaster, STOP_AT_ONCE, STOP_CLEANLY, STOP_SOON, Step};
+use crate::postmaster::{Postmaster, STOP_CLEANLY, STOP_IMMEDIATELY, STOP_SOON, Step};
 use crate::{Binaries, StartError, StopError, Version, find_or_download};
 use nix::sys::signal::Signal;
 use std::collections::BTreeMap;
@@ -13,15 +13,15 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// How often to ask a starting server whether it is ready.
-const ASK_EVERY: Duration = Duration::from_millis(20);
+/// How often to poll a server that is starting or exiting.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// A running PostgreSQL server that belongs to this process.
 ///
-/// It listens on 127.0.0.1 only, and connecting needs the random password in [`Self::url`]. When
-/// the value is dropped, the server is stopped and temporary data are removed; that blocks for 10 s
-/// at most, and for some milliseconds as a rule. [`Self::stop`] does the same without blocking and
-/// tells of failures. If the process dies, even by SIGKILL, a watchdog does it.
+/// It listens on 127.0.0.1 only, and connecting requires the random password in [`Self::url`].
+/// Dropping the value stops the server and deletes temporary data, which usually blocks for a few
+/// milliseconds and at most 10 s. [`Self::stop`] does this without blocking and reports errors. If
+/// the process dies, even by SIGKILL, a watchdog cleans up.
 ///
 /// ```no_run
 /// use postrider_embedded::{PrivateServer, ServerOptions};
@@ -46,14 +46,14 @@ pub struct PrivateServer {
 }
 
 impl PrivateServer {
-    /// Starts a server and returns when it answers. A new cluster takes a second or two.
+    /// Starts a server and waits until it is ready. Creating a cluster takes a second or two.
     ///
     /// # Errors
     ///
-    /// [`StartError::Find`] when there are no programs to run; [`StartError::Directory`],
-    /// [`StartError::AlreadyRunning`] or [`StartError::OtherVersion`] when the directory does not
-    /// serve; [`StartError::Ended`] or [`StartError::NotReady`], with the end of the server's log,
-    /// when it did not come up. Nothing is left running and nothing temporary is left over.
+    /// [`StartError::Find`] if PostgreSQL is not installed; [`StartError::Directory`],
+    /// [`StartError::AlreadyRunning`] or [`StartError::OtherVersion`] if the directory is unusable;
+    /// [`StartError::Ended`] or [`StartError::NotReady`], with the end of the log, if the server
+    /// did not come up. No processes or temporary files are left behind.
     pub async fn start(options: ServerOptions) -> Result<Self, StartError> {
         let binaries = match options.binaries.clone() {
             Some(binaries) => binaries,
@@ -61,7 +61,7 @@ impl PrivateServer {
         };
         let start_timeout = options.start_timeout;
         let (directory, password, options, binaries) = blocking(move || {
-            let directory = Directory::take(options.directory.as_deref())?;
+            let directory = Directory::acquire(options.directory.as_deref())?;
             let password = ensure_cluster(&directory, &binaries, &options)?;
             Ok((directory, password, options, binaries))
         })
@@ -79,56 +79,53 @@ impl PrivateServer {
         Ok(server)
     }
 
-    /// Where the database `postgres` answers, as
-    /// `postgres://USER:PASSWORD@127.0.0.1:PORT/postgres`. The user is a superuser. The URL stays
-    /// the same over [`Self::restart`].
+    /// Returns the superuser's URL, `postgres://USER:PASSWORD@127.0.0.1:PORT/postgres`. It does not
+    /// change across [`Self::restart`].
     pub fn url(&self) -> String {
         format!("postgres://{SUPERUSER}:{}@127.0.0.1:{}/postgres", self.password, self.port)
     }
 
-    /// The port on 127.0.0.1.
+    /// Returns the port on 127.0.0.1.
     pub fn port(&self) -> u16 {
         self.port
     }
 
-    /// The directory of the database cluster, which PostgreSQL calls PGDATA. The log of the server
-    /// is beside it, in `postgres.log`.
+    /// Returns the cluster's data directory (PGDATA). The log, `postgres.log`, is next to it.
     pub fn data_dir(&self) -> PathBuf {
         self.directory.data()
     }
 
-    /// The log that the server writes.
+    /// Returns the path of the server's log.
     pub fn log_file(&self) -> PathBuf {
         self.directory.log()
     }
 
-    /// The directory of PostgreSQL's programs, for tests which need more of them, such as `psql`.
+    /// Returns the directory of the PostgreSQL binaries, for tests that need tools such as `psql`.
     pub fn bin_dir(&self) -> &Path {
         self.binaries.directory()
     }
 
-    /// The server's first process, or `None` when it does not run because of [`Self::kill_hard`].
+    /// Returns the ID of the server's main process, or `None` after [`Self::kill_hard`].
     pub fn pid(&self) -> Option<u32> {
         self.running.0.as_ref().map(Postmaster::pid)
     }
 
-    /// The version of the server.
+    /// Returns the server's version.
     pub fn version(&self) -> Version {
         self.binaries.version()
     }
 
-    /// Stops the server: open sessions are ended, and the data, unless temporary, are written to
-    /// disk. A server that does not stop within 10 s is stopped ever harder. Removes temporary
-    /// data.
+    /// Stops the server: closes open sessions, flushes persistent data to disk and deletes
+    /// temporary data. Escalates to stronger signals if the server does not stop within 10 s.
     ///
     /// # Errors
     ///
-    /// [`StopError::Survived`] when the server cannot be ended, [`StopError::Cleanup`] when the
+    /// [`StopError::Survived`] when the server cannot be stopped, [`StopError::Cleanup`] when the
     /// temporary data cannot be removed.
     pub async fn stop(mut self) -> Result<(), StopError> {
         let stop = move || {
             let temporary = self.directory.is_temporary();
-            self.running.stop(if temporary { &STOP_AT_ONCE } else { &STOP_CLEANLY })?;
+            self.running.stop(if temporary { &STOP_IMMEDIATELY } else { &STOP_CLEANLY })?;
             self.directory.remove_if_temporary().map_err(|source| {
                 let path = self.directory.path().to_path_buf();
                 StopError::Cleanup { path, source }
@@ -137,16 +134,16 @@ impl PrivateServer {
         tokio::task::spawn_blocking(stop).await.expect("stopping does not panic")
     }
 
-    /// Kills the server's first process by SIGKILL, as the kernel does when memory is short. Its
-    /// other processes notice and end by themselves. Returns when the first process has ended;
-    /// [`Self::restart`] brings the server back, after recovery from its log.
+    /// Kills the server's main process with SIGKILL, like the OOM killer, and waits for it to exit.
+    /// The other processes notice and exit by themselves. [`Self::restart`] brings the server back
+    /// through crash recovery.
     pub async fn kill_hard(&mut self) {
         let Some(mut postmaster) = self.running.0.take() else {
             return;
         };
         postmaster.signal(Signal::SIGKILL);
         while postmaster.ended().is_none() {
-            sleep(ASK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -155,11 +152,11 @@ impl PrivateServer {
     ///
     /// # Errors
     ///
-    /// Those of [`Self::start`]. The server then does not run, and this can be called again.
+    /// Any error from [`Self::start`]. The server is then stopped, and the call can be retried.
     ///
     /// # Panics
     ///
-    /// When the running server cannot be ended even by SIGKILL.
+    /// When the running server cannot be stopped even by SIGKILL.
     pub async fn restart(&mut self) -> Result<(), StartError> {
         let mut running = Running(self.running.0.take());
         let stopped = tokio::task::spawn_blocking(move || running.stop(&STOP_CLEANLY)).await;
@@ -170,8 +167,9 @@ impl PrivateServer {
 
 impl Drop for PrivateServer {
     fn drop(&mut self) {
-        let steps: &[Step] = if self.directory.is_temporary() { &STOP_AT_ONCE } else { &STOP_SOON };
-        // There is nobody to tell.
+        let steps: &[Step] =
+            if self.directory.is_temporary() { &STOP_IMMEDIATELY } else { &STOP_SOON };
+        // `drop` cannot report errors.
         let _ = self.running.stop(steps);
     }
 }
@@ -198,7 +196,7 @@ impl Drop for Running {
     }
 }
 
-/// Runs what blocks for longer than a moment.
+/// Runs `work` on the blocking thread pool.
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, StartError> + Send + 'static,
 ) -> Result<T, StartError> {

@@ -1,10 +1,10 @@
-//! The version of a PostgreSQL server: what `postgres --version` says, as numbers.
+//! Parses and compares PostgreSQL server versions.
 
 use std::fmt;
 
 /// The version of a PostgreSQL server, such as 15.4.
 ///
-/// Versions compare as one expects: 14.9 is less than 15.0.
+/// Versions compare numerically: 14.9 is less than 15.0.
 ///
 /// ```
 /// use postrider_embedded::Version;
@@ -20,7 +20,7 @@ pub struct Version {
 }
 
 impl Version {
-    /// The oldest version that Postrider runs on. Version 13 has left support in 2025.
+    /// The oldest version that Postrider runs on. Version 13 reached end of life in 2025.
     pub const OLDEST: Self = Self { major: 14, minor: 0 };
 
     /// Reads the line that `postgres --version` prints. Returns `None` when there is no version in
@@ -34,12 +34,12 @@ impl Version {
         Some(Self { major: major.parse().ok()?, minor: minor.parse().unwrap_or(0) })
     }
 
-    /// The part before the dot. Servers of one major version share the format of their data.
+    /// Returns the major version. Servers of the same major version share a data format.
     pub fn major(self) -> u16 {
         self.major
     }
 
-    /// The part after the dot.
+    /// Returns the minor version.
     pub fn minor(self) -> u16 {
         self.minor
     }
@@ -68,7 +68,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_without_a_version_is_no_version() {
+    fn a_line_without_a_version_does_not_parse() {
         assert_eq!(parsed("postgres (SomethingElse) 15.1"), None);
         assert_eq!(parsed("postgres (PostgreSQL) "), None);
         assert_eq!(parsed(""), None);

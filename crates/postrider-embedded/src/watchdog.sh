@@ -1,9 +1,9 @@
-# Runs a PostgreSQL server on a leash. Standard input is a pipe whose other end our owner holds; the
-# system closes that end when the owner ends, however it ends. Then this script stops the server
-# and removes its temporary data. An owner which has seen the server end writes "done" instead.
+# Supervises a PostgreSQL server. The owning process holds the other end of stdin, which closes when
+# the owner exits for any reason. This script then stops the server and deletes its temporary data.
+# An owner that has seen the server exit writes "done" instead.
 #
-# Arguments: the directory to remove ("" to keep it), the polite signal, the log, the command.
-scrap=$1 polite=$2 log=$3
+# Arguments: the directory to delete ("" to keep it), the first stop signal, the log, the command.
+temp_dir=$1 stop_signal=$2 log=$3
 shift 3
 exec 3<&0 </dev/null 2>>"$log"
 
@@ -15,9 +15,9 @@ server=$!
     while read -r word; do
         [ "$word" = done ] && exit 0
     done <&3
-    # While the main shell lives, it has not yet reaped the server, so the number is still its own.
+    # While the main shell lives it has not reaped the server, so the PID cannot have been reused.
     if kill -0 $$; then
-        kill "-$polite" "$server"
+        kill "-$stop_signal" "$server"
         tenths=0
         while kill -0 "$server"; do
             [ "$tenths" -eq 100 ] && kill -QUIT "$server"
@@ -27,7 +27,7 @@ server=$!
             sleep 0.1
         done
     fi
-    [ -n "$scrap" ] && rm -rf -- "$scrap"
+    [ -n "$temp_dir" ] && rm -rf -- "$temp_dir"
 ) 2>/dev/null &
 
 echo "$server"

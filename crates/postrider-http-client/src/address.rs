@@ -1,14 +1,13 @@
-//! Which addresses are of the public internet.
+//! Classifies IP addresses as public or not.
 //!
-//! What it is: the tables of IANA's special-purpose registries, with the forms in which an IPv4
-//! address hides in an IPv6 one. The standard library's own answer is not stable and knows few of
-//! those forms.
+//! This uses IANA's special-purpose registries and recognizes IPv4 addresses embedded in IPv6. The
+//! standard library's `is_global` is unstable and covers few of those embeddings.
 //!
-//! How it fails: it does not. Invariant: what is not known to be public is not public.
+//! An address counts as public only if it is known to be.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-/// A range: its first address and how many of the leading bits count.
+/// A range: its first address and prefix length.
 type Range4 = ([u8; 4], u32);
 type Range6 = ([u16; 8], u32);
 
@@ -16,16 +15,16 @@ type Range6 = ([u16; 8], u32);
 const SPECIAL_V4: [Range4; 16] = [
     ([0, 0, 0, 0], 8),        // this network
     ([10, 0, 0, 0], 8),       // private
-    ([100, 64, 0, 0], 10),    // shared by carriers
+    ([100, 64, 0, 0], 10),    // carrier-grade NAT
     ([127, 0, 0, 0], 8),      // loopback
-    ([168, 63, 129, 16], 32), // metadata of a cloud under a public number
+    ([168, 63, 129, 16], 32), // cloud metadata at a public address
     ([169, 254, 0, 0], 16),   // link-local, metadata of most clouds
     ([172, 16, 0, 0], 12),    // private
     ([192, 0, 0, 0], 24),     // protocol assignments
     ([192, 0, 2, 0], 24),     // documentation
-    ([192, 88, 99, 0], 24),   // relays of 6to4
+    ([192, 88, 99, 0], 24),   // 6to4 relays
     ([192, 168, 0, 0], 16),   // private
-    ([198, 18, 0, 0], 15),    // measurements
+    ([198, 18, 0, 0], 15),    // benchmarking
     ([198, 51, 100, 0], 24),  // documentation
     ([203, 0, 113, 0], 24),   // documentation
     ([224, 0, 0, 0], 4),      // multicast
@@ -39,12 +38,12 @@ const GLOBAL_UNICAST: Range6 = ([0x2000, 0, 0, 0, 0, 0, 0, 0], 3);
 const SPECIAL_V6: [Range6; 5] = [
     ([0x2001, 0, 0, 0, 0, 0, 0, 0], 23), // Teredo, ORCHID, benchmarks
     ([0x2001, 0xdb8, 0, 0, 0, 0, 0, 0], 32), // documentation
-    ([0x2002, 0, 0, 0, 0, 0, 0, 0], 16), // 6to4, which holds an IPv4 address
+    ([0x2002, 0, 0, 0, 0, 0, 0, 0], 16), // 6to4, which embeds an IPv4 address
     ([0x3ffe, 0, 0, 0, 0, 0, 0, 0], 16), // the former 6bone
     ([0x3fff, 0, 0, 0, 0, 0, 0, 0], 20), // documentation
 ];
 
-/// Where clouds answer with the credentials of a machine. No setting opens these.
+/// Cloud metadata services, which hand out credentials. No setting can allow these.
 const METADATA_V4: [Range4; 4] = [
     ([169, 254, 0, 0], 16),
     ([168, 63, 129, 16], 32),
@@ -72,13 +71,13 @@ fn within_v6(address: Ipv6Addr, ranges: &[Range6]) -> bool {
     ranges.iter().any(same)
 }
 
-/// The address of a name that means this machine by definition, whatever any resolver says.
-pub(crate) fn of_this_machine(name: &str) -> Option<IpAddr> {
-    let is_it = name == "localhost" || name.ends_with(".localhost");
-    is_it.then_some(IpAddr::V4(Ipv4Addr::LOCALHOST))
+/// Returns the loopback address for `localhost` and its subdomains, without using a resolver.
+pub(crate) fn localhost(name: &str) -> Option<IpAddr> {
+    let is_localhost = name == "localhost" || name.ends_with(".localhost");
+    is_localhost.then_some(IpAddr::V4(Ipv4Addr::LOCALHOST))
 }
 
-/// The address that is really meant: a translator turns `64:ff9b::/96` into IPv4.
+/// Maps a NAT64 address (`64:ff9b::/96`) to the IPv4 address that it reaches.
 pub(crate) fn translated(address: IpAddr) -> IpAddr {
     match address {
         IpAddr::V6(v6) if v6.segments()[..6] == [0x64, 0xff9b, 0, 0, 0, 0] => last_four(v6).into(),
@@ -86,7 +85,7 @@ pub(crate) fn translated(address: IpAddr) -> IpAddr {
     }
 }
 
-/// Whether the address is of the public internet.
+/// Whether the address is on the public internet.
 pub(crate) fn is_public(address: IpAddr) -> bool {
     match translated(address) {
         IpAddr::V4(v4) => !within_v4(v4, &SPECIAL_V4),
@@ -94,22 +93,22 @@ pub(crate) fn is_public(address: IpAddr) -> bool {
     }
 }
 
-/// Whether a cloud may answer there with credentials, in whatever form the address is written.
+/// Whether the address, in any notation, may reach a cloud metadata service.
 pub(crate) fn is_metadata(address: IpAddr) -> bool {
     match translated(address) {
         IpAddr::V4(v4) => within_v4(v4, &METADATA_V4),
         // A public address may end with the same digits by chance.
         IpAddr::V6(v6) if !is_public(address) => {
             within_v6(v6, &METADATA_V6)
-                || hidden_v4(v6).into_iter().any(|v4| within_v4(v4, &METADATA_V4))
+                || embedded_v4(v6).into_iter().any(|v4| within_v4(v4, &METADATA_V4))
         }
         IpAddr::V6(_) => false,
     }
 }
 
-/// Every IPv4 address that a known form may hide in an IPv6 one: at its end, behind the prefix of
-/// 6to4, or turned over at the end, as Teredo does.
-fn hidden_v4(address: Ipv6Addr) -> [Ipv4Addr; 3] {
+/// Returns the IPv4 addresses that an IPv6 address may embed: at the end, after the 6to4 prefix, or
+/// inverted at the end (Teredo).
+fn embedded_v4(address: Ipv6Addr) -> [Ipv4Addr; 3] {
     let [.., a, b] = address.segments();
     let [_, c, d, ..] = address.segments();
     let join = |high: u16, low: u16| Ipv4Addr::from((u32::from(high) << 16) | u32::from(low));
@@ -117,14 +116,14 @@ fn hidden_v4(address: Ipv6Addr) -> [Ipv4Addr; 3] {
 }
 
 fn last_four(address: Ipv6Addr) -> Ipv4Addr {
-    hidden_v4(address)[0]
+    embedded_v4(address)[0]
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// The registry as its authors write it, apart from the table above.
+    /// The registry in CIDR notation, written independently of `SPECIAL_V4`.
     const REGISTRY: &str = "0.0.0.0/8 10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 168.63.129.16/32 \
         169.254.0.0/16 172.16.0.0/12 192.0.0.0/24 192.0.2.0/24 192.88.99.0/24 192.168.0.0/16 \
         198.18.0.0/15 198.51.100.0/24 203.0.113.0/24 224.0.0.0/4 240.0.0.0/4";
@@ -138,11 +137,10 @@ mod tests {
         REGISTRY.split_whitespace().map(net).collect()
     }
 
-    /// The verdict depends on nothing but which ranges an address is in, and within a stretch
-    /// between two borders that is the same for all. So the ends of all stretches, of the table's
-    /// own and of the registry's borders, speak for each of the 2^32 addresses.
+    /// The classification can only change at a range boundary of the table or the registry. Testing
+    /// each interval between boundaries therefore covers all 2^32 addresses.
     #[test]
-    fn every_ipv4_address_is_judged_as_the_registry_says() {
+    fn every_ipv4_address_is_classified_as_in_the_registry() {
         let registry = registry();
         let own = SPECIAL_V4.iter().map(|(first, bits)| {
             let first = u32::from_be_bytes(*first);
@@ -157,10 +155,10 @@ mod tests {
             .collect();
         starts.sort_unstable();
         starts.dedup();
-        let mut judged = 0;
-        for stretch in starts.windows(2) {
-            let (first, last) = (stretch[0], stretch[1] - 1);
-            judged += last - first + 1;
+        let mut covered = 0;
+        for interval in starts.windows(2) {
+            let (first, last) = (interval[0], interval[1] - 1);
+            covered += last - first + 1;
             for address in [first, u64::midpoint(first, last), last] {
                 let address = u32::try_from(address).expect("below 2^32");
                 let special = registry.iter().any(|(a, b)| (*a..=*b).contains(&address));
@@ -168,11 +166,11 @@ mod tests {
                 assert_eq!(is_public(address.into()), !special, "{address}");
             }
         }
-        assert_eq!(judged, 1 << 32, "no address is left out");
+        assert_eq!(covered, 1 << 32, "no address is left out");
     }
 
     #[test]
-    fn ipv6_addresses_that_are_not_public_are_known_in_every_form() {
+    fn non_public_ipv6_addresses_are_recognized_in_every_form() {
         for address in [
             "::",
             "::1",
@@ -217,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn metadata_is_known_in_every_form() {
+    fn metadata_addresses_are_recognized_in_every_form() {
         for address in [
             "169.254.169.254",
             "169.254.170.2",

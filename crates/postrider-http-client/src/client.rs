@@ -1,7 +1,7 @@
-//! The client.
+//! The HTTP client.
 //!
-//! How it fails: [`Failure`]. Invariants: a request is written at most once; it never follows a
-//! redirect and knows no proxy; a call is over at its deadline.
+//! It sends a request at most once, follows no redirects, uses no proxy, and always returns by the
+//! deadline.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -22,16 +22,16 @@ use crate::{
     Answer, CertificateFileError, Failure, FailureKind, Guard, Resolve, SystemResolver, Target,
 };
 
-/// How long an unused connection is kept: shorter than the five seconds after which common servers
-/// close it, since a request that meets the close is lost.
-const IDLE: Duration = Duration::from_secs(4);
-/// From this many open connections on none is kept, so that many hosts cannot use up the files that
-/// a process may open. Below that all are, also those to one host: many endpoints may be there.
-const KEEPING_MAX: usize = 256;
-/// The longest head of an answer, in bytes.
+/// How long an idle connection is kept. Common servers close theirs after five seconds, and a
+/// request that races with the close is lost.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
+/// Keep-alive is disabled once this many connections are open, so that many hosts cannot exhaust
+/// the file descriptors. There is no lower limit per host, since one host may serve many endpoints.
+const KEEP_ALIVE_MAX: usize = 256;
+/// The maximum size of a response's status line and headers, in bytes.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 
-/// Calls targets that others chose. Cheap to clone; clones share their connections.
+/// Sends requests to user-supplied URLs. Cheap to clone; clones share their connections.
 ///
 /// ```no_run
 /// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
@@ -41,8 +41,9 @@ const HEAD_BYTES_MAX: usize = 64 * 1024;
 /// let target = Target::parse("https://example.com/hooks", &guard)?;
 /// let client = Client::new(guard);
 /// let (headers, body) = (HeaderMap::new(), Bytes::from_static(b"{}"));
-/// let answer = client.send(&target, Method::POST, headers, body, Duration::from_secs(10)).await?;
-/// println!("{}", answer.status);
+/// let timeout = Duration::from_secs(10);
+/// let response = client.send(&target, Method::POST, headers, body, timeout).await?;
+/// println!("{}", response.status);
 /// # Ok(())
 /// # }
 /// ```
@@ -60,14 +61,14 @@ impl std::fmt::Debug for Client {
 }
 
 impl Client {
-    /// A client that asks the system for names and trusts Mozilla's roots and the system's
-    /// store, which `SSL_CERT_FILE` and `SSL_CERT_DIR` can name.
+    /// Creates a client that uses the system resolver. It trusts Mozilla's roots and the system's
+    /// store, which `SSL_CERT_FILE` and `SSL_CERT_DIR` can override.
     #[must_use]
     pub fn new(guard: Guard) -> Self {
         Self::with(guard, Arc::new(SystemResolver), &[])
     }
 
-    /// Like [`Client::new`], and also trusts the certificates in a PEM or DER file: private
+    /// Creates a client that also trusts the certificates in a PEM or DER file: private
     /// authorities, or the self-signed certificates of receivers.
     ///
     /// # Errors
@@ -81,8 +82,8 @@ impl Client {
         Ok(Self::with(guard, Arc::new(SystemResolver), &trusted))
     }
 
-    /// The same with another resolver, and with certificates (DER) of further authorities that are
-    /// trusted. Certificates that cannot be read are passed over.
+    /// Creates a client with a custom resolver and additional trusted certificates (DER). Invalid
+    /// certificates are skipped.
     #[must_use]
     pub fn with(guard: Guard, resolver: Arc<dyn Resolve>, trusted: &[Vec<u8>]) -> Self {
         let (guard, open) = (Arc::new(guard), Arc::new(AtomicUsize::new(0)));
@@ -91,23 +92,23 @@ impl Client {
         let connector = HttpsConnector::from((connector, postrider_tls::client_config(trusted)));
         let inner = legacy::Client::builder(TokioExecutor::new())
             .pool_timer(TokioTimer::new())
-            .pool_idle_timeout(IDLE)
-            .pool_max_idle_per_host(KEEPING_MAX)
+            .pool_idle_timeout(IDLE_TIMEOUT)
+            .pool_max_idle_per_host(KEEP_ALIVE_MAX)
             .http1_max_buf_size(HEAD_BYTES_MAX)
             .build(connector);
         Self { inner, guard, open }
     }
 
-    /// What this client may call.
+    /// The guard that restricts this client's destinations.
     #[must_use]
     pub fn guard(&self) -> &Guard {
         &self.guard
     }
 
-    /// Sends one request and reads the answer, within `deadline` for all of it.
+    /// Sends one request and reads the response. `deadline` covers the whole exchange.
     ///
     /// # Errors
-    /// [`Failure`] when there is no whole answer. A status of any kind is an answer.
+    /// [`Failure`] if no complete response arrives. An HTTP error status is not a failure.
     pub async fn send(
         &self,
         target: &Target,
@@ -120,25 +121,25 @@ impl Client {
         *request.method_mut() = method;
         *request.uri_mut() = target.uri.clone();
         *request.headers_mut() = headers;
-        if self.open.load(Ordering::Relaxed) >= KEEPING_MAX {
+        if self.open.load(Ordering::Relaxed) >= KEEP_ALIVE_MAX {
             request.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
         }
         let captured = capture_connection(&mut request);
         let call = async {
-            let answer = self.inner.request(request).await.map_err(|error| {
-                // Without a connection there was no answer to break off: this was a handshake.
+            let response = self.inner.request(request).await.map_err(|error| {
+                // If the connection broke while it was being established, the handshake failed.
                 let failure = Failure::of(&error);
-                if error.is_connect() { failure.of_handshake() } else { failure }
+                if error.is_connect() { failure.during_handshake() } else { failure }
             })?;
-            let (parts, body) = answer.into_parts();
+            let (parts, body) = response.into_parts();
             Answer::read(parts, body).await
         };
         tokio::time::timeout(deadline, call).await.unwrap_or_else(|_| {
-            let (kind, what) = match captured.connection_metadata().is_some() {
-                true => (FailureKind::TimedOut, "whole answer"),
+            let (kind, missing) = match captured.connection_metadata().is_some() {
+                true => (FailureKind::TimedOut, "complete response"),
                 false => (FailureKind::Unreachable, "connection"),
             };
-            Err(Failure::new(kind, format!("no {what} within {} ms", deadline.as_millis())))
+            Err(Failure::new(kind, format!("no {missing} within {} ms", deadline.as_millis())))
         })
     }
 }

@@ -1,9 +1,8 @@
-//! Resolves, judges and connects: the only way from here to a socket.
+//! Resolves a host, checks its addresses and connects. No other module opens a socket.
 //!
-//! How it fails: [`Failure`]. Invariants: one refused answer among many refuses the name, since
-//! which one is dialled is chance; a connection goes to an address of the answer that was judged,
-//! never to the name again; names are asked for as absolute ones, so that no search domain makes
-//! another of them.
+//! One blocked address blocks the whole host, since any of its addresses might be dialled.
+//! Connections go to a checked address, without a second lookup. Names are resolved as absolute
+//! names, so search domains do not apply.
 
 use std::future::Future;
 use std::io;
@@ -24,21 +23,21 @@ use tower_service::Service;
 use crate::failure::BLOCKED;
 use crate::{Failure, FailureKind, Guard, address};
 
-/// How long one of several addresses may take, so that a dead one leaves time for the next.
+/// The connect timeout per address, so that a dead address leaves time for the next.
 const ADDRESS_TIMEOUT: Duration = Duration::from_secs(3);
-/// Most addresses that are tried.
+/// The maximum number of addresses to try.
 const ADDRESSES_MAX: usize = 4;
 
-/// The addresses of a name, on their way.
+/// A pending DNS lookup.
 pub type Resolving = Pin<Box<dyn Future<Output = io::Result<Vec<IpAddr>>> + Send>>;
 
-/// Finds the addresses of a name.
+/// Resolves host names.
 pub trait Resolve: Send + Sync {
-    /// All addresses of `name`, an absolute name that ends with a dot.
+    /// Returns all addresses of `name`, an absolute name that ends with a dot.
     fn resolve(&self, name: String) -> Resolving;
 }
 
-/// Asks as the system is set up to.
+/// The operating system's resolver.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct SystemResolver;
 
@@ -51,7 +50,7 @@ impl Resolve for SystemResolver {
     }
 }
 
-/// Connects to what the guard admits.
+/// Connects only to addresses that the guard allows.
 #[derive(Clone)]
 pub(crate) struct Connector {
     pub(crate) guard: Arc<Guard>,
@@ -61,7 +60,7 @@ pub(crate) struct Connector {
 }
 
 impl Connector {
-    async fn connect(self, uri: Uri) -> Result<Counted, Failure> {
+    async fn connect(self, uri: Uri) -> Result<CountedStream, Failure> {
         let host = uri.host().unwrap_or_default();
         let port = match (uri.port_u16(), uri.scheme_str()) {
             (Some(port), _) => port,
@@ -69,7 +68,7 @@ impl Connector {
             (None, _) => 80,
         };
         let literal = host.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>();
-        let addresses = match literal.ok().or_else(|| address::of_this_machine(host)) {
+        let addresses = match literal.ok().or_else(|| address::localhost(host)) {
             Some(address) => vec![address],
             None => self.resolve(host).await?,
         };
@@ -77,14 +76,15 @@ impl Connector {
             return Err(Failure::new(FailureKind::Blocked, BLOCKED));
         }
         let stream = dial(&addresses, port).await?;
-        // What is small and must go at once is not worth a delay.
+        // Requests are small and should be sent immediately, so disable Nagle's algorithm.
         let _ = stream.set_nodelay(true);
         self.open.fetch_add(1, Ordering::Relaxed);
-        Ok(Counted { stream: TokioIo::new(stream), open: self.open })
+        Ok(CountedStream { stream: TokioIo::new(stream), open: self.open })
     }
 
     async fn resolve(&self, host: &str) -> Result<Vec<IpAddr>, Failure> {
-        let unknown = || Failure::new(FailureKind::Unresolved, format!("`{host}` has no address"));
+        let unknown =
+            || Failure::new(FailureKind::Unresolved, format!("`{host}` could not be resolved"));
         let found = self.resolver.resolve(format!("{host}.")).await;
         match found {
             Ok(addresses) if !addresses.is_empty() => Ok(addresses),
@@ -94,22 +94,22 @@ impl Connector {
 }
 
 async fn dial(addresses: &[IpAddr], port: u16) -> Result<TcpStream, Failure> {
-    let mut problem = "nobody answered".to_owned();
+    let mut problem = "timed out".to_owned();
     for address in addresses.iter().take(ADDRESSES_MAX) {
         let connecting = TcpStream::connect(SocketAddr::new(*address, port));
         match tokio::time::timeout(ADDRESS_TIMEOUT, connecting).await {
             Ok(Ok(stream)) => return Ok(stream),
             Ok(Err(error)) => problem = error.to_string(),
-            Err(_) => "nobody answered".clone_into(&mut problem),
+            Err(_) => "timed out".clone_into(&mut problem),
         }
     }
     Err(Failure::new(FailureKind::Unreachable, format!("no connection: {problem}")))
 }
 
 impl Service<Uri> for Connector {
-    type Response = Counted;
+    type Response = CountedStream;
     type Error = Failure;
-    type Future = Pin<Box<dyn Future<Output = Result<Counted, Failure>> + Send>>;
+    type Future = Pin<Box<dyn Future<Output = Result<CountedStream, Failure>> + Send>>;
 
     fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Failure>> {
         Poll::Ready(Ok(()))
@@ -121,24 +121,24 @@ impl Service<Uri> for Connector {
 }
 
 /// A connection that is counted while it is open.
-pub(crate) struct Counted {
+pub(crate) struct CountedStream {
     stream: TokioIo<TcpStream>,
     open: Arc<AtomicUsize>,
 }
 
-impl Drop for Counted {
+impl Drop for CountedStream {
     fn drop(&mut self) {
         self.open.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
-impl Connection for Counted {
+impl Connection for CountedStream {
     fn connected(&self) -> Connected {
         Connected::new()
     }
 }
 
-impl Read for Counted {
+impl Read for CountedStream {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -148,7 +148,7 @@ impl Read for Counted {
     }
 }
 
-impl Write for Counted {
+impl Write for CountedStream {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,

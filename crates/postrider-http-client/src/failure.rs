@@ -1,37 +1,36 @@
-//! Why a call came to no answer.
+//! The error for a request that got no response.
 //!
-//! How it fails: it does not. Invariant: whoever chose the target learns from the text neither what
-//! its name resolved to nor what listens behind an address that is refused.
+//! Messages never reveal what a host name resolved to, or what listens on a blocked address.
 
 use std::error::Error as StdError;
 use std::fmt;
 
 use crate::Refused;
 
-/// What is said of every address that may not be called.
-pub(crate) const BLOCKED: &str = "the URL leads to an address that may not be called";
+/// The message for every blocked address.
+pub(crate) const BLOCKED: &str = "the URL points to an address that is not allowed";
 
 const UNTRUSTED_ADVICE: &str = "; the receiver must send its whole certificate chain, and a \
     private authority must be in the sender's --webhook-ca-file";
 
-/// What went wrong with a call.
+/// The reason a request failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum FailureKind {
-    /// The target is or resolves to an address that the guard refuses.
+    /// The target is, or resolves to, an address that the guard blocks.
     Blocked,
-    /// Its name does not resolve.
+    /// The host name could not be resolved.
     Unresolved,
-    /// No connection was made.
+    /// No connection could be established.
     Unreachable,
     /// The certificate is not valid for the name, or TLS failed otherwise.
     Tls,
-    /// There was no whole answer within the deadline.
+    /// No complete response arrived before the deadline.
     TimedOut,
-    /// The connection broke, or what came was no HTTP.
+    /// The connection broke, or the response was not valid HTTP.
     Broken,
 }
 
-/// A call that came to no answer.
+/// A request that got no complete response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure {
     kind: FailureKind,
@@ -43,23 +42,23 @@ impl Failure {
         Self { kind, text: text.into() }
     }
 
-    /// What went wrong.
+    /// The reason for the failure.
     #[must_use]
     pub fn kind(&self) -> FailureKind {
         self.kind
     }
 
-    /// The same for a connection that was never made: what broke off then is the handshake of TLS.
-    pub(crate) fn of_handshake(self) -> Self {
+    /// Reclassifies a connection that broke before it was established as a TLS handshake failure.
+    pub(crate) fn during_handshake(self) -> Self {
         match self.kind {
             FailureKind::Broken => {
-                Self::new(FailureKind::Tls, "TLS failed: the handshake broke off")
+                Self::new(FailureKind::Tls, "TLS failed: the handshake was interrupted")
             }
             _ => self,
         }
     }
 
-    /// Sorts an error of the client by what is below it.
+    /// Classifies a client error by its chain of sources.
     pub(crate) fn of(error: &(dyn StdError + 'static)) -> Self {
         let mut cause = Some(error);
         let mut last = error;
@@ -75,11 +74,11 @@ impl Failure {
             last = error;
             cause = error.source();
         }
-        Self::new(FailureKind::Broken, format!("the answer was no HTTP or broke off: {last}"))
+        Self::new(FailureKind::Broken, format!("invalid or incomplete HTTP response: {last}"))
     }
 }
 
-/// The TLS library hides its errors in those of input and output.
+/// Extracts a TLS error from the I/O errors that wrap it.
 fn tls_error<'a>(error: &'a (dyn StdError + 'static)) -> Option<&'a rustls::Error> {
     let mut inner = error;
     while let Some(io) = inner.downcast_ref::<std::io::Error>() {
@@ -97,7 +96,7 @@ impl fmt::Display for Failure {
 impl StdError for Failure {}
 
 impl From<Refused> for Failure {
-    /// A URL that is refused is never called, whatever the reason.
+    /// Treats every rejected URL as blocked, whatever the reason.
     fn from(refused: Refused) -> Self {
         Self::new(FailureKind::Blocked, refused.to_string())
     }

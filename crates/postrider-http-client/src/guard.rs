@@ -1,7 +1,6 @@
-//! What may be called.
+//! Decides which addresses the client may connect to.
 //!
-//! How it fails: the text of a range that cannot be read is named in the error. Invariant: without
-//! a setting, only addresses of the public internet may be called; no setting opens metadata.
+//! By default only public addresses are allowed. Cloud metadata addresses are always blocked.
 
 use std::net::IpAddr;
 
@@ -9,7 +8,7 @@ use ipnet::IpNet;
 
 use crate::address;
 
-/// Judges addresses before anything connects to them.
+/// Checks addresses before the client connects to them.
 ///
 /// ```
 /// use postrider_http_client::Guard;
@@ -26,38 +25,38 @@ pub struct Guard {
 }
 
 impl Guard {
-    /// Allows a range that is not public, such as `10.20.0.0/16`, or a single address. What clouds
-    /// answer with credentials at stays closed.
+    /// Allows a non-public range, such as `10.20.0.0/16`, or a single address. Cloud metadata
+    /// addresses stay blocked.
     ///
     /// # Errors
-    /// A sentence for people, when the text is neither.
+    /// A human-readable message if `range` is neither a CIDR range nor an address.
     pub fn allow(mut self, range: &str) -> Result<Self, String> {
         let range = range.trim();
         let single = || range.parse::<IpAddr>().map(IpNet::from);
         let net = range.parse::<IpNet>().or_else(|_| single()).map_err(|_| {
-            format!("`{range}` is no range of addresses; it looks like 10.20.0.0/16 or fd12::/48")
+            format!("`{range}` is not an address range such as 10.20.0.0/16 or fd12::/48")
         })?;
         self.allowed.push(net);
         Ok(self)
     }
 
-    /// Refuses `http://`.
+    /// Rejects `http://`.
     #[must_use]
     pub fn https_only(mut self) -> Self {
         self.https_only = true;
         self
     }
 
-    /// Whether `http://` is refused.
+    /// Whether `http://` is rejected.
     pub(crate) fn is_https_only(&self) -> bool {
         self.https_only
     }
 
-    /// Whether a connection to this address may be made.
+    /// Whether connecting to this address is allowed.
     #[must_use]
     pub fn admits(&self, address: IpAddr) -> bool {
-        let meant = address::translated(address);
-        let is_allowed = || self.allowed.iter().any(|net| net.contains(&meant));
+        let effective = address::translated(address);
+        let is_allowed = || self.allowed.iter().any(|net| net.contains(&effective));
         !address::is_metadata(address) && (address::is_public(address) || is_allowed())
     }
 }

@@ -1,26 +1,24 @@
-//! The one client for every call to an address that somebody else chose.
+//! The HTTP client for all requests to user-supplied URLs.
 //!
-//! What it is: a [`Client`] that posts to a [`Target`] under a [`Guard`]. Deliveries of webhooks,
-//! test sends, handshakes and alerts all go through it, so that no customer can make this process
-//! speak to what only it can reach.
+//! A [`Client`] sends requests to a [`Target`] that a [`Guard`] allows. Webhook deliveries, test
+//! events, handshakes and alerts all use it, so customers cannot reach internal services through
+//! this process (server-side request forgery).
 //!
-//! How it fails: [`Refused`] for a URL that will never do, [`Failure`] for a call that did not come
-//! to an answer. The text of neither tells what a name resolved to.
+//! An unacceptable URL is [`Refused`], and a request without a response is a [`Failure`]. Neither
+//! error reveals what a host name resolved to.
 //!
-//! Invariants: every address that a name resolves to is judged, one bad one refuses all, and the
-//! connection goes to an address that was judged; nothing is redirected, nothing goes through a
-//! proxy of the environment; a call ends at its deadline, body included; at most [`KEPT_BYTES_MAX`]
-//! bytes of an answer are read or unpacked.
+//! Every address of a host is checked, one blocked address blocks the host, and connections go only
+//! to checked addresses. Redirects and proxy environment variables are ignored. The deadline
+//! includes the response body, of which at most [`KEPT_BYTES_MAX`] bytes are read or decompressed.
 
 mod address;
-mod answer;
 mod client;
 mod connect;
 mod failure;
 mod guard;
+mod response;
 mod target;
 
-pub use answer::{Answer, KEPT_BYTES_MAX};
 pub use bytes::Bytes;
 pub use client::Client;
 pub use connect::{Resolve, Resolving, SystemResolver};
@@ -28,4 +26,5 @@ pub use failure::{Failure, FailureKind};
 pub use guard::Guard;
 pub use http::{HeaderMap, HeaderName, HeaderValue, Method};
 pub use postrider_tls::CertificateFileError;
+pub use response::{Answer, KEPT_BYTES_MAX};
 pub use target::{Refused, Target, URL_BYTES_MAX};

@@ -1,8 +1,7 @@
-//! A URL that may be called, as far as its text tells.
+//! Validates a URL without resolving its host.
 //!
-//! How it fails: [`Refused`], with what would be right. Invariants: the host is what the URL's own
-//! parser makes of it, so that `127.1` and `0x7f000001` are the loopback that they are; an address
-//! in the URL was judged; a name is judged again at each connection, by what it resolves to.
+//! The URL parser normalizes the host, so `127.1` and `0x7f000001` are recognized as loopback. IP
+//! literals are checked here. Host names are resolved and checked for each new connection.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -13,10 +12,10 @@ use url::{Host, Url};
 use crate::failure::BLOCKED;
 use crate::{Guard, address};
 
-/// The longest URL in bytes.
+/// The maximum URL length in bytes.
 pub const URL_BYTES_MAX: usize = 4096;
 
-/// Why a URL is refused.
+/// Why a URL is rejected.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refused(&'static str);
 
@@ -28,7 +27,7 @@ impl fmt::Display for Refused {
 
 impl std::error::Error for Refused {}
 
-/// A URL that was checked.
+/// A validated URL.
 ///
 /// ```
 /// use postrider_http_client::{Guard, Target};
@@ -43,44 +42,45 @@ pub struct Target {
 }
 
 impl Target {
-    /// Checks a URL.
+    /// Parses and validates a URL.
     ///
     /// # Errors
-    /// [`Refused`] when it is no absolute http or https URL, is over [`URL_BYTES_MAX`] bytes, has a
-    /// user name, a port below 1024 other than 80 and 443, or an address that the guard refuses.
+    /// [`Refused`] if it is not an absolute http or https URL, exceeds [`URL_BYTES_MAX`] bytes, or
+    /// has credentials, a port below 1024 other than 80 and 443, or a blocked address.
     pub fn parse(text: &str, guard: &Guard) -> Result<Self, Refused> {
         if text.len() > URL_BYTES_MAX {
             return Err(Refused("the URL is over 4096 bytes long"));
         }
         let mut url = Url::parse(text)
-            .map_err(|_| Refused("it is no URL; it looks like https://example.com/hooks"))?;
+            .map_err(|_| Refused("expected a URL such as https://example.com/hooks"))?;
         check_parts(&url, guard)?;
         match url.host() {
             Some(Host::Ipv4(address)) => check_address(address.into(), guard)?,
             Some(Host::Ipv6(address)) => check_address(address.into(), guard)?,
             Some(Host::Domain(name)) => {
-                // One spelling for each name, and the one that certificates have.
+                // Remove the trailing dot, to match the name in certificates.
                 let plain = name.strip_suffix('.').unwrap_or(name).to_owned();
                 if plain.is_empty() || plain.ends_with('.') {
                     return Err(Refused("the URL has no host"));
                 }
-                address::of_this_machine(&plain).map_or(Ok(()), |at| check_address(at, guard))?;
-                url.set_host(Some(&plain)).map_err(|_| Refused("the host is no name"))?;
+                address::localhost(&plain).map_or(Ok(()), |at| check_address(at, guard))?;
+                url.set_host(Some(&plain)).map_err(|_| Refused("the host name is invalid"))?;
             }
             None => return Err(Refused("the URL has no host")),
         }
         url.set_fragment(None);
-        let uri = url.as_str().parse().map_err(|_| Refused("the URL cannot be asked for"))?;
+        let uri =
+            url.as_str().parse().map_err(|_| Refused("the URL is not valid in an HTTP request"))?;
         Ok(Self { url, uri })
     }
 
-    /// The URL as it is called.
+    /// The normalized URL.
     #[must_use]
     pub fn as_str(&self) -> &str {
         self.url.as_str()
     }
 
-    /// Scheme, host and port: who is called.
+    /// The scheme, host and port.
     #[must_use]
     pub fn origin(&self) -> String {
         self.url.origin().ascii_serialization()
@@ -98,9 +98,9 @@ fn check_parts(url: &Url, guard: &Guard) -> Result<(), Refused> {
         return Err(Refused("the URL has a user name; put credentials into a header"));
     }
     match url.port() {
-        // Behind low ports are mail, shells and databases, which read HTTP as commands.
+        // Low ports serve mail, shells and databases, which may interpret HTTP as commands.
         Some(port) if port < 1024 && port != 80 && port != 443 => {
-            Err(Refused("the port must be 80, 443 or from 1024 on"))
+            Err(Refused("the port must be 80, 443 or at least 1024"))
         }
         _ => Ok(()),
     }

@@ -1,8 +1,8 @@
 //! The HTTP API: one file for each resource.
 //!
-//! How it fails: problem+json. Invariants: a route cannot be added without its documentation; each
-//! operation names the role that it needs, in the code and in the document; the document that is
-//! kept beside is compared with the code by a test.
+//! Errors are problem+json. Invariants: a route cannot be added without documentation; each
+//! operation names its required role, in the code and in the OpenAPI document; a test compares the
+//! checked-in document with the code.
 
 mod alerts;
 mod audit;
@@ -11,8 +11,8 @@ mod deliveries;
 mod document;
 mod endpoints;
 mod events;
+mod held_keys;
 mod jobs;
-mod keys;
 mod kinds;
 mod me;
 mod overview;
@@ -36,22 +36,22 @@ use crate::{BasePath, Web};
 
 pub(crate) use document::text as document;
 
-/// How many rows one page looks at where no index serves its filter, so that each answer is quick.
-const LOOK_MAX: i64 = 5_000;
+/// The maximum number of rows scanned for a page whose filter has no index, to keep responses fast.
+const SCAN_MAX: i64 = 5_000;
 
-/// Which page of a list that goes by name.
+/// Pagination for a list sorted by name.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct After {
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     after: Option<String>,
-    /// How many at most.
+    /// The maximum number of items.
     #[param(minimum = 1, maximum = 1000, default = 50)]
     limit: Option<i64>,
 }
 
-/// The routes and the document that describes them.
+/// Builds the routes and their OpenAPI document.
 fn routes() -> (Router<Web>, OpenApi) {
     let resources = [
         alerts::router(),
@@ -61,7 +61,7 @@ fn routes() -> (Router<Web>, OpenApi) {
         endpoints::router(),
         events::router(),
         jobs::router(),
-        keys::router(),
+        held_keys::router(),
         kinds::router(),
         me::router(),
         overview::router(),
@@ -76,7 +76,7 @@ fn routes() -> (Router<Web>, OpenApi) {
     OpenApiRouter::with_openapi(document::about()).nest("/v1", all).split_for_parts()
 }
 
-/// The routes, and the document at an address of its own.
+/// Builds the API router, which also serves the OpenAPI document.
 pub(crate) fn router() -> Router<Web> {
     let text = document();
     let serve = get(async move |request: Extensions| {

@@ -15,7 +15,7 @@ const BYTES_MAX: usize = 256;
 pub struct BasePath(String);
 
 impl BasePath {
-    /// The base path of a request.
+    /// Returns the base path of a request.
     pub(crate) fn of(request: &Extensions) -> Self {
         request.get::<Self>().cloned().unwrap_or_default()
     }
@@ -24,7 +24,7 @@ impl BasePath {
         self.0.is_empty()
     }
 
-    /// The rest of a request target (path and query) that lies below this base path.
+    /// Strips this base path from a request target (path and query).
     pub(crate) fn strip(&self, target: &str) -> Option<String> {
         let rest = target.strip_prefix(&self.0).filter(|_| !self.is_root())?;
         match rest.chars().next() {

@@ -1,15 +1,14 @@
-//! A colour of the operator's brand, made readable on light and on dark.
+//! The operator's brand colour, adjusted for light and dark themes.
 //!
-//! How it fails: a text that is no colour is refused. Invariant: text in the colour, and text on
-//! it, has the contrast that people with weak eyes need.
+//! Invariant: text in the colour, and text on top of it, meets the WCAG contrast requirement.
 
 use std::fmt;
 use std::str::FromStr;
 
-/// The contrast that WCAG asks for, with some room.
+/// The contrast that WCAG requires, plus a margin.
 const CONTRAST_MIN: f64 = 4.8;
 
-/// What stands behind text, on light and on dark: the darkest and the lightest that pages have.
+/// The worst-case backgrounds: the darkest in the light theme and the lightest in the dark one.
 const LIGHT_GROUND: Color = Color([0xe8, 0xe8, 0xe4]);
 const DARK_GROUND: Color = Color([0x2c, 0x30, 0x38]);
 const WHITE: Color = Color([0xff; 3]);
@@ -25,7 +24,8 @@ impl FromStr for Color {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let digits = text.strip_prefix('#').filter(|digits| digits.len() == 6 && digits.is_ascii());
         let number = digits.and_then(|digits| u32::from_str_radix(digits, 16).ok());
-        let [_, red, green, blue] = number.ok_or("it looks like #1d4fa8")?.to_be_bytes();
+        let [_, red, green, blue] =
+            number.ok_or("expected a colour such as #1d4fa8")?.to_be_bytes();
         Ok(Self([red, green, blue]))
     }
 }
@@ -38,7 +38,7 @@ impl fmt::Display for Color {
 }
 
 impl Color {
-    /// The variables of the style for light and dark.
+    /// Renders the CSS variables for the light and dark themes.
     pub fn style(self) -> String {
         let variables = |ground: Self, towards: Self| {
             let accent = self.readable_on(ground, towards);
@@ -49,7 +49,7 @@ impl Color {
         format!("{light}\n@media (prefers-color-scheme: dark) {{ {dark} }}\n")
     }
 
-    /// The colour, moved towards another until it can be read on a ground.
+    /// Blends the colour with `towards` until it is readable on `ground`.
     fn readable_on(self, ground: Self, towards: Self) -> Self {
         let steps = (0..=20).map(|step| self.mixed(towards, f64::from(step) / 20.0));
         let mut readable = steps.skip_while(|color| color.contrast(ground) < CONTRAST_MIN);
@@ -59,13 +59,13 @@ impl Color {
     fn mixed(self, other: Self, part: f64) -> Self {
         let mut mixed = self.0;
         for (own, other) in mixed.iter_mut().zip(other.0) {
-            // Between two bytes, so it is one.
+            // A value between two bytes fits in a byte.
             *own = (f64::from(*own) * (1.0 - part) + f64::from(other) * part).round() as u8;
         }
         Self(mixed)
     }
 
-    /// How well one can be read on the other, as WCAG 2 has it: 1 to 21.
+    /// Computes the WCAG 2 contrast ratio, from 1 to 21.
     fn contrast(self, other: Self) -> f64 {
         let (one, other) = (self.luminance(), other.luminance());
         (one.max(other) + 0.05) / (one.min(other) + 0.05)
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whatever_the_brand_it_can_be_read() {
+    fn every_brand_colour_becomes_readable() {
         for text in ["#000000", "#ffffff", "#ffee00", "#1d4fa8", "#808080", "#ff0000"] {
             let color: Color = text.parse().unwrap();
             assert_eq!(color.to_string(), text);
@@ -97,8 +97,8 @@ mod tests {
                 assert!(on >= 4.5, "text on {accent}");
             }
         }
-        for odd in ["", "red", "#fff", "#12345g", "#1234567", "#ffffff;}"] {
-            assert!(odd.parse::<Color>().is_err(), "{odd:?}");
+        for invalid in ["", "red", "#fff", "#12345g", "#1234567", "#ffffff;}"] {
+            assert!(invalid.parse::<Color>().is_err(), "{invalid:?}");
         }
     }
 }

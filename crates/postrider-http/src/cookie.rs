@@ -9,7 +9,7 @@ use axum::http::header::{COOKIE, HOST, ORIGIN};
 use axum::http::request::Parts;
 
 use super::BasePath;
-use super::caller::names_this_machine;
+use super::caller::is_loopback_host;
 
 /// A copy without `Secure` for `http://localhost`, where Safari drops secure cookies.
 const LOOPBACK_NAME: &str = "postrider-localhost";
@@ -27,22 +27,22 @@ fn header<'a>(request: &'a Parts, name: &str) -> &'a str {
     request.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
 }
 
-/// The `Set-Cookie` values that store a session. A lifetime of zero deletes the cookies.
+/// Builds the `Set-Cookie` values that store a session. A lifetime of zero deletes the cookies.
 pub(super) fn set(request: &Parts, session: &str, lifetime: Duration) -> Vec<String> {
     let (name, path) = scope(request);
     let attributes = format!("HttpOnly; SameSite=Lax; Max-Age={}", lifetime.as_secs());
     let mut cookies = vec![format!("{name}={session}; Path={path}; Secure; {attributes}")];
     // `Origin` is the browser's own view. `Host` may be the loopback address behind a public proxy.
-    if header(request, ORIGIN.as_str()).strip_prefix("http://").is_some_and(names_this_machine) {
+    if header(request, ORIGIN.as_str()).strip_prefix("http://").is_some_and(is_loopback_host) {
         cookies.push(format!("{LOOPBACK_NAME}={session}; Path={path}; {attributes}"));
     }
     cookies
 }
 
-/// The session that a request carries.
+/// Returns the session that a request carries.
 pub(super) fn session(request: &Parts) -> Option<&str> {
     // On other hosts, anybody on the network could plant a cookie that is not secure.
-    let is_loopback = names_this_machine(header(request, HOST.as_str()))
+    let is_loopback = is_loopback_host(header(request, HOST.as_str()))
         && header(request, "x-forwarded-proto") != "https";
     find(request, scope(request).0).or_else(|| find(request, LOOPBACK_NAME).filter(|_| is_loopback))
 }

@@ -1,4 +1,4 @@
-//! The answer to declaring a periodic job, shared by the HTTP API and the command line.
+//! The result of declaring a periodic job, shared by the HTTP API and the command line.
 //!
 //! It shows how the expression was understood, since cron dialects disagree.
 
@@ -14,7 +14,7 @@ pub struct DeclaredSchedule {
     /// Whether the declaration changed anything.
     #[serde(flatten)]
     pub result: PeriodicDeclared,
-    /// The next three ticks in the schedule's time zone; none if a newer version stands.
+    /// The next three ticks in the schedule's time zone. Empty if a newer version exists.
     pub next_ticks: Vec<Tick>,
     /// The parts of the expression that other schedulers read differently.
     pub warnings: Vec<String>,
@@ -27,7 +27,7 @@ pub struct Tick(#[serde(with = "time::serde::rfc3339")] pub OffsetDateTime);
 impl DeclaredSchedule {
     /// Declares a periodic job.
     pub async fn declare(admin: &Admin, periodic: &Periodic) -> Result<Self, Error> {
-        // Asked first, so that nothing can fail once the declaration is stored.
+        // Computed first, so that nothing can fail once the declaration is stored.
         let ticks = admin.next_ticks(periodic).await?;
         let result = admin.declare_periodic(periodic).await?;
         let next_ticks = match result {

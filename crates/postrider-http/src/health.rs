@@ -1,9 +1,8 @@
-//! Whether the process lives, and whether it does its work.
+//! Liveness and readiness probes.
 //!
-//! How it fails: 503 when it is not ready. Invariants: `live` depends on nothing outside, so that
-//! no outage of the database makes a supervisor kill processes; `ready` is said only while the
-//! database answers and the engine does its work; neither tells strangers more than a word, and
-//! strangers cause one question to the database each second at most.
+//! `live` has no external dependencies, so a database outage never makes a supervisor kill
+//! processes. `ready` returns 503 unless the database responds and the engine is healthy. Both are
+//! unauthenticated, so they reveal no details and cause at most one database query per second.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -19,39 +18,39 @@ use tokio::sync::Mutex;
 
 use super::Web;
 
-/// How long an answer of the database stands.
-const FRESH: Duration = Duration::from_secs(1);
-/// How long it may take to answer.
-const ANSWER_MAX: Duration = Duration::from_secs(3);
+/// How long the result of a database check is cached.
+const CACHE_TTL: Duration = Duration::from_secs(1);
+/// The timeout of a database check.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// When the database was asked last, and whether it answered.
-type Asked = Arc<Mutex<Option<(Instant, bool)>>>;
+/// The time of the last database check, and whether it succeeded.
+type LastCheck = Arc<Mutex<Option<(Instant, bool)>>>;
 
-/// How the process does.
+/// The response body of a probe.
 #[derive(Debug, Serialize)]
 struct Health {
     status: &'static str,
-    /// What keeps it from being ready.
+    /// The reasons why the process is not ready.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     troubles: Vec<&'static str>,
 }
 
 pub(super) fn router() -> Router<Web> {
-    let asked = Asked::default();
+    let last_check = LastCheck::default();
     Router::new()
         .route("/health/live", get(async || Json(Health { status: "live", troubles: Vec::new() })))
-        .route("/health/ready", get(move |State(web): State<Web>| ready(web, asked)))
+        .route("/health/ready", get(move |State(web): State<Web>| ready(web, last_check)))
 }
 
-async fn ready(web: Web, asked: Asked) -> Response {
+async fn ready(web: Web, last_check: LastCheck) -> Response {
     let mut troubles = Vec::new();
     if *web.stopping().borrow() {
         troubles.push("stopping");
     }
-    if !answers(&web, &asked).await {
+    if !is_database_up(&web, &last_check).await {
         troubles.push("database");
     }
-    // Without its ear an engine finds events by looking, and others rescue and tidy too.
+    // Without its listener an engine polls for events, and other engines also run maintenance.
     let needed = [Part::Relay, Part::Claims, Part::Settles, Part::Lease];
     let health = web.observer().health();
     let parts = needed.into_iter().filter(|part| health.is_in_trouble(*part));
@@ -63,16 +62,16 @@ async fn ready(web: Web, asked: Asked) -> Response {
     (code, Json(Health { status, troubles })).into_response()
 }
 
-async fn answers(web: &Web, asked: &Asked) -> bool {
-    // Whoever comes meanwhile waits for the same answer.
-    let mut last = asked.lock().await;
-    if let Some((at, answered)) = *last
-        && at.elapsed() < FRESH
+async fn is_database_up(web: &Web, last_check: &LastCheck) -> bool {
+    // Concurrent probes share one check.
+    let mut last = last_check.lock().await;
+    if let Some((at, is_up)) = *last
+        && at.elapsed() < CACHE_TTL
     {
-        return answered;
+        return is_up;
     }
-    let answer = tokio::time::timeout(ANSWER_MAX, web.admin().now()).await;
-    let answered = matches!(answer, Ok(Ok(_)));
-    *last = Some((Instant::now(), answered));
-    answered
+    let result = tokio::time::timeout(CHECK_TIMEOUT, web.admin().now()).await;
+    let is_up = matches!(result, Ok(Ok(_)));
+    *last = Some((Instant::now(), is_up));
+    is_up
 }

@@ -1,8 +1,8 @@
-//! What a request brings: JSON bodies, queries and parts of the path, with errors for people.
+//! Extractors for JSON bodies, query strings and path parameters, with readable errors.
 //!
-//! How it fails: 400 with the field, 413 for a body that is too long, 415 for one that is no JSON,
-//! 408 for one that does not come. Invariant: numbers in payloads keep their digits, since they are
-//! never read as numbers.
+//! Returns 400 for an invalid field, 413 for an oversized body, 415 for a body that is not JSON,
+//! and 408 for one that times out. Invariant: numbers in payloads are never parsed, so they keep
+//! their precision.
 
 use std::error::Error as _;
 use std::time::Duration;
@@ -18,13 +18,13 @@ use time::{OffsetDateTime, UtcOffset};
 
 use super::{Problem, Web};
 
-/// The longest body: more than the largest payload that a schema may allow (64 MiB is the most, the
-/// default is 256 KiB) would let one caller fill the memory.
+/// The maximum body size, which stops one caller from exhausting memory. A schema's payload limit
+/// defaults to 256 KiB and can be as high as 64 MiB.
 const BODY_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// How long the body may take to come.
+/// The timeout for reading a body.
 const BODY_TIME_MAX: Duration = Duration::from_secs(30);
 
-/// A body of JSON.
+/// A JSON request body.
 pub(crate) struct Body<T>(pub(crate) T);
 
 impl<T: DeserializeOwned> FromRequest<Web> for Body<T> {
@@ -35,7 +35,7 @@ impl<T: DeserializeOwned> FromRequest<Web> for Body<T> {
     }
 }
 
-/// The bytes of a body that says it is JSON.
+/// Reads a body, rejecting content types other than JSON.
 pub(super) async fn read(request: Request) -> Result<Bytes, Problem> {
     let kind = request.headers().get(CONTENT_TYPE).map(|kind| kind.to_str().unwrap_or("?"));
     let is_json = kind.is_none_or(|kind| {
@@ -51,17 +51,17 @@ pub(super) async fn read(request: Request) -> Result<Bytes, Problem> {
     match tokio::time::timeout(BODY_TIME_MAX, body).await {
         Ok(Ok(body)) => Ok(body),
         Ok(Err(_)) => {
-            let detail = format!("the body is broken or longer than {BODY_BYTES_MAX} bytes");
+            let detail = format!("the body is incomplete or longer than {BODY_BYTES_MAX} bytes");
             Err(Problem::new(StatusCode::PAYLOAD_TOO_LARGE, "too_large", detail))
         }
         Err(_) => {
-            let detail = "the body did not come in time";
+            let detail = "timed out reading the request body";
             Err(Problem::new(StatusCode::REQUEST_TIMEOUT, "timeout", detail))
         }
     }
 }
 
-/// What a body says.
+/// Parses a JSON body.
 pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
     input::decode(body).and_then(|text| input::from_json(&text)).map_err(|error| {
         match error.field() {
@@ -71,22 +71,22 @@ pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
     })
 }
 
-/// A time that a request names, as it can be stored and told again: at the ends of the calendar
-/// another offset would lead out of it.
+/// Converts a time to UTC. Rejects it if the offset moves it outside the years that can be stored
+/// and formatted.
 pub(crate) fn in_utc(field: &str, at: OffsetDateTime) -> Result<OffsetDateTime, Problem> {
     let utc = at.checked_to_offset(UtcOffset::UTC).filter(|utc| (0..=9999).contains(&utc.year()));
     utc.ok_or_else(|| Problem::invalid(field, format!("{field}: the year is out of range")))
 }
 
-/// Refuses a tenant that no event can have.
+/// Rejects an invalid tenant name.
 pub(crate) fn check_tenant(tenant: &str) -> Result<(), Problem> {
     if tenant.len() <= 255 && !tenant.contains('\0') {
         return Ok(());
     }
-    Err(Problem::invalid("tenant", "tenant: it is over 255 bytes or holds NUL"))
+    Err(Problem::invalid("tenant", "tenant: is longer than 255 bytes or contains NUL"))
 }
 
-/// The query of an address.
+/// The parsed query string.
 pub struct Query<T>(pub T);
 
 impl<T: DeserializeOwned> FromRequestParts<Web> for Query<T> {
@@ -102,7 +102,7 @@ impl<T: DeserializeOwned> FromRequestParts<Web> for Query<T> {
     }
 }
 
-/// Names the parameter, with which axum starts the cause of a rejection.
+/// Builds a problem that names the invalid parameter, which axum puts at the start of `cause`.
 fn query_problem(query: &str, cause: &str) -> Problem {
     let is_parameter = |name: &str| form_urlencoded::parse(query.as_bytes()).any(|p| p.0 == name);
     let Some((name, problem)) = cause.split_once(": ").filter(|(name, _)| is_parameter(name))
@@ -114,7 +114,7 @@ fn query_problem(query: &str, cause: &str) -> Problem {
     Problem::invalid("query", format!("{name}: {problem}")).at(name)
 }
 
-/// The variable parts of a path.
+/// The parsed path parameters.
 pub struct Path<T>(pub T);
 
 impl<T: DeserializeOwned + Send> FromRequestParts<Web> for Path<T> {

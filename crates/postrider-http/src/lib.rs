@@ -1,75 +1,84 @@
-//! The HTTP side of `serve` and `up`: who may come in, how much they may ask, and what they get.
+//! The HTTP server behind `serve` and `up`: access control, limits and the API.
 //!
-//! How it fails: every refusal is a [`Problem`], as problem+json, or as a page in the panel.
-//! Invariants: a handler reaches the database only through [`As`], which names the role that the
-//! caller must have; through `As<Viewer>` nothing can be changed; whatever is changed is in the
-//! audit log; everything has a limit: connections, headers, bodies, and time; pages are served
-//! without knowing them, see [`Pages`].
+//! Every error is a [`Problem`], rendered as problem+json or as a panel page. The pages come from
+//! another crate through [`Pages`].
+//!
+//! Invariants: a handler reaches the database only through [`As`], which names the required role;
+//! `As<Viewer>` is read-only; administrative changes are audited; connections, headers, bodies and
+//! time are all limited.
 
 mod api;
 mod base_path;
+mod budget;
 mod caller;
 mod color;
 mod cookie;
 mod declared_schedule;
-mod guest;
+mod hashing;
 mod health;
+mod idempotency;
 mod input;
-mod keys;
 mod limits;
 mod listen;
 mod metrics;
 mod mount;
 mod new_job;
-mod once;
 mod origin;
+mod portal_session;
 mod problem;
 mod redaction;
-mod room;
 mod session;
 mod settings;
 mod state;
-mod stint;
 mod throttle;
-mod unread;
+mod time_limit;
+mod write_timeout;
 
 use axum::response::Response;
 use axum::{Router, middleware};
 use tower_http::catch_panic::CatchPanicLayer;
 
 pub use base_path::BasePath;
-pub use caller::{Administrator, As, Demand, Operator, Viewer};
+pub use caller::{Administrator, As, Operator, RequiredRole, Viewer};
 pub use color::Color;
 pub use declared_schedule::{DeclaredSchedule, Tick};
-pub use guest::{Guest, PortalLink};
+pub use hashing::{Keys, Purpose, new_token};
 pub use input::{Path, Query};
-pub use keys::{Keys, Purpose, new_token};
 pub use limits::Framed;
 pub use listen::{Listen, Server, bind};
 pub use new_job::NewJobBody;
+pub use portal_session::{PortalLink, PortalSession};
 pub use problem::Problem;
-pub use redaction::{Redaction, Rule, Sight};
+pub use redaction::{Redaction, Rule, Visibility};
 pub use settings::{Origin, Portal, Settings, WebAddress};
 pub use state::Web;
-pub use stint::{Stint, for_a_while};
+pub use time_limit::{BulkOutcome, with_time_limit};
+
+// Former names, kept for compatibility.
+#[doc(hidden)]
+pub use {
+    caller::RequiredRole as Demand, portal_session::PortalSession as Guest,
+    redaction::Visibility as Sight, time_limit::BulkOutcome as Stint,
+    time_limit::with_time_limit as for_a_while,
+};
 
 use caller::{Consumer, Producer};
+use idempotency::{Idempotency, IdempotentBody};
 use input::{Body, check_tenant, in_utc};
-use once::{Given, Once};
-use problem::Told;
+use problem::ProblemBody;
 
-/// What serves pages: the panel, which is a crate of its own.
+/// The HTML pages, which the panel crate provides.
 #[derive(Debug, Clone, Copy)]
 pub struct Pages {
-    /// The pages of the panel.
+    /// Builds the panel's routes.
     pub router: fn() -> Router<Web>,
-    /// The pages of tenants.
+    /// Builds the tenant portal's routes.
     pub portal: fn(&Web) -> Router<Web>,
-    /// A problem as a page.
+    /// Renders a problem as a page.
     pub problem: fn(&Problem) -> Response,
 }
 
-/// All that is served.
+/// Builds the complete router.
 fn router(web: &Web, pages: Pages) -> Router {
     let panel = (pages.router)()
         .merge(session::router())
@@ -81,7 +90,7 @@ fn router(web: &Web, pages: Pages) -> Router {
         .merge((pages.portal)(web))
         .merge(metrics::router())
         .merge(health::router())
-        .method_not_allowed_fallback(not_this_way);
+        .method_not_allowed_fallback(method_not_allowed);
     mount::router(routes, web)
         .layer(middleware::from_fn(origin::check))
         .layer(middleware::from_fn(limits::apply))
@@ -89,6 +98,6 @@ fn router(web: &Web, pages: Pages) -> Router {
         .layer(middleware::from_fn(limits::set_headers))
 }
 
-async fn not_this_way() -> Problem {
+async fn method_not_allowed() -> Problem {
     Problem::method_not_allowed()
 }

@@ -1,8 +1,7 @@
-//! Limits on what a request may take, and the headers that every answer has.
+//! The request timeout, panic handling and default security headers.
 //!
-//! How it fails: 503 for what takes too long, 500 for a panic, which is a bug and logged.
-//! Invariant: an answer cannot be framed, run scripts of others, or be kept by a cache, unless its
-//! handler has said otherwise.
+//! Returns 503 on a timeout, and logs a panic and returns 500. Invariant: unless its handler opts
+//! out, a response cannot be framed, run third-party scripts or be cached.
 
 use std::any::Any;
 use std::time::Duration;
@@ -15,10 +14,10 @@ use axum::response::{IntoResponse as _, Response};
 
 use super::Problem;
 
-/// How long a handler may take to begin its answer. Longer than anybody may ask it to wait.
+/// The time a handler has to start its response. It exceeds any wait that a client can request.
 const TIME_MAX: Duration = Duration::from_secs(60);
 
-/// What each answer says unless its handler said something else.
+/// Headers added to every response whose handler has not set them.
 const HEADERS: [(HeaderName, &str); 7] = [
     (
         header::CONTENT_SECURITY_POLICY,
@@ -35,31 +34,31 @@ const HEADERS: [(HeaderName, &str); 7] = [
     (HeaderName::from_static("cross-origin-resource-policy"), "same-origin"),
 ];
 
-/// Marks an answer that other sites may show in a frame.
+/// Marks a response that other sites may embed in a frame.
 #[derive(Debug, Clone, Copy)]
 pub struct Framed;
 
 impl Framed {
-    /// The policy of such an answer: that of every other, but for who may show it.
+    /// Returns the default content security policy, changed to let `sites` embed the page.
     pub fn policy(sites: &str) -> String {
         HEADERS[0].1.replace("frame-ancestors 'none'", &format!("frame-ancestors 'self' {sites}"))
     }
 }
 
-/// Ends what takes too long.
+/// Applies the request timeout.
 pub(super) async fn apply(request: Request, next: Next) -> Response {
     match tokio::time::timeout(TIME_MAX, next.run(request)).await {
         Ok(response) => response,
         Err(_) => {
             let status = StatusCode::SERVICE_UNAVAILABLE;
-            Problem::new(status, "timeout", "this took too long and was given up").into_response()
+            Problem::new(status, "timeout", "the request timed out").into_response()
         }
     }
 }
 
 pub(super) async fn set_headers(request: Request, next: Next) -> Response {
     let mut response = next.run(request).await;
-    // The older way to forbid frames knows no list of sites.
+    // `X-Frame-Options` does not support a list of allowed sites.
     let is_framed = response.extensions().get::<Framed>().is_some();
     for (name, value) in HEADERS {
         if is_framed && name == header::X_FRAME_OPTIONS {
@@ -70,9 +69,9 @@ pub(super) async fn set_headers(request: Request, next: Next) -> Response {
     response
 }
 
-/// The answer for a handler that panicked. The panic itself is on standard error.
+/// Builds the response for a handler that panicked. The panic message goes to standard error.
 pub(super) fn panicked(_: Box<dyn Any + Send + 'static>) -> Response {
     tracing::error!(target: "postrider::http::limits", "a handler panicked; please report it");
     let status = StatusCode::INTERNAL_SERVER_ERROR;
-    Problem::new(status, "bug", "the server made a mistake; its log says more").into_response()
+    Problem::new(status, "bug", "internal error; see the server log").into_response()
 }

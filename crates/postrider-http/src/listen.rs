@@ -1,9 +1,8 @@
-//! Takes connections, and ends them in order.
+//! Accepts connections and shuts them down gracefully.
 //!
-//! How it fails: an address that cannot be had is refused at start. Invariants: there are never
-//! more connections than [`CONNECTIONS_MAX`], and the last of them end with their first answer; one
-//! that does not send its headers in time, or does not read its answers, is closed; at a stop
-//! requests that run are finished, [`DRAIN_MAX`] at most.
+//! Invariants: there are at most [`CONNECTIONS_MAX`] connections, and those in the last slots close
+//! after one response; a connection that is slow to send headers or stops reading is closed; at
+//! shutdown, running requests get [`DRAIN_MAX`] to finish.
 
 use std::net::SocketAddr;
 use std::str::FromStr;
@@ -27,33 +26,33 @@ use tokio::task::JoinHandle;
 use tower::ServiceExt as _;
 
 use super::caller::Peer;
-use super::unread::Unread;
+use super::write_timeout::WriteTimeout;
 use super::{BasePath, Pages, Settings, Web};
 
-/// What this is called in the log, where filters name it so.
+/// The log target, which log filters refer to.
 const LOG: &str = "postrider::http::listen";
-/// Where the server listens unless it is told otherwise.
+/// The default listen address.
 const DEFAULT: &str = "127.0.0.1:8340";
-/// How many connections there may be; others wait in the queue of the system.
+/// The connection limit. Further connections wait in the kernel's backlog.
 const CONNECTIONS_MAX: usize = 512;
-/// How many of them are for one request each, so that those who keep theirs do not shut others out.
-const BRIEF: usize = 64;
-/// How long a connection may take for the headers of a request, the wait for it included.
+/// The number of slots without keep-alive, so that persistent connections cannot lock others out.
+const SINGLE_REQUEST_SLOTS: usize = 64;
+/// The timeout for receiving a request's headers, including the idle time before it.
 const HEADERS_MAX: Duration = Duration::from_secs(30);
-/// How much of an answer the system may hold back for each connection. It says that there is room
-/// once a third is free, so a client that reads some kilobytes a second is seen to read.
+/// The size of each socket's send buffer. The kernel reports it writable once a third is free, so a
+/// client that reads a few kilobytes per second still shows progress.
 const UNSENT_BYTES_MAX: usize = 128 * 1024;
-/// How long requests may take to finish at a stop.
+/// How long requests may take to finish at shutdown.
 const DRAIN_MAX: Duration = Duration::from_secs(5);
-/// The wait after a connection could not be taken, as when there are too many open files.
-const ACCEPT_AGAIN: Duration = Duration::from_millis(100);
+/// The delay after a failed accept, for example because of too many open files.
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// Where to listen.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Listen {
-    /// Nowhere.
+    /// Do not listen.
     Off,
-    /// At an address or a name, with a port.
+    /// Listen on `HOST:PORT`.
     At(String),
 }
 
@@ -69,14 +68,14 @@ impl FromStr for Listen {
             Some((host, port)) if !host.is_empty() && port.parse::<u16>().is_ok() => {
                 Ok(Self::At(text.to_owned()))
             }
-            _ => Err("it is HOST:PORT, such as 127.0.0.1:8340, or `off`".to_owned()),
+            _ => Err("expected HOST:PORT, such as 127.0.0.1:8340, or `off`".to_owned()),
         }
     }
 }
 
-/// A server that runs.
+/// A running server.
 pub struct Server {
-    /// Where it listens.
+    /// The bound address.
     pub address: SocketAddr,
     web: Web,
     stop: watch::Sender<bool>,
@@ -84,11 +83,11 @@ pub struct Server {
     task: JoinHandle<()>,
 }
 
-/// Takes the address before anything is started, so that one that cannot be had is told at once.
-/// Without a wish the default is tried: another server of this machine may have it, and the engine
-/// runs without.
-pub async fn bind(wish: Option<&Listen>) -> Result<Option<TcpListener>, String> {
-    match wish {
+/// Binds the address before anything else starts, so that a failure is reported immediately.
+/// Failing to bind the default address is only a warning: another local server may be using it, and
+/// the engine runs without HTTP.
+pub async fn bind(listen: Option<&Listen>) -> Result<Option<TcpListener>, String> {
+    match listen {
         Some(Listen::Off) => Ok(None),
         Some(Listen::At(at)) => match TcpListener::bind(at).await {
             Ok(listener) => Ok(Some(listener)),
@@ -97,7 +96,7 @@ pub async fn bind(wish: Option<&Listen>) -> Result<Option<TcpListener>, String> 
         None => match TcpListener::bind(DEFAULT).await {
             Ok(listener) => Ok(Some(listener)),
             Err(error) => {
-                tracing::warn!(target: LOG, %error, "no panel and no API: {DEFAULT} cannot be had");
+                tracing::warn!(target: LOG, %error, "no panel or API: cannot bind {DEFAULT}");
                 Ok(None)
             }
         },
@@ -105,7 +104,7 @@ pub async fn bind(wish: Option<&Listen>) -> Result<Option<TcpListener>, String> 
 }
 
 impl Server {
-    /// Starts to serve.
+    /// Starts the server.
     pub async fn start(
         listener: TcpListener,
         admin: Admin,
@@ -121,7 +120,8 @@ impl Server {
     /// Starts a server that a proxy publishes under `base_path`.
     ///
     /// # Errors
-    /// When the key of the tokens cannot be read.
+    ///
+    /// Fails if the key for hashing tokens cannot be read.
     pub async fn start_under(
         base_path: BasePath,
         listener: TcpListener,
@@ -137,22 +137,22 @@ impl Server {
         let router = super::router(&web, pages);
         let unknown = SocketAddr::from(([0, 0, 0, 0], 0));
         let address = listener.local_addr().unwrap_or(unknown);
-        let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
-        let task = tokio::spawn(accept(listener, places, router, closing));
+        let slots = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+        let task = tokio::spawn(accept(listener, slots, router, closing));
         Ok(Self { address, web, stop, close, task })
     }
 
-    /// What the handlers share, to give them other settings.
+    /// Returns the shared state, through which settings can be changed.
     pub fn web(&self) -> Web {
         self.web.clone()
     }
 
-    /// Says that the process stops: it is not ready any more, and long answers end.
+    /// Returns the shutdown signal. Setting it fails the readiness probe and ends long responses.
     pub fn stopping(&self) -> watch::Sender<bool> {
         self.stop.clone()
     }
 
-    /// Takes no more connections and lets requests finish.
+    /// Stops accepting connections and lets running requests finish.
     pub async fn close(self) {
         self.stop.send_replace(true);
         self.close.send_replace(true);
@@ -164,56 +164,65 @@ impl Server {
 
 async fn accept(
     listener: TcpListener,
-    places: Arc<Semaphore>,
+    slots: Arc<Semaphore>,
     router: Router,
     mut closing: watch::Receiver<bool>,
 ) {
     let graceful = GracefulShutdown::new();
     loop {
-        let taken = async {
-            let place = Arc::clone(&places).acquire_owned().await;
-            (place, listener.accept().await)
+        let next = async {
+            let slot = Arc::clone(&slots).acquire_owned().await;
+            (slot, listener.accept().await)
         };
-        let (place, accepted) = tokio::select! {
-            taken = taken => taken,
+        let (slot, accepted) = tokio::select! {
+            next = next => next,
             _ = closing.wait_for(|close| *close) => break,
         };
         let (stream, peer) = match accepted {
             Ok(accepted) => accepted,
             Err(error) => {
-                tracing::warn!(target: LOG, %error, "a connection could not be taken");
-                tokio::time::sleep(ACCEPT_AGAIN).await;
+                tracing::warn!(target: LOG, %error, "failed to accept a connection");
+                tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
                 continue;
             }
         };
-        let keeps = places.available_permits() >= BRIEF;
+        let keep_alive = slots.available_permits() >= SINGLE_REQUEST_SLOTS;
         let (watcher, router) = (graceful.watcher(), router.clone());
         tokio::spawn(async move {
-            let _place = place;
-            serve(stream, peer, keeps, router, watcher).await;
+            let _slot = slot;
+            serve(stream, peer, keep_alive, router, watcher).await;
         });
     }
     drop(listener);
     if tokio::time::timeout(DRAIN_MAX, graceful.shutdown()).await.is_err() {
-        tracing::warn!(target: LOG, "some requests were cut off by the stop");
+        tracing::warn!(target: LOG, "shutdown interrupted some requests");
     }
 }
 
-/// Answers the requests of one connection until it ends: after the first, unless it `keeps`.
-async fn serve(stream: TcpStream, peer: SocketAddr, keeps: bool, router: Router, watcher: Watcher) {
+/// Serves one connection, closing it after the first request unless `keep_alive` is set.
+async fn serve(
+    stream: TcpStream,
+    peer: SocketAddr,
+    keep_alive: bool,
+    router: Router,
+    watcher: Watcher,
+) {
     let service = router.map_request(move |mut request: Request<Incoming>| {
         request.extensions_mut().insert(Peer(peer));
         request.map(axum::body::Body::new)
     });
     if let Err(error) = SockRef::from(&stream).set_send_buffer_size(UNSENT_BYTES_MAX) {
-        tracing::debug!(target: LOG, %error, "a connection keeps its buffer");
+        tracing::debug!(target: LOG, %error, "failed to set the send buffer size");
     }
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
         .header_read_timeout(HEADERS_MAX)
-        .keep_alive(keeps)
-        .serve_connection(TokioIo::new(Unread::new(stream)), TowerToHyperService::new(service));
-    // Errors of a connection are those of the other side.
+        .keep_alive(keep_alive)
+        .serve_connection(
+            TokioIo::new(WriteTimeout::new(stream)),
+            TowerToHyperService::new(service),
+        );
+    // Connection errors are caused by the client.
     let _ = watcher.watch(connection).await;
 }
 
@@ -223,29 +232,31 @@ mod tests {
 
     use super::*;
 
-    /// The answer to a request, in small letters.
-    async fn ask(stream: &mut TcpStream) -> String {
+    /// Sends a request and returns the response in lowercase.
+    async fn get(stream: &mut TcpStream) -> String {
         stream.write_all(b"GET / HTTP/1.1\r\nhost: localhost\r\n\r\n").await.expect("sent");
-        let mut answer = [0; 1024];
-        let read = stream.read(&mut answer).await.expect("answered");
-        String::from_utf8_lossy(&answer[..read]).to_lowercase()
+        let mut response = [0; 1024];
+        let read = stream.read(&mut response).await.expect("answered");
+        String::from_utf8_lossy(&response[..read]).to_lowercase()
     }
 
     #[tokio::test]
-    async fn the_last_places_are_free_again_after_an_answer() {
+    async fn the_last_slots_are_freed_after_one_response() {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let address = listener.local_addr().expect("an address");
         let (_close, closing) = watch::channel(false);
-        let places = Arc::new(Semaphore::new(BRIEF + 1));
-        tokio::spawn(accept(listener, places, Router::new(), closing));
-        let mut first = TcpStream::connect(address).await.expect("a place");
+        let slots = Arc::new(Semaphore::new(SINGLE_REQUEST_SLOTS + 1));
+        tokio::spawn(accept(listener, slots, Router::new(), closing));
+        let mut first = TcpStream::connect(address).await.expect("a slot");
         for _ in 0..2 {
-            let answer = ask(&mut first).await;
-            assert!(answer.starts_with("http/1.1 404") && !answer.contains("connection: close"));
+            let response = get(&mut first).await;
+            assert!(
+                response.starts_with("http/1.1 404") && !response.contains("connection: close")
+            );
         }
-        let mut second = TcpStream::connect(address).await.expect("a place");
-        let answer = ask(&mut second).await;
-        assert!(answer.contains("connection: close"), "{answer}");
+        let mut second = TcpStream::connect(address).await.expect("a slot");
+        let response = get(&mut second).await;
+        assert!(response.contains("connection: close"), "{response}");
         assert_eq!(second.read(&mut [0; 1]).await.expect("the end"), 0);
     }
 

@@ -1,8 +1,8 @@
 //! `/metrics` in the text format of OpenMetrics, which Prometheus reads.
 //!
-//! How it fails: 503 when the database does not answer, which is an alert of its own. Invariants:
-//! each metric is named in `docs/telemetry.md`; labels come from small sets: parts, causes, and at
-//! most [`SUBSCRIPTIONS_MAX`] subscriptions.
+//! Returns 503 if the database is unreachable, which is itself worth alerting on. Invariants: every
+//! metric is documented in `docs/telemetry.md`; label values come from small sets: parts, causes,
+//! and at most [`SUBSCRIPTIONS_MAX`] subscriptions.
 
 use std::fmt;
 use std::sync::atomic::AtomicU64;
@@ -26,10 +26,10 @@ use prometheus_client::registry::{Registry, Unit};
 
 use super::{As, Problem, Viewer, Web};
 
-/// What OpenMetrics calls itself.
+/// The OpenMetrics content type.
 const TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
-/// The most subscriptions that have metrics of their own, by name.
+/// The maximum number of subscriptions with their own series, taken in name order.
 const SUBSCRIPTIONS_MAX: usize = 200;
 
 /// A label and its value.
@@ -43,26 +43,26 @@ pub(super) fn router() -> Router<Web> {
 async fn metrics(caller: As<Viewer>, State(web): State<Web>) -> Result<impl IntoResponse, Problem> {
     let mut registry = Registry::with_prefix("postrider");
     let build = Info::new([("version", env!("CARGO_PKG_VERSION"))]);
-    registry.register("build", "The program that runs", build);
+    registry.register("build", "Build information", build);
     process(&web, &mut registry);
     instance(caller.admin(), &mut registry).await?;
     let mut text = String::new();
-    // Writing to a text does not fail.
+    // Writing to a `String` cannot fail.
     let _ = encode(&mut text, &registry);
     Ok(([(CONTENT_TYPE, TYPE)], text))
 }
 
-/// What the engine of this process did and how it fares.
+/// Registers the counters and health of this process's engine.
 fn process(web: &Web, registry: &mut Registry) {
     let observer = web.observer();
     let (health, counts) = (observer.health(), observer.counts());
     let trouble = Gauges::default();
     for part in Part::all() {
-        let is_ill = health.is_in_trouble(part);
+        let is_failing = health.is_in_trouble(part);
         let label = [("part", part.as_str().to_owned())];
-        trouble.get_or_create(&label).set(f64::from(u8::from(is_ill)));
+        trouble.get_or_create(&label).set(f64::from(u8::from(is_failing)));
     }
-    registry.register("engine_trouble", "1 for a part that cannot do its work", trouble);
+    registry.register("engine_trouble", "1 if this part of the engine is failing", trouble);
     let fanned = Counter::<u64>::default();
     fanned.inc_by(counts.fanned_out);
     registry.register("events_fanned_out", "Events that this process fanned out", fanned);
@@ -78,7 +78,7 @@ fn process(web: &Web, registry: &mut Registry) {
     registry.register("attempts", "Attempts that ended in this process", attempts);
     let duplicates = Counter::<u64>::default();
     duplicates.inc_by(counts.duplicates);
-    let help = "Events that a broker had already, from an attempt whose answer was lost";
+    let help = "Events that a broker already had because an earlier acknowledgement was lost";
     registry.register("duplicates", help, duplicates);
     registry.register_collector(Box::new(AttemptTimes(counts)));
 }
@@ -100,29 +100,29 @@ impl Collector for AttemptTimes {
     }
 }
 
-/// How the whole instance stands: the same from every process.
+/// Registers the instance-wide metrics, which are the same in every process.
 async fn instance(admin: &Admin, registry: &mut Registry) -> Result<(), Problem> {
     let overview = admin.overview().await?;
     let alive = overview.processes.iter().filter(|process| process.state == ProcessState::Alive);
     for (name, help, value) in [
-        ("events_owed", "Events to be fanned out, 10,000 at most", overview.owed.at_least as f64),
+        ("events_owed", "Events awaiting fan-out, up to 10,000", overview.owed.at_least as f64),
         (
             "events_failing",
-            "Events whose fan-out failed and is tried again",
+            "Events whose fan-out failed and will be retried",
             overview.failing.at_least as f64,
         ),
-        ("events_poisoned", "Events that wait for a person", overview.poisoned.at_least as f64),
+        ("events_poisoned", "Events that need an operator", overview.poisoned.at_least as f64),
         ("processes", "Processes that run an engine", alive.count() as f64),
     ] {
         register(registry, name, help, value);
     }
     let oldest = overview.owed_age_ms.unwrap_or(0) as f64 / 1000.0;
-    register(registry, "events_owed_oldest_seconds", "How long the oldest has been owed", oldest);
+    register(registry, "events_owed_oldest_seconds", "Age of the oldest owed event", oldest);
     let alerts = Gauges::default();
     for alert in admin.alerts(false).await? {
         alerts.get_or_create(&[("cause", alert.cause.as_str().to_owned())]).inc();
     }
-    registry.register("alerts", "Alerts that stand, by cause", alerts);
+    registry.register("alerts", "Active alerts, by cause", alerts);
     let (waiting, oldest) = (Gauges::default(), Gauges::default());
     for info in admin.subscriptions().await?.into_iter().take(SUBSCRIPTIONS_MAX) {
         let label = [("subscription", info.declared.name)];
@@ -130,8 +130,12 @@ async fn instance(admin: &Admin, registry: &mut Registry) -> Result<(), Problem>
         let age = info.lag.oldest_age_ms.unwrap_or(0) as f64 / 1000.0;
         oldest.get_or_create(&label).set(age);
     }
-    registry.register("jobs_waiting", "Jobs that wait, 10,000 at most", waiting);
-    registry.register("jobs_waiting_oldest_seconds", "How long the first has been due", oldest);
+    registry.register("jobs_waiting", "Waiting jobs, up to 10,000", waiting);
+    registry.register(
+        "jobs_waiting_oldest_seconds",
+        "How long the oldest job has been due",
+        oldest,
+    );
     Ok(())
 }
 

@@ -26,7 +26,7 @@ const URL_ATTRIBUTES: [&str; 4] = ["href", "src", "action", "formaction"];
 
 /// The configured base paths.
 struct Paths {
-    /// Of the panel and the API.
+    /// The base path of the panel and the API.
     base: BasePath,
     portal: BasePath,
 }
@@ -74,7 +74,7 @@ fn split(paths: &Paths, uri: &Uri) -> Option<(BasePath, Uri)> {
     Some((base, rest.parse().ok()?))
 }
 
-/// The base path of a request that arrived without it.
+/// Returns the base path of a request that arrived without it.
 fn implied_base_path(paths: &Paths, path: &str, headers: &HeaderMap) -> BasePath {
     let configured = match path.starts_with(PORTAL) {
         true => paths.portal.clone(),
@@ -83,7 +83,7 @@ fn implied_base_path(paths: &Paths, path: &str, headers: &HeaderMap) -> BasePath
     if configured.is_root() { forwarded_prefix(headers).unwrap_or_default() } else { configured }
 }
 
-/// The path that proxies say they have stripped. Each proxy of a chain appends its own part.
+/// Returns the path that proxies report having stripped. Each proxy in a chain appends its part.
 fn forwarded_prefix(headers: &HeaderMap) -> Option<BasePath> {
     let mut path = String::new();
     for value in headers.get_all("x-forwarded-prefix") {

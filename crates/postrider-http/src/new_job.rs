@@ -1,8 +1,7 @@
-//! What a job to enqueue is made of, for the HTTP API, for lines of NDJSON and for the command
-//! line.
+//! The input for enqueuing a job, shared by the HTTP API, NDJSON lines and the command line.
 //!
-//! How it fails: with the field that breaks a rule. Invariant: numbers in the arguments keep their
-//! digits: they are passed on as text.
+//! Errors name the invalid field. Invariant: arguments are passed on as text, so numbers keep their
+//! precision.
 
 use std::time::Duration;
 
@@ -19,40 +18,40 @@ pub struct NewJobBody {
     /// The kind; it must be declared.
     #[schema(example = "mail.receipt", max_length = 128)]
     pub kind: String,
-    /// The arguments: an object. Numbers keep their digits.
+    /// The arguments: an object. Numbers keep their precision.
     #[schema(value_type = Option<Object>)]
     pub arguments: Option<Box<RawValue>>,
-    /// From when on it may run. Defaults to at once.
+    /// The earliest time to run the job. Defaults to now.
     #[serde(default, deserialize_with = "postrider::input::timestamp::optional")]
     pub run_at: Option<OffsetDateTime>,
-    /// How many milliseconds it waits at least, instead of `run_at`.
+    /// The minimum delay in milliseconds, as an alternative to `run_at`.
     pub delay_ms: Option<u64>,
-    /// Which of two due jobs goes first. Defaults to what the kind says.
+    /// The job's priority. Defaults to the kind's priority.
     pub priority: Option<Priority>,
-    /// How often it is tried. Defaults to what the kind says.
+    /// The maximum number of attempts. Defaults to the kind's limit.
     #[schema(minimum = 1, maximum = 1000)]
     pub max_attempts: Option<i32>,
-    /// Its owner.
+    /// The tenant that owns the job.
     pub tenant: Option<String>,
-    /// What it is about.
+    /// The job's key, used for per-key ordering and limits.
     pub key: Option<String>,
-    /// Enqueue it only if no job stands for it that has the same values of these arguments; `*` for
-    /// all, none for one of the kind.
+    /// Enqueue the job only if no existing job has the same values for these arguments. `*`
+    /// compares all arguments; an empty list allows one job of the kind.
     pub unique_by: Option<Vec<String>>,
-    /// The states in which a job stands for this one, beside `unique_by`. Defaults to `pending`.
+    /// With `unique_by`: the states in which a job counts as a duplicate. Defaults to `pending`.
     pub unique_states: Option<Vec<JobState>>,
-    /// For how many milliseconds after it was enqueued a job stands for this one, beside
-    /// `unique_by`. Defaults to no limit.
+    /// With `unique_by`: how long after being enqueued a job counts as a duplicate, in
+    /// milliseconds. Defaults to no limit.
     pub unique_for_ms: Option<u64>,
-    /// Beside `unique_by`: the job that waits gets these arguments, and runs when none was enqueued
-    /// for so many milliseconds.
+    /// With `unique_by`: the waiting job takes these arguments, and runs once no duplicate has been
+    /// enqueued for this many milliseconds.
     pub debounce_ms: Option<u64>,
-    /// Beside `debounce_ms`: so many milliseconds after the first one it runs in any case.
+    /// With `debounce_ms`: the maximum delay after the first enqueue, in milliseconds.
     pub debounce_max_ms: Option<u64>,
 }
 
 impl NewJobBody {
-    /// The job, whose fields are checked.
+    /// Validates the fields and builds the job.
     pub fn job(self) -> Result<NewJob, Invalid> {
         let unique = self.unique()?;
         let mut job = NewJob::new(self.kind)?;
@@ -66,14 +65,14 @@ impl NewJobBody {
         job.tenant = self.tenant.unwrap_or_default();
         job.key = self.key;
         job.unique = unique;
-        job.check().map_err(named_here)?;
+        job.check().map_err(with_json_name)?;
         Ok(job)
     }
 
-    /// By what it is unique, if it is.
+    /// Builds the uniqueness rule, if there is one.
     fn unique(&self) -> Result<Option<Unique>, Invalid> {
         let missing =
-            |field, beside: &str| Err(Invalid::new(field, format!("is missing beside {beside}")));
+            |field, other: &str| Err(Invalid::new(field, format!("is required with {other}")));
         let Some(names) = &self.unique_by else {
             let given = [
                 ("unique_states", self.unique_states.is_some()),
@@ -99,15 +98,15 @@ impl NewJobBody {
                 Ok(Some(unique.debounce(wait, longest)))
             }
             (None, None) => Ok(Some(unique)),
-            // Without an end the job would wait as long as others come.
+            // Without a maximum, a stream of duplicates would delay the job forever.
             (Some(_), None) => missing("debounce_max_ms", "debounce_ms"),
             (None, Some(_)) => missing("debounce_ms", "debounce_max_ms"),
         }
     }
 }
 
-/// A refusal under the name that its field has here, where spans of time are numbers.
-fn named_here(invalid: Invalid) -> Invalid {
+/// Renames the field in an error to its name in this struct, where durations end in `_ms`.
+fn with_json_name(invalid: Invalid) -> Invalid {
     let name = match invalid.field() {
         "delay" => "delay_ms",
         "unique_for" => "unique_for_ms",
@@ -143,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_of_use_only_beside_another_field_is_refused_alone() {
+    fn a_dependent_field_is_rejected_on_its_own() {
         for (json, field) in [
             (r#"{"kind": "k", "unique_states": ["running"]}"#, "unique_by"),
             (r#"{"kind": "k", "debounce_ms": 5}"#, "unique_by"),
@@ -156,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn a_span_that_is_too_long_is_refused_by_the_name_that_it_has_here() {
+    fn an_excessive_duration_is_reported_under_its_json_name() {
         const LONG: u64 = 99_999_999_999;
         for (fields, field) in [
             (format!(r#""delay_ms": {LONG}"#), "delay_ms"),
@@ -166,8 +165,8 @@ mod tests {
                 "debounce_max_ms",
             ),
         ] {
-            let refused = job(&format!(r#"{{"kind": "k", {fields}}}"#)).expect_err(field);
-            assert_eq!(refused.to_string(), format!("{field}: is longer than a year"));
+            let error = job(&format!(r#"{{"kind": "k", {fields}}}"#)).expect_err(field);
+            assert_eq!(error.to_string(), format!("{field}: is longer than a year"));
         }
     }
 }

@@ -1,8 +1,7 @@
-//! Keeps other web sites from acting in the name of whoever looks at them.
+//! Protection against cross-site request forgery (CSRF).
 //!
-//! How it fails: 403. Invariants: a request that may change something and says that it comes from
-//! elsewhere is refused, whatever else it carries; a form of the panel carries a proof that only a
-//! page made for the same session has.
+//! Returns 403. Invariants: a state-changing request from another origin is rejected regardless of
+//! its credentials; every panel form carries a CSRF token bound to the session.
 
 use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
@@ -14,36 +13,36 @@ use axum::response::{IntoResponse as _, Response};
 use super::caller::form_session;
 use super::{Problem, Web};
 
-/// The longest form, in bytes.
+/// The maximum size of a form, in bytes.
 const FORM_BYTES_MAX: usize = 512 * 1024;
 
-/// The field and the header in which the proof comes.
+/// The form field and the header that carry the CSRF token.
 const FIELD: &str = "csrf";
 const HEADER: &str = "x-csrf-token";
 
-/// Refuses changes that come from another site.
+/// Rejects state-changing requests from other sites.
 pub(super) async fn check(request: Request, next: Next) -> Response {
-    if request.method().is_safe() || is_from_here(request.headers()) {
+    if request.method().is_safe() || is_same_origin(request.headers()) {
         return next.run(request).await;
     }
     Problem::forbidden("this request comes from another web site").into_response()
 }
 
-fn is_from_here(headers: &HeaderMap) -> bool {
+fn is_same_origin(headers: &HeaderMap) -> bool {
     let text = |name: &str| headers.get(name).map(|value| value.to_str().unwrap_or("?"));
     match text("sec-fetch-site") {
-        // Browsers say so, and no script can: it holds where a proxy has changed the host too.
+        // Only browsers can set this header, and it stays accurate when a proxy rewrites the host.
         Some("same-origin") => return true,
         Some("none") | None => {}
         Some(_) => return false,
     }
     let Some(origin) = text(ORIGIN.as_str()) else { return true };
-    // The scheme may differ: a proxy in front may speak TLS for us.
+    // The scheme may differ, because a proxy may terminate TLS.
     let from = origin.split_once("://").map(|(_, authority)| authority);
     from.is_some() && from == text(HOST.as_str())
 }
 
-/// Refuses forms that no page of ours has made.
+/// Rejects forms without a valid CSRF token.
 pub(super) async fn check_form(State(web): State<Web>, request: Request, next: Next) -> Response {
     if request.method().is_safe() {
         return next.run(request).await;
@@ -59,17 +58,17 @@ pub(super) async fn check_form(State(web): State<Web>, request: Request, next: N
         .get(CONTENT_TYPE)
         .is_some_and(|kind| kind.as_bytes().starts_with(b"application/x-www-form-urlencoded"));
     let field = || form_urlencoded::parse(&body).find(|(name, _)| name == FIELD);
-    let proof = match header {
-        Some(proof) => Some(proof.to_owned()),
-        None if is_form => field().map(|(_, proof)| proof.into_owned()),
+    let token = match header {
+        Some(token) => Some(token.to_owned()),
+        None if is_form => field().map(|(_, token)| token.into_owned()),
         None => None,
     };
     let session = form_session(&parts);
-    if proof.is_some_and(|proof| web.keys().is_form_proof(session, &proof)) {
+    if token.is_some_and(|token| web.keys().is_csrf_token(session, &token)) {
         return next.run(Request::from_parts(parts, Body::from(body))).await;
     }
-    Problem::forbidden("the form is too old, or was made for somebody else")
-        .hint("go back, load the page again, and repeat it")
+    Problem::forbidden("the form has expired or belongs to another session")
+        .hint("go back, reload the page and try again")
         .into_response()
 }
 
@@ -82,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn what_says_that_it_comes_from_elsewhere_is_not_from_here() {
+    fn cross_origin_requests_are_detected() {
         let host = ("host", "panel.example:8340");
         for good in [
             vec![host],
@@ -95,7 +94,7 @@ mod tests {
                 ("sec-fetch-site", "same-origin"),
             ],
         ] {
-            assert!(is_from_here(&headers(&good)), "{good:?}");
+            assert!(is_same_origin(&headers(&good)), "{good:?}");
         }
         for bad in [
             vec![host, ("origin", "https://evil.example")],
@@ -105,7 +104,7 @@ mod tests {
             vec![host, ("sec-fetch-site", "same-site")],
             vec![("origin", "https://panel.example:8340")],
         ] {
-            assert!(!is_from_here(&headers(&bad)), "{bad:?}");
+            assert!(!is_same_origin(&headers(&bad)), "{bad:?}");
         }
     }
 }

@@ -1,7 +1,7 @@
-//! A refusal or failure as problem+json (RFC 9457).
+//! Errors as problem+json (RFC 9457).
 //!
-//! How it fails: it does not. Invariants: whoever is at fault shows in the status; what only the
-//! operator should know is logged and not sent.
+//! Invariants: the status shows whether the client or the server is at fault; internal details are
+//! logged and never sent.
 
 use axum::http::header::{CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use axum::http::{HeaderValue, StatusCode};
@@ -10,47 +10,47 @@ use postrider::{Blame, Error, ErrorKind};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-/// What this is called in the log, where filters name it so.
+/// The log target, which log filters refer to.
 const LOG: &str = "postrider::http::problem";
 
-/// Why a request was refused or failed.
+/// The reason a request was rejected or failed.
 #[derive(Debug, Clone)]
-pub struct Problem(Box<Told>);
+pub struct Problem(Box<ProblemBody>);
 
-/// What is told about a problem.
+/// The body of an error response.
 #[derive(Debug, Clone, Serialize, ToSchema)]
 #[schema(as = Problem)]
-pub(crate) struct Told {
-    /// Which kind of problem it is, `urn:postrider:` and a word that programs may rely on.
+pub(crate) struct ProblemBody {
+    /// The problem type: `urn:postrider:` followed by a stable, machine-readable code.
     #[serde(rename = "type")]
     #[schema(example = "urn:postrider:invalid")]
     kind: String,
-    /// The HTTP status in words.
+    /// The reason phrase of the HTTP status.
     title: &'static str,
     /// The HTTP status.
     #[schema(minimum = 400, maximum = 599)]
     status: u16,
-    /// What was wrong, for a person.
+    /// A human-readable explanation.
     detail: String,
     /// What to do about it.
     #[serde(skip_serializing_if = "Option::is_none")]
     hint: Option<String>,
-    /// The field of the input that was refused.
+    /// The invalid input field.
     #[serde(skip_serializing_if = "Option::is_none")]
     field: Option<String>,
-    /// The place inside the body, query or path that cannot be read, such as `[2].subject`.
+    /// The location of the error in the body, query or path, such as `[2].subject`.
     #[serde(skip_serializing_if = "Option::is_none")]
     location: Option<String>,
-    /// After how many seconds another try may do.
+    /// How many seconds to wait before retrying.
     #[serde(skip)]
     retry_after_s: Option<u64>,
 }
 
 impl Problem {
-    /// A problem of a status, named by a word.
-    pub(crate) fn new(status: StatusCode, word: &str, detail: impl Into<String>) -> Self {
-        Self(Box::new(Told {
-            kind: format!("urn:postrider:{word}"),
+    /// Creates a problem from a status and an error code.
+    pub(crate) fn new(status: StatusCode, code: &str, detail: impl Into<String>) -> Self {
+        Self(Box::new(ProblemBody {
+            kind: format!("urn:postrider:{code}"),
             title: status.canonical_reason().unwrap_or("Problem"),
             status: status.as_u16(),
             detail: detail.into(),
@@ -61,19 +61,19 @@ impl Problem {
         }))
     }
 
-    /// What was sent cannot be used, for what is in this field.
+    /// Creates a 400 problem for an invalid field.
     pub fn invalid(field: &str, detail: impl Into<String>) -> Self {
         let mut problem = Self::new(StatusCode::BAD_REQUEST, "invalid", detail);
         problem.0.field = Some(field.to_owned());
         problem
     }
 
-    /// The thing is not in a state in which this can be done.
+    /// Creates a 409 problem: the resource's state does not allow the action.
     pub fn conflict(detail: impl Into<String>) -> Self {
         Self::new(StatusCode::CONFLICT, "conflict", detail)
     }
 
-    /// What was asked for is not there.
+    /// Creates a 404 problem.
     pub fn not_found(detail: impl Into<String>) -> Self {
         Self::new(StatusCode::NOT_FOUND, "not_found", detail)
     }
@@ -87,51 +87,51 @@ impl Problem {
     }
 
     pub(crate) fn method_not_allowed() -> Self {
-        let detail = "this address does not take this method";
+        let detail = "this URL does not support this method";
         Self::new(StatusCode::METHOD_NOT_ALLOWED, "method_not_allowed", detail)
     }
 
-    /// Something that cannot be, is.
+    /// Logs a broken invariant and creates a 500 problem.
     pub(crate) fn bug(detail: &str) -> Self {
         tracing::error!(target: LOG, detail, "a bug; please report it");
-        Self::new(StatusCode::INTERNAL_SERVER_ERROR, "bug", "the server made a mistake")
+        Self::new(StatusCode::INTERNAL_SERVER_ERROR, "bug", "internal error")
     }
 
-    /// Adds what to do.
+    /// Adds a hint on how to fix the problem.
     pub fn hint(mut self, hint: impl Into<String>) -> Self {
         self.0.hint = Some(hint.into());
         self
     }
 
-    /// Adds the place inside the body, query or path.
+    /// Adds the location in the body, query or path.
     pub(crate) fn at(mut self, location: &str) -> Self {
         self.0.location = Some(location.to_owned());
         self
     }
 
-    /// Adds when to come back.
+    /// Sets the `Retry-After` header.
     pub(crate) fn retry_after(mut self, seconds: u64) -> Self {
         self.0.retry_after_s = Some(seconds);
         self
     }
 
-    /// The HTTP status.
+    /// Returns the HTTP status.
     pub fn status(&self) -> StatusCode {
         StatusCode::from_u16(self.0.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
     }
 
-    /// What was wrong.
+    /// Returns the human-readable explanation.
     pub fn detail(&self) -> &str {
         &self.0.detail
     }
 
-    /// What to do about it, if that is known.
+    /// Returns the hint, if there is one.
     pub fn hinted(&self) -> Option<&str> {
         self.0.hint.as_deref()
     }
 }
 
-/// The status and the word of a kind of error.
+/// Maps an error to its HTTP status and error code.
 fn status_of(error: &Error) -> (StatusCode, &'static str) {
     match error.kind() {
         ErrorKind::Invalid => (StatusCode::BAD_REQUEST, "invalid"),
@@ -143,7 +143,7 @@ fn status_of(error: &Error) -> (StatusCode, &'static str) {
         ErrorKind::Conflict => (StatusCode::CONFLICT, "conflict"),
         ErrorKind::NotFound => (StatusCode::NOT_FOUND, "not_found"),
         ErrorKind::Busy => (StatusCode::TOO_MANY_REQUESTS, "busy"),
-        // Another kind of sink would do, whatever this program was built with.
+        // The caller can choose another sink, whichever features this build has.
         ErrorKind::Configuration if error.field() == Some("sink") => {
             (StatusCode::BAD_REQUEST, "invalid")
         }
@@ -157,18 +157,18 @@ fn status_of(error: &Error) -> (StatusCode, &'static str) {
 
 impl From<Error> for Problem {
     fn from(error: Error) -> Self {
-        let (status, word) = status_of(&error);
-        // Whoever calls may not be able to mend it, but should not wonder why no secret can be
-        // stored, or why no such sink is there.
+        let (status, code) = status_of(&error);
+        // The caller may be unable to fix the configuration, but should still learn why a secret
+        // cannot be stored or a sink is unavailable.
         let is_about_input = error.blame() == Blame::Configuration && error.field().is_some();
-        let is_told = error.blame() == Blame::Caller || is_about_input;
-        if !is_told {
+        let is_public = error.blame() == Blame::Caller || is_about_input;
+        if !is_public {
             let (kind, sqlstate) = (error.kind(), error.sqlstate());
             tracing::error!(target: LOG, %error, ?kind, sqlstate, "a request failed");
-            let problem = Self::new(status, word, "the server could not do this; its log says why");
+            let problem = Self::new(status, code, "the request failed; see the server log");
             return if error.is_transient() { problem.retry_after(1) } else { problem };
         }
-        let mut problem = Self::new(status, word, error.to_string());
+        let mut problem = Self::new(status, code, error.to_string());
         problem.0.hint = error.hint().map(str::to_owned);
         problem.0.field = error.field().map(str::to_owned);
         if status == StatusCode::TOO_MANY_REQUESTS { problem.retry_after(1) } else { problem }
@@ -193,7 +193,7 @@ impl IntoResponse for Problem {
         if let Some(seconds) = self.0.retry_after_s {
             headers.insert(RETRY_AFTER, HeaderValue::from(seconds));
         }
-        // The panel makes a page of it.
+        // Lets the panel render the problem as a page.
         response.extensions_mut().insert(self);
         response
     }

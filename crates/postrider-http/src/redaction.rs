@@ -1,12 +1,11 @@
-//! Masks what only admins may see of payloads.
+//! Masks the parts of payloads that only admins may see.
 //!
-//! How it fails: what cannot be looked into is masked as a whole. Invariants: whatever is not
-//! masked stays as it was, digit for digit; JSON within a text is looked into too; what a job
-//! leaves (errors, outputs, answers of receivers) shows nothing that is masked in what it works on;
-//! the work is bounded by the size of a payload.
+//! Invariants: data that cannot be inspected is masked entirely; unmasked data is preserved
+//! exactly; JSON embedded in strings is inspected too; a job's results (errors, output, webhook
+//! responses) never reveal values masked in its input; the work is bounded by the payload size.
 
 mod hidden;
-mod sight;
+mod visibility;
 
 use std::fmt;
 use std::str::FromStr;
@@ -18,16 +17,16 @@ use serde_json::Value;
 use serde_json::value::{RawValue, to_raw_value};
 
 use hidden::Hidden;
-pub use sight::Sight;
+pub use visibility::Visibility;
 
-/// What is shown instead.
+/// The replacement for a masked value.
 const MASK: &str = "•••";
-/// Below this depth nothing is looked for, and so nothing is shown.
+/// Values nested deeper than this are masked without being inspected.
 const DEPTH_MAX: usize = 64;
-/// Where a CloudEvent has a payload that is no JSON.
+/// The CloudEvents field for a payload that is not JSON.
 const BYTES: &str = "data_base64";
-/// Headers of an answer that a server sets by itself: any other is looked into like a body.
-const OF_SERVERS: [&str; 14] = [
+/// Response headers that servers generate themselves. All others are inspected like a body.
+const SERVER_HEADERS: [&str; 14] = [
     "allow",
     "cache-control",
     "connection",
@@ -48,14 +47,14 @@ const OF_SERVERS: [&str; 14] = [
 #[derive(Debug, Clone, Default)]
 pub struct Redaction(pub Vec<Rule>);
 
-/// Members of JSON, by a name or by their place.
+/// Selects JSON members by name or by path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Rule {
-    /// Every member of this name, however deep.
+    /// Every member with this name, at any depth.
     Name(String),
-    /// The member at this place; `*` is any name or position.
+    /// The member at this path, where `*` matches any name or index.
     Path(Vec<String>),
-    /// The same below any other members.
+    /// Every member whose path ends with these segments.
     Below(Vec<String>),
 }
 
@@ -71,7 +70,7 @@ impl FromStr for Rule {
         };
         let parts: Vec<String> = rest.split('.').map(str::to_owned).collect();
         match parts.iter().any(String::is_empty) || parts.len() > DEPTH_MAX {
-            true => Err("it is a name such as email, or a place such as $.customer.email"),
+            true => Err("expected a name such as email, or a path such as $.customer.email"),
             false if is_path => Ok(Self::Path(parts)),
             false => Ok(Self::Name(rest.to_owned())),
         }
@@ -79,7 +78,7 @@ impl FromStr for Rule {
 }
 
 impl Rule {
-    fn hits(&self, path: &[String]) -> bool {
+    fn matches(&self, path: &[String]) -> bool {
         match self {
             Self::Name(name) => path.last().is_some_and(|last| last.eq_ignore_ascii_case(name)),
             Self::Path(parts) => parts.len() == path.len() && ends_with(path, parts),
@@ -87,8 +86,8 @@ impl Rule {
         }
     }
 
-    /// The rule for a payload that somebody has put into something else.
-    fn below(&self) -> Self {
+    /// Adapts the rule to a payload that is nested in another document.
+    fn nested(&self) -> Self {
         match self {
             Self::Path(parts) => Self::Below(parts.clone()),
             other => other.clone(),
@@ -101,7 +100,7 @@ fn ends_with(path: &[String], parts: &[String]) -> bool {
     parts.iter().zip(&path[above..]).all(|(part, own)| part == "*" || part == own)
 }
 
-/// The members of an object in their order.
+/// The members of an object, in their original order.
 struct Members<'a>(Vec<(String, &'a RawValue)>);
 
 impl<'de: 'a, 'a> Deserialize<'de> for Members<'a> {
@@ -126,42 +125,42 @@ impl<'de: 'a, 'a> Deserialize<'de> for Members<'a> {
     }
 }
 
-/// What a JSON value is made of.
+/// The children of a JSON value.
 enum Parts<'a> {
     Members(Vec<(String, &'a RawValue)>),
     Items(Vec<&'a RawValue>),
-    /// Nothing else: it is a text, a number, a truth value or null.
-    One,
+    /// A string, number, boolean or null, which has no children.
+    Scalar,
 }
 
 impl<'a> Parts<'a> {
     fn of(json: &'a RawValue) -> Self {
         match serde_json::from_str(json.get()) {
             Ok(Members(members)) => Self::Members(members),
-            Err(_) => serde_json::from_str(json.get()).map_or(Self::One, Self::Items),
+            Err(_) => serde_json::from_str(json.get()).map_or(Self::Scalar, Self::Items),
         }
     }
 
-    /// Their names, or the places of items, with their values.
+    /// Returns each child with its name or index.
     fn named(self) -> Vec<(String, &'a RawValue)> {
         match self {
             Self::Members(members) => members,
             Self::Items(items) => {
-                let place = |(place, item): (usize, _)| (place.to_string(), item);
-                items.into_iter().enumerate().map(place).collect()
+                let index = |(index, item): (usize, _)| (index.to_string(), item);
+                items.into_iter().enumerate().map(index).collect()
             }
-            Self::One => Vec::new(),
+            Self::Scalar => Vec::new(),
         }
     }
 }
 
 fn mask() -> Box<RawValue> {
-    to_raw_value(MASK).expect("a text is JSON")
+    to_raw_value(MASK).expect("a string is valid JSON")
 }
 
-/// The object or list that a text of JSON holds, or the text that has one in it in turn. Each time
-/// that JSON becomes a text its quotes take twice the room, so it was done few times.
-fn within(text: &str) -> Option<Box<RawValue>> {
+/// Parses the object, array or further string embedded in a JSON string. Each level of embedding
+/// doubles the escapes, so there can be only a few levels.
+fn embedded_json(text: &str) -> Option<Box<RawValue>> {
     // The bracket itself may be written as an escape.
     if !text.starts_with('"') || !text.contains(['{', '[', '\\']) {
         return None;
@@ -171,15 +170,15 @@ fn within(text: &str) -> Option<Box<RawValue>> {
 }
 
 impl Redaction {
-    /// The JSON with what is hit masked, and without what is hidden.
+    /// Masks the members that match a rule, and every occurrence of the `hidden` values.
     fn masked(&self, json: &RawValue, hidden: &Hidden) -> Box<RawValue> {
         let mut text = String::with_capacity(json.get().len());
         self.write(json, hidden, &mut Vec::new(), &mut text);
         RawValue::from_string(text).unwrap_or_else(|_| mask())
     }
 
-    fn hits(&self, path: &[String]) -> bool {
-        self.0.iter().any(|rule| rule.hits(path))
+    fn matches(&self, path: &[String]) -> bool {
+        self.0.iter().any(|rule| rule.matches(path))
     }
 
     fn write(&self, json: &RawValue, hidden: &Hidden, path: &mut Vec<String>, to: &mut String) {
@@ -190,17 +189,17 @@ impl Redaction {
         let (begin, end) = match parts {
             Parts::Members(_) => ('{', '}'),
             Parts::Items(_) => ('[', ']'),
-            Parts::One => return self.write_one(json, hidden, path, to),
+            Parts::Scalar => return self.write_scalar(json, hidden, path, to),
         };
         to.push(begin);
-        for (place, (name, value)) in parts.named().into_iter().enumerate() {
-            to.push_str(if place > 0 { "," } else { "" });
+        for (index, (name, value)) in parts.named().into_iter().enumerate() {
+            to.push_str(if index > 0 { "," } else { "" });
             if begin == '{' {
                 to.push_str(&serde_json::to_string(&name).unwrap_or_default());
                 to.push(':');
             }
             path.push(name);
-            match self.hits(path) {
+            match self.matches(path) {
                 true => to.push_str(mask().get()),
                 false => self.write(value, hidden, path, to),
             }
@@ -209,49 +208,63 @@ impl Redaction {
         to.push(end);
     }
 
-    /// Writes what has no parts, but perhaps JSON in its text.
-    fn write_one(&self, json: &RawValue, hidden: &Hidden, path: &mut Vec<String>, to: &mut String) {
-        let masked = within(json.get()).map(|inner| {
+    /// Writes a scalar, masking any JSON embedded in a string.
+    fn write_scalar(
+        &self,
+        json: &RawValue,
+        hidden: &Hidden,
+        path: &mut Vec<String>,
+        to: &mut String,
+    ) {
+        let masked = embedded_json(json.get()).map(|inner| {
             let mut masked = String::new();
             self.write(&inner, hidden, path, &mut masked);
             masked
         });
         match masked.filter(|masked| masked.contains(MASK)) {
             Some(masked) => to.push_str(&serde_json::to_string(&masked).unwrap_or_default()),
-            None => to.push_str(&hidden.out_of_json(json.get())),
+            None => to.push_str(&hidden.redact_json(json.get())),
         }
     }
 
-    /// Takes note of what `masked` masks.
-    fn note(&self, json: &RawValue, path: &mut Vec<String>, is_hit: bool, hidden: &mut Hidden) {
+    /// Collects the values that the rules mask.
+    fn collect(
+        &self,
+        json: &RawValue,
+        path: &mut Vec<String>,
+        is_match: bool,
+        hidden: &mut Hidden,
+    ) {
         if path.len() > DEPTH_MAX {
-            return hidden.forget();
+            return hidden.mark_unknown();
         }
         let parts = Parts::of(json);
-        if let Parts::One = parts {
-            if let Some(inner) = within(json.get()) {
-                self.note(&inner, path, is_hit, hidden);
+        if let Parts::Scalar = parts {
+            if let Some(inner) = embedded_json(json.get()) {
+                self.collect(&inner, path, is_match, hidden);
             }
-            if is_hit {
+            if is_match {
                 hidden.add(json.get());
             }
             return;
         }
         for (name, value) in parts.named() {
             path.push(name);
-            self.note(value, path, is_hit || self.hits(path), hidden);
+            self.collect(value, path, is_match || self.matches(path), hidden);
             path.pop();
         }
     }
 
-    /// What is masked in documents.
+    /// Returns the values that are masked in `documents`.
     fn hidden_in<'a>(&self, documents: impl IntoIterator<Item = &'a RawValue>) -> Hidden {
         let mut hidden = Hidden::default();
-        documents.into_iter().for_each(|one| self.note(one, &mut Vec::new(), false, &mut hidden));
+        documents
+            .into_iter()
+            .for_each(|one| self.collect(one, &mut Vec::new(), false, &mut hidden));
         hidden
     }
 
-    /// What is masked in an event.
+    /// Returns the values that are masked in an event.
     fn hidden_in_event(&self, event: &Event) -> Hidden {
         let Payload::Json(data) = &event.payload else { return Hidden::unknown() };
         let headers = to_raw_value(&event.headers).unwrap_or_else(|_| mask());
@@ -264,38 +277,38 @@ impl Redaction {
             Payload::Bytes { .. } => mask(),
         });
         for (name, value) in &mut event.headers {
-            if self.hits(std::slice::from_ref(name)) {
+            if self.matches(std::slice::from_ref(name)) {
                 MASK.clone_into(value);
             }
         }
     }
 
-    /// The rules for what somebody has put a payload into.
-    fn below(&self) -> Self {
-        let rules = self.0.iter().map(Rule::below);
+    /// Adapts the rules to a document that wraps a payload.
+    fn nested(&self) -> Self {
+        let rules = self.0.iter().map(Rule::nested);
         Self(rules.chain([Rule::Name(BYTES.to_owned())]).collect())
     }
 
-    /// The report of a webhook: a receiver may repeat what it got, in the body of its answer and in
+    /// Masks a webhook report, since a receiver may echo the payload in its response body or
     /// headers.
     fn masked_report(&self, report: &RawValue, hidden: &Hidden) -> Box<RawValue> {
         let Ok(mut parts) = serde_json::from_str::<serde_json::Map<String, Value>>(report.get())
         else {
             return self.masked(report, hidden);
         };
-        let rules = self.below();
+        let rules = self.nested();
         if let Some(Value::String(body)) = parts.get_mut("body") {
-            *body = rules.answered(body, hidden);
+            *body = rules.masked_response(body, hidden);
         }
         if let Some(Value::Object(headers)) = parts.get_mut("response") {
             for (name, value) in headers.iter_mut() {
-                let is_of_server = OF_SERVERS.contains(&name.as_str());
-                let is_hit = !is_of_server && rules.hits(std::slice::from_ref(name));
-                let seen = value.as_str().filter(|_| !is_hit).map(|text| match is_of_server {
-                    // Here too it may repeat what it got, as in the id of a request.
-                    true if hidden.is_known() => hidden.out_of(text),
+                let is_standard = SERVER_HEADERS.contains(&name.as_str());
+                let is_match = !is_standard && rules.matches(std::slice::from_ref(name));
+                let seen = value.as_str().filter(|_| !is_match).map(|text| match is_standard {
+                    // Even these headers can echo the payload, for example in a request id.
+                    true if hidden.is_known() => hidden.redact(text),
                     true => text.to_owned(),
-                    false => rules.answered(text, hidden),
+                    false => rules.masked_response(text, hidden),
                 });
                 *value = seen.unwrap_or_else(|| MASK.to_owned()).into();
             }
@@ -303,8 +316,8 @@ impl Redaction {
         to_raw_value(&parts).unwrap_or_else(|_| mask())
     }
 
-    /// What a receiver has answered, if it can be looked into.
-    fn answered(&self, text: &str, hidden: &Hidden) -> String {
+    /// Masks text from a receiver's response, entirely if it cannot be inspected.
+    fn masked_response(&self, text: &str, hidden: &Hidden) -> String {
         let json = serde_json::from_str::<&RawValue>(text).ok().filter(|_| hidden.is_known());
         json.map_or_else(|| MASK.to_owned(), |json| self.masked(json, hidden).get().to_owned())
     }
@@ -321,37 +334,37 @@ mod tests {
     }
 
     #[test]
-    fn names_are_masked_at_any_depth_and_places_where_they_are_and_digits_stay() {
+    fn names_match_at_any_depth_paths_match_exactly_and_numbers_are_preserved() {
         let json =
             r#"{"email":"a@b","total":1.10,"to":[{"Email":{"x":1},"n":12345678901234567890}]}"#;
         let by_name =
             r#"{"email":"•••","total":1.10,"to":[{"Email":"•••","n":12345678901234567890}]}"#;
         assert_eq!(masked(&["email"], json), by_name);
-        let by_place = r#"{"email":"a@b","total":1.10,"to":[{"Email":{"x":"•••"},"n":"•••"}]}"#;
-        assert_eq!(masked(&["$.to.*.n", "to.0.Email.x"], json), by_place);
+        let by_path = r#"{"email":"a@b","total":1.10,"to":[{"Email":{"x":"•••"},"n":"•••"}]}"#;
+        assert_eq!(masked(&["$.to.*.n", "to.0.Email.x"], json), by_path);
         assert_eq!(masked(&["$.email"], r#"{"a":{"email":1}}"#), r#"{"a":{"email":1}}"#);
-        for odd in ["", "$.", "a..b", "."] {
-            assert!(odd.parse::<Rule>().is_err(), "{odd:?}");
+        for invalid in ["", "$.", "a..b", "."] {
+            assert!(invalid.parse::<Rule>().is_err(), "{invalid:?}");
         }
     }
 
     #[test]
-    fn what_is_too_deep_to_look_into_is_not_shown() {
+    fn values_beyond_the_depth_limit_are_masked() {
         let json = format!("{}\"secret\"{}", "[".repeat(5_000), "]".repeat(5_000));
         assert!(!masked(&["x"], &json).contains("secret"));
     }
 
     #[test]
-    fn what_a_receiver_repeats_is_masked_too() {
+    fn values_echoed_by_a_receiver_are_masked() {
         let rules = Redaction(vec!["email".parse().unwrap()]);
         let report = |body: &str| {
             let report = to_raw_value(&serde_json::json!({ "status": 200, "body": body })).unwrap();
             rules.masked_report(&report, &Hidden::default()).get().to_owned()
         };
         assert_eq!(report(r#"{"email":"a@b"}"#), r#"{"body":"{\"email\":\"•••\"}","status":200}"#);
-        // Cut off, so nobody can tell what is in it.
+        // Truncated JSON cannot be inspected.
         assert!(!report(r#"{"email":"a@b"#).contains("a@b"));
-        // In the envelope that it came in, and as a text in another.
+        // The payload inside its envelope, and embedded as a string in another document.
         let rules = Redaction(vec!["$.to.phone".parse().unwrap()]);
         for body in [
             r#"{"type":"a.b","data":{"to":{"phone":"555-1"}}}"#,
@@ -364,7 +377,7 @@ mod tests {
     }
 
     #[test]
-    fn no_part_of_an_answer_has_what_the_receiver_got() {
+    fn no_part_of_a_response_reveals_masked_values() {
         let rules = Redaction(vec!["email".parse().unwrap()]);
         let event = r#"{"email":"Ann@b.example","pin":7}"#;
         let hidden = rules.hidden_in([serde_json::from_str(event).unwrap()]);
@@ -382,14 +395,14 @@ mod tests {
         });
         assert_eq!(seen["response"], expected);
         assert_eq!(seen["body"], r#"{"to":"•••","pin":7,"event":{"data_base64":"•••"}}"#);
-        // Of bytes nobody knows what is in them.
+        // A binary payload cannot be inspected.
         let seen = rules.masked_report(&to_raw_value(&report).unwrap(), &Hidden::unknown());
         let seen: Value = serde_json::from_str(seen.get()).unwrap();
         assert_eq!((&seen["body"], &seen["response"]["x-left"]), (&MASK.into(), &MASK.into()));
     }
 
     #[test]
-    fn json_within_a_text_is_looked_into_and_other_texts_stay_as_they_are() {
+    fn embedded_json_is_masked_and_other_strings_are_unchanged() {
         let packed = r#"{"raw":"{\"email\": \"a@b\", \"n\": 1.10}"}"#;
         let expected = r#"{"raw":"{\"email\":\"•••\",\"n\":1.10}"}"#;
         assert_eq!(masked(&["email"], packed), expected);

@@ -1,8 +1,7 @@
-//! Signing in to the panel with a token, and out.
+//! Signing in to the panel with a token, and signing out.
 //!
-//! How it fails: as the extractor of callers does; the panel shows problems as pages. Invariants:
-//! the cookie of a session cannot be read by scripts, comes only over a way that nobody listens to,
-//! and is worth nothing once its token is revoked.
+//! Invariants: the session cookie is hidden from scripts, is sent only over HTTPS or loopback, and
+//! stops working when its token is revoked.
 
 use std::time::Duration;
 
@@ -19,15 +18,15 @@ use serde::Deserialize;
 
 use super::base_path::is_dot_segment;
 use super::caller::{actor, holder_of};
-use super::keys::{self, Purpose};
+use super::hashing::{self, Purpose};
 use super::{Pages, Problem, Query, Web, cookie};
 
 /// How long a session lasts: a working day.
 const LIFETIME: Duration = Duration::from_secs(12 * 3600);
 
-/// The page on which people sign in.
+/// The sign-in page.
 const SIGN_IN: &str = "/sign-in";
-/// Where a browser shows that it has kept the cookie.
+/// The page that checks whether the browser stored the cookie.
 const COOKIE_CHECK: &str = "/sign-in/check";
 
 pub(super) fn router() -> Router<Web> {
@@ -37,11 +36,11 @@ pub(super) fn router() -> Router<Web> {
         .route("/sign-out", post(sign_out))
 }
 
-/// What the form for signing in has.
+/// The sign-in form.
 #[derive(Deserialize)]
 struct SignIn {
     token: String,
-    /// Where to go then.
+    /// The page to open after signing in.
     #[serde(default)]
     next: String,
 }
@@ -52,16 +51,16 @@ async fn sign_in(
     Form(form): Form<SignIn>,
 ) -> Result<Response, Problem> {
     let holder = holder_of(form.token.trim(), &parts, &web).await?;
-    let session = keys::secret();
+    let session = hashing::secret();
     let hash = web.keys().hash(Purpose::Session, &session);
     let admin = web.admin().on_behalf_of(actor(&holder.name), Via::Panel);
     if admin.sign_in(&hash, &holder, LIFETIME).await?.is_none() {
         return Err(Problem::unauthorized("the token was revoked just now"));
     }
-    let next = own_path(&form.next);
+    let next = local_path(&form.next);
     let is_browser = wants_page(&parts.headers) && parts.headers.contains_key(ORIGIN);
     let location = if is_browser { with_next(COOKIE_CHECK, &next) } else { next };
-    Ok(go(&location, &cookie::set(&parts, &session, LIFETIME)))
+    Ok(redirect(&location, &cookie::set(&parts, &session, LIFETIME)))
 }
 
 /// The page to open after signing in.
@@ -77,7 +76,7 @@ async fn check_cookie(
     parts: Parts,
 ) -> Result<Response, Problem> {
     if cookie::session(&parts).is_some() {
-        return Ok(go(&own_path(&next), &[]));
+        return Ok(redirect(&local_path(&next), &[]));
     }
     Err(Problem::forbidden("your browser did not send the session cookie back").hint(
         "open the panel over HTTPS or at http://localhost, allow cookies for this site, and sign \
@@ -90,10 +89,10 @@ async fn sign_out(State(web): State<Web>, parts: Parts) -> Result<Response, Prob
         let hash = web.keys().hash(Purpose::Session, session);
         web.admin().sign_out(&hash).await?;
     }
-    Ok(go(SIGN_IN, &cookie::set(&parts, "", Duration::ZERO)))
+    Ok(redirect(SIGN_IN, &cookie::set(&parts, "", Duration::ZERO)))
 }
 
-fn go(path: &str, cookies: &[String]) -> Response {
+fn redirect(path: &str, cookies: &[String]) -> Response {
     let mut response = (StatusCode::SEE_OTHER, [(LOCATION, path.to_owned())]).into_response();
     for cookie in cookies.iter().filter_map(|cookie| cookie.parse().ok()) {
         response.headers_mut().append(SET_COOKIE, cookie);
@@ -111,16 +110,16 @@ fn wants_page(headers: &HeaderMap) -> bool {
     accept.is_some_and(|kinds| kinds.contains("text/html"))
 }
 
-/// The path if it leads to a page of ours, else the first page: nobody is sent elsewhere.
-fn own_path(path: &str) -> String {
-    let is_own = path.starts_with('/')
+/// Returns `path` if it is local, and `/` otherwise, to prevent open redirects.
+fn local_path(path: &str) -> String {
+    let is_local = path.starts_with('/')
         && !path.starts_with("//")
         && !path.contains(['\\', '\r', '\n', '\t'])
         && path.parse::<Uri>().is_ok_and(|uri| !uri.path().split('/').any(is_dot_segment));
-    if is_own { path.to_owned() } else { "/".to_owned() }
+    if is_local { path.to_owned() } else { "/".to_owned() }
 }
 
-/// Shows problems to people as pages, and sends who is not signed in to where that is done.
+/// Renders problems as pages for browsers, and redirects unauthenticated users to sign in.
 pub(super) async fn show_problems(
     State(pages): State<Pages>,
     request: Request,
@@ -133,7 +132,7 @@ pub(super) async fn show_problems(
         return response;
     };
     if problem.status() == StatusCode::UNAUTHORIZED && is_safe {
-        return go(&with_next(SIGN_IN, &path), &[]);
+        return redirect(&with_next(SIGN_IN, &path), &[]);
     }
     (pages.problem)(problem)
 }
@@ -143,9 +142,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_is_sent_to_another_site_after_signing_in() {
-        assert_eq!(own_path("/jobs?state=discarded"), "/jobs?state=discarded");
-        for odd in [
+    fn signing_in_never_redirects_to_another_site() {
+        assert_eq!(local_path("/jobs?state=discarded"), "/jobs?state=discarded");
+        for invalid in [
             "",
             "https://evil.example",
             "//evil.example",
@@ -154,7 +153,7 @@ mod tests {
             "x",
             "/../shop",
         ] {
-            assert_eq!(own_path(odd), "/", "{odd:?}");
+            assert_eq!(local_path(invalid), "/", "{invalid:?}");
         }
     }
 }

@@ -1,54 +1,54 @@
-//! What the operator has set about pages and answers.
+//! The operator's settings for pages and responses.
 //!
-//! How it fails: a value that cannot be is refused when the server starts, and when it is told to
-//! read its settings again. Invariant: what gets into headers or styles was checked here.
+//! Invalid values are rejected at startup and on reload. Invariant: every value that ends up in a
+//! header or stylesheet is validated here.
 
 use std::str::FromStr;
 
 use super::{BasePath, Color, Listen, Redaction};
 
-/// What can change while the server runs.
+/// The settings that can change while the server runs.
 #[derive(Debug, Clone, Default)]
 pub struct Settings {
-    /// How the portal of tenants looks.
+    /// The tenant portal's settings.
     pub portal: Portal,
-    /// What only admins see of payloads.
+    /// The parts of payloads that only admins see.
     pub redaction: Redaction,
 }
 
-/// How the portal of tenants looks, and who may show it.
+/// The tenant portal's address, branding and embedding rules.
 #[derive(Debug, Clone, Default)]
 pub struct Portal {
-    /// Where tenants reach it.
+    /// The portal's public URL.
     pub address: WebAddress,
-    /// Its name, instead of ours.
+    /// The brand name to display.
     pub name: String,
-    /// Where that leads to.
+    /// The URL that the brand name links to.
     pub home: Option<WebAddress>,
     /// The colour of buttons and links.
     pub accent: Option<Color>,
-    /// The sites that may show it in a frame.
+    /// The origins that may embed the portal in a frame.
     pub frames: Vec<Origin>,
 }
 
-/// An address of the web, without what would end an attribute or a line.
+/// An HTTP(S) URL without characters that could end an HTML attribute or a header line.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WebAddress(String);
 
 impl Default for WebAddress {
-    /// Where the server listens unless it is told otherwise.
+    /// Returns the URL of the default listen address.
     fn default() -> Self {
         Self("http://127.0.0.1:8340".to_owned())
     }
 }
 
 impl WebAddress {
-    /// The text, which needs no escaping.
+    /// Returns the URL, which needs no escaping.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The address at which this machine reaches a server that listens at `listen`.
+    /// Returns the local URL of a server that listens on `listen`.
     pub fn local(listen: Option<&Listen>, base_path: &BasePath) -> Self {
         let address = match listen {
             Some(Listen::At(at)) => match at.rsplit_once(':') {
@@ -62,7 +62,7 @@ impl WebAddress {
         Self(format!("{origin}{base_path}"))
     }
 
-    /// The path of the address, or the root if it cannot be a base path.
+    /// Returns the URL's path, or the root if that is not a valid base path.
     pub(crate) fn base_path(&self) -> BasePath {
         self.0.splitn(4, '/').nth(3).and_then(|path| path.parse().ok()).unwrap_or_default()
     }
@@ -78,17 +78,17 @@ impl FromStr for WebAddress {
             Some(rest) if !rest.is_empty() && rest.chars().all(is_plain) => {
                 Ok(Self(text.trim_end_matches('/').to_owned()))
             }
-            _ => Err("it looks like https://example.com"),
+            _ => Err("expected a URL such as https://example.com"),
         }
     }
 }
 
-/// A site: scheme, host and port.
+/// A web origin: scheme, host and port.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Origin(WebAddress);
 
 impl Origin {
-    /// The text, which needs no escaping.
+    /// Returns the origin, which needs no escaping.
     pub fn as_str(&self) -> &str {
         self.0.as_str()
     }
@@ -100,9 +100,13 @@ impl FromStr for Origin {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let address: WebAddress = text.parse()?;
         let host = address.as_str().split_once("://").map_or("", |(_, host)| host);
-        // A star alone would be everybody.
+        // A wildcard could allow every site.
         let is_host = !host.starts_with('*') && !host.contains(['/', '?', '#', '@', '*']);
-        if is_host { Ok(Self(address)) } else { Err("it is a site, such as https://example.com") }
+        if is_host {
+            Ok(Self(address))
+        } else {
+            Err("expected an origin such as https://example.com")
+        }
     }
 }
 
@@ -124,10 +128,10 @@ mod tests {
     }
 
     #[test]
-    fn a_site_is_no_page_and_nothing_that_would_change_a_header() {
+    fn an_origin_has_no_path_and_cannot_inject_into_a_header() {
         assert_eq!("https://a.example/".parse::<Origin>().unwrap().as_str(), "https://a.example");
         assert!("http://localhost:3000".parse::<Origin>().is_ok());
-        for odd in [
+        for invalid in [
             "",
             "*",
             "https://*",
@@ -140,7 +144,7 @@ mod tests {
             "javascript:alert(1)",
             "https://a\r\nx: y",
         ] {
-            assert!(odd.parse::<Origin>().is_err(), "{odd:?}");
+            assert!(invalid.parse::<Origin>().is_err(), "{invalid:?}");
         }
         assert!("javascript:alert(1)".parse::<WebAddress>().is_err());
     }

@@ -1,7 +1,7 @@
-//! What all handlers share.
+//! The state shared by all handlers.
 //!
-//! How it fails: at start, when the key of the tokens cannot be read. Invariant: handlers reach the
-//! administration through the extractor of a role alone, so nothing here hands it out.
+//! Startup fails if the key for hashing tokens cannot be read. Invariant: handlers get the admin
+//! handle only from a role extractor, so this module does not export it.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
@@ -14,13 +14,13 @@ use postrider::{Error, Observer};
 use tokio::sync::watch;
 
 use super::BasePath;
+use super::budget::ResponseBudget;
 use super::caller::form_session;
-use super::keys::{Keys, Purpose};
-use super::room::Room;
+use super::hashing::{Keys, Purpose};
 use super::settings::Settings;
 use super::throttle::Throttle;
 
-/// What all handlers share. Cheap to clone.
+/// The state shared by all handlers. Cheap to clone.
 #[derive(Clone)]
 pub struct Web(Arc<Shared>);
 
@@ -30,8 +30,8 @@ struct Shared {
     observer: Observer,
     keys: Keys,
     throttle: Throttle,
-    room: Room,
-    /// Whether a token was ever made. That never changes back.
+    budget: ResponseBudget,
+    /// Whether a token has ever been created. This never reverts.
     is_closed: AtomicBool,
     stopping: watch::Receiver<bool>,
     settings: RwLock<Arc<Settings>>,
@@ -55,7 +55,7 @@ impl Web {
             observer,
             keys,
             throttle,
-            room: Room::default(),
+            budget: ResponseBudget::default(),
             is_closed,
             stopping,
             settings: RwLock::new(Arc::new(settings)),
@@ -63,38 +63,38 @@ impl Web {
         })))
     }
 
-    /// The administration, for the extractors of this module alone.
+    /// Returns the unrestricted admin handle, for this crate's extractors only.
     pub(super) fn admin(&self) -> &Admin {
         &self.0.admin
     }
 
-    /// What is set now.
+    /// Returns the current settings.
     pub fn settings(&self) -> Arc<Settings> {
-        // They are replaced as a whole, so they are whole whoever panicked.
+        // The value is replaced in one step, so it is valid even if the lock is poisoned.
         Arc::clone(&self.0.settings.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Answers by other settings from now on.
+    /// Replaces the settings.
     pub fn set(&self, settings: Settings) {
         *self.0.settings.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(settings);
     }
 
-    /// The path under which a proxy publishes the panel and the API.
+    /// Returns the path under which a proxy publishes the panel and the API.
     pub(super) fn base_path(&self) -> BasePath {
         self.0.base_path.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Serves under another base path from now on.
+    /// Replaces the base path.
     pub fn set_base_path(&self, base_path: BasePath) {
         *self.0.base_path.write().unwrap_or_else(PoisonError::into_inner) = base_path;
     }
 
-    /// How this instance sends webhooks.
+    /// Returns the webhook configuration.
     pub(super) fn webhooks(&self) -> &Webhooks {
         &self.0.webhooks
     }
 
-    /// The engine that runs beside.
+    /// Returns the observer of this process's engine.
     pub(crate) fn observer(&self) -> &Observer {
         &self.0.observer
     }
@@ -107,22 +107,22 @@ impl Web {
         &self.0.throttle
     }
 
-    /// The room for large answers.
-    pub(crate) fn room(&self) -> &Room {
-        &self.0.room
+    /// Returns the memory budget for pull responses.
+    pub(crate) fn budget(&self) -> &ResponseBudget {
+        &self.0.budget
     }
 
-    /// The hash by which a token is known.
+    /// Computes the hash under which a token is stored.
     pub(crate) fn token_hash(&self, token: &str) -> [u8; 32] {
         self.0.keys.hash(Purpose::Token, token)
     }
 
-    /// What a form must carry in its field `csrf` to be taken from whoever sent this request.
+    /// Returns the value that forms in this request's session must send in their `csrf` field.
     pub fn csrf_token(&self, request: &Parts) -> String {
-        self.0.keys.form_proof(form_session(request))
+        self.0.keys.csrf_token(form_session(request))
     }
 
-    /// [`Web::csrf_token`] for a request with these headers under the configured base path.
+    /// Returns [`Web::csrf_token`] for a request with these headers under the configured base path.
     pub fn form_proof(&self, headers: &HeaderMap) -> String {
         let (mut request, ()) = Request::new(()).into_parts();
         request.headers = headers.clone();
@@ -130,12 +130,12 @@ impl Web {
         self.csrf_token(&request)
     }
 
-    /// Whether the server was told to stop: long answers end then.
+    /// Returns the shutdown signal, which ends long responses.
     pub(crate) fn stopping(&self) -> watch::Receiver<bool> {
         self.0.stopping.clone()
     }
 
-    /// Whether nobody can be told apart, because no token was ever made.
+    /// Returns whether authentication is off because no token has ever been created.
     pub(super) async fn is_open(&self) -> Result<bool, Error> {
         if self.0.is_closed.load(Ordering::Relaxed) {
             return Ok(false);

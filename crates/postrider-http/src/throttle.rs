@@ -1,9 +1,9 @@
-//! Slows down whoever guesses tokens.
+//! Throttles token guessing.
 //!
-//! How it fails: it does not. Invariants: where ten tokens from an address were wrong within a
-//! minute, others from there are looked up one at a time until the minute is over, and refused
-//! meanwhile, so that whoever guesses leaves the database to the rest. Many may come from one
-//! address, so a token that was good before is always looked up. What is remembered is bounded.
+//! After ten invalid tokens from one address within a minute, its tokens are looked up one at a
+//! time for the rest of that minute, and concurrent attempts are rejected. This keeps the database
+//! available to other callers. Many clients can share an address, so a previously valid token is
+//! always looked up. Memory use is bounded.
 
 use std::collections::{HashMap, HashSet};
 use std::net::IpAddr;
@@ -19,14 +19,14 @@ const WINDOW: Duration = Duration::from_secs(60);
 /// How many addresses are remembered, and how many tokens.
 const REMEMBERED_MAX: usize = 10_000;
 
-/// Who failed to prove who they are, and how often.
+/// Failed authentication attempts, by address.
 #[derive(Debug)]
 pub(crate) struct Throttle {
     failures: Mutex<HashMap<IpAddr, Failures>>,
-    /// The hashes of tokens that were good when they came last.
+    /// The hashes of tokens that were valid when last used.
     good: Mutex<HashSet<[u8; 32]>>,
-    /// The one look-up for all who have to wait.
-    turn: Semaphore,
+    /// The single lookup permit shared by all throttled addresses.
+    lookup: Semaphore,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -38,25 +38,25 @@ struct Failures {
 impl Default for Throttle {
     fn default() -> Self {
         let (failures, good) = (Mutex::default(), Mutex::default());
-        Self { failures, good, turn: Semaphore::new(1) }
+        Self { failures, good, lookup: Semaphore::new(1) }
     }
 }
 
 impl Throttle {
-    /// The turn to look a token up for an address that has to wait, unless somebody has it.
-    pub(super) fn turn(&self) -> Option<SemaphorePermit<'_>> {
-        self.turn.try_acquire().ok()
+    /// Takes the lookup permit for a throttled address, if it is free.
+    pub(super) fn try_permit(&self) -> Option<SemaphorePermit<'_>> {
+        self.lookup.try_acquire().ok()
     }
 
-    /// Whether the token of this hash was good when it came last.
+    /// Returns whether the token with this hash was valid when last used.
     pub(super) fn knows(&self, hash: &[u8; 32]) -> bool {
         lock(&self.good).contains(hash)
     }
 
-    /// Remembers whether the token of this hash is good.
-    pub(super) fn learn(&self, hash: [u8; 32], is_good: bool) {
+    /// Records whether the token with this hash is valid.
+    pub(super) fn remember(&self, hash: [u8; 32], is_valid: bool) {
         let mut good = lock(&self.good);
-        if !is_good {
+        if !is_valid {
             good.remove(&hash);
             return;
         }
@@ -66,14 +66,14 @@ impl Throttle {
         good.insert(hash);
     }
 
-    /// How long this address has to wait before it may try again, if it has to.
+    /// Returns how much longer the address is throttled, if it is.
     pub(super) fn wait(&self, address: IpAddr, now: Instant) -> Option<Duration> {
         let known = lock(&self.failures).get(&address).copied()?;
         let left = WINDOW.checked_sub(now.saturating_duration_since(known.since))?;
         (known.count >= FAILURES_MAX && !left.is_zero()).then_some(left)
     }
 
-    /// Takes note of a failure.
+    /// Records a failure.
     pub(super) fn failed(&self, address: IpAddr, now: Instant) {
         let mut known = lock(&self.failures);
         if known.len() >= REMEMBERED_MAX && !known.contains_key(&address) {
@@ -93,7 +93,7 @@ impl Throttle {
 }
 
 fn lock<T>(remembered: &Mutex<T>) -> MutexGuard<'_, T> {
-    // It is whole whoever panicked beside it.
+    // The data stays valid even if the lock is poisoned.
     remembered.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_tenth_failure_within_a_minute_makes_an_address_wait_for_the_rest_of_it() {
+    fn ten_failures_throttle_an_address_for_the_rest_of_the_minute() {
         let (throttle, start) = (Throttle::default(), Instant::now());
         let (bad, good) = (IpAddr::from([1, 1, 1, 1]), IpAddr::from([2, 2, 2, 2]));
         for _ in 0..9 {
@@ -116,11 +116,11 @@ mod tests {
         let over = start + WINDOW;
         assert_eq!(throttle.wait(bad, over), None);
         throttle.failed(bad, over);
-        assert_eq!(throttle.wait(bad, over), None, "counting starts anew");
+        assert_eq!(throttle.wait(bad, over), None, "the count restarts");
     }
 
     #[test]
-    fn what_is_remembered_is_bounded() {
+    fn memory_use_is_bounded() {
         let (throttle, start) = (Throttle::default(), Instant::now());
         for number in 0..=u32::try_from(REMEMBERED_MAX).unwrap() {
             throttle.failed(IpAddr::from(number.to_be_bytes()), start);

@@ -1,6 +1,6 @@
-// Keeps the parts of a page that are marked `data-live` up to date, by asking for the page again.
-// Everything works without this. What a person is using is left alone: a part that has the focus or
-// selected text waits for its next turn.
+// Keeps the parts of a page that are marked `data-live` up to date, by fetching the page again.
+// The panel also works without this script. A part that has focus or selected text is skipped
+// until a later refresh.
 "use strict";
 const EVERY_MS = 5000;
 const button = document.querySelector("#live");
@@ -17,22 +17,22 @@ async function refresh() {
   if (paused || busy || document.hidden) return;
   busy = true;
   try {
-    const answer = await fetch(location.href, { headers: { accept: "text/html" } });
-    if (!answer.ok || answer.redirected) return;
-    const fresh = new DOMParser().parseFromString(await answer.text(), "text/html");
+    const response = await fetch(location.href, { headers: { accept: "text/html" } });
+    if (!response.ok || response.redirected) return;
+    const fresh = new DOMParser().parseFromString(await response.text(), "text/html");
     for (const part of document.querySelectorAll("[data-live]")) {
       const next = fresh.getElementById(part.id);
       if (next && next.innerHTML !== part.innerHTML && !isInUse(part)) part.replaceWith(next);
     }
   } catch {
-    // The server is away; the page stays as it was, and the next turn tries again.
+    // The server is unreachable. Keep the page and retry at the next refresh.
   } finally {
     busy = false;
   }
 }
 
 function show() {
-  button.textContent = paused ? "Updates are paused" : "Updates live";
+  button.textContent = paused ? "Live updates paused" : "Live updates on";
   button.setAttribute("aria-pressed", String(paused));
 }
 

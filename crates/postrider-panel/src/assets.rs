@@ -1,7 +1,7 @@
-//! The style, the script and the icon, out of the binary.
+//! The stylesheet, script and icon, embedded in the binary.
 //!
-//! How it fails: it does not. Invariant: the address of a file names its content, so that browsers
-//! may keep it for ever and a new version is seen at once.
+//! Invariant: each URL contains a content hash, so browsers can cache it forever and still get new
+//! versions immediately.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::LazyLock;
@@ -11,7 +11,7 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use axum::routing::get;
 use postrider_http::Web;
 
-/// A file of the panel.
+/// A static file.
 pub(super) struct Asset {
     text: &'static str,
     kind: &'static str,
@@ -19,7 +19,7 @@ pub(super) struct Asset {
 }
 
 impl Asset {
-    /// Where it is.
+    /// Returns the file's URL path.
     pub(super) fn path(&self) -> &str {
         &self.path
     }
@@ -35,19 +35,19 @@ const STYLE_TEXT: &str = include_str!("../assets/panel.css");
 const SCRIPT_TEXT: &str = include_str!("../assets/panel.js");
 const ICON_TEXT: &str = include_str!("../assets/icon.svg");
 
-/// How the panel looks.
+/// The stylesheet.
 pub(super) static STYLE: Asset = Asset {
     text: STYLE_TEXT,
     kind: "text/css; charset=utf-8",
     path: LazyLock::new(|| path("panel.css", STYLE_TEXT)),
 };
-/// Keeps pages up to date.
+/// The script that keeps pages up to date.
 pub(super) static SCRIPT: Asset = Asset {
     text: SCRIPT_TEXT,
     kind: "text/javascript; charset=utf-8",
     path: LazyLock::new(|| path("panel.js", SCRIPT_TEXT)),
 };
-/// What stands in the tab of a browser.
+/// The favicon.
 pub(super) static ICON: Asset = Asset {
     text: ICON_TEXT,
     kind: "image/svg+xml",

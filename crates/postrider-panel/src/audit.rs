@@ -1,6 +1,4 @@
-//! The audit log: who changed what, and by which way.
-//!
-//! How it fails: as the administration does.
+//! The audit log page: who changed what, and through which interface.
 
 use axum::response::Html;
 use maud::{Markup, html};
@@ -8,15 +6,15 @@ use postrider::admin::{AuditEntry, AuditFilter, Page};
 use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
 
-use super::frame::{Frame, Place};
-use super::jobs::given;
-use super::parts::{Table, address, field, none, pager, time};
+use super::display;
+use super::frame::{Frame, Section};
+use super::jobs::non_empty;
+use super::parts::{Table, address, empty_state, field, pager, time};
 use super::query::PageQuery;
-use super::words;
 
-/// What the address asks for.
+/// The page's query parameters.
 #[derive(Debug, Deserialize)]
-pub(super) struct Asked {
+pub(super) struct Params {
     #[serde(default)]
     actor: String,
     #[serde(default)]
@@ -24,7 +22,7 @@ pub(super) struct Asked {
     before: Option<i64>,
 }
 
-impl Asked {
+impl Params {
     fn address(&self, before: &str) -> String {
         let query = [("actor", self.actor.as_str()), ("target", &self.target), ("before", before)];
         address("/audit", &query)
@@ -33,44 +31,44 @@ impl Asked {
 
 pub(super) async fn page(
     caller: As<Viewer>,
-    PageQuery(asked): PageQuery<Asked>,
+    PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
     let filter = AuditFilter {
-        actor: given(&asked.actor),
-        target: given(&asked.target),
-        before: asked.before,
+        actor: non_empty(&params.actor),
+        target: non_empty(&params.target),
+        before: params.before,
         ..AuditFilter::default()
     };
     let found = caller.admin().audit(&filter).await?;
     let frame = Frame::of(&caller).await?;
-    Ok(frame.page(Place::Audit, "Audit log", &view(&frame, &asked, &found)))
+    Ok(frame.page(Section::Audit, "Audit log", &view(&frame, &params, &found)))
 }
 
-fn view(frame: &Frame, asked: &Asked, found: &Page<AuditEntry>) -> Markup {
-    let mut table = Table::new(&["What was done", "To", "By", "Way", "When"]);
+fn view(frame: &Frame, params: &Params, found: &Page<AuditEntry>) -> Markup {
+    let mut table = Table::new(&["Action", "Target", "Actor", "Via", "When"]);
     for entry in &found.items {
         table.row([
             html! { code { (entry.action) } },
-            html! { span { (words::short(&entry.target, 200)) } },
+            html! { span { (display::truncate(&entry.target, 200)) } },
             html! { a href=(address("/audit", &[("actor", &entry.actor)])) { (entry.actor) } },
             html! { (entry.via) },
             time(entry.at, frame.now),
         ]);
     }
-    let newest = asked.before.map(|_| asked.address(""));
-    let older = found.next.map(|next| asked.address(&next.to_string()));
+    let newest = params.before.map(|_| params.address(""));
+    let older = found.next.map(|next| params.address(&next.to_string()));
     html! {
         div .top { h1 { "Audit log" } }
         form .sift method="get" action="/audit" {
-            (field("actor", "By", &asked.actor, ""))
-            (field("target", "To", &asked.target, "job/42"))
+            (field("actor", "Actor", &params.actor, ""))
+            (field("target", "Target", &params.target, "job/42"))
             button { "Filter" }
         }
         div #log data-live {
-            @if table.is_empty() { (none(
-                "Nothing was changed yet",
-                "Each change that a person makes here, on the command line or through the API gets \
-                 a line, in the transaction of the change.",
+            @if table.is_empty() { (empty_state(
+                "No changes yet",
+                "Every change made in the panel, on the command line or through the API is logged \
+                 in the same transaction as the change.",
                 &[])) }
             @else { div .paper .rows {
                 (table.render("Changes, newest first")) (pager(newest, older, "")) } }

@@ -1,8 +1,8 @@
-//! Acting on all jobs that match: first the count, then the deed.
+//! Bulk actions on all matching jobs: a preview of the count, then the action.
 //!
-//! How it fails: a state that the action cannot have is refused. Invariants: nothing happens before
-//! the count was shown; both end after some seconds and say how far they came, so that no request
-//! lasts as long as there are jobs; the next one goes on from there.
+//! A state that the action does not apply to is rejected. Invariants: nothing changes before the
+//! count is shown; both steps have a time limit and report their progress, so request time does not
+//! grow with the number of jobs; the next request continues from there.
 
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
@@ -11,21 +11,21 @@ use axum::Form;
 use axum::response::Html;
 use maud::{Markup, html};
 use postrider::admin::{BulkAction, JobSelection, JobView};
-use postrider_http::{As, Operator, Problem, Stint, Viewer, for_a_while};
+use postrider_http::{As, BulkOutcome, Operator, Problem, Viewer, with_time_limit};
 use serde::Deserialize;
 
-use super::frame::{Frame, Place};
-use super::jobs::{Asked, given};
+use super::display;
+use super::frame::{Frame, Section};
+use super::jobs::{Params, non_empty};
 use super::parts::{address, facts};
 use super::query::PageQuery;
-use super::words;
 
 /// How long the count may take.
-const COUNT_FOR: Duration = Duration::from_secs(2);
-/// How long one deed may take; what is left waits for the next click.
-const ACT_FOR: Duration = Duration::from_secs(20);
+const COUNT_TIMEOUT: Duration = Duration::from_secs(2);
+/// The time limit of the action. Remaining jobs wait for the next click.
+const ACTION_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// What may be done to many jobs.
+/// A bulk action.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Action {
@@ -37,11 +37,11 @@ enum Action {
 impl Action {
     const ALL: [Self; 3] = [Self::Retry, Self::Cancel, Self::Purge];
 
-    fn words(self) -> (&'static str, &'static str, &'static str) {
+    fn labels(self) -> (&'static str, &'static str, &'static str) {
         match self {
             Self::Retry => ("retry", "Retry", "retried"),
             Self::Cancel => ("cancel", "Cancel", "cancelled, or asked to stop"),
-            Self::Purge => ("purge", "Forget", "forgotten"),
+            Self::Purge => ("purge", "Delete", "deleted"),
         }
     }
 
@@ -54,9 +54,9 @@ impl Action {
     }
 }
 
-/// What is to be done to which jobs.
+/// An action and the filters that select its jobs.
 #[derive(Debug, Deserialize)]
-pub(super) struct Meant {
+pub(super) struct BulkRequest {
     action: Action,
     #[serde(default)]
     state: String,
@@ -66,28 +66,28 @@ pub(super) struct Meant {
     tenant: String,
     #[serde(default)]
     error: String,
-    /// Where a deed before ended.
+    /// The cursor where the previous request stopped.
     #[serde(default)]
     after: String,
 }
 
-impl Meant {
+impl BulkRequest {
     fn selection(&self) -> Result<JobSelection, Problem> {
-        let state = given(&self.state).map(|word| word.parse::<JobView>()).transpose()?;
+        let state = non_empty(&self.state).map(|word| word.parse::<JobView>()).transpose()?;
         Ok(JobSelection {
-            subscription: given(&self.subscription),
+            subscription: non_empty(&self.subscription),
             states: state.into_iter().collect(),
-            tenant: given(&self.tenant),
-            error: given(&self.error),
+            tenant: non_empty(&self.tenant),
+            error: non_empty(&self.error),
             created_before: None,
-            after: given(&self.after),
+            after: non_empty(&self.after),
         })
     }
 
-    /// What a form has that means the same jobs.
+    /// Returns the form fields that reproduce this request.
     fn fields(&self) -> [(&'static str, &str); 5] {
         [
-            ("action", self.action.words().0),
+            ("action", self.action.labels().0),
             ("state", self.state.as_str()),
             ("subscription", &self.subscription),
             ("tenant", &self.tenant),
@@ -95,7 +95,7 @@ impl Meant {
         ]
     }
 
-    /// The jobs that are meant, as a list.
+    /// Returns the URL that lists the selected jobs.
     fn list(&self) -> String {
         let query = [
             ("state", self.state.as_str()),
@@ -106,119 +106,119 @@ impl Meant {
     }
 }
 
-/// The ways from a list to what can be done to all of it.
-pub(super) fn ways(asked: &Asked) -> Markup {
-    // No action selects by queue: it would do more than the list shows.
-    let state = asked.view().ok().flatten().filter(|_| asked.queue.is_empty());
+/// Renders links to the bulk actions available for a list.
+pub(super) fn action_links(params: &Params) -> Markup {
+    // Actions cannot filter by queue, so they would affect more jobs than the list shows.
+    let state = params.view().ok().flatten().filter(|_| params.queue.is_empty());
     let possible = Action::ALL
         .into_iter()
         .filter(|action| state.is_some_and(|state| action.bulk().states().contains(&state)));
     html! {
         div .acts { @for action in possible {
-            @let (word, name, _) = action.words();
+            @let (word, name, _) = action.labels();
             a .button href=(address("/jobs/all", &[
-                ("action", word), ("state", &asked.state), ("subscription", &asked.subscription),
-                ("tenant", &asked.tenant)])) { (name) " all…" }
+                ("action", word), ("state", &params.state), ("subscription", &params.subscription),
+                ("tenant", &params.tenant)])) { (name) " all…" }
         } }
     }
 }
 
 pub(super) async fn preview(
     caller: As<Viewer>,
-    PageQuery(meant): PageQuery<Meant>,
+    PageQuery(request): PageQuery<BulkRequest>,
 ) -> Result<Html<String>, Problem> {
-    caller.check_search(Some(&meant.error))?;
-    let selection = meant.selection()?;
-    let (admin, action) = (caller.admin(), meant.action.bulk());
-    let counted = for_a_while(COUNT_FOR, |notes| {
-        admin.preview_jobs(action, &selection, move |progress| notes.take(progress))
+    caller.check_search(Some(&request.error))?;
+    let selection = request.selection()?;
+    let (admin, action) = (caller.admin(), request.action.bulk());
+    let counted = with_time_limit(COUNT_TIMEOUT, |tracker| {
+        admin.preview_jobs(action, &selection, move |progress| tracker.record(progress))
     });
-    let Stint { jobs, next } = counted.await?;
+    let BulkOutcome { jobs, next } = counted.await?;
     let frame = Frame::of(&caller).await?;
-    Ok(frame.page(Place::Jobs, "Many jobs", &view(&frame, &meant, jobs, next.is_none())))
+    Ok(frame.page(Section::Jobs, "Bulk action", &view(&frame, &request, jobs, next.is_none())))
 }
 
-fn view(frame: &Frame, meant: &Meant, jobs: i64, all: bool) -> Markup {
-    let (_, name, _) = meant.action.words();
-    let many = words::many(jobs, "job", "jobs");
-    let many = if all { many } else { format!("{many} and more") };
-    let fields = meant.fields();
+fn view(frame: &Frame, request: &BulkRequest, jobs: i64, all: bool) -> Markup {
+    let (_, name, _) = request.action.labels();
+    let many = display::many(jobs, "job", "jobs");
+    let many = if all { many } else { format!("at least {many}") };
+    let fields = request.fields();
     html! {
         div .top {
-            nav .crumb aria-label="Where this is" { a href=(meant.list()) { "Jobs" } " / many" }
+            nav .crumb aria-label="Breadcrumb" { a href=(request.list()) { "Jobs" } " / bulk" }
             h1 { (name) " " (many) }
         }
         div .paper .pad .ask {
             (facts([
-                ("State", html! { (meant.state) }),
-                ("Subscription", html! { (meant.subscription) }),
-                ("Tenant", html! { (meant.tenant) }),
+                ("State", html! { (request.state) }),
+                ("Subscription", html! { (request.subscription) }),
+                ("Tenant", html! { (request.tenant) }),
             ]))
             form .sift method="get" action="/jobs/all" {
                 @for (field, value) in fields.into_iter().filter(|(field, _)| *field != "error") {
                     input type="hidden" name=(field) value=(value);
                 }
-                (super::parts::field("error", "Only where the error has", &meant.error, "timeout"))
-                button { "Count again" }
+                (super::parts::field("error", "Error contains", &request.error, "timeout"))
+                button { "Update count" }
             }
             div {
               @if frame.may_act && (jobs > 0 || !all) {
-                (deed(frame, meant, "", &format!("{name} {many}")))
+                (submit_button(frame, request, "", &format!("{name} {many}")))
                 " "
               }
-              a .button href=(meant.list()) { "Back" }
+              a .button href=(request.list()) { "Back" }
             }
         }
     }
 }
 
-/// The button that does it, to the jobs after the place where it ended before.
-fn deed(frame: &Frame, meant: &Meant, after: &str, words: &str) -> Markup {
+/// Renders the button that applies the action, starting at the cursor `after`.
+fn submit_button(frame: &Frame, request: &BulkRequest, after: &str, text: &str) -> Markup {
     html! {
         form .plain method="post" action="/jobs/all" {
-            input type="hidden" name="csrf" value=(frame.proof);
-            @for (field, value) in meant.fields() { input type="hidden" name=(field)
+            input type="hidden" name="csrf" value=(frame.csrf);
+            @for (field, value) in request.fields() { input type="hidden" name=(field)
                 value=(value); }
             input type="hidden" name="after" value=(after);
-            button .main { (words) }
+            button .main { (text) }
         }
     }
 }
 
 pub(super) async fn act(
     caller: As<Operator>,
-    Form(meant): Form<Meant>,
+    Form(request): Form<BulkRequest>,
 ) -> Result<Html<String>, Problem> {
-    let selection = meant.selection()?;
-    let (admin, action) = (caller.admin(), meant.action.bulk());
+    let selection = request.selection()?;
+    let (admin, action) = (caller.admin(), request.action.bulk());
     let left = AtomicI64::new(0);
     let (selection, held) = (&selection, &left);
-    let done = for_a_while(ACT_FOR, |notes| async move {
+    let done = with_time_limit(ACTION_TIMEOUT, |tracker| async move {
         let progress = move |progress, left| {
             held.store(left, Ordering::Relaxed);
-            notes.take(progress);
+            tracker.record(progress);
         };
         let done = admin.change_jobs(action, selection, progress).await?;
         Ok(done.jobs)
     });
-    let Stint { jobs, next } = done.await?;
+    let BulkOutcome { jobs, next } = done.await?;
     let left = left.into_inner();
     let frame = Frame::of(&caller).await?;
-    let (_, name, past) = meant.action.words();
+    let (_, name, past) = request.action.labels();
     let body = html! {
-        div .top { h1 { (words::many(jobs, "job was ", "jobs were ")) (past) } }
+        div .top { h1 { (display::many(jobs, "job was ", "jobs were ")) (past) } }
         @if left > 0 {
             p {
-                (words::many(left, "more is", "more are"))
+                (display::many(left, "more is", "more are"))
                 " in use by open transactions: try again later."
             }
         }
         @if let Some(next) = &next {
-            p { "There may be more: this stops after some seconds." }
-            (deed(&frame, &meant, next, "Go on"))
+            p { "The time limit was reached, so more jobs may remain." }
+            (submit_button(&frame, &request, next, "Continue"))
             " "
         }
-        a .button href=(meant.list()) { "Back to the jobs" }
+        a .button href=(request.list()) { "Back to the jobs" }
     };
-    Ok(frame.page(Place::Jobs, &format!("{name} jobs"), &body))
+    Ok(frame.page(Section::Jobs, &format!("{name} jobs"), &body))
 }

@@ -1,21 +1,21 @@
-//! Charts, drawn on the server as SVG, with the same in words.
+//! Charts rendered on the server as SVG, with a text alternative.
 //!
-//! How it fails: it does not. Invariant: where a value is unknown there is a gap, not a zero.
+//! Invariant: an unknown value is drawn as a gap, not as zero.
 
 use std::fmt::Write as _;
 
 use maud::{Markup, html};
 use time::OffsetDateTime;
 
-use super::words;
+use super::display;
 
-/// The size of the drawing; it is stretched to its place.
+/// The size of the view box, which is stretched to fit its container.
 const WIDTH: f64 = 600.0;
 const HEIGHT: f64 = 92.0;
 
 /// One line of a chart.
 pub(super) struct Line {
-    /// What it shows.
+    /// The label in the legend.
     pub(super) name: &'static str,
     /// Its values, one for each time.
     pub(super) values: Vec<Option<f64>>,
@@ -24,13 +24,13 @@ pub(super) struct Line {
 /// A chart over time.
 pub(super) struct Chart<'a> {
     pub(super) title: &'static str,
-    /// What follows a number, such as ` per second`.
+    /// The suffix for values, such as ` per second`.
     pub(super) unit: &'static str,
     pub(super) times: &'a [OffsetDateTime],
     pub(super) lines: Vec<Line>,
 }
 
-/// The next round number, so that the scale can be read.
+/// Rounds up to a number that makes a readable scale.
 fn round_up(value: f64) -> f64 {
     if value <= 0.0 {
         return 1.0;
@@ -41,10 +41,10 @@ fn round_up(value: f64) -> f64 {
 }
 
 impl Chart<'_> {
-    /// The chart with its title, scale and times.
+    /// Renders the chart with its title and axes.
     pub(super) fn render(&self) -> Markup {
-        let most = self.lines.iter().flat_map(|line| &line.values).flatten().copied();
-        let top = round_up(most.fold(0.0, f64::max));
+        let peak = self.lines.iter().flat_map(|line| &line.values).flatten().copied();
+        let top = round_up(peak.fold(0.0, f64::max));
         let classes = ["a", "b"];
         html! {
             figure .paper {
@@ -52,12 +52,12 @@ impl Chart<'_> {
                     h3 .unseen { (self.title) }
                     strong aria-hidden="true" { (self.title) }
                     span .key { @for (line, class) in self.lines.iter().zip(classes) {
-                        span class=(class) { (line.name) " " (words::rate(last(line))) }
+                        span class=(class) { (line.name) " " (display::rate(last(line))) }
                     } }
                 }
                 div .plot {
                     svg viewBox=(format!("0 0 {WIDTH} {HEIGHT}")) preserveAspectRatio="none"
-                        role="img" aria-label=(self.words()) {
+                        role="img" aria-label=(self.describe()) {
                         @for part in [0.0, 0.5, 1.0] {
                             @let y = 1.0 + (HEIGHT - 2.0) * part;
                             line .grid x1="0" x2=(WIDTH) y1=(y) y2=(y) {}
@@ -69,7 +69,9 @@ impl Chart<'_> {
                         }
                     }
                     div .scale aria-hidden="true" {
-                        span { (words::rate(top)) } span { (words::rate(top / 2.0)) } span { "0" }
+                        span { (display::rate(top)) }
+                        span { (display::rate(top / 2.0)) }
+                        span { "0" }
                     }
                     div .times aria-hidden="true" {
                         @for at in [self.times.first(), self.times.last()] {
@@ -83,23 +85,23 @@ impl Chart<'_> {
     fn time(&self, at: OffsetDateTime) -> String {
         let all = self.times.first().zip(self.times.last());
         let is_long = all.is_some_and(|(first, last)| *last - *first > time::Duration::hours(23));
-        if is_long { words::day(at) } else { words::clock(at) }
+        if is_long { display::day(at) } else { display::clock(at) }
     }
 
-    /// The same for those who cannot see it.
-    fn words(&self) -> String {
+    /// Describes the chart for screen readers.
+    fn describe(&self) -> String {
         let mut text = format!("{}.", self.title);
         for line in &self.lines {
-            let most = line.values.iter().flatten().copied().fold(0.0, f64::max);
-            let (last, most) = (words::rate(last(line)), words::rate(most));
+            let peak = line.values.iter().flatten().copied().fold(0.0, f64::max);
+            let (last, peak) = (display::rate(last(line)), display::rate(peak));
             let (name, unit) = (line.name, self.unit);
-            // Writing to a text does not fail.
-            let _ = write!(text, " {name}: {last}{unit} at the end, {most}{unit} at most.");
+            // Writing to a `String` cannot fail.
+            let _ = write!(text, " {name}: latest {last}{unit}, peak {peak}{unit}.");
         }
         text
     }
 
-    /// The line, and the area below it, each with gaps where a value is unknown.
+    /// Builds the SVG paths of a line and the area below it, with gaps for unknown values.
     fn paths(&self, line: &Line, top: f64) -> (String, String) {
         let (mut stroke, mut area) = (String::new(), String::new());
         let points: Vec<Option<(f64, f64)>> = self
@@ -108,7 +110,7 @@ impl Chart<'_> {
             .zip(&line.values)
             .map(|(at, value)| {
                 let y = HEIGHT - 1.0 - (HEIGHT - 2.0) * (*value)? / top;
-                Some((self.place(*at) * WIDTH, y))
+                Some((self.position(*at) * WIDTH, y))
             })
             .collect();
         for run in points.split(Option::is_none) {
@@ -124,15 +126,15 @@ impl Chart<'_> {
         (stroke, area)
     }
 
-    /// Where a time is between the first and the last.
-    fn place(&self, at: OffsetDateTime) -> f64 {
+    /// Returns a time's position on the x axis, from 0 to 1.
+    fn position(&self, at: OffsetDateTime) -> f64 {
         let (Some(first), Some(last)) = (self.times.first(), self.times.last()) else { return 0.0 };
         let whole = (*last - *first).as_seconds_f64();
         if whole > 0.0 { (at - *first).as_seconds_f64() / whole } else { 0.0 }
     }
 }
 
-/// The last value that is known.
+/// Returns the last known value.
 fn last(line: &Line) -> f64 {
     line.values.iter().rev().flatten().next().copied().unwrap_or(0.0)
 }
@@ -147,16 +149,13 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_value_is_a_gap_and_the_words_say_what_is_drawn() {
+    fn an_unknown_value_is_a_gap_and_the_description_matches_the_data() {
         let times: Vec<_> =
             (0..4).map(|s| OffsetDateTime::UNIX_EPOCH + time::Duration::seconds(s)).collect();
         let line = Line { name: "recorded", values: vec![Some(1.0), None, Some(10.0), Some(5.0)] };
         let chart = Chart { title: "Events", unit: " a second", times: &times, lines: vec![line] };
         let (stroke, _) = chart.paths(&chart.lines[0], 10.0);
         assert_eq!(stroke.matches('M').count(), 2, "{stroke}");
-        assert_eq!(
-            chart.words(),
-            "Events. recorded: 5.0 a second at the end, 10 a second at most."
-        );
+        assert_eq!(chart.describe(), "Events. recorded: latest 5.0 a second, peak 10 a second.");
     }
 }

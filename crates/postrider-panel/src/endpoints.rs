@@ -1,15 +1,14 @@
-//! Endpoints: who gets webhooks, how they do, and what is done about it.
+//! The webhook endpoint pages, shared by the panel and the portal.
 //!
-//! How it fails: 404 for an endpoint that is not there. Invariants: every page and button reaches
-//! endpoints through the handle of its [`Desk`] alone, which decides whose they are; a secret is
-//! shown in the answer that makes it, and never again.
+//! Returns 404 for an unknown endpoint. Invariants: handlers access endpoints only through
+//! [`EndpointContext`], which enforces the tenant scope; a secret is shown only when it is created.
 
-mod act;
-mod again;
+mod actions;
 mod delivery;
+mod detail;
 mod form;
 mod log;
-mod one;
+mod resend;
 
 use axum::Router;
 use axum::extract::FromRequestParts;
@@ -18,108 +17,108 @@ use axum::routing::{get, post};
 use maud::{Markup, html};
 use postrider::admin::{JobDetail, Page};
 use postrider::webhook::{Endpoint, Endpoints};
-use postrider_http::{As, Demand, Operator, Problem, Sight, Viewer, Web};
+use postrider_http::{As, Operator, Problem, RequiredRole, Viewer, Visibility, Web};
 use serde::Deserialize;
 use time::OffsetDateTime;
 
-use super::frame::{Frame, Place};
-use super::parts::{Table, address, field, none, pager, state, time};
+use super::frame::{Frame, Section};
+use super::parts::{Table, address, empty_state, field, pager, state, time};
 use super::query::PageQuery;
-use super::{portal, words};
+use super::{display, portal};
 
-/// So many endpoints are on a page.
-const LISTED: i64 = 50;
+/// The number of endpoints per page.
+const PAGE_SIZE: i64 = 50;
 
-/// Where somebody looks after endpoints.
-pub(super) struct Desk {
-    /// Those that are looked after here.
+/// The access scope and layout of an endpoint page.
+pub(super) struct EndpointContext {
+    /// The endpoints that the user can access.
     pub(super) endpoints: Endpoints,
-    /// The address of their list.
+    /// The path of the endpoint list.
     pub(super) base: String,
-    /// What may be seen of payloads.
-    sight: Sight,
-    around: Around,
+    /// The redaction that applies to the user.
+    visibility: Visibility,
+    layout: Layout,
 }
 
-/// What surrounds the pages.
-enum Around {
+/// The layout that wraps a page.
+enum Layout {
     Panel(Frame),
     Portal(portal::Frame),
 }
 
-/// Somebody who may look after endpoints.
-pub(super) trait Keeper:
+/// A user of the endpoint pages: a panel user or a tenant in the portal.
+pub(super) trait EndpointUser:
     FromRequestParts<Web, Rejection = Problem> + Send + 'static
 {
-    /// Where they do so.
-    fn desk(self) -> impl Future<Output = Result<Desk, Problem>> + Send;
+    /// Builds the user's page context.
+    fn context(self) -> impl Future<Output = Result<EndpointContext, Problem>> + Send;
 }
 
-impl<R: Demand> Keeper for As<R> {
-    async fn desk(self) -> Result<Desk, Problem> {
-        let around = Around::Panel(Frame::of(&self).await?);
-        let (endpoints, sight) = (self.endpoints(), self.sight());
-        Ok(Desk { endpoints, base: "/endpoints".to_owned(), sight, around })
+impl<R: RequiredRole> EndpointUser for As<R> {
+    async fn context(self) -> Result<EndpointContext, Problem> {
+        let layout = Layout::Panel(Frame::of(&self).await?);
+        let (endpoints, visibility) = (self.endpoints(), self.visibility());
+        Ok(EndpointContext { endpoints, base: "/endpoints".to_owned(), visibility, layout })
     }
 }
 
-impl Desk {
-    /// A desk in the portal of a tenant, for whose endpoints `endpoints` is the way.
+impl EndpointContext {
+    /// Creates a portal context. `endpoints` must be restricted to the tenant.
     pub(super) fn in_portal(
         endpoints: Endpoints,
         base: String,
         frame: portal::Frame,
-        sight: Sight,
+        visibility: Visibility,
     ) -> Self {
-        Self { endpoints, base, sight, around: Around::Portal(frame) }
+        Self { endpoints, base, visibility, layout: Layout::Portal(frame) }
     }
 
     fn now(&self) -> OffsetDateTime {
-        match &self.around {
-            Around::Panel(frame) => frame.now,
-            Around::Portal(frame) => frame.now,
+        match &self.layout {
+            Layout::Panel(frame) => frame.now,
+            Layout::Portal(frame) => frame.now,
         }
     }
 
-    /// What a form must carry. That of a portal is known to whoever has its link alone.
-    fn proof(&self) -> &str {
-        match &self.around {
-            Around::Panel(frame) => &frame.proof,
-            Around::Portal(_) => "",
+    /// Returns the CSRF token for forms. The portal needs none, because its URL is secret.
+    fn csrf(&self) -> &str {
+        match &self.layout {
+            Layout::Panel(frame) => &frame.csrf,
+            Layout::Portal(_) => "",
         }
     }
 
     fn may_act(&self) -> bool {
-        match &self.around {
-            Around::Panel(frame) => frame.may_act,
-            Around::Portal(_) => true,
+        match &self.layout {
+            Layout::Panel(frame) => frame.may_act,
+            Layout::Portal(_) => true,
         }
     }
 
-    /// Says what the action before came to.
-    fn after(mut self, did: Option<&str>) -> Self {
-        self.around = match self.around {
-            Around::Panel(frame) => Around::Panel(frame.after(did)),
-            Around::Portal(frame) => Around::Portal(frame.after(did)),
+    /// Adds the flash message of the previous action.
+    fn with_flash(mut self, did: Option<&str>) -> Self {
+        self.layout = match self.layout {
+            Layout::Panel(frame) => Layout::Panel(frame.with_flash(did)),
+            Layout::Portal(frame) => Layout::Portal(frame.with_flash(did)),
         };
         self
     }
 
-    /// Whether the endpoints are those of many tenants.
+    /// Returns whether the user sees the endpoints of all tenants.
     fn sees_tenants(&self) -> bool {
-        matches!(self.around, Around::Panel(_))
+        matches!(self.layout, Layout::Panel(_))
     }
 
-    /// The tenant that a new endpoint belongs to.
-    fn tenant<'a>(&'a self, wished: &'a str) -> &'a str {
-        match &self.around {
-            Around::Panel(_) => wished.trim(),
-            Around::Portal(frame) => &frame.tenant,
+    /// Returns the tenant that a new endpoint belongs to.
+    fn tenant<'a>(&'a self, requested: &'a str) -> &'a str {
+        match &self.layout {
+            Layout::Panel(_) => requested.trim(),
+            Layout::Portal(frame) => &frame.tenant,
         }
     }
 
-    /// The job that a delivery is, for those who may see jobs.
-    fn beyond(&self, job: &JobDetail) -> Markup {
+    /// Renders links to a delivery's job and event, for panel users only.
+    fn panel_links(&self, job: &JobDetail) -> Markup {
         let id = job.summary.id;
         html! { @if self.sees_tenants() {
             a href=(format!("/jobs/{id}")) { "job " (id) }
@@ -129,22 +128,22 @@ impl Desk {
         } }
     }
 
-    /// Where something about an endpoint is.
+    /// Returns the path of one of an endpoint's pages.
     fn at(&self, id: i64, rest: &str) -> String {
         format!("{}/{id}{rest}", self.base)
     }
 
     fn page(&self, title: &str, body: &Markup) -> Html<String> {
-        match &self.around {
-            Around::Panel(frame) => frame.page(Place::Endpoints, title, body),
-            Around::Portal(frame) => frame.page(title, body),
+        match &self.layout {
+            Layout::Panel(frame) => frame.page(Section::Endpoints, title, body),
+            Layout::Portal(frame) => frame.page(title, body),
         }
     }
 
-    /// The way back to the list, and on to one endpoint.
+    /// Renders the breadcrumb.
     fn crumb(&self, endpoint: Option<i64>, here: &str) -> Markup {
         html! {
-            nav .crumb aria-label="Where this is" {
+            nav .crumb aria-label="Breadcrumb" {
                 a href=(self.base) { "Endpoints" } " / "
                 @if let Some(id) = endpoint { a href=(self.at(id, "")) { (id) } " / " }
                 (here)
@@ -153,122 +152,122 @@ impl Desk {
     }
 }
 
-/// The id of an endpoint in an address.
+/// The endpoint id in a URL path.
 #[derive(Debug, Clone, Copy, Deserialize)]
 pub(super) struct Id {
     pub(super) id: i64,
 }
 
-/// The pages for people of the panel.
+/// Builds the panel's endpoint routes.
 pub(super) fn router() -> Router<Web> {
     Router::new().nest("/endpoints", pages::<As<Viewer>, As<Operator>>())
 }
 
-/// The pages for whoever may look, and the buttons for whoever may act.
-pub(super) fn pages<L: Keeper, A: Keeper>() -> Router<Web> {
+/// Builds the routes. The extractor `L` authorizes viewing, and `A` authorizes changes.
+pub(super) fn pages<L: EndpointUser, A: EndpointUser>() -> Router<Web> {
     Router::new()
         .route("/", get(page::<L>))
         .route("/new", get(form::new::<A>).post(form::create::<A>))
-        .route("/{id}", get(one::page::<L>))
+        .route("/{id}", get(detail::page::<L>))
         .route("/{id}/edit", get(form::edit::<A>).post(form::update::<A>))
-        .route("/{id}/test", post(act::test::<A>))
-        .route("/{id}/enable", post(act::enable::<A>))
-        .route("/{id}/disable", post(act::disable::<A>))
-        .route("/{id}/secret", get(act::ask_secret::<A>).post(act::secret::<A>))
-        .route("/{id}/delete", get(act::ask_delete::<A>).post(act::delete::<A>))
-        .route("/{id}/again", get(again::preview::<A>).post(again::send::<A>))
+        .route("/{id}/test", post(actions::test::<A>))
+        .route("/{id}/enable", post(actions::enable::<A>))
+        .route("/{id}/disable", post(actions::disable::<A>))
+        .route("/{id}/secret", get(actions::confirm_rotate::<A>).post(actions::secret::<A>))
+        .route("/{id}/delete", get(actions::confirm_delete::<A>).post(actions::delete::<A>))
+        .route("/{id}/again", get(resend::preview::<A>).post(resend::send::<A>))
         .route("/{id}/deliveries/{job}", get(delivery::page::<L>))
         .route("/{id}/deliveries/{job}/again", post(delivery::again::<A>))
 }
 
-/// Which endpoints are asked for.
+/// The query parameters of the endpoint list.
 #[derive(Debug, Deserialize)]
-struct Asked {
+struct Params {
     #[serde(default)]
     tenant: String,
     before: Option<i64>,
     did: Option<String>,
 }
 
-async fn page<K: Keeper>(
-    keeper: K,
-    PageQuery(asked): PageQuery<Asked>,
+async fn page<U: EndpointUser>(
+    user: U,
+    PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let desk = keeper.desk().await?.after(asked.did.as_deref());
-    let tenant = if desk.sees_tenants() { asked.tenant.trim() } else { "" };
+    let ctx = user.context().await?.with_flash(params.did.as_deref());
+    let tenant = if ctx.sees_tenants() { params.tenant.trim() } else { "" };
     let endpoints = match tenant {
-        "" => desk.endpoints.clone(),
-        tenant => desk.endpoints.of_tenant(tenant),
+        "" => ctx.endpoints.clone(),
+        tenant => ctx.endpoints.of_tenant(tenant),
     };
-    let found = endpoints.list(asked.before, LISTED).await?;
+    let found = endpoints.list(params.before, PAGE_SIZE).await?;
     let body = html! {
         div .top {
             h1 { "Endpoints" }
-            @if desk.may_act() { div .acts {
-                a .button .main href=(format!("{}/new", desk.base)) { "New endpoint" }
+            @if ctx.may_act() { div .acts {
+                a .button .main href=(format!("{}/new", ctx.base)) { "New endpoint" }
             } }
         }
-        @if desk.sees_tenants() { form .sift method="get" action=(desk.base) {
+        @if ctx.sees_tenants() { form .sift method="get" action=(ctx.base) {
             (field("tenant", "Tenant", tenant, "acme"))
             button { "Filter" }
         } }
-        div #endpoints data-live { (list(&desk, &asked, &found)) }
+        div #endpoints data-live { (list(&ctx, &params, &found)) }
     };
-    Ok(desk.page("Endpoints", &body))
+    Ok(ctx.page("Endpoints", &body))
 }
 
-fn list(desk: &Desk, asked: &Asked, found: &Page<Endpoint>) -> Markup {
+fn list(ctx: &EndpointContext, params: &Params, found: &Page<Endpoint>) -> Markup {
     if found.items.is_empty() {
-        return empty(desk, asked);
+        return empty(ctx, params);
     }
-    let mut table = Table::new(&["Endpoint", "State", "Gets", "Tenant", "Made"]).dense();
+    let mut table = Table::new(&["Endpoint", "State", "Event types", "Tenant", "Created"]).dense();
     for endpoint in &found.items {
-        let trouble = endpoint.disabled_reason.as_deref().or(endpoint.last_error.as_deref());
+        let error = endpoint.disabled_reason.as_deref().or(endpoint.last_error.as_deref());
         table.row([
             html! {
-                a href=(desk.at(endpoint.id, "")) { (words::short(&endpoint.url, 80)) }
+                a href=(ctx.at(endpoint.id, "")) { (display::truncate(&endpoint.url, 80)) }
                 @if !endpoint.description.is_empty() {
-                    span .sub { (words::short(&endpoint.description, 80)) }
+                    span .sub { (display::truncate(&endpoint.description, 80)) }
                 }
             },
             html! { span {
                 (state(endpoint.state.as_str()))
-                @if let Some(trouble) = trouble {
-                    span .sub .bad-text { (words::short(trouble, 100)) }
+                @if let Some(error) = error {
+                    span .sub .bad-text { (display::truncate(error, 100)) }
                 }
             } },
-            html! { code { (words::short(&endpoint.types.to_texts().join(" "), 60)) } },
-            html! { @if desk.sees_tenants() { (endpoint.tenant) } },
-            time(endpoint.created_at, desk.now()),
+            html! { code { (display::truncate(&endpoint.types.to_texts().join(" "), 60)) } },
+            html! { @if ctx.sees_tenants() { (endpoint.tenant) } },
+            time(endpoint.created_at, ctx.now()),
         ]);
     }
-    let at = |before: &str| address(&desk.base, &[("tenant", &asked.tenant), ("before", before)]);
+    let at = |before: &str| address(&ctx.base, &[("tenant", &params.tenant), ("before", before)]);
     let older = found.next.map(|next| at(&next.to_string()));
     html! {
         div .paper .rows {
             (table.render("Endpoints, newest first"))
-            (pager(asked.before.map(|_| at("")), older, ""))
+            (pager(params.before.map(|_| at("")), older, ""))
         }
     }
 }
 
-fn empty(desk: &Desk, asked: &Asked) -> Markup {
-    if !desk.sees_tenants() {
-        return none(
-            "No endpoint yet",
-            "An endpoint is an address of yours that is told of each event that it asks for, with \
-             a signed request. Make one, then send it a test.",
+fn empty(ctx: &EndpointContext, params: &Params) -> Markup {
+    if !ctx.sees_tenants() {
+        return empty_state(
+            "No endpoints yet",
+            "An endpoint is a URL on your server that receives a signed request for each event it \
+             subscribes to. Create one, then send it a test.",
             &[],
         );
     }
-    if !asked.tenant.is_empty() || asked.before.is_some() {
-        return none("No endpoint here", "The name of a tenant matches as a whole.", &[]);
+    if !params.tenant.is_empty() || params.before.is_some() {
+        return empty_state("No matching endpoints", "The tenant name must match exactly.", &[]);
     }
-    none(
-        "No endpoint yet",
-        "An endpoint is an address that gets signed webhooks: each event of its tenant whose type \
-         is declared as external and that it asks for, tried again for five days if it must. To \
-         see one at work on this machine:",
+    empty_state(
+        "No endpoints yet",
+        "An endpoint is a URL that receives signed webhooks for its tenant's events, for the \
+         external types it subscribes to. Failed deliveries are retried for five days. To try it \
+         locally:",
         &[
             "postrider types declare order.placed --external",
             "postrider listen",

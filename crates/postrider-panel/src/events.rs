@@ -1,7 +1,7 @@
-//! The stream of events.
+//! The event list.
 //!
-//! How it fails: a filter that cannot be read is refused with its name. Invariant: the address
-//! holds the whole filter, so a page can be sent to a colleague.
+//! The error for an invalid filter names it. Invariant: all filters are in the URL, so pages can be
+//! shared.
 
 use axum::response::Html;
 use maud::{Markup, html};
@@ -10,14 +10,14 @@ use postrider::{Glob, Invalid};
 use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
 
-use super::frame::{Frame, Place};
-use super::parts::{Table, address, field, looked, none, pager, state, time};
+use super::display;
+use super::frame::{Frame, Section};
+use super::parts::{Table, address, empty_state, field, pager, scan_note, state, time};
 use super::query::PageQuery;
-use super::words;
 
-/// What the address asks for.
+/// The page's query parameters.
 #[derive(Debug, Default, Deserialize)]
-pub(super) struct Asked {
+pub(super) struct Params {
     #[serde(default, rename = "type")]
     type_glob: String,
     #[serde(default)]
@@ -29,24 +29,24 @@ pub(super) struct Asked {
     before: Option<i64>,
 }
 
-fn given(text: &str) -> Option<String> {
+fn non_empty(text: &str) -> Option<String> {
     Some(text.trim()).filter(|text| !text.is_empty()).map(str::to_owned)
 }
 
-impl Asked {
+impl Params {
     fn filter(&self) -> Result<EventFilter, Invalid> {
         Ok(EventFilter {
-            type_glob: given(&self.type_glob).map(Glob::parse).transpose()?,
-            tenant: given(&self.tenant),
-            subject: given(&self.subject),
-            state: given(&self.state).map(|word| word.parse()).transpose()?,
+            type_glob: non_empty(&self.type_glob).map(Glob::parse).transpose()?,
+            tenant: non_empty(&self.tenant),
+            subject: non_empty(&self.subject),
+            state: non_empty(&self.state).map(|word| word.parse()).transpose()?,
             before: self.before,
-            look_max: Some(super::LOOK_MAX),
+            look_max: Some(super::SCAN_MAX),
             ..EventFilter::default()
         })
     }
 
-    /// The same question for another state and page.
+    /// Builds the URL for another state and page, keeping the other filters.
     fn address(&self, state: &str, before: &str) -> String {
         let query = [
             ("state", state),
@@ -58,25 +58,25 @@ impl Asked {
         address("/events", &query)
     }
 
-    fn is_any(&self) -> bool {
+    fn is_unfiltered(&self) -> bool {
         self.address("", "") == "/events" && self.state.is_empty() && self.before.is_none()
     }
 }
 
 pub(super) async fn page(
     caller: As<Viewer>,
-    PageQuery(asked): PageQuery<Asked>,
+    PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let mut found = caller.admin().events(&asked.filter()?).await?;
-    caller.sight().events(&mut found.items);
+    let mut found = caller.admin().events(&params.filter()?).await?;
+    caller.visibility().events(&mut found.items);
     let frame = Frame::of(&caller).await?;
-    Ok(frame.page(Place::Events, "Events", &view(&frame, &asked, &found)))
+    Ok(frame.page(Section::Events, "Events", &view(&frame, &params, &found)))
 }
 
-fn view(frame: &Frame, asked: &Asked, found: &Page<EventSummary>) -> Markup {
+fn view(frame: &Frame, params: &Params, found: &Page<EventSummary>) -> Markup {
     let tab = |word: &str, name: &str| {
-        html! { li { a href=(asked.address(word, ""))
-        aria-current=[(asked.state == word).then_some("page")] { (name) } } }
+        html! { li { a href=(params.address(word, ""))
+        aria-current=[(params.state == word).then_some("page")] { (name) } } }
     };
     html! {
         div .top { h1 { "Events" } }
@@ -86,63 +86,69 @@ fn view(frame: &Frame, asked: &Asked, found: &Page<EventSummary>) -> Markup {
                 (tab(state.as_str(), &state.as_str().replace('_', " "))) }
         }
         form .sift method="get" action="/events" {
-            @if !asked.state.is_empty() { input type="hidden" name="state" value=(asked.state); }
-            (field("type", "Type", &asked.type_glob, "order.*"))
-            (field("subject", "Subject", &asked.subject, "order:42"))
-            (field("tenant", "Tenant", &asked.tenant, ""))
+            @if !params.state.is_empty() { input type="hidden" name="state" value=(params.state); }
+            (field("type", "Type", &params.type_glob, "order.*"))
+            (field("subject", "Subject", &params.subject, "order:42"))
+            (field("tenant", "Tenant", &params.tenant, ""))
             button { "Filter" }
         }
-        div #events data-live { (list(frame, asked, found)) }
+        div #events data-live { (list(frame, params, found)) }
     }
 }
 
-fn list(frame: &Frame, asked: &Asked, found: &Page<EventSummary>) -> Markup {
+fn list(frame: &Frame, params: &Params, found: &Page<EventSummary>) -> Markup {
     if found.items.is_empty() && found.next.is_none() {
-        return empty(asked);
+        return empty(params);
     }
     let mut table = Table::new(&["Event", "Subject", "State", "Tenant", "Recorded"]).dense();
     for event in &found.items {
         table.row([
             html! { a href=(format!("/events/{}", event.seq)) { (event.event_type) }
-            span .sub { (words::number(event.seq)) } },
-            html! { span { (words::short(&event.subject, 80)) } },
+            span .sub { (display::number(event.seq)) } },
+            html! { span { (display::truncate(&event.subject, 80)) } },
             html! { span { (state(event.state.as_str()))
             @if let Some(error) = &event.last_error {
-                span .sub .bad-text { (words::short(error, 120)) } } } },
+                span .sub .bad-text { (display::truncate(error, 120)) } } } },
             html! { (event.tenant) },
             time(event.occurred_at, frame.now),
         ]);
     }
-    let newest = asked.before.map(|_| asked.address(&asked.state, ""));
-    let older = found.next.map(|next| asked.address(&asked.state, &next.to_string()));
-    let note = looked(found, EventFilter::default().limit);
+    let newest = params.before.map(|_| params.address(&params.state, ""));
+    let older = found.next.map(|next| params.address(&params.state, &next.to_string()));
+    let note = scan_note(found, EventFilter::default().limit);
     html! {
         div .paper .rows { (table.render("Events, newest first")) (pager(newest, older, note)) }
     }
 }
 
-fn empty(asked: &Asked) -> Markup {
-    match asked.state.as_str() {
-        "poisoned" => none(
-            "No event is poisoned",
-            "An event whose fan-out fails five times is set aside here, so that it blocks no \
-             other. You then requeue it or skip it.",
+fn empty(params: &Params) -> Markup {
+    match params.state.as_str() {
+        "poisoned" => empty_state(
+            "No poisoned events",
+            "An event whose fan-out fails five times is set aside here so that it does not block \
+             others. You can then requeue or skip it.",
             &[],
         ),
-        "failing" => {
-            none("No fan-out is failing", "Those that fail are tried again from here.", &[])
-        }
-        "owed" => none("Nothing is owed", "Every event was given to its subscribers.", &[]),
-        _ if asked.is_any() => none(
+        "failing" => empty_state(
+            "No failing fan-outs",
+            "Events appear here while their fan-out is retried.",
+            &[],
+        ),
+        "owed" => empty_state(
+            "No owed events",
+            "No events are waiting to be fanned out to subscriptions.",
+            &[],
+        ),
+        _ if params.is_unfiltered() => empty_state(
             "No events yet",
-            "An event is recorded in the transaction of the change that it tells of.",
+            "Record an event in the same transaction as the change it describes.",
             &["postrider types declare order.placed\n\
                postrider record order.placed order:42 --data '{\"amount\": 12}'"],
         ),
-        _ => none(
-            "No event matches",
-            "In a type * stands for one segment and ** for any number of them: order.* matches \
-             order.placed. Subjects and tenants match as a whole.",
+        _ => empty_state(
+            "No matching events",
+            "In a type, * matches one segment and ** any number of segments: order.* matches \
+             order.placed. Subjects and tenants must match exactly.",
             &[],
         ),
     }

@@ -1,21 +1,20 @@
-//! What surrounds each page: the places to go to, who is signed in, and what was just done.
+//! The page layout: navigation, the signed-in user and the flash message.
 //!
-//! How it fails: the database's error. Invariants: a page has no script or style but ours; every
-//! page leaves through [`finished`].
+//! Invariants: pages load only our own scripts and styles; every page passes through [`finish`].
 
 use axum::response::Html;
 use maud::{DOCTYPE, Markup, html};
 use postrider::admin::Role;
 use postrider::text::for_page;
-use postrider_http::{As, Demand, Problem};
+use postrider_http::{As, Problem, RequiredRole};
 use time::OffsetDateTime;
 
 use super::assets;
-use super::parts::{Look, button};
+use super::parts::{ButtonStyle, button};
 
-/// A place of the panel.
+/// A section of the panel's navigation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Place {
+pub(super) enum Section {
     Overview,
     Events,
     Jobs,
@@ -27,39 +26,39 @@ pub(super) enum Place {
     Audit,
 }
 
-const PLACES: [(Place, &str, &str); 9] = [
-    (Place::Overview, "/", "Overview"),
-    (Place::Events, "/events", "Events"),
-    (Place::Jobs, "/jobs", "Jobs"),
-    (Place::Periodic, "/periodic", "Periodic jobs"),
-    (Place::Subscriptions, "/subscriptions", "Subscriptions"),
-    (Place::Endpoints, "/endpoints", "Endpoints"),
-    (Place::Keys, "/keys", "Held keys"),
-    (Place::Alerts, "/alerts", "Alerts"),
-    (Place::Audit, "/audit", "Audit log"),
+const SECTIONS: [(Section, &str, &str); 9] = [
+    (Section::Overview, "/", "Overview"),
+    (Section::Events, "/events", "Events"),
+    (Section::Jobs, "/jobs", "Jobs"),
+    (Section::Periodic, "/periodic", "Periodic jobs"),
+    (Section::Subscriptions, "/subscriptions", "Subscriptions"),
+    (Section::Endpoints, "/endpoints", "Endpoints"),
+    (Section::Keys, "/keys", "Held keys"),
+    (Section::Alerts, "/alerts", "Alerts"),
+    (Section::Audit, "/audit", "Audit log"),
 ];
 
-/// What every page needs to know.
+/// The data that every page needs.
 pub(super) struct Frame {
-    /// The database's time, from which distances are told.
+    /// The database's current time, used for relative times.
     pub(super) now: OffsetDateTime,
-    /// What a form must carry.
-    pub(super) proof: String,
+    /// The CSRF token for forms.
+    pub(super) csrf: String,
     /// Whether buttons that change something are shown.
     pub(super) may_act: bool,
     name: String,
     has_token: bool,
     alerts: usize,
-    /// What the action before came to.
+    /// The flash message of the previous action.
     did: Option<&'static str>,
 }
 
 impl Frame {
-    /// Asks for what every page needs.
-    pub(super) async fn of<R: Demand>(caller: &As<R>) -> Result<Self, Problem> {
+    /// Loads the data that every page needs.
+    pub(super) async fn of<R: RequiredRole>(caller: &As<R>) -> Result<Self, Problem> {
         Ok(Self {
             now: caller.admin().now().await?,
-            proof: caller.form_proof().to_owned(),
+            csrf: caller.form_proof().to_owned(),
             may_act: caller.may(Role::Operator),
             name: caller.name().to_owned(),
             has_token: caller.has_token(),
@@ -68,34 +67,35 @@ impl Frame {
         })
     }
 
-    /// Says what the action before came to, by the word that its redirect carried.
-    pub(super) fn after(mut self, did: Option<&str>) -> Self {
-        self.did = did.and_then(super::done::sentence);
+    /// Adds the flash message for the code that a redirect carried.
+    pub(super) fn with_flash(mut self, did: Option<&str>) -> Self {
+        self.did = did.and_then(super::flash::message);
         self
     }
 
-    /// A whole page.
-    pub(super) fn page(&self, place: Place, title: &str, body: &Markup) -> Html<String> {
+    /// Renders a complete page.
+    pub(super) fn page(&self, current: Section, title: &str, body: &Markup) -> Html<String> {
         let page = html! {
             (head(title))
             body {
-                a .skip href="#main" { "Skip to the content" }
+                a .skip href="#main" { "Skip to content" }
                 div .frame {
                     header .side {
                         (brand())
-                        nav aria-label="Places" { ul { @for (to, path, words) in PLACES { li {
-                            a href=(path) aria-current=[(to == place).then_some("page")] {
-                                (words)
-                                @if to == Place::Alerts && self.alerts > 0 {
-                                    span .flag { (self.alerts) span .unseen { " stand" } }
+                        nav aria-label="Main" { ul { @for (to, path, text) in SECTIONS { li {
+                            a href=(path) aria-current=[(to == current).then_some("page")] {
+                                (text)
+                                @if to == Section::Alerts && self.alerts > 0 {
+                                    span .flag { (self.alerts) span .unseen { " active" } }
                                 }
                             }
                         } } } }
                         div .who {
-                            button #live .quiet hidden type="button" { "Updates live" }
+                            button #live .quiet hidden type="button" { "Live updates on" }
                             @if self.has_token {
                                 span { "Signed in as " (self.name) }
-                                (button(&self.proof, "/sign-out", "Sign out", Look::Plain, ""))
+                                (button(&self.csrf, "/sign-out", "Sign out",
+                                    ButtonStyle::Plain, ""))
                             }
                         }
                     }
@@ -107,30 +107,30 @@ impl Frame {
                 script src=(assets::SCRIPT.path()) defer {}
             }
         };
-        finished(page)
+        finish(page)
     }
 }
 
-/// A page on its way out. Names and subjects are whatever somebody chose, so what would turn or
-/// hide the text around them is shown instead, here for all of them.
-pub(super) fn finished(page: Markup) -> Html<String> {
+/// Finishes a page. Names and subjects are user input, so characters that would reorder or hide the
+/// surrounding text are made visible here, for all pages.
+pub(super) fn finish(page: Markup) -> Html<String> {
     Html(for_page(&page.into_string()))
 }
 
-/// A page without places to go to: for signing in, and for problems.
-pub(super) fn lone(title: &str, body: &Markup) -> Html<String> {
+/// Renders a page without navigation, for sign-in and errors.
+pub(super) fn standalone(title: &str, body: &Markup) -> Html<String> {
     let page = html! {
         (head(title))
         body { main .lone { (brand()) div .paper { (body) } } }
     };
-    finished(page)
+    finish(page)
 }
 
 fn head(title: &str) -> Markup {
     head_of(title, "Postrider", None)
 }
 
-/// The head of a page that goes under a name of its own, perhaps with a further style.
+/// Renders the document head with a site name and an optional extra stylesheet.
 pub(super) fn head_of(title: &str, name: &str, style: Option<&str>) -> Markup {
     html! {
         (DOCTYPE)

@@ -1,6 +1,6 @@
-//! One job: every attempt with its error, what it works on, and the buttons to retry or cancel it.
+//! The job page: attempts, errors, input, and buttons to retry or cancel.
 //!
-//! How it fails: 404 for a job that is not there; retry and cancel say what they came to.
+//! Returns 404 for an unknown job.
 
 use axum::response::{Html, Response};
 use maud::{Markup, html};
@@ -9,40 +9,39 @@ use postrider::webhook::DELIVERY;
 use postrider_http::{As, Operator, Path, Problem, Viewer};
 
 use super::event::{json, payload};
-use super::frame::{Frame, Place};
+use super::frame::{Frame, Section};
 use super::jobs::when;
-use super::parts::{Look, Table, address, button, facts, state, time_or_none};
+use super::parts::{ButtonStyle, Table, address, button, facts, state, time_or_none};
 use super::query::PageQuery;
-use super::{Did, done, subscriptions, words};
+use super::{FlashQuery, display, flash, subscriptions};
 
-/// So many attempts are shown, the newest.
+/// The number of recent attempts shown.
 const ATTEMPTS_SHOWN: usize = 50;
-/// So much of an error is shown.
+/// The number of characters shown from an error.
 const ERROR_SHOWN: usize = 2_000;
 
 fn missing(id: i64) -> Problem {
     Problem::not_found(format!("there is no job {id}")).hint(
-        "completed jobs are dropped after 24 hours and discarded ones after 7 days, unless set \
-         otherwise",
+        "by default, completed jobs are deleted after 24 hours and discarded jobs after 7 days",
     )
 }
 
 pub(super) async fn page(
     caller: As<Viewer>,
     Path(id): Path<i64>,
-    PageQuery(did): PageQuery<Did>,
+    PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
     let job = caller.admin().job(id).await?.ok_or_else(|| missing(id))?;
-    let job = caller.sight().job(job);
-    let frame = Frame::of(&caller).await?.after(did.word());
-    Ok(frame.page(Place::Jobs, &format!("Job {id}"), &view(&frame, &job)))
+    let job = caller.visibility().job(job);
+    let frame = Frame::of(&caller).await?.with_flash(did.code());
+    Ok(frame.page(Section::Jobs, &format!("Job {id}"), &view(&frame, &job)))
 }
 
 fn view(frame: &Frame, job: &JobDetail) -> Markup {
     let of = &job.summary;
     html! {
         div .top {
-            nav .crumb aria-label="Where this is" {
+            nav .crumb aria-label="Breadcrumb" {
                 a href="/jobs" { "Jobs" } " / "
                 a href=(address("/jobs", &[("subscription", &of.subscription)])) {
                     (of.subscription) }
@@ -69,27 +68,29 @@ fn actions(frame: &Frame, job: &JobDetail) -> Markup {
         Pending | Running => (None, true),
         JobView::Completed => (None, false),
     };
-    // Nobody would run it, or there is nothing to run.
+    // A job cannot run without its subscription and its event.
     let of = &job.summary;
     let can_run = !of.subscription_deleted && (of.event_seq.is_none() || job.event.is_some());
     html! {
         div .acts {
-            @if let Some(words) = retry.filter(|_| can_run) {
-                (button(&frame.proof, &action("retry"), words, Look::Main, ""))
+            @if let Some(text) = retry.filter(|_| can_run) {
+                (button(&frame.csrf, &action("retry"), text, ButtonStyle::Primary, ""))
             }
-            @if cancel { (button(&frame.proof, &action("cancel"), "Cancel", Look::Grave, "")) }
+            @if cancel {
+                (button(&frame.csrf, &action("cancel"), "Cancel", ButtonStyle::Danger, ""))
+            }
         }
     }
 }
 
 fn attempts(frame: &Frame, job: &JobDetail) -> Markup {
-    let mut table = Table::new(&["Attempt", "Outcome", "Error", "Started", "Took", "Worker"]);
+    let mut table = Table::new(&["Attempt", "Outcome", "Error", "Started", "Duration", "Worker"]);
     for attempt in job.attempts.iter().rev().take(ATTEMPTS_SHOWN) {
         table.row([
             html! { (attempt.attempt) },
             state(&attempt.outcome),
             html! { @if let Some(error) = &attempt.error {
-            code .bad-text { (words::short(error, ERROR_SHOWN)) } } },
+            code .bad-text { (display::truncate(error, ERROR_SHOWN)) } } },
             time_or_none(attempt.started_at, frame.now),
             html! { (took(attempt)) },
             html! { (attempt.worker.as_deref().unwrap_or_default()) },
@@ -102,7 +103,7 @@ fn attempts(frame: &Frame, job: &JobDetail) -> Markup {
             span .note { (of.attempt) " of " (of.attempts_max) " used"
                 @if hidden > 0 { "; " (hidden) " older ones are not shown" } }
         }
-        @if table.is_empty() { div .paper .pad .soft { "None was started yet." } }
+        @if table.is_empty() { div .paper .pad .soft { "No attempts yet." } }
         @else { div .paper .rows { (table.render("Attempts, newest first")) } }
     }
 }
@@ -110,7 +111,7 @@ fn attempts(frame: &Frame, job: &JobDetail) -> Markup {
 fn took(attempt: &JobAttempt) -> String {
     let both = attempt.started_at.zip(attempt.finished_at);
     let ms = both.and_then(|(start, end)| i64::try_from((end - start).whole_milliseconds()).ok());
-    ms.map(words::span).unwrap_or_default()
+    ms.map(display::span).unwrap_or_default()
 }
 
 fn about(frame: &Frame, job: &JobDetail) -> Markup {
@@ -132,46 +133,46 @@ fn about(frame: &Frame, job: &JobDetail) -> Markup {
         ("Queue", html! { a href=(address("/jobs", &[("queue", &of.queue)])) { (of.queue) } }),
         ("Key", html! { (job.key.as_deref().unwrap_or_default()) }),
         ("Tenant", html! { (of.tenant) }),
-        ("Made by", html! { (of.origin) }),
-        ("Priority", html! { (of.priority) " of 4, 1 goes first" }),
-        ("Made", time_or_none(Some(of.created_at), frame.now)),
+        ("Origin", html! { (of.origin) }),
+        ("Priority", html! { (of.priority) " of 4 (1 is highest)" }),
+        ("Created", time_or_none(Some(of.created_at), frame.now)),
         (
             "Next attempt",
             time_or_none(of.due_at.filter(|_| of.state != JobView::Running), frame.now),
         ),
         ("Finished", time_or_none(of.finished_at, frame.now)),
         ("Tick", time_or_none(job.tick_at, frame.now)),
-        ("Asked to stop", time_or_none(of.cancel_requested_at, frame.now)),
+        ("Cancellation requested", time_or_none(of.cancel_requested_at, frame.now)),
         (
-            "Log of changes",
+            "Audit log",
             html! {
             a href=(address("/audit", &[("target", &format!("job/{}", of.id))])) {
-                "Who changed it" } },
+                "View changes" } },
         ),
     ])
 }
 
-/// Where a delivery shows what was sent and what came back.
+/// Renders links to a webhook delivery's endpoint and delivery pages.
 fn endpoint(job: &JobDetail) -> Markup {
     let is_delivery = job.summary.subscription == DELIVERY;
     html! { @if let Some(id) = job.key.as_deref().filter(|_| is_delivery) {
         a href=(format!("/endpoints/{id}")) { (id) } ", "
         a href=(format!("/endpoints/{id}/deliveries/{}", job.summary.id)) {
-            "what was sent and what came back" }
+            "view request and response" }
     } }
 }
 
-/// What the job works on, and what came of it.
+/// Renders the job's input and output.
 fn work(job: &JobDetail) -> Markup {
     html! {
         @if let Some(output) = &job.output {
             div .head { h2 { "Output" } } (json(output.get()))
         }
         @match (&job.event, &job.arguments) {
-            (Some(event), _) => { div .head { h2 { "Data of its event" } }
+            (Some(event), _) => { div .head { h2 { "Event data" } }
                 (payload(&event.payload)) }
             (None, Some(arguments)) => { div .head { h2 { "Arguments" } } (json(arguments.get())) }
-            (None, None) => div .paper .pad .soft { "Its event is over its retention." },
+            (None, None) => div .paper .pad .soft { "The job's event has expired." },
         }
     }
 }
@@ -186,7 +187,7 @@ pub(super) async fn retry(caller: As<Operator>, Path(id): Path<i64>) -> Result<R
         Retried::SubscriptionDeleted => "subscription-deleted",
         Retried::NotFound => return Err(missing(id)),
     };
-    Ok(done::go(&format!("/jobs/{id}"), word))
+    Ok(flash::redirect(&format!("/jobs/{id}"), word))
 }
 
 pub(super) async fn cancel(caller: As<Operator>, Path(id): Path<i64>) -> Result<Response, Problem> {
@@ -196,5 +197,5 @@ pub(super) async fn cancel(caller: As<Operator>, Path(id): Path<i64>) -> Result<
         Cancelled::AlreadyFinished(_) => "already-finished",
         Cancelled::NotFound => return Err(missing(id)),
     };
-    Ok(done::go(&format!("/jobs/{id}"), word))
+    Ok(flash::redirect(&format!("/jobs/{id}"), word))
 }

@@ -1,7 +1,7 @@
 //! Jobs by state, kind or subscription, queue and tenant.
 //!
-//! How it fails: a filter that cannot be read is refused with its name. Invariant: the address
-//! holds the whole filter, so a page can be sent to a colleague.
+//! The error for an invalid filter names it. Invariant: all filters are in the URL, so pages can be
+//! shared.
 
 use axum::response::Html;
 use maud::{Markup, html};
@@ -11,14 +11,14 @@ use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
 use time::OffsetDateTime;
 
-use super::frame::{Frame, Place};
-use super::parts::{Table, address, field, looked, none, pager, state, time};
+use super::frame::{Frame, Section};
+use super::parts::{Table, address, empty_state, field, pager, scan_note, state, time};
 use super::query::PageQuery;
-use super::{bulk, words};
+use super::{bulk, display};
 
-/// What the address asks for.
+/// The page's query parameters.
 #[derive(Debug, Default, Clone, Deserialize)]
-pub(super) struct Asked {
+pub(super) struct Params {
     #[serde(default)]
     pub(super) state: String,
     #[serde(default)]
@@ -30,30 +30,30 @@ pub(super) struct Asked {
     pub(super) before: Option<i64>,
 }
 
-/// A text that was given.
-pub(super) fn given(text: &str) -> Option<String> {
+/// Returns the trimmed text, or `None` if it is empty.
+pub(super) fn non_empty(text: &str) -> Option<String> {
     Some(text.trim()).filter(|text| !text.is_empty()).map(str::to_owned)
 }
 
-impl Asked {
-    /// The state that is asked for.
+impl Params {
+    /// Parses the state filter.
     pub(super) fn view(&self) -> Result<Option<JobView>, Invalid> {
-        given(&self.state).map(|word| word.parse()).transpose()
+        non_empty(&self.state).map(|word| word.parse()).transpose()
     }
 
     fn filter(&self) -> Result<JobFilter, Invalid> {
         Ok(JobFilter {
             state: self.view()?,
-            subscription: given(&self.subscription),
-            queue: given(&self.queue),
-            tenant: given(&self.tenant),
+            subscription: non_empty(&self.subscription),
+            queue: non_empty(&self.queue),
+            tenant: non_empty(&self.tenant),
             before: self.before,
-            look_max: Some(super::LOOK_MAX),
+            look_max: Some(super::SCAN_MAX),
             ..JobFilter::default()
         })
     }
 
-    /// The same question for another state and page.
+    /// Builds the URL for another state and page, keeping the other filters.
     pub(super) fn address(&self, state: &str, before: &str) -> String {
         let query = [
             ("state", state),
@@ -68,50 +68,50 @@ impl Asked {
 
 pub(super) async fn page(
     caller: As<Viewer>,
-    PageQuery(asked): PageQuery<Asked>,
+    PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let mut found = caller.admin().jobs(&asked.filter()?).await?;
-    caller.sight().jobs(caller.admin(), &mut found.items).await?;
+    let mut found = caller.admin().jobs(&params.filter()?).await?;
+    caller.visibility().jobs(caller.admin(), &mut found.items).await?;
     let frame = Frame::of(&caller).await?;
-    Ok(frame.page(Place::Jobs, "Jobs", &view(&frame, &asked, &found)))
+    Ok(frame.page(Section::Jobs, "Jobs", &view(&frame, &params, &found)))
 }
 
-fn view(frame: &Frame, asked: &Asked, found: &Page<JobSummary>) -> Markup {
+fn view(frame: &Frame, params: &Params, found: &Page<JobSummary>) -> Markup {
     let tab = |word: &str, name: &str| {
-        html! { li { a href=(asked.address(word, ""))
-        aria-current=[(asked.state == word).then_some("page")] { (name) } } }
+        html! { li { a href=(params.address(word, ""))
+        aria-current=[(params.state == word).then_some("page")] { (name) } } }
     };
     html! {
         div .top {
             h1 { "Jobs" }
-            @if frame.may_act && !found.items.is_empty() { (bulk::ways(asked)) }
+            @if frame.may_act && !found.items.is_empty() { (bulk::action_links(params)) }
         }
         ul .tabs {
             (tab("", "All"))
             @for view in JobView::ALL { (tab(view.as_str(), view.as_str())) }
         }
         form .sift method="get" action="/jobs" {
-            @if !asked.state.is_empty() { input type="hidden" name="state" value=(asked.state); }
-            (field("subscription", "Subscription or kind", &asked.subscription, "mail.receipt"))
-            (field("queue", "Queue", &asked.queue, "default"))
-            (field("tenant", "Tenant", &asked.tenant, ""))
+            @if !params.state.is_empty() { input type="hidden" name="state" value=(params.state); }
+            (field("subscription", "Subscription or kind", &params.subscription, "mail.receipt"))
+            (field("queue", "Queue", &params.queue, "default"))
+            (field("tenant", "Tenant", &params.tenant, ""))
             button { "Filter" }
         }
-        div #jobs data-live { (list(frame, asked, found)) }
+        div #jobs data-live { (list(frame, params, found)) }
     }
 }
 
-fn list(frame: &Frame, asked: &Asked, found: &Page<JobSummary>) -> Markup {
+fn list(frame: &Frame, params: &Params, found: &Page<JobSummary>) -> Markup {
     if found.items.is_empty() && found.next.is_none() {
-        return empty(asked);
+        return empty(params);
     }
     let mut table = Table::new(&["Job", "State", "About", "Attempt", "When"]).dense();
     for job in &found.items {
         table.row(row(job, frame.now));
     }
-    let newest = asked.before.map(|_| asked.address(&asked.state, ""));
-    let older = found.next.map(|next| asked.address(&asked.state, &next.to_string()));
-    let note = looked(found, JobFilter::default().limit);
+    let newest = params.before.map(|_| params.address(&params.state, ""));
+    let older = found.next.map(|next| params.address(&params.state, &next.to_string()));
+    let note = scan_note(found, JobFilter::default().limit);
     html! {
         div .paper .rows { (table.render("Jobs, newest first")) (pager(newest, older, note)) }
     }
@@ -125,13 +125,13 @@ fn row(job: &JobSummary, now: OffsetDateTime) -> [Markup; 5] {
         html! { span {
             @match (&job.event_type, &job.subject) {
                 (Some(event_type), Some(subject)) => {
-                    (event_type) span .sub { (words::short(subject, 80)) }
+                    (event_type) span .sub { (display::truncate(subject, 80)) }
                 }
-                _ if job.event_seq.is_some() => span .soft { "an event over its retention" },
+                _ if job.event_seq.is_some() => span .soft { "expired event" },
                 _ => span .soft { (job.origin) },
             }
             @if let Some(error) = &job.last_error {
-                span .sub .bad-text { (words::short(error, 140)) }
+                span .sub .bad-text { (display::truncate(error, 140)) }
             }
         } },
         html! { (job.attempt) " of " (job.attempts_max) },
@@ -139,7 +139,7 @@ fn row(job: &JobSummary, now: OffsetDateTime) -> [Markup; 5] {
     ]
 }
 
-/// The time that matters most for a job in its state.
+/// Renders the most relevant time for the job's state.
 pub(super) fn when(job: &JobSummary, now: OffsetDateTime) -> Markup {
     let (word, at) = match job.state {
         JobView::Pending => ("due", job.due_at),
@@ -150,24 +150,24 @@ pub(super) fn when(job: &JobSummary, now: OffsetDateTime) -> Markup {
     html! { span { (word) " " @if let Some(at) = at { (time(at, now)) } } }
 }
 
-fn empty(asked: &Asked) -> Markup {
-    let is_any = asked.address("", "") == "/jobs";
-    match asked.state.as_str() {
-        "discarded" if is_any => none(
-            "No job was discarded",
-            "A job that used up its attempts, or that its handler gave up, ends here with its \
-             error. You can retry it once the reason is gone.",
+fn empty(params: &Params) -> Markup {
+    let is_unfiltered = params.address("", "") == "/jobs";
+    match params.state.as_str() {
+        "discarded" if is_unfiltered => empty_state(
+            "No discarded jobs",
+            "A job that runs out of attempts, or that its handler discards, appears here with its \
+             error. You can retry it after fixing the cause.",
             &[],
         ),
-        "" if is_any => none(
+        "" if is_unfiltered => empty_state(
             "No jobs yet",
             "Each subscription gets a job for each of its events. Your application may enqueue its \
              own in SQL or Rust:",
             &["select postrider.enqueue('mail.receipt', '{\"order_id\": 42}');"],
         ),
-        _ => none(
-            "No job matches",
-            "Names of subscriptions, queues and tenants match as a whole.",
+        _ => empty_state(
+            "No matching jobs",
+            "Subscription, queue and tenant names must match exactly.",
             &[],
         ),
     }

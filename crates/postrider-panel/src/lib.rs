@@ -1,8 +1,7 @@
-//! The web panel, rendered on the server: one module for each place, from data to HTML.
+//! The server-rendered web panel, with one module per page.
 //!
-//! How it fails: problems are shown as pages. Invariants: each handler names the role that its
-//! caller must have; every page can be read and every button pressed without a script; nothing is
-//! counted beyond an end.
+//! Errors are shown as pages. Invariants: each handler names its required role; every page and
+//! button works without JavaScript; every count is capped.
 //!
 //! Write links and redirects from the root (`/jobs`): the server adds the base path of a proxy.
 
@@ -11,14 +10,15 @@ mod assets;
 mod audit;
 mod bulk;
 mod chart;
-mod done;
+mod display;
 mod endpoints;
 mod event;
 mod events;
+mod flash;
 mod frame;
+mod held_keys;
 mod job;
 mod jobs;
-mod keys;
 mod overview;
 mod parts;
 mod periodic;
@@ -26,7 +26,6 @@ mod portal;
 mod query;
 mod sinks;
 mod subscriptions;
-mod words;
 
 use axum::Router;
 use axum::extract::State;
@@ -37,13 +36,13 @@ use maud::html;
 use postrider_http::{Pages, Problem, Query, Web};
 use serde::Deserialize;
 
-/// So many events or jobs are looked at for one page when no index serves its filter.
-const LOOK_MAX: i64 = 50_000;
+/// The maximum number of events or jobs scanned for a page whose filter has no index.
+const SCAN_MAX: i64 = 50_000;
 
-/// The panel, and the portal of tenants.
+/// The panel and the tenant portal.
 pub const PAGES: Pages = Pages { router, portal: portal::router, problem };
 
-/// The pages of the panel.
+/// Builds the panel's routes.
 fn router() -> Router<Web> {
     Router::new()
         .route("/", get(overview::page))
@@ -61,8 +60,8 @@ fn router() -> Router<Web> {
         .route("/jobs/{id}", get(job::page))
         .route("/jobs/{id}/cancel", post(job::cancel))
         .route("/jobs/{id}/retry", post(job::retry))
-        .route("/keys", get(keys::page))
-        .route("/keys/release", post(keys::release))
+        .route("/keys", get(held_keys::page))
+        .route("/keys/release", post(held_keys::release))
         .route("/periodic", get(periodic::page))
         .route("/periodic/{name}/pause", post(periodic::pause))
         .route("/periodic/{name}/resume", post(periodic::resume))
@@ -76,14 +75,14 @@ fn router() -> Router<Web> {
         .merge(assets::router())
 }
 
-/// What the action before came to, if there was one.
+/// The query parameter with the previous action's flash code.
 #[derive(Debug, Deserialize)]
-struct Did {
+struct FlashQuery {
     did: Option<String>,
 }
 
-impl Did {
-    fn word(&self) -> Option<&str> {
+impl FlashQuery {
+    fn code(&self) -> Option<&str> {
         self.did.as_deref()
     }
 }
@@ -95,7 +94,7 @@ struct Next {
     next: String,
 }
 
-/// The page on which people sign in.
+/// Shows the sign-in page.
 async fn sign_in(
     State(web): State<Web>,
     Query(Next { next }): Query<Next>,
@@ -103,7 +102,7 @@ async fn sign_in(
 ) -> Html<String> {
     let body = html! {
         h1 { "Sign in" }
-        p .soft { "With a token that was made by " code { "postrider tokens create" } "." }
+        p .soft { "Use a token created with " code { "postrider tokens create" } "." }
         form method="post" action="/sign-in" {
             input type="hidden" name="csrf" value=(web.csrf_token(&request));
             input type="hidden" name="next" value=(next);
@@ -114,17 +113,17 @@ async fn sign_in(
             button .main { "Sign in" }
         }
     };
-    frame::lone("Sign in", &body)
+    frame::standalone("Sign in", &body)
 }
 
-/// A problem as a page.
+/// Renders a problem as a page.
 fn problem(problem: &Problem) -> Response {
     let title = problem.status().canonical_reason().unwrap_or("Problem");
     let body = html! {
         h1 { (title) }
-        p { (words::sentence(problem.detail())) }
-        @if let Some(hint) = problem.hinted() { p .soft { (words::sentence(hint)) } }
-        a .button href="/" { "To the overview" }
+        p { (display::sentence(problem.detail())) }
+        @if let Some(hint) = problem.hinted() { p .soft { (display::sentence(hint)) } }
+        a .button href="/" { "Go to the overview" }
     };
-    (problem.status(), frame::lone(title, &body)).into_response()
+    (problem.status(), frame::standalone(title, &body)).into_response()
 }

@@ -1,7 +1,6 @@
-//! The first page: what needs a person, then how much there is to do, and how fast it gets done.
+//! The overview page: alerts first, then backlog and throughput.
 //!
-//! How it fails: the database's error. Invariant: nothing is counted beyond an end, so the page
-//! costs the same with millions of jobs.
+//! Invariant: every count is capped, so the page costs the same with millions of jobs.
 
 use std::time::Duration;
 
@@ -14,14 +13,14 @@ use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
 
 use super::chart::{Chart, Line};
-use super::frame::{Frame, Place};
-use super::parts::{Table, address, none, state};
+use super::frame::{Frame, Section};
+use super::parts::{Table, address, empty_state, state};
 use super::query::PageQuery;
-use super::{alerts, subscriptions, words};
+use super::{alerts, display, subscriptions};
 
-/// So many alerts are shown here; all of them have a page of their own.
+/// The number of alerts shown here. The alerts page lists all of them.
 const ALERTS_SHOWN: usize = 5;
-/// Whoever holds vacuum back for less is at work, as this page is.
+/// Transactions that block vacuum for less time are normal activity, like this page's queries.
 const HELD_MS_MIN: i64 = 1_000;
 
 /// How far back the charts go.
@@ -41,7 +40,7 @@ impl Span {
         (Self::Week, "/?span=week", "Week"),
     ];
 
-    /// The span and the step between points: about 120 of them.
+    /// Returns the span and a step that yields about 120 points.
     fn times(self) -> (Duration, Duration) {
         let minutes = |minutes: u64| Duration::from_secs(minutes * 60);
         match self {
@@ -52,15 +51,15 @@ impl Span {
     }
 }
 
-/// What the address says.
+/// The page's query parameters.
 #[derive(Debug, Deserialize)]
-pub(super) struct Asked {
+pub(super) struct Params {
     #[serde(default)]
     span: Span,
 }
 
-/// What the page shows.
-struct Shown {
+/// The data that the page displays.
+struct PageData {
     overview: Overview,
     alerts: Vec<Alert>,
     subscriptions: Vec<SubscriptionInfo>,
@@ -70,10 +69,10 @@ struct Shown {
 
 pub(super) async fn page(
     caller: As<Viewer>,
-    PageQuery(asked): PageQuery<Asked>,
+    PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
     let admin = caller.admin();
-    let (span, step) = asked.span.times();
+    let (span, step) = params.span.times();
     let (overview, alerts, subscriptions, rates) = tokio::try_join!(
         admin.overview(),
         admin.alerts(false),
@@ -81,25 +80,25 @@ pub(super) async fn page(
         admin.rates(span, step),
     )?;
     let frame = Frame::of(&caller).await?;
-    let shown = Shown { overview, alerts, subscriptions, rates, span: asked.span };
-    Ok(frame.page(Place::Overview, "Overview", &view(&frame, &shown)))
+    let data = PageData { overview, alerts, subscriptions, rates, span: params.span };
+    Ok(frame.page(Section::Overview, "Overview", &view(&frame, &data)))
 }
 
-fn view(frame: &Frame, shown: &Shown) -> Markup {
-    let Shown { overview, alerts, subscriptions, rates, span } = shown;
+fn view(frame: &Frame, data: &PageData) -> Markup {
+    let PageData { overview, alerts, subscriptions, rates, span } = data;
     html! {
         div .top { h1 { "Overview" } }
-        section #needs data-live aria-label="What needs a person" {
-            (needs(frame, overview, alerts)) }
+        section #needs data-live aria-label="Needs attention" {
+            (attention(frame, overview, alerts)) }
         @if subscriptions.is_empty() && rates.iter().all(|rate| rate.recorded_per_s == Some(0.0)) {
-            section { (start()) }
+            section { (getting_started()) }
         }
-        section #numbers data-live aria-label="In numbers" { (tiles(overview, subscriptions)) }
+        section #numbers data-live aria-label="Summary" { (tiles(overview, subscriptions)) }
         section {
             div .head {
                 h2 { "Over time" }
-                span .note { @for (place, (to, path, name)) in Span::ALL.into_iter().enumerate() {
-                    @if place > 0 { " · " }
+                span .note { @for (index, (to, path, name)) in Span::ALL.into_iter().enumerate() {
+                    @if index > 0 { " · " }
                     @if to == *span { strong { (name) } } @else { a href=(path) { (name) } }
                 } }
             }
@@ -113,15 +112,16 @@ fn view(frame: &Frame, shown: &Shown) -> Markup {
     }
 }
 
-fn needs(frame: &Frame, overview: &Overview, alerts: &[Alert]) -> Markup {
+fn attention(frame: &Frame, overview: &Overview, alerts: &[Alert]) -> Markup {
     let is_alive = overview.processes.iter().any(|process| process.state == ProcessState::Alive);
     html! {
         @if is_alive && alerts.is_empty() {
-            div .calm { span { strong { "Nothing needs you." } " Alerts appear here first." } }
+            div .calm { span { strong { "Nothing needs attention." }
+                " Alerts appear here first." } }
         } @else {
             ul .alerts {
                 @if !is_alive { li {
-                    strong { "No process runs an engine, so events stay owed" }
+                    strong { "No engine is running, so events are not being delivered" }
                     span {}
                     p { "Start one: " code { "postrider serve" } }
                 } }
@@ -133,12 +133,12 @@ fn needs(frame: &Frame, overview: &Overview, alerts: &[Alert]) -> Markup {
     }
 }
 
-/// What to do on an instance where nothing happened yet.
-fn start() -> Markup {
-    none(
+/// Renders getting-started instructions for an unused instance.
+fn getting_started() -> Markup {
+    empty_state(
         "Record your first event",
         "Declare a type, subscribe to it, and record an event in your own transaction. It appears \
-         under Events at once, and its jobs under Jobs.",
+         under Events right away, and its jobs under Jobs.",
         &["postrider types declare order.placed\n\
            postrider subscriptions create mail --type 'order.*'\n\
            postrider record order.placed order:42 --data '{\"amount\": 12}'\n\
@@ -154,41 +154,41 @@ fn tiles(overview: &Overview, subscriptions: &[SubscriptionInfo]) -> Markup {
             dd { span .big { a href=(path) { (number) } } div .small { (note) } }
         } }
     };
-    let age = |ms: Option<i64>| ms.map(|ms| format!("the oldest for {}", words::span(ms)));
+    let age = |ms: Option<i64>| ms.map(|ms| format!("oldest waiting for {}", display::span(ms)));
     html! {
         dl .tiles {
-            (tile("Owed events", "/events?state=owed", words::count(overview.owed),
-                age(overview.owed_age_ms).unwrap_or_else(|| "all are fanned out".into())))
+            (tile("Owed events", "/events?state=owed", display::count(overview.owed),
+                age(overview.owed_age_ms).unwrap_or_else(|| "none awaiting fan-out".into())))
             (tile("Waiting jobs", "/jobs?state=pending", waiting(subscriptions),
-                age(oldest).unwrap_or_else(|| "none is due".into())))
-            (tile("Failing fan-outs", "/events?state=failing", words::count(overview.failing),
-                "tried again by themselves".into()))
-            (tile("Poisoned events", "/events?state=poisoned", words::count(overview.poisoned),
-                "wait for a person".into()))
+                age(oldest).unwrap_or_else(|| "none due".into())))
+            (tile("Failing fan-outs", "/events?state=failing", display::count(overview.failing),
+                "retried automatically".into()))
+            (tile("Poisoned events", "/events?state=poisoned", display::count(overview.poisoned),
+                "need a manual requeue or skip".into()))
         }
     }
 }
 
-/// How many jobs wait for all of them together.
+/// Formats the total number of waiting jobs.
 fn waiting(all: &[SubscriptionInfo]) -> String {
     let each = all.iter().map(|info| &info.lag);
     let jobs = each.clone().map(|lag| lag.waiting_about.unwrap_or(lag.waiting.at_least)).sum();
     let is_exact = each.clone().all(|lag| lag.waiting.exact);
-    if is_exact { words::number(jobs) } else { format!("about {}", words::number(jobs)) }
+    if is_exact { display::number(jobs) } else { format!("about {}", display::number(jobs)) }
 }
 
 fn charts(rates: &[Rate]) -> Markup {
     if rates.is_empty() {
         let text = "Running engines take a sample every ten seconds; the charts begin with the \
                     second one.";
-        return none("No samples yet", text, &[]);
+        return empty_state("No samples yet", text, &[]);
     }
     let times: Vec<_> = rates.iter().map(|rate| rate.at).collect();
     let line = |name, value: fn(&Rate) -> Option<f64>| Line {
         name,
         values: rates.iter().map(value).collect(),
     };
-    // A chart is no place for more digits than a float has.
+    // A float is precise enough for a chart.
     let owed = line("owed", |rate| Some(rate.owed as f64));
     let unfinished = line("jobs", |rate| Some(rate.unfinished as f64));
     let chart = |title, unit, lines| Chart { title, unit, times: &times, lines }.render();
@@ -205,7 +205,7 @@ fn charts(rates: &[Rate]) -> Markup {
     }
 }
 
-/// Subscriptions with the longest wait, the first five.
+/// Renders the five subscriptions with the longest wait.
 fn behind(all: &[SubscriptionInfo]) -> Markup {
     let mut late: Vec<_> = all
         .iter()
@@ -218,8 +218,8 @@ fn behind(all: &[SubscriptionInfo]) -> Markup {
         table.row([
             html! { a href=(subscriptions::path(name)) { (name) } },
             html! { a href=(address("/jobs", &[("subscription", name)])) {
-            (words::waiting(&info.lag)) } },
-            html! { (info.lag.oldest_age_ms.map(words::span).unwrap_or_default()) },
+            (display::waiting(&info.lag)) } },
+            html! { (info.lag.oldest_age_ms.map(display::span).unwrap_or_default()) },
             state(if info.paused_at.is_some() { "paused" } else { "active" }),
         ]);
     }
@@ -227,28 +227,28 @@ fn behind(all: &[SubscriptionInfo]) -> Markup {
         div .head { h2 { "Furthest behind" } span .note { a href="/subscriptions" {
             "All subscriptions" } } }
         @if table.is_empty() { div .paper .pad .soft {
-            "Every subscription has all its jobs done." } }
+            "All subscriptions are caught up." } }
         @else { div .paper .rows { (table.render("The subscriptions that are furthest behind")) } }
     }
 }
 
 fn vacuum(holders: &[VacuumHolder]) -> Markup {
-    let mut table = Table::new(&["Who", "For", "Transactions"]);
+    let mut table = Table::new(&["Blocker", "Duration", "Transactions"]);
     let long = |holder: &&VacuumHolder| holder.held_ms.is_none_or(|ms| ms >= HELD_MS_MIN);
     for holder in holders.iter().filter(long) {
         let known = [holder.application.as_str(), holder.detail.as_str()];
         let known: Vec<&str> = known.into_iter().filter(|text| !text.is_empty()).collect();
         table.row([
             html! { (holder.kind) " " (holder.name) span .sub { (known.join(", ")) } },
-            html! { (holder.held_ms.map(words::span).unwrap_or_default()) },
-            html! { (words::number(holder.transactions)) },
+            html! { (holder.held_ms.map(display::span).unwrap_or_default()) },
+            html! { (display::number(holder.transactions)) },
         ]);
     }
     html! {
-        div .head { h2 { "What holds vacuum back" } span .note { "oldest first" } }
+        div .head { h2 { "Vacuum blockers" } span .note { "oldest first" } }
         @if table.is_empty() { div .paper .pad .soft {
-            "Nobody: finished rows can be removed at once." } }
-        @else { div .paper .rows { (table.render("Who holds vacuum back")) } }
+            "Nothing is blocking vacuum." } }
+        @else { div .paper .rows { (table.render("Vacuum blockers, oldest first")) } }
     }
 }
 
@@ -258,14 +258,14 @@ fn processes(processes: &[Process]) -> Markup {
         table.row([
             html! { (process.name) },
             html! { span { (state(process.state.as_str()))
-            @if let Some(ms) = process.over_ms { span .soft { " for " (words::span(ms)) } } } },
+            @if let Some(ms) = process.over_ms { span .soft { " for " (display::span(ms)) } } } },
             html! { (if process.runs_relay { "yes" } else { "no" }) },
             html! { (process.version) },
         ]);
     }
     html! {
         div .head { h2 { "Processes" } span .note { "alive, or lost within the last hour" } }
-        @if table.is_empty() { div .paper .pad .soft { "None runs an engine." } }
+        @if table.is_empty() { div .paper .pad .soft { "No engine is running." } }
         @else { div .paper .rows { (table.render("Processes that run an engine")) } }
     }
 }

@@ -1,15 +1,15 @@
-//! The parts that pages are made of: tables, states, times, buttons, filters.
+//! Page components: tables, state badges, times, buttons and filters.
 //!
-//! How it fails: it does not. Invariants: every text is escaped by the templates; a table names its
-//! columns in each cell, so that it can be a card on a phone.
+//! Invariants: the templates escape all text; each table cell carries its column name, so rows can
+//! be shown as cards on a phone.
 
 use maud::{Markup, html};
 use postrider::admin::Page;
 use time::OffsetDateTime;
 
-use super::words;
+use super::display;
 
-/// A table, or what to do when there is nothing in it.
+/// A table that hides its empty columns.
 pub(super) struct Table {
     head: &'static [&'static str],
     rows: Vec<Vec<Markup>>,
@@ -17,13 +17,12 @@ pub(super) struct Table {
 }
 
 impl Table {
-    /// A table with these columns; the first one names the row. A column without a name holds
-    /// buttons.
+    /// Creates a table. The first column is the row header, and an unnamed column holds buttons.
     pub(super) fn new(head: &'static [&'static str]) -> Self {
         Self { head, rows: Vec::new(), is_dense: false }
     }
 
-    /// The same with one line for each row where there is room.
+    /// Puts each row on one line on wide screens.
     pub(super) fn dense(mut self) -> Self {
         self.is_dense = true;
         self
@@ -36,21 +35,26 @@ impl Table {
         self.rows.push(cells);
     }
 
-    /// The table; `caption` says what is listed to those who cannot see where it stands.
+    /// Renders the table, with `caption` for screen readers.
     pub(super) fn render(self, caption: &str) -> Markup {
-        // A column that says nothing takes no room.
-        let says = |place: usize| self.rows.iter().any(|row| !row[place].0.is_empty());
-        let shown: Vec<(usize, &str)> =
-            self.head.iter().copied().enumerate().filter(|(place, _)| says(*place)).collect();
+        // Empty columns are left out.
+        let has_content = |index: usize| self.rows.iter().any(|row| !row[index].0.is_empty());
+        let shown: Vec<(usize, &str)> = self
+            .head
+            .iter()
+            .copied()
+            .enumerate()
+            .filter(|(index, _)| has_content(*index))
+            .collect();
         html! {
             table class=[self.is_dense.then_some("dense")] {
                 caption .unseen { (caption) }
                 thead { tr { @for (_, name) in &shown {
                     th scope="col" { @if name.is_empty() { span .unseen { "Actions" } } (name) }
                 } } }
-                tbody { @for row in &self.rows { tr { @for (place, name) in &shown {
-                    @let cell = &row[*place];
-                    @if *place == 0 { th scope="row" { (cell) } }
+                tbody { @for row in &self.rows { tr { @for (index, name) in &shown {
+                    @let cell = &row[*index];
+                    @if *index == 0 { th scope="row" { (cell) } }
                     @else if name.is_empty() { td .acts { (cell) } }
                     @else { td data-label=(name) { (cell) } }
                 } } } }
@@ -58,13 +62,13 @@ impl Table {
         }
     }
 
-    /// Whether it has no rows.
+    /// Returns whether the table has no rows.
     pub(super) fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }
 }
 
-/// A state in its colour, which repeats what the word says.
+/// Renders a state badge. Its colour only reinforces the text.
 pub(super) fn state(word: &str) -> Markup {
     let tone = match word {
         "completed" | "fanned_out" | "alive" | "active" | "enabled" | "healthy" | "delivered" => {
@@ -80,45 +84,53 @@ pub(super) fn state(word: &str) -> Markup {
     html! { span class=(tone) { (word.replace('_', " ")) } }
 }
 
-/// A time as its distance from now; the exact one is in its title.
+/// Renders a relative time, with the exact time as its tooltip.
 pub(super) fn time(at: OffsetDateTime, now: OffsetDateTime) -> Markup {
     let format = time::format_description::well_known::Rfc3339;
     let exact = at.format(&format).unwrap_or_default();
-    html! { time datetime=(exact) title=(words::moment(at)) { (words::distance(at, now)) } }
+    html! {
+        time datetime=(exact) title=(display::timestamp(at)) { (display::relative_time(at, now)) }
+    }
 }
 
-/// A time that there may not be.
+/// Renders an optional time.
 pub(super) fn time_or_none(at: Option<OffsetDateTime>, now: OffsetDateTime) -> Markup {
     html! { @if let Some(at) = at { (time(at, now)) } }
 }
 
 /// How a button looks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Look {
+pub(super) enum ButtonStyle {
     Plain,
-    Main,
-    Grave,
+    Primary,
+    Danger,
 }
 
-/// A button that does something: a form of its own, with the proof that it is one of ours.
-pub(super) fn button(proof: &str, action: &str, words: &str, look: Look, about: &str) -> Markup {
-    let class = match look {
-        Look::Plain => "",
-        Look::Main => "main",
-        Look::Grave => "grave",
+/// Renders an action button as a form with a CSRF token.
+pub(super) fn button(
+    csrf: &str,
+    action: &str,
+    text: &str,
+    style: ButtonStyle,
+    about: &str,
+) -> Markup {
+    let class = match style {
+        ButtonStyle::Plain => "",
+        ButtonStyle::Primary => "main",
+        ButtonStyle::Danger => "grave",
     };
     html! {
         form .plain method="post" action=(action) {
-            input type="hidden" name="csrf" value=(proof);
+            input type="hidden" name="csrf" value=(csrf);
             button class=(class) {
-                (words) @if !about.is_empty() { span .unseen { " " (about) } }
+                (text) @if !about.is_empty() { span .unseen { " " (about) } }
             }
         }
     }
 }
 
-/// What a page says when there is nothing to list, and how that changes.
-pub(super) fn none(title: &str, text: &str, commands: &[&str]) -> Markup {
+/// Renders the placeholder for an empty list, with optional commands to get started.
+pub(super) fn empty_state(title: &str, text: &str, commands: &[&str]) -> Markup {
     html! {
         div .paper .none {
             h2 { (title) }
@@ -128,7 +140,7 @@ pub(super) fn none(title: &str, text: &str, commands: &[&str]) -> Markup {
     }
 }
 
-/// Names and values.
+/// Renders a definition list, omitting empty values.
 pub(super) fn facts(facts: impl IntoIterator<Item = (&'static str, Markup)>) -> Markup {
     html! {
         dl .facts { @for (name, value) in facts { @if !value.0.is_empty() {
@@ -137,7 +149,7 @@ pub(super) fn facts(facts: impl IntoIterator<Item = (&'static str, Markup)>) -> 
     }
 }
 
-/// An address with a query, without what is empty.
+/// Builds a URL with a query string, omitting empty values.
 pub(super) fn address(path: &str, query: &[(&str, &str)]) -> String {
     let mut pairs = form_urlencoded::Serializer::new(String::new());
     for (name, value) in query.iter().filter(|(_, value)| !value.is_empty()) {
@@ -147,13 +159,13 @@ pub(super) fn address(path: &str, query: &[(&str, &str)]) -> String {
     if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
 }
 
-/// A part of a path: a name that may hold anything.
+/// Percent-encodes a path segment.
 pub(super) fn segment(name: &str) -> String {
-    // In a path a plus is a plus.
+    // In a path, `+` does not mean a space.
     form_urlencoded::byte_serialize(name.as_bytes()).collect::<String>().replace('+', "%20")
 }
 
-/// The ways to the newest page and to the next one.
+/// Renders links to the newest page and the next older one.
 pub(super) fn pager(newest: Option<String>, older: Option<String>, note: &str) -> Markup {
     html! {
         @if newest.is_some() || older.is_some() || !note.is_empty() {
@@ -165,16 +177,16 @@ pub(super) fn pager(newest: Option<String>, older: Option<String>, note: &str) -
     }
 }
 
-/// What to say below a page that ended before it was full.
-pub(super) fn looked<T>(found: &Page<T>, limit: i64) -> &'static str {
+/// Returns a note for a page that reached the scan limit before it was full.
+pub(super) fn scan_note<T>(found: &Page<T>, limit: i64) -> &'static str {
     let is_full = i64::try_from(found.items.len()).is_ok_and(|items| items >= limit);
     match (found.next, is_full) {
-        (Some(_), false) => "Only the newest 50,000 were looked at: older ones may match too.",
+        (Some(_), false) => "Only the newest 50,000 were searched; older ones may also match.",
         _ => "",
     }
 }
 
-/// A field of a filter.
+/// Renders a filter input.
 pub(super) fn field(name: &str, label: &str, value: &str, example: &str) -> Markup {
     html! {
         label { (label) input name=(name) value=(value) placeholder=(example) autocomplete="off"; }
@@ -186,7 +198,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_could_be_markup_is_escaped() {
+    fn markup_in_text_is_escaped() {
         let mut table = Table::new(&["Name"]);
         table.row([html! { ("<script>") }]);
         let text = table.render("<b>").0;
@@ -195,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_leave_out_what_is_empty_and_escape_the_rest() {
+    fn urls_omit_empty_values_and_escape_the_rest() {
         assert_eq!(address("/jobs", &[("state", ""), ("tenant", "a&b c")]), "/jobs?tenant=a%26b+c");
         assert_eq!(address("/jobs", &[("state", "")]), "/jobs");
         assert_eq!(segment("a b/c+d"), "a%20b%2Fc%2Bd");

@@ -1,36 +1,36 @@
 //! Periodic jobs: their schedules, their last runs, and the buttons to run and pause them.
 //!
-//! How it fails: 404 for a name that nobody has.
+//! Returns 404 for an unknown name.
 
 use axum::response::{Html, Response};
 use maud::{Markup, html};
 use postrider::admin::{PeriodicInfo, PeriodicRun};
 use postrider_http::{As, Operator, Path, Problem, Viewer};
 
-use super::frame::{Frame, Place};
-use super::parts::{Look, Table, button, none, segment, state, time, time_or_none};
+use super::frame::{Frame, Section};
+use super::parts::{ButtonStyle, Table, button, empty_state, segment, state, time, time_or_none};
 use super::query::PageQuery;
-use super::{Did, done, subscriptions, words};
+use super::{FlashQuery, display, flash, subscriptions};
 
 pub(super) async fn page(
     caller: As<Viewer>,
-    PageQuery(did): PageQuery<Did>,
+    PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
     let all = caller.admin().periodic_jobs().await?;
-    let all: Vec<_> = all.into_iter().map(|info| caller.sight().periodic(info)).collect();
-    let frame = Frame::of(&caller).await?.after(did.word());
+    let all: Vec<_> = all.into_iter().map(|info| caller.visibility().periodic(info)).collect();
+    let frame = Frame::of(&caller).await?.with_flash(did.code());
     let body = html! {
         div .top { h1 { "Periodic jobs" } }
         div #periodic data-live { (list(&frame, &all)) }
     };
-    Ok(frame.page(Place::Periodic, "Periodic jobs", &body))
+    Ok(frame.page(Section::Periodic, "Periodic jobs", &body))
 }
 
 fn list(frame: &Frame, all: &[PeriodicInfo]) -> Markup {
     if all.is_empty() {
-        return none(
-            "No periodic job yet",
-            "One enqueues a job at each tick of a cron expression, once across all processes.",
+        return empty_state(
+            "No periodic jobs yet",
+            "A periodic job enqueues a job on a cron schedule, once across all processes.",
             &["postrider periodic declare report.nightly report.build '30 2 * * *' \
                --time-zone Europe/Berlin"],
         );
@@ -40,11 +40,11 @@ fn list(frame: &Frame, all: &[PeriodicInfo]) -> Markup {
         table.row([
             html! { (info.name) span .sub {
             a href=(subscriptions::path(&info.kind)) { (info.kind) }
-            @if !info.kind_is_known { " (not declared: its ticks pass)" } } },
+            @if !info.kind_is_known { " (not declared, so runs are skipped)" } } },
             html! { span { code { (info.cron) } span .sub { (info.time_zone) } } },
             html! { @if info.paused_at.is_some() { (state("paused")) }
             @else if let Some(at) = info.next_due_at { (time(at, frame.now)) }
-            @else { span .soft { "no further tick" } } },
+            @else { span .soft { "no more runs" } } },
             last(frame, info),
             html! { @if frame.may_act { (actions(frame, info)) } },
         ]);
@@ -59,20 +59,20 @@ fn last(frame: &Frame, info: &PeriodicInfo) -> Markup {
             @if let Some(found) = info.last_state { (state(found.as_str())) }
             span .sub { (time_or_none(info.last_finished_at.or(info.last_tick_at), frame.now)) }
             @if let Some(error) = &info.last_error {
-                span .sub .bad-text { (words::short(error, 160)) } }
+                span .sub .bad-text { (display::truncate(error, 160)) } }
         } }
     }
 }
 
 fn actions(frame: &Frame, info: &PeriodicInfo) -> Markup {
     let action = |word: &str| format!("/periodic/{}/{word}", segment(&info.name));
-    let (word, words) =
+    let (word, text) =
         if info.paused_at.is_some() { ("resume", "Resume") } else { ("pause", "Pause") };
     html! {
         @if info.kind_is_known {
-            (button(&frame.proof, &action("run"), "Run now", Look::Plain, &info.name))
+            (button(&frame.csrf, &action("run"), "Run now", ButtonStyle::Plain, &info.name))
         }
-        (button(&frame.proof, &action(word), words, Look::Plain, &info.name))
+        (button(&frame.csrf, &action(word), text, ButtonStyle::Plain, &info.name))
     }
 }
 
@@ -87,7 +87,7 @@ pub(super) async fn run(
             return Err(Problem::not_found(format!("there is no periodic job `{name}`")));
         }
     };
-    Ok(done::go("/periodic", word))
+    Ok(flash::redirect("/periodic", word))
 }
 
 pub(super) async fn pause(
@@ -95,7 +95,7 @@ pub(super) async fn pause(
     Path(name): Path<String>,
 ) -> Result<Response, Problem> {
     caller.admin().pause_periodic(&name).await?;
-    Ok(done::go("/periodic", "paused"))
+    Ok(flash::redirect("/periodic", "paused"))
 }
 
 pub(super) async fn resume(
@@ -103,5 +103,5 @@ pub(super) async fn resume(
     Path(name): Path<String>,
 ) -> Result<Response, Problem> {
     caller.admin().resume_periodic(&name).await?;
-    Ok(done::go("/periodic", "resumed"))
+    Ok(flash::redirect("/periodic", "resumed"))
 }

@@ -1,8 +1,7 @@
-//! The portal: where a tenant looks after its own endpoints.
+//! The portal, where tenants manage their own endpoints.
 //!
-//! How it fails: problems are shown as pages, without a way into the panel. Invariants: the pages
-//! are those of the panel, reached through the handle of one tenant; other sites show them only
-//! where the operator allows it.
+//! Errors are shown as pages that do not link to the panel. Invariants: the portal reuses the
+//! panel's pages, restricted to one tenant; only sites that the operator allows can embed it.
 
 use axum::extract::{Request, State};
 use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
@@ -12,19 +11,21 @@ use axum::response::{Html, IntoResponse as _, Response};
 use axum::routing::get;
 use axum::{Extension, Router};
 use maud::{Markup, html};
-use postrider_http::{Color, Framed, Guest, Origin, Portal, Problem, Sight, Web, WebAddress};
+use postrider_http::{
+    Color, Framed, Origin, Portal, PortalSession, Problem, Visibility, Web, WebAddress,
+};
 use time::OffsetDateTime;
 
-use super::endpoints::{self, Desk, Keeper};
+use super::endpoints::{self, EndpointContext, EndpointUser};
 use super::query::IgnoreUnknown;
-use super::{assets, done, frame, words};
+use super::{assets, display, flash, frame};
 
-/// What stands in place of a name.
+/// The default brand name.
 const NAME: &str = "Webhooks";
-/// The style with the colour of the operator's brand.
+/// The path of the stylesheet with the operator's brand colour.
 const STYLE: &str = "/portal/style.css";
 
-/// What surrounds each page.
+/// The portal's page layout.
 pub(super) struct Frame {
     portal: Portal,
     base: String,
@@ -34,8 +35,8 @@ pub(super) struct Frame {
     did: Option<&'static str>,
 }
 
-impl Keeper for Guest {
-    async fn desk(self) -> Result<Desk, Problem> {
+impl EndpointUser for PortalSession {
+    async fn context(self) -> Result<EndpointContext, Problem> {
         let frame = Frame {
             portal: self.web().settings().portal.clone(),
             base: self.base(),
@@ -44,13 +45,13 @@ impl Keeper for Guest {
             until: self.until(),
             did: None,
         };
-        Ok(Desk::in_portal(self.endpoints(), self.base(), frame, Sight::whole()))
+        Ok(EndpointContext::in_portal(self.endpoints(), self.base(), frame, Visibility::whole()))
     }
 }
 
 impl Frame {
-    pub(super) fn after(mut self, did: Option<&str>) -> Self {
-        self.did = did.and_then(done::sentence);
+    pub(super) fn with_flash(mut self, did: Option<&str>) -> Self {
+        self.did = did.and_then(flash::message);
         self
     }
 
@@ -58,18 +59,18 @@ impl Frame {
         let page = html! {
             (head(&self.portal, title))
             body {
-                a .skip href="#main" { "Skip to the content" }
+                a .skip href="#main" { "Skip to content" }
                 main #main .portal tabindex="-1" {
                     header { (brand(&self.portal, Some(&self.base))) }
                     @if let Some(did) = self.did { p .said role="status" { (did) } }
                     (body)
-                    footer .soft { "This link ends " (super::parts::time(self.until, self.now))
+                    footer .soft { "This link expires " (super::parts::time(self.until, self.now))
                         "." }
                 }
                 script src=(assets::SCRIPT.path()) defer {}
             }
         };
-        frame::finished(page)
+        frame::finish(page)
     }
 }
 
@@ -81,7 +82,7 @@ fn head(portal: &Portal, title: &str) -> Markup {
     frame::head_of(title, name(portal), Some(STYLE))
 }
 
-/// The operator's name, which leads to its own site where it has said so.
+/// Renders the brand name, linked to the operator's site if one is configured.
 fn brand(portal: &Portal, base: Option<&str>) -> Markup {
     let home = portal.home.as_ref().map(WebAddress::as_str).or(base);
     html! { @match home {
@@ -92,7 +93,7 @@ fn brand(portal: &Portal, base: Option<&str>) -> Markup {
 
 pub(super) fn router(web: &Web) -> Router<Web> {
     Router::new()
-        .nest("/portal/{pass}/endpoints", endpoints::pages::<Guest, Guest>())
+        .nest("/portal/{token}/endpoints", endpoints::pages::<PortalSession, PortalSession>())
         .layer(from_fn_with_state(web.clone(), frame_pages))
         // Applications that embed the portal add parameters of their own to its link.
         .layer(Extension(IgnoreUnknown))
@@ -102,19 +103,19 @@ pub(super) fn router(web: &Web) -> Router<Web> {
 async fn style(State(web): State<Web>) -> Response {
     let accent = web.settings().portal.accent;
     let text = accent.map(Color::style).unwrap_or_default();
-    // It changes when the operator says so.
+    // Cached only briefly, because the operator can change the colour.
     let headers = [(CONTENT_TYPE, "text/css; charset=utf-8"), (CACHE_CONTROL, "max-age=60")];
     (headers, text).into_response()
 }
 
-/// Shows problems as pages of the portal, and says which sites may show it.
+/// Renders problems as portal pages, and sets which sites may embed them.
 async fn frame_pages(State(web): State<Web>, request: Request, next: Next) -> Response {
     let accept = request.headers().get(ACCEPT).and_then(|kinds| kinds.to_str().ok());
     let wants_page = accept.is_some_and(|kinds| kinds.contains("text/html"));
     let portal = web.settings().portal.clone();
     let mut response = next.run(request).await;
     if let Some(problem) = response.extensions().get::<Problem>().filter(|_| wants_page) {
-        response = refused(&portal, problem);
+        response = problem_page(&portal, problem);
     }
     if !portal.frames.is_empty() {
         let sites: Vec<&str> = portal.frames.iter().map(Origin::as_str).collect();
@@ -127,18 +128,18 @@ async fn frame_pages(State(web): State<Web>, request: Request, next: Next) -> Re
     response
 }
 
-fn refused(portal: &Portal, problem: &Problem) -> Response {
+fn problem_page(portal: &Portal, problem: &Problem) -> Response {
     let title = problem.status().canonical_reason().unwrap_or("Problem");
-    // Other hints name commands, which the operator has and a tenant has not.
-    let is_over = problem.status() == StatusCode::FORBIDDEN;
+    // Other hints mention commands that tenants cannot run.
+    let is_bad_link = problem.status() == StatusCode::FORBIDDEN;
     let page = html! {
         (head(portal, title))
         body { main .lone { (brand(portal, None)) div .paper {
             h1 { (title) }
-            p { (words::sentence(problem.detail())) }
-            @if let Some(hint) = problem.hinted().filter(|_| is_over) {
-                p .soft { (words::sentence(hint)) } }
+            p { (display::sentence(problem.detail())) }
+            @if let Some(hint) = problem.hinted().filter(|_| is_bad_link) {
+                p .soft { (display::sentence(hint)) } }
         } } }
     };
-    (problem.status(), frame::finished(page)).into_response()
+    (problem.status(), frame::finish(page)).into_response()
 }

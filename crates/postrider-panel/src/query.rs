@@ -8,7 +8,7 @@ use axum::http::request::Parts;
 use postrider_http::{Problem, Query, Web};
 use serde::de::{self, DeserializeOwned, Visitor};
 
-use super::words;
+use super::display;
 
 /// The outcome of the previous action, which a redirect may add to any page.
 const OUTCOME: &str = "did";
@@ -50,7 +50,7 @@ fn check<T: DeserializeOwned>(query: &str) -> Result<(), Problem> {
         true => "remove it from the address; this page has no filters".to_owned(),
         false => format!("remove it from the address, or use one of: {}", known.join(", ")),
     };
-    let detail = format!("this page has no filter `{}`", words::short(&name, 40));
+    let detail = format!("this page has no filter `{}`", display::truncate(&name, 40));
     Err(Problem::invalid("query", detail).hint(hint))
 }
 
@@ -84,20 +84,20 @@ impl<'de> de::Deserializer<'de> for FieldNames<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Did, events};
+    use crate::{FlashQuery, events};
 
     #[test]
     fn an_unknown_filter_is_refused_with_the_known_ones() {
-        let problem = check::<events::Asked>("state=owed&since=today").unwrap_err();
+        let problem = check::<events::Params>("state=owed&since=today").unwrap_err();
         assert_eq!(problem.detail(), "this page has no filter `since`");
         assert!(problem.hinted().unwrap().ends_with("type, subject, tenant, state, before"));
-        assert!(check::<Did>("a=b").unwrap_err().hinted().unwrap().ends_with("no filters"));
+        assert!(check::<FlashQuery>("a=b").unwrap_err().hinted().unwrap().ends_with("no filters"));
     }
 
     #[test]
     fn tracking_parameters_are_not_filters() {
         for query in ["", "type=a&did=paused&", "utm_source=mail&fbclid=1&_=17"] {
-            assert!(check::<events::Asked>(query).is_ok(), "{query}");
+            assert!(check::<events::Params>(query).is_ok(), "{query}");
         }
     }
 }

@@ -1,7 +1,4 @@
-//! The binary `postrider`: the command line, and the panel that it serves.
-//!
-//! How it fails: every error is a sentence on standard error with what to do, and an exit code: 1 a
-//! negative answer or a failed operation, 2 usage or configuration, 3 database unreachable.
+//! The `postrider` binary: combines the command line with the panel that it serves.
 
 use std::process::ExitCode;
 

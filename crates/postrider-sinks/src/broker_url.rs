@@ -1,14 +1,14 @@
-//! Parses the URL of a broker, in the same way for every sink.
+//! Parses broker URLs for all sinks.
 //!
-//! An unescaped `/`, `?` or `#` in a password makes URL parsers take a part of the login for the
-//! host. Such a URL is refused before anything is looked up. Errors never quote the URL.
+//! An unescaped `/`, `?` or `#` in a password makes URL parsers mistake part of the login for the
+//! host. Such a URL is rejected before any DNS lookup. Errors never quote the URL.
 
 use percent_encoding::percent_decode_str;
 use postrider_core::Invalid;
 use postrider_core::settings::{broker_login, is_secret};
 use url::Url;
 
-/// The advice for a login that the broker refused.
+/// The hint for a failed login.
 pub(crate) const CHECK_LOGIN: &str = "check the user name and password in `url`";
 const ESCAPES: &str =
     "in a login or a path, write @ as %40, / as %2F, ? as %3F, # as %23 and % as %25";
@@ -25,7 +25,7 @@ impl BrokerUrl {
     pub(crate) fn parse(text: &str) -> Result<Self, Invalid> {
         let invalid = |problem: &str| Invalid::new("url", problem);
         if text.split(',').skip(1).any(|next| next.contains("://")) {
-            return Err(invalid("names several servers, but this sink takes one"));
+            return Err(invalid("lists several servers, but this sink supports only one"));
         }
         let mut url = Url::parse(text.trim())
             .map_err(|error| invalid(&format!("is not a valid URL ({error}); {ESCAPES}")))?;
@@ -33,7 +33,7 @@ impl BrokerUrl {
             return Err(invalid("has no host"));
         }
         if url.query_pairs().any(|(name, _)| is_secret(&name.to_lowercase())) {
-            return Err(invalid("has a login among its parameters; write user:password@host"));
+            return Err(invalid("has credentials in its query string; use user:password@host"));
         }
         if broker_login(text).is_some_and(|login| login.contains(['/', '?', '#'])) {
             return Err(invalid(&format!("has an @ after the host; {ESCAPES}")));
@@ -44,7 +44,7 @@ impl BrokerUrl {
         Ok(Self { url, login })
     }
 
-    /// The host name, or the address without the brackets of IPv6.
+    /// Returns the host name or IP address, without IPv6 brackets.
     #[cfg(any(feature = "mqtt", feature = "rabbitmq", feature = "redis"))]
     pub(crate) fn host(&self) -> &str {
         self.url.host_str().unwrap_or_default().trim_matches(['[', ']'])

@@ -11,17 +11,17 @@ use postrider_tls::CertificateDer;
 pub(crate) const CA_FILE: Setting = Setting::optional(
     "ca_file",
     SettingKind::Text,
-    "A file with certificates to trust besides the usual authorities, on the machine that sends.",
+    "A file of certificates to trust in addition to the default CAs, on the sending machine.",
 );
 
-/// Has no default, which forms would store: older programs refuse settings that they do not know.
+/// Has no default, because forms would store it and older versions reject unknown settings.
 pub(crate) const CA_FILE_ONLY: Setting = Setting::optional(
     "ca_file_only",
     SettingKind::Flag,
-    "Whether to trust only the certificates in `ca_file`, and not the usual authorities.",
+    "Whether to trust only the certificates in `ca_file`, and not the default CAs.",
 );
 
-/// The file that the settings name, if any.
+/// The configured CA file, if any.
 #[derive(Debug)]
 pub(crate) struct CaFile {
     pub(crate) path: Option<PathBuf>,
@@ -61,7 +61,7 @@ impl CaFile {
 pub(crate) fn with_advice(error: impl std::fmt::Display) -> String {
     let text = error.to_string();
     if text.contains("UnknownIssuer") || text.contains("certificate verify failed") {
-        return format!("{text}; set `ca_file` to the broker's certificate or to its authority's");
+        return format!("{text}; set `ca_file` to the certificate of the broker or its CA");
     }
     text
 }

@@ -1,7 +1,7 @@
-//! Sinks of Postrider: where the events of a subscription go when no program of yours handles them.
+//! Postrider's sinks deliver events to a broker or SQL function instead of to your own handler.
 //!
-//! What it is: a module and a feature for each broker, all of the same shape. Its function gives a
-//! [`SinkType`], which an engine serves and administration checks settings with.
+//! Each broker has a Cargo feature and a function that returns its [`SinkType`]. The engine uses
+//! that to deliver events, and the admin API uses it to validate settings.
 //!
 //! ```no_run
 //! # fn example(builder: postrider::EngineBuilder) -> postrider::EngineBuilder {
@@ -9,10 +9,9 @@
 //! # }
 //! ```
 //!
-//! How it fails: a broker that is away, or refuses an event, makes outcomes of attempts; the engine
-//! tries again. Invariants: an event counts as delivered only when the broker has said that it took
-//! it; nothing is connected before it is needed; clients underneath send nothing twice on their
-//! own.
+//! An event counts as delivered only once the broker has acknowledged it. Outages and rejections
+//! are reported as attempt outcomes, and the engine retries; the underlying clients never create
+//! duplicates themselves. Sinks connect lazily.
 
 #[cfg(any(
     feature = "kafka",
@@ -53,13 +52,13 @@ pub use mqtt::mqtt;
 #[cfg(feature = "nats")]
 pub use nats::nats;
 use postrider_core::SinkType;
-/// The seam, for whoever sends without an engine.
+/// The sink interface, for sending without an engine.
 pub use postrider_core::{Answers, Outgoing, Sink};
 #[cfg(feature = "rabbitmq")]
 pub use rabbitmq::rabbitmq;
 pub use sql::sql;
 
-/// Every sink that was compiled in.
+/// Returns every sink that was compiled in.
 #[must_use]
 pub fn all() -> Vec<SinkType> {
     vec![

@@ -1,8 +1,8 @@
-//! MQTT 5: a message for each event, with QoS 1.
+//! MQTT 5: one message per event, with QoS 1.
 //!
-//! How it fails: a topic that no broker would take ends its own event, and is never sent, since
-//! brokers close the connection over it. Invariants: only a PUBACK counts; a message that has none
-//! when the connection is lost is one to try again, by the engine and not by the client.
+//! A message is delivered only once its PUBACK arrives. After a lost connection, the engine retries
+//! unacknowledged messages; the client does not. An event with an invalid topic is discarded
+//! unsent, because brokers would close the connection.
 
 pub(crate) mod link;
 mod sink;
@@ -16,7 +16,7 @@ use postrider_core::{Setting, SettingKind, SinkKind, SinkType};
 use crate::certificates::{CA_FILE, CA_FILE_ONLY};
 use sink::Mqtt;
 
-/// The most messages that are handed over together.
+/// The maximum number of messages per batch.
 const BATCH_MAX: usize = 500;
 
 const URL: Setting = Setting::required(
@@ -25,20 +25,20 @@ const URL: Setting = Setting::required(
     "The broker, such as mqtt://user:password@host:1883; mqtts for TLS.",
 );
 const TOPIC: Setting =
-    Setting::required("topic", SettingKind::Template, "Where to, such as events/{tenant}/{type}.");
+    Setting::required("topic", SettingKind::Template, "The topic, such as events/{tenant}/{type}.");
 const SUBSCRIBER_NEEDED: Setting = Setting::with_default(
     "subscriber_needed",
     SettingKind::Flag,
     "false",
-    "Whether an event that the broker took for nobody, since no one subscribed, is tried again.",
+    "Whether to retry an event when the broker reports that the topic has no subscribers.",
 );
 
-/// The sink for MQTT 5.
+/// Returns the MQTT 5 sink.
 #[must_use]
 pub fn mqtt() -> SinkType {
     let settings =
         vec![URL, TOPIC, FORMAT_SETTING, SOURCE_SETTING, SUBSCRIBER_NEEDED, CA_FILE, CA_FILE_ONLY];
-    let summary = "Publishes to a topic of an MQTT 5 broker, with QoS 1.";
+    let summary = "Publishes to an MQTT 5 topic with QoS 1.";
     SinkType::new(SinkKind::Mqtt, summary, settings, BATCH_MAX, |settings| {
         Ok(Arc::new(Mqtt::open(settings)?))
     })

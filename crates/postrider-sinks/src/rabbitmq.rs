@@ -1,13 +1,12 @@
-//! RabbitMQ: a persistent message for each event, published to an exchange with confirms.
+//! RabbitMQ: one persistent message per event, published to an exchange with confirms.
 //!
-//! How it fails: a message that no queue gets is an attempt that failed, although RabbitMQ confirms
-//! it, since every message is mandatory; an exchange that is missing ends a channel, and the next
-//! batch gets another; a message over which RabbitMQ closes the channel is discarded alone.
-//! Invariants: only a confirm without a return counts; the message id is the event's, also when it
-//! is sent again.
+//! Messages are mandatory, and count as delivered only if they are confirmed and not returned as
+//! unroutable. The message id is the event id, including on retries. A missing exchange closes the
+//! channel, and the next batch opens a new one. A message that itself makes RabbitMQ close the
+//! channel is discarded without affecting the others.
 
 mod confirms;
-pub(crate) mod line;
+pub(crate) mod link;
 mod sink;
 
 use std::sync::Arc;
@@ -18,7 +17,7 @@ use postrider_core::{Setting, SettingKind, SinkKind, SinkType};
 use crate::certificates::{CA_FILE, CA_FILE_ONLY};
 use sink::RabbitMq;
 
-/// The most messages that wait for their confirms together.
+/// The maximum number of messages awaiting confirmation.
 const BATCH_MAX: usize = 500;
 
 const URL: Setting = Setting::required(
@@ -35,17 +34,16 @@ const ROUTING_KEY: Setting = Setting::with_default(
     "routing_key",
     SettingKind::Template,
     "{type}",
-    "By what the exchange finds the queues.",
+    "The routing key that the exchange uses to select queues.",
 );
 const MESSAGE_BYTES_MAX: Setting = Setting::with_default(
     "message_bytes_max",
     SettingKind::Number(1, 536_870_912),
     "16777216",
-    "The longest message that the server takes, its `max_message_size`. A longer one is discarded \
-     before it is sent.",
+    "The server's `max_message_size` in bytes. Larger messages are discarded without being sent.",
 );
 
-/// The sink for RabbitMQ.
+/// Returns the RabbitMQ sink.
 #[must_use]
 pub fn rabbitmq() -> SinkType {
     let settings = vec![
@@ -58,7 +56,7 @@ pub fn rabbitmq() -> SinkType {
         CA_FILE,
         CA_FILE_ONLY,
     ];
-    let summary = "Publishes to an exchange of RabbitMQ, with confirms.";
+    let summary = "Publishes to a RabbitMQ exchange, with publisher confirms.";
     SinkType::new(SinkKind::Rabbitmq, summary, settings, BATCH_MAX, |settings| {
         Ok(Arc::new(RabbitMq::open(settings)?))
     })

@@ -1,8 +1,8 @@
-//! Redis Streams: an entry for each event.
+//! Redis Streams: one entry per event.
 //!
-//! How it fails: whatever the server refuses is an attempt that failed, since a person can change
-//! the server; only an event that is over the server's limit is discarded. Invariants: nothing is
-//! trimmed that nobody asked to trim; an entry counts when the server has answered with its id.
+//! An entry is delivered once the server returns its id. Server errors are retried, since an
+//! operator can fix them; only oversized events are discarded. Streams are trimmed only if
+//! `length_max` is set.
 
 mod groups;
 pub(crate) mod server;
@@ -16,7 +16,7 @@ use postrider_core::{Setting, SettingKind, SinkKind, SinkType};
 use crate::certificates::{CA_FILE, CA_FILE_ONLY};
 use sink::Redis;
 
-/// The most entries of one pipeline.
+/// The maximum number of entries per pipeline.
 const BATCH_MAX: usize = 500;
 
 const URL: Setting = Setting::required(
@@ -27,21 +27,21 @@ const URL: Setting = Setting::required(
 const STREAM: Setting = Setting::required(
     "stream",
     SettingKind::Template,
-    "The key of the stream, such as events.{type}. It is made when there is none.",
+    "The stream key, such as events.{type}. The stream is created if it does not exist.",
 );
 const LENGTH_MAX: Setting = Setting::with_default(
     "length_max",
     SettingKind::Number(0, 1_000_000_000_000),
     "0",
-    "About how many entries a stream keeps. Older ones go, read or not; 0 keeps all.",
+    "The approximate maximum stream length. Older entries are trimmed even if unread; 0 keeps all.",
 );
 
-/// The sink for Redis Streams.
+/// Returns the Redis Streams sink.
 #[must_use]
 pub fn redis() -> SinkType {
     let settings =
         vec![URL, STREAM, FORMAT_SETTING, SOURCE_SETTING, LENGTH_MAX, CA_FILE, CA_FILE_ONLY];
-    let summary = "Adds an entry to a stream of Redis.";
+    let summary = "Adds an entry to a Redis stream.";
     SinkType::new(SinkKind::Redis, summary, settings, BATCH_MAX, |settings| {
         Ok(Arc::new(Redis::open(settings)?))
     })

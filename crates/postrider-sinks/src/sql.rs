@@ -1,9 +1,8 @@
-//! A function in the database of Postrider, which takes each event in the transaction that settles
-//! it.
+//! Calls a function in Postrider's database for each event, in the transaction that settles the
+//! delivery.
 //!
-//! How it fails: the error of the function is that of the attempt, and nothing of it stays.
-//! Invariant: the effect of the function and the end of the delivery are one, so each event has it
-//! once.
+//! The function's effects and the settle commit atomically, so each event takes effect exactly
+//! once. An error rolls the effects back and fails the attempt.
 
 use std::sync::Arc;
 
@@ -19,14 +18,14 @@ const BATCH_MAX: usize = 50;
 const FUNCTION: Setting = Setting::required(
     "function",
     SettingKind::Text,
-    "The function with its schema, such as app.on_order. It takes one jsonb: the event as a \
-     CloudEvent.",
+    "The schema-qualified function, such as app.on_order. It takes one jsonb argument: the event \
+     as a CloudEvent.",
 );
 
-/// What only an engine can do.
-const ELSEWHERE: &str = "functions of the database are called by the engine alone";
+/// The error for using this sink without an engine.
+const ENGINE_ONLY: &str = "only the engine can call a SQL sink's function";
 
-/// The sink for functions of the database.
+/// Returns the SQL function sink.
 #[must_use]
 pub fn sql() -> SinkType {
     let summary = "Calls a function in this database, exactly once for each event.";
@@ -38,9 +37,9 @@ pub fn sql() -> SinkType {
 
 fn function(settings: &Settings) -> Result<SqlFunction, Invalid> {
     let name = settings.text("function").trim().to_owned();
-    // Otherwise it would depend on the search path which function is meant.
+    // An unqualified name would depend on the search path.
     if !name.contains('.') {
-        return Err(Invalid::new("function", "needs its schema, such as app.on_order"));
+        return Err(Invalid::new("function", "must be schema-qualified, such as app.on_order"));
     }
     let envelope = Envelope::new(Format::Structured, settings.text(SOURCE_SETTING.name))?;
     Ok(SqlFunction { name, envelope })
@@ -50,11 +49,11 @@ struct Sql(SqlFunction);
 
 impl Sink for Sql {
     fn deliver<'a>(&'a self, _: &'a [Outgoing], answers: &'a Answers) -> BoxFuture<'a, ()> {
-        Box::pin(async { answers.set_all(&Outcome::Retry(ELSEWHERE.to_owned())) })
+        Box::pin(async { answers.set_all(&Outcome::Retry(ENGINE_ONLY.to_owned())) })
     }
 
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {
-        Box::pin(async { Err(ELSEWHERE.into()) })
+        Box::pin(async { Err(ENGINE_ONLY.into()) })
     }
 
     fn function(&self) -> Option<&SqlFunction> {

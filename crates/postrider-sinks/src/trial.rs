@@ -1,8 +1,7 @@
-//! Brokers tried out: a destination of its own at a broker, and what arrived there.
+//! Temporary broker destinations, from which the demo and the benchmarks read events back as a
+//! consumer would.
 //!
-//! What it is: for the demo and the benches, which must look at a broker as a consumer does. How it
-//! fails: with the client's error. Invariant: the destination is made here under a name that nobody
-//! else has, and nothing else at the broker is touched.
+//! Each destination is created under a unique name. Nothing else on the broker is touched.
 
 #[cfg(feature = "kafka")]
 mod kafka;
@@ -17,36 +16,36 @@ mod redis;
 
 use postrider_core::{BoxFuture, HandlerError, Settings, SinkKind, Uuid};
 
-/// A destination at a broker, and somebody who reads there.
+/// A temporary destination on a broker, with a consumer.
 pub trait Trial: Send + Sync {
-    /// The settings of a sink that lead there.
+    /// Returns the sink settings that publish to this destination.
     fn settings(&self) -> Settings;
 
-    /// The ids of the events that arrived since the last time, in their order.
+    /// Returns the ids of the events received since the last call, in order.
     fn arrived(&self) -> BoxFuture<'_, Result<Vec<Uuid>, HandlerError>>;
 }
 
-/// Makes a destination called `name` at the broker of a URL.
+/// Creates a destination called `name` on the broker at `url`.
 ///
 /// # Errors
-/// When the broker does not answer, or this build knows none of the kind.
+/// Fails if the broker is unreachable or this build does not support `kind`.
 pub async fn open(kind: SinkKind, url: &str, name: &str) -> Result<Box<dyn Trial>, HandlerError> {
     match kind {
         #[cfg(feature = "kafka")]
-        SinkKind::Kafka => Ok(Box::new(kafka::Topic::make(url, name).await?)),
+        SinkKind::Kafka => Ok(Box::new(kafka::Topic::create(url, name).await?)),
         #[cfg(feature = "mqtt")]
-        SinkKind::Mqtt => Ok(Box::new(mqtt::Subscriber::make(url, name).await?)),
+        SinkKind::Mqtt => Ok(Box::new(mqtt::Subscriber::create(url, name).await?)),
         #[cfg(feature = "nats")]
-        SinkKind::Nats => Ok(Box::new(nats::Stream::make(url, name).await?)),
+        SinkKind::Nats => Ok(Box::new(nats::Stream::create(url, name).await?)),
         #[cfg(feature = "rabbitmq")]
-        SinkKind::Rabbitmq => Ok(Box::new(rabbitmq::Queue::make(url, name).await?)),
+        SinkKind::Rabbitmq => Ok(Box::new(rabbitmq::Queue::create(url, name).await?)),
         #[cfg(feature = "redis")]
-        SinkKind::Redis => Ok(Box::new(redis::Stream::make(url, name).await?)),
-        _ => Err(format!("this program was built without a broker `{}`", kind.as_str()).into()),
+        SinkKind::Redis => Ok(Box::new(redis::Stream::create(url, name).await?)),
+        _ => Err(format!("this build does not support the broker `{}`", kind.as_str()).into()),
     }
 }
 
-/// The id of an event, as a message has it.
+/// Parses the event id from a message header.
 fn id(text: Option<&str>) -> Result<Uuid, HandlerError> {
-    text.and_then(|text| text.parse().ok()).ok_or_else(|| "a message has no id of an event".into())
+    text.and_then(|text| text.parse().ok()).ok_or_else(|| "a message has no valid event id".into())
 }

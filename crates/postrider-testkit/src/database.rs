@@ -4,18 +4,18 @@ use crate::server::{TestServer, chain};
 use crate::{template, url};
 use tokio_postgres::{Client, NoTls};
 
-/// Finds a row where the server can copy a database in more than one way.
+/// Returns a row if the server supports `create database … strategy`.
 const HAS_STRATEGIES: &str = "select 1 where current_setting('server_version_num')::int >= 150000";
 
 /// A fresh database for one test, on the server of [`TestServer::shared`].
 ///
-/// Dropping the value leaves the database in place: dropping cannot wait, and a private server
-/// takes its databases along when it ends. On a server that lives on, call [`Self::drop`]; what
-/// failed tests leave behind is recognised by its name, `t_` and 16 hexadecimal digits, the first
-/// eight of which are the number of the process that made it.
+/// Dropping the value leaves the database in place, because `Drop` cannot await and a private
+/// server deletes its databases on exit. On a long-lived server, call [`Self::drop`]. Databases
+/// left by failed tests are named `t_` plus 16 hexadecimal digits, the first eight of which are the
+/// id of the creating process.
 #[derive(Debug)]
 pub struct TestDatabase {
-    /// Of the database for maintenance.
+    /// The URL of the maintenance database.
     server_url: String,
     name: String,
 }
@@ -30,7 +30,7 @@ impl TestDatabase {
         Self::create_with(TestServer::shared().await, None).await
     }
 
-    /// Creates an empty database on a server of one's own, given by the URL of any database on it.
+    /// Creates an empty database on a specific server, given the URL of any database on it.
     ///
     /// # Panics
     ///
@@ -39,14 +39,13 @@ impl TestDatabase {
         Self::create_with(server_url.to_owned(), None).await
     }
 
-    /// Creates a copy of a template database, which is much faster than preparing each anew.
+    /// Copies a template database, which is much faster than preparing each one from scratch.
     ///
-    /// The first call with a `key`, over all processes which use the server, makes the template: it
-    /// creates a database and runs `prepare` with its URL. Others wait for it. `prepare` must be
-    /// done with the database when it returns; sessions which it leaves open are ended. If it
-    /// panics, the next call tries again.
+    /// The first call with a given `key`, across all processes that use the server, creates the
+    /// template and runs `prepare` with its URL. Other calls wait. Any sessions still open when
+    /// `prepare` returns are terminated. If it panics, the next call tries again.
     ///
-    /// On a server that lives on, the template lives on, too. Put into the key whatever the content
+    /// The template lasts as long as the server, so the key should include everything its content
     /// depends on, such as a digest of the migrations.
     ///
     /// # Panics
@@ -76,13 +75,13 @@ impl TestDatabase {
     }
 
     async fn create_with(server_url: String, template: Option<&str>) -> Self {
-        let name = format!("t_{:08x}{}", std::process::id(), &random_word()[..8]);
+        let name = format!("t_{:08x}{}", std::process::id(), &random_hex()[..8]);
         let maintenance = connect(&server_url).await;
         let mut create = format!("create database {name}");
         if let Some(template) = template {
             create.push_str(&format!(" template {template}"));
-            // Twice as fast as what is the default since there is a choice: pages through the log.
-            if template::finds(&maintenance, HAS_STRATEGIES).await {
+            // Twice as fast as the default strategy, which copies pages through the WAL.
+            if template::returns_row(&maintenance, HAS_STRATEGIES).await {
                 create.push_str(" strategy file_copy");
             }
         }
@@ -90,7 +89,7 @@ impl TestDatabase {
         Self { server_url, name }
     }
 
-    /// The URL of the database, with all rights on it.
+    /// The URL of the database, with full privileges.
     pub fn url(&self) -> String {
         url::with_database(&self.server_url, &self.name)
     }
@@ -100,8 +99,7 @@ impl TestDatabase {
         &self.name
     }
 
-    /// A new connection to the database. A task that is spawned on the current runtime serves it
-    /// until the client is dropped.
+    /// Opens a connection, driven by a task on the current runtime until the client is dropped.
     ///
     /// # Panics
     ///
@@ -110,7 +108,7 @@ impl TestDatabase {
         connect(&self.url()).await
     }
 
-    /// Drops the database, ending whatever sessions are open in it.
+    /// Drops the database, terminating any open sessions.
     ///
     /// # Panics
     ///
@@ -122,14 +120,14 @@ impl TestDatabase {
     }
 }
 
-/// Connects, and serves the connection in a task.
+/// Connects and spawns a task to drive the connection.
 pub(crate) async fn connect(url: &str) -> Client {
     match tokio_postgres::connect(url, NoTls).await {
         Ok((client, connection)) => {
             tokio::spawn(connection);
             client
         }
-        // The URL holds a password, which has no place in the log of a build.
+        // Print only the address, to keep the password out of build logs.
         Err(error) => {
             panic!("cannot connect to the database at {}: {}", url::address_of(url), chain(&error))
         }
@@ -139,11 +137,11 @@ pub(crate) async fn connect(url: &str) -> Client {
 /// Executes statements which must succeed.
 pub(crate) async fn execute(client: &Client, statements: &str) {
     if let Err(error) = client.batch_execute(statements).await {
-        panic!("the test server refuses `{statements}`: {}", chain(&error));
+        panic!("the test server rejected `{statements}`: {}", chain(&error));
     }
 }
 
-pub(crate) fn random_word() -> String {
+pub(crate) fn random_hex() -> String {
     let mut bytes = [0; 8];
     getrandom::fill(&mut bytes).expect("the operating system gives random bytes");
     format!("{:016x}", u64::from_ne_bytes(bytes))

@@ -1,16 +1,15 @@
-//! PostgreSQL for tests, ours and yours.
+//! PostgreSQL test helpers, for Postrider and for applications that use it.
 //!
-//! - [`TestServer`]: the server that tests use. It starts by itself when there is none.
+//! - [`TestServer`]: the server that tests use. It starts automatically if none is configured.
 //! - [`TestDatabase`]: a fresh database for one test, so that all tests can run at the same time.
-//! - [`wait_until`]: waits for something that happens soon, and tells what is missing if it does
-//!   not.
+//! - [`wait_until`]: polls for a condition, and reports the last state on timeout.
 //! - [`Pooler`]: a PgBouncer in transaction mode between a program and the database.
-//! - [`Proxy`]: stands between a program and the database, and cuts the line when told to.
+//! - [`Proxy`]: injects network faults between a program and the database.
 //!
-//! # How it fails
+//! # Panics
 //!
-//! By panics, which is how tests fail. Each says what was being done and what to mend; when there
-//! is no PostgreSQL on the machine, the panic says what to install.
+//! The helpers panic on failure, with a message that says what failed and how to fix it. If
+//! PostgreSQL is missing, the message says what to install.
 //!
 //! # Example
 //!

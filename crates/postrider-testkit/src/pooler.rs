@@ -1,7 +1,7 @@
 //! A PgBouncer in transaction mode.
 //!
-//! Invariants: it takes every user and logs in at the server as the one in the URL; it ends with
-//! the value, and its files too.
+//! It accepts any user and logs in to the server as the user in the URL. Dropping the value stops
+//! the process and deletes its files.
 
 use crate::{url, wait_until};
 use std::io::Write as _;
@@ -12,16 +12,16 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 use tokio::net::TcpStream;
 
-/// Where Debian keeps the program, outside of the PATH of most users.
-const PLACES: [&str; 3] = ["pgbouncer", "/usr/sbin/pgbouncer", "/usr/local/sbin/pgbouncer"];
+/// Where to look for the executable. Debian installs it outside most users' PATH.
+const PROGRAM_PATHS: [&str; 3] = ["pgbouncer", "/usr/sbin/pgbouncer", "/usr/local/sbin/pgbouncer"];
 
-/// How long it may take to start; it takes some milliseconds.
-const START_LIMIT: Duration = Duration::from_secs(20);
+/// The startup timeout. Starting normally takes a few milliseconds.
+const START_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A PgBouncer in transaction mode between a program and the server of a URL.
 ///
-/// Each transaction gets whatever server connection is free, so that nothing that belongs to a
-/// session lasts: no LISTEN, no session lock, no prepared statement unless PgBouncer keeps it.
+/// Each transaction gets any free server connection, so session state does not persist: no LISTEN,
+/// no session locks, and no prepared statements unless PgBouncer tracks them.
 ///
 /// ```no_run
 /// use postrider_testkit::{Pooler, TestDatabase};
@@ -42,9 +42,9 @@ pub struct Pooler {
 }
 
 impl Pooler {
-    /// Starts one in front of the server of `server_url`, with `server_connections` to each of its
-    /// databases, from 1 on. `prepared_statements` is how many it keeps for each connection, 0 for
-    /// none; versions before 1.21 keep none.
+    /// Starts a pooler in front of `server_url`, with `server_connections` (at least 1) per
+    /// database. It tracks up to `prepared_statements` statements per connection; versions before
+    /// 1.21 track none.
     ///
     /// # Panics
     ///
@@ -54,14 +54,14 @@ impl Pooler {
         server_connections: u16,
         prepared_statements: u16,
     ) -> Self {
-        let word = crate::database::random_word();
-        let directory = std::env::temp_dir().join(format!("postrider-pooler-{word}"));
+        let suffix = crate::database::random_hex();
+        let directory = std::env::temp_dir().join(format!("postrider-pooler-{suffix}"));
         std::fs::create_dir(&directory).expect("the temporary directory can be written");
         let port = free_port();
         let address = url::address_of(server_url);
         let (host, server_port) = address.rsplit_once(':').expect("an address has a port");
         let (user, password) = url::credentials_of(server_url);
-        let kept = match keeps_statements() {
+        let prepared = match supports_prepared_statements() {
             true => format!("max_prepared_statements = {prepared_statements}\n"),
             false => String::new(),
         };
@@ -70,7 +70,7 @@ impl Pooler {
              [pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\n\
              auth_type = any\npool_mode = transaction\ndefault_pool_size = {server_connections}\n\
              max_client_conn = 500\nserver_login_retry = 1\nlog_connections = 0\n\
-             log_disconnections = 0\n{kept}",
+             log_disconnections = 0\n{prepared}",
         );
         let file = directory.join("pgbouncer.ini");
         let mut file = std::fs::File::create(file).expect("a new directory can be written");
@@ -81,16 +81,16 @@ impl Pooler {
         pooler
     }
 
-    /// The same PostgreSQL URL, with the address of the pooler.
+    /// Rewrites a PostgreSQL URL to connect through the pooler.
     ///
     /// # Panics
     ///
-    /// When `url` is no URL.
+    /// When `url` is not a URL.
     pub fn url_through(&self, url: &str) -> String {
         url::with_address(url, &format!("127.0.0.1:{}", self.port))
     }
 
-    /// Kills it and starts it again at the same address: every connection through it breaks.
+    /// Kills the pooler and restarts it at the same address, breaking every connection.
     ///
     /// # Panics
     ///
@@ -102,17 +102,17 @@ impl Pooler {
     }
 
     fn stop(&mut self) {
-        // Both fail only when it has ended already.
+        // Both calls fail only if the process has already exited.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 
     async fn wait_ready(&mut self) {
         let (port, directory, child) = (self.port, &self.directory, &mut self.child);
-        wait_until("PgBouncer accepts connections", START_LIMIT, async || {
+        wait_until("PgBouncer accepts connections", START_TIMEOUT, async || {
             if let Ok(Some(status)) = child.try_wait() {
                 let log = std::fs::read_to_string(directory.join("log")).unwrap_or_default();
-                panic!("PgBouncer ended with {status}: {log}");
+                panic!("PgBouncer exited with {status}: {log}");
             }
             TcpStream::connect(("127.0.0.1", port)).await.map_err(|error| error.to_string())
         })
@@ -123,7 +123,7 @@ impl Pooler {
 impl Drop for Pooler {
     fn drop(&mut self) {
         self.stop();
-        // What cannot be removed lies in the temporary directory.
+        // Best effort: any leftovers are in the temporary directory.
         let _ = std::fs::remove_dir_all(&self.directory);
     }
 }
@@ -134,7 +134,7 @@ fn launch(directory: &std::path::Path) -> Child {
     command.arg(directory.join("pgbouncer.ini")).stdin(Stdio::null()).stdout(Stdio::null());
     command.stderr(Stdio::from(log));
     if nix::unistd::geteuid().is_root() {
-        // It refuses to run as root. Its settings can be read by everybody.
+        // PgBouncer does not run as root. Its configuration file is world-readable.
         let nobody = nix::unistd::User::from_name("nobody").ok().flatten();
         let nobody = nobody.expect("every system has the user nobody");
         command.uid(nobody.uid.as_raw()).gid(nobody.gid.as_raw());
@@ -142,22 +142,22 @@ fn launch(directory: &std::path::Path) -> Child {
     command.spawn().expect("PgBouncer was found a moment ago")
 }
 
-/// The program.
+/// Finds the PgBouncer executable.
 fn program() -> &'static str {
-    let runs = |place: &&str| {
-        let asked = Command::new(place).arg("--version").stdout(Stdio::null()).status();
-        asked.is_ok_and(|status| status.success())
+    let runs = |path: &&str| {
+        let result = Command::new(path).arg("--version").stdout(Stdio::null()).status();
+        result.is_ok_and(|status| status.success())
     };
-    PLACES.into_iter().find(runs).unwrap_or_else(|| {
-        panic!("these tests need PgBouncer: install the package pgbouncer, which need not run")
+    PROGRAM_PATHS.into_iter().find(runs).unwrap_or_else(|| {
+        panic!("these tests need PgBouncer: install the pgbouncer package (no service needed)")
     })
 }
 
-/// Whether this version can keep prepared statements.
-fn keeps_statements() -> bool {
-    let asked = Command::new(program()).arg("--version").output().expect("it ran a moment ago");
-    let said = String::from_utf8_lossy(&asked.stdout);
-    let version = said.split_whitespace().find(|word| word.starts_with("1."));
+/// Whether the installed version supports prepared statements.
+fn supports_prepared_statements() -> bool {
+    let result = Command::new(program()).arg("--version").output().expect("it ran a moment ago");
+    let text = String::from_utf8_lossy(&result.stdout);
+    let version = text.split_whitespace().find(|suffix| suffix.starts_with("1."));
     let minor = version.and_then(|version| version.split('.').nth(1));
     minor.and_then(|minor| minor.parse::<u32>().ok()).is_some_and(|minor| minor >= 21)
 }

@@ -1,9 +1,7 @@
-//! A line to the database that can be cut.
+//! A TCP proxy that injects network faults: resets, stalls and latency.
 //!
-//! Forwards TCP connections, and fails in the two ways in which networks fail: loudly, by a reset,
-//! and silently, by nothing arriving any more; or it is slow. Invariant: bytes are never dropped
-//! from the middle of a connection. What a silent line holds back arrives after
-//! [`Proxy::restore`], as TCP's retransmission would have it.
+//! Bytes are never dropped from the middle of a connection. Data held back during a stall arrives
+//! after [`Proxy::restore`], as it would with TCP retransmission.
 
 use crate::url;
 use std::io;
@@ -17,7 +15,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-/// What the line does at the moment.
+/// The current behaviour of the link.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Mode {
     Forward,
@@ -26,19 +24,19 @@ enum Mode {
     Cut,
 }
 
-/// The state of the line. Connections compare `cuts` with its value at their beginning, so that
-/// they notice a cut even if the line is restored before they look.
+/// The state of the link. Each connection remembers the initial value of `cuts`, so it notices a
+/// cut even if the link is restored before it checks.
 #[derive(Debug, Clone, Copy)]
-struct Line {
+struct Link {
     mode: Mode,
     cuts: u64,
-    /// How long each piece is held back.
+    /// The delay added to each chunk.
     delay: Duration,
-    /// The longest answer that gets through.
-    answer_max: usize,
+    /// The response size in bytes above which the link stalls.
+    response_max: usize,
 }
 
-/// A TCP proxy which fails on demand, for tests of what a program does when the network does.
+/// A TCP proxy that fails on demand, to test how a program handles network faults.
 ///
 /// It listens on a free port of 127.0.0.1 and forwards to its target. Dropping it resets all
 /// connections.
@@ -59,14 +57,14 @@ struct Line {
 #[derive(Debug)]
 pub struct Proxy {
     address: SocketAddr,
-    line: Arc<watch::Sender<Line>>,
+    link: Arc<watch::Sender<Link>>,
     accepted: Arc<AtomicU64>,
     acceptor: JoinHandle<()>,
 }
 
 impl Proxy {
-    /// A proxy to `target`, an address such as "127.0.0.1:5432". Its tasks run on the current tokio
-    /// runtime and end with the value.
+    /// Starts a proxy to `target`, an address such as "127.0.0.1:5432". Its tasks run on the
+    /// current tokio runtime until the proxy is dropped.
     ///
     /// # Panics
     ///
@@ -76,19 +74,19 @@ impl Proxy {
             TcpListener::bind(("127.0.0.1", 0)).await.expect("127.0.0.1 has a free port");
         let address = listener.local_addr().expect("a listener has an address");
         let (mode, delay) = (Mode::Forward, Duration::ZERO);
-        let line = Line { mode, cuts: 0, delay, answer_max: usize::MAX };
-        let line = Arc::new(watch::Sender::new(line));
+        let link = Link { mode, cuts: 0, delay, response_max: usize::MAX };
+        let link = Arc::new(watch::Sender::new(link));
         let accepted = Arc::default();
-        let accepting = accept(listener, target.into(), Arc::clone(&line), Arc::clone(&accepted));
+        let accepting = accept(listener, target.into(), Arc::clone(&link), Arc::clone(&accepted));
         let acceptor = tokio::spawn(accepting);
-        Self { address, line, accepted, acceptor }
+        Self { address, link, accepted, acceptor }
     }
 
-    /// A proxy to the server in a PostgreSQL URL.
+    /// Starts a proxy to the server in a PostgreSQL URL.
     ///
     /// # Panics
     ///
-    /// When `url` is no URL, or there is no free port on 127.0.0.1.
+    /// When `url` is not a URL, or there is no free port on 127.0.0.1.
     pub async fn to_database(url: &str) -> Self {
         Self::to(url::address_of(url)).await
     }
@@ -98,58 +96,57 @@ impl Proxy {
         self.address
     }
 
-    /// The same PostgreSQL URL, with the address of the proxy.
+    /// Rewrites a PostgreSQL URL to connect through the proxy.
     ///
     /// # Panics
     ///
-    /// When `url` is no URL.
+    /// When `url` is not a URL.
     pub fn url_through(&self, url: &str) -> String {
         url::with_address(url, &self.address.to_string())
     }
 
-    /// How many connections it has accepted so far, whatever became of them: by its growth a test
-    /// sees that a program gave up a silent connection and tries another.
+    /// The total number of connections accepted. An increase shows that a program has abandoned a
+    /// stalled connection and opened another.
     pub fn accepted(&self) -> u64 {
         self.accepted.load(Ordering::Relaxed)
     }
 
-    /// Resets all connections, and each new one at once, until [`Self::restore`].
+    /// Resets all existing and new connections until [`Self::restore`].
     pub fn cut(&self) {
-        self.line.send_modify(|line| (line.mode, line.cuts) = (Mode::Cut, line.cuts + 1));
+        self.link.send_modify(|link| (link.mode, link.cuts) = (Mode::Cut, link.cuts + 1));
     }
 
-    /// Lets nothing through in either direction, without closing anything, until [`Self::restore`].
-    /// New connections are accepted and hear nothing.
+    /// Stalls traffic in both directions, without closing connections, until [`Self::restore`]. New
+    /// connections are accepted but receive nothing.
     pub fn blackhole(&self) {
-        self.line.send_modify(|line| line.mode = Mode::Silent);
+        self.link.send_modify(|link| link.mode = Mode::Silent);
     }
 
-    /// Does the same by itself in the middle of the first answer of more than `bytes`, as when a
-    /// host is lost or a process stopped while it reads.
+    /// Triggers [`Self::blackhole`] partway through the first response longer than `bytes`. This
+    /// simulates a host or process that stops while reading.
     pub fn blackhole_in_answer(&self, bytes: usize) {
-        self.line.send_modify(|line| line.answer_max = bytes);
+        self.link.send_modify(|link| link.response_max = bytes);
     }
 
-    /// Whether nothing gets through, and nothing was closed.
+    /// Whether the proxy is blackholing traffic.
     pub fn is_silent(&self) -> bool {
-        self.line.borrow().mode == Mode::Silent
+        self.link.borrow().mode == Mode::Silent
     }
 
-    /// Holds back for `delay` whatever passes from now on, in each direction, until told otherwise:
-    /// a question and its answer take twice as long. Zero is no delay.
+    /// Adds `delay` in each direction, so a round trip is delayed twice. Zero removes the delay.
     pub fn slow(&self, delay: Duration) {
-        self.line.send_modify(|line| line.delay = delay);
+        self.link.send_modify(|link| link.delay = delay);
     }
 
-    /// Lets nothing through on the connections of before, without closing them, and resets each new
-    /// one at once, until [`Self::restore`]: as a host that died behind a router which knows it.
+    /// Stalls existing connections and resets new ones until [`Self::restore`]. This simulates a
+    /// dead host behind a router that knows it is down.
     pub fn strand(&self) {
-        self.line.send_modify(|line| line.mode = Mode::Stranded);
+        self.link.send_modify(|link| link.mode = Mode::Stranded);
     }
 
-    /// Forwards again. Connections that lived through [`Self::blackhole`] go on where they were.
+    /// Resumes forwarding. Connections stalled by [`Self::blackhole`] continue where they stopped.
     pub fn restore(&self) {
-        self.line.send_modify(|line| (line.mode, line.answer_max) = (Mode::Forward, usize::MAX));
+        self.link.send_modify(|link| (link.mode, link.response_max) = (Mode::Forward, usize::MAX));
     }
 }
 
@@ -163,121 +160,120 @@ impl Drop for Proxy {
 async fn accept(
     listener: TcpListener,
     target: String,
-    line: Arc<watch::Sender<Line>>,
+    link: Arc<watch::Sender<Link>>,
     accepted: Arc<AtomicU64>,
 ) {
-    // An error here is of one connection, such as a peer which has gone again.
+    // An accept error affects only one connection, such as a peer that has already disconnected.
     loop {
-        if let Ok((near, _)) = listener.accept().await {
+        if let Ok((client, _)) = listener.accept().await {
             accepted.fetch_add(1, Ordering::Relaxed);
-            tokio::spawn(serve(near, target.clone(), Arc::clone(&line)));
+            tokio::spawn(serve(client, target.clone(), Arc::clone(&link)));
         }
     }
 }
 
-/// Serves one connection until either side has closed it or the line is cut.
-async fn serve(mut near: TcpStream, target: String, state: Arc<watch::Sender<Line>>) {
-    let mut line = state.subscribe();
-    let Line { mode, cuts, .. } = *line.borrow_and_update();
+/// Serves one connection until either side has closed it or the link is cut.
+async fn serve(mut client: TcpStream, target: String, state: Arc<watch::Sender<Link>>) {
+    let mut link = state.subscribe();
+    let Link { mode, cuts, .. } = *link.borrow_and_update();
     if matches!(mode, Mode::Cut | Mode::Stranded)
-        || until_forward(&mut line.clone(), cuts).await.is_err()
+        || until_forward(&mut link.clone(), cuts).await.is_err()
     {
-        return reset(&near);
+        return reset(&client);
     }
-    // A target which refuses looks the same from the near side as a line which is cut.
-    let Ok(mut far) = TcpStream::connect(&target).await else {
-        return reset(&near);
+    // To the client, a failed connection to the target looks like a cut link.
+    let Ok(mut server) = TcpStream::connect(&target).await else {
+        return reset(&client);
     };
     let done = {
-        let (near_read, near_write) = near.split();
-        let (far_read, far_write) = far.split();
-        // How long the answer to the last question is so far.
-        let answered = AtomicUsize::new(0);
-        let asked = |_: usize| answered.store(0, Ordering::Relaxed);
-        let answers = |length: usize| {
-            let so_far = answered.fetch_add(length, Ordering::Relaxed) + length;
-            state.send_if_modified(|line| {
-                let is_over = so_far > line.answer_max && line.mode == Mode::Forward;
+        let (client_read, client_write) = client.split();
+        let (server_read, server_write) = server.split();
+        // The bytes received so far in response to the latest request.
+        let response_bytes = AtomicUsize::new(0);
+        let on_request = |_: usize| response_bytes.store(0, Ordering::Relaxed);
+        let on_response = |length: usize| {
+            let so_far = response_bytes.fetch_add(length, Ordering::Relaxed) + length;
+            state.send_if_modified(|link| {
+                let is_over = so_far > link.response_max && link.mode == Mode::Forward;
                 if is_over {
-                    line.mode = Mode::Silent;
+                    link.mode = Mode::Silent;
                 }
                 is_over
             });
         };
         tokio::try_join!(
-            pump(near_read, far_write, line.clone(), cuts, asked),
-            pump(far_read, near_write, line, cuts, answers),
+            pump(client_read, server_write, link.clone(), cuts, on_request),
+            pump(server_read, client_write, link, cuts, on_response),
         )
     };
     if done.is_err() {
-        reset(&near);
-        reset(&far);
+        reset(&client);
+        reset(&server);
     }
 }
 
-/// Carries bytes in one direction to the end of the stream; `note` hears how many there are, before
-/// they go on.
+/// Copies one direction until the stream ends, passing each chunk's length to `on_read` first.
 ///
 /// # Errors
 ///
-/// When the line is cut or a connection breaks.
+/// When the link is cut or a connection breaks.
 async fn pump(
     mut from: ReadHalf<'_>,
     mut to: WriteHalf<'_>,
-    mut line: watch::Receiver<Line>,
+    mut link: watch::Receiver<Link>,
     cuts: u64,
-    note: impl Fn(usize),
+    on_read: impl Fn(usize),
 ) -> io::Result<()> {
     let mut buffer = vec![0; 16 * 1024];
     loop {
-        until_forward(&mut line, cuts).await?;
+        until_forward(&mut link, cuts).await?;
         let length = tokio::select! {
             biased;
-            changed = line.changed() => match changed {
+            changed = link.changed() => match changed {
                 Ok(()) => continue,
                 Err(_) => return Err(cut()),
             },
             length = from.read(&mut buffer) => length?,
         };
-        note(length);
-        let delay = line.borrow().delay;
+        on_read(length);
+        let delay = link.borrow().delay;
         if !delay.is_zero() {
             tokio::select! {
                 () = tokio::time::sleep(delay) => {}
-                error = until_cut(line.clone(), cuts) => return Err(error),
+                error = until_cut(link.clone(), cuts) => return Err(error),
             }
         }
-        // The line may have fallen silent in this very moment; then what was read must wait.
-        until_forward(&mut line, cuts).await?;
+        // The link may have just stalled, in which case this chunk must wait.
+        until_forward(&mut link, cuts).await?;
         if length == 0 {
             return to.shutdown().await;
         }
         tokio::select! {
             biased;
             written = to.write_all(&buffer[..length]) => written?,
-            error = until_cut(line.clone(), cuts) => return Err(error),
+            error = until_cut(link.clone(), cuts) => return Err(error),
         }
     }
 }
 
-/// Waits until the line forwards.
+/// Waits until the link forwards.
 ///
 /// # Errors
 ///
-/// When it is cut, now or since the connection began.
-async fn until_forward(line: &mut watch::Receiver<Line>, cuts: u64) -> io::Result<()> {
-    let is_silent = |line: &Line| matches!(line.mode, Mode::Silent | Mode::Stranded);
-    let settled = |line: &Line| !is_silent(line) || line.cuts != cuts;
-    match line.wait_for(settled).await {
-        Ok(line) if line.cuts == cuts && line.mode == Mode::Forward => Ok(()),
+/// When the link has been cut since the connection was opened.
+async fn until_forward(link: &mut watch::Receiver<Link>, cuts: u64) -> io::Result<()> {
+    let is_silent = |link: &Link| matches!(link.mode, Mode::Silent | Mode::Stranded);
+    let settled = |link: &Link| !is_silent(link) || link.cuts != cuts;
+    match link.wait_for(settled).await {
+        Ok(link) if link.cuts == cuts && link.mode == Mode::Forward => Ok(()),
         _ => Err(cut()),
     }
 }
 
-/// Waits until the line is cut.
-async fn until_cut(mut line: watch::Receiver<Line>, cuts: u64) -> io::Error {
+/// Waits until the link is cut.
+async fn until_cut(mut link: watch::Receiver<Link>, cuts: u64) -> io::Error {
     // It fails when the proxy has been dropped, which is a cut as well.
-    let _ = line.wait_for(|line| line.cuts != cuts).await;
+    let _ = link.wait_for(|link| link.cuts != cuts).await;
     cut()
 }
 
@@ -285,7 +281,7 @@ fn cut() -> io::Error {
     io::ErrorKind::ConnectionReset.into()
 }
 
-/// Makes closing the connection a reset, so that the peer learns of it at once and as an error.
+/// Makes closing the connection send a reset, so the peer gets an error immediately.
 fn reset(stream: &TcpStream) {
     // If it fails, the connection has gone already.
     let _ = stream.set_zero_linger();

@@ -1,12 +1,12 @@
 //! The PostgreSQL server that tests use.
 //!
-//! Invariant: one process starts at most one server, which ends with the process. A static value is
-//! never dropped, so it is the watchdog of `postrider-embedded` that sees to this.
+//! A process starts at most one shared server. Statics are never dropped, so the watchdog of
+//! `postrider-embedded` stops the server when the process exits.
 
 use postrider_embedded::{PrivateServer, ServerOptions};
 use tokio::sync::OnceCell;
 
-/// Names a server that already runs. `cargo xtask test` sets it.
+/// The variable with the URL of a running server. `cargo xtask test` sets it.
 const URL_VARIABLE: &str = "POSTRIDER_TEST_DATABASE_URL";
 
 static STARTED: OnceCell<PrivateServer> = OnceCell::const_new();
@@ -16,13 +16,12 @@ static STARTED: OnceCell<PrivateServer> = OnceCell::const_new();
 pub struct TestServer(());
 
 impl TestServer {
-    /// The URL of the database for maintenance on the server that all tests share.
+    /// Returns the URL of the maintenance database on the server that all tests share.
     ///
-    /// That is the server in `POSTRIDER_TEST_DATABASE_URL` if this is set; its user must be allowed
-    /// to create databases. Otherwise the first call in a process starts a private one, which takes
-    /// a second or two, is fast because it does not wait for the disk, and ends with the process. A
-    /// runner which starts a process for every test would start a server for every test: give it a
-    /// server through the variable.
+    /// Uses `POSTRIDER_TEST_DATABASE_URL` if set; its user must be allowed to create databases.
+    /// Otherwise the first call starts a private server, which takes a second or two. That server
+    /// does not sync to disk and exits with the process. Set the variable if your test runner uses
+    /// a process per test, or each test will start a server.
     ///
     /// # Panics
     ///
@@ -35,7 +34,7 @@ impl TestServer {
         }
     }
 
-    /// A server for one test alone, to be crashed and restarted at will.
+    /// Starts a dedicated server that one test can crash and restart.
     ///
     /// # Panics
     ///
@@ -52,7 +51,7 @@ async fn start() -> PrivateServer {
     }
 }
 
-/// An error with all its causes, in one line as far as they are.
+/// Formats an error and its causes, separated by colons.
 pub(crate) fn chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();

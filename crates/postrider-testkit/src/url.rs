@@ -3,7 +3,7 @@
 //! `postgres://USER:PASSWORD@HOST:PORT/DATABASE?PARAMETERS`. Credentials, escapes and parameters
 //! pass through untouched, because we only cut the text at its separators.
 
-/// A URL, cut at the separators. The parts put together are the URL again.
+/// A URL split at its separators. Concatenating the parts gives the original.
 struct Parts<'a> {
     /// With the `://`.
     scheme: &'a str,
@@ -17,7 +17,7 @@ struct Parts<'a> {
 }
 
 impl<'a> Parts<'a> {
-    fn of(url: &'a str) -> Self {
+    fn parse(url: &'a str) -> Self {
         let after_scheme = url.find("://").map(|at| at + 3).unwrap_or_else(|| {
             panic!("a URL such as postgres://user@host:5432/database is needed")
         });
@@ -30,21 +30,21 @@ impl<'a> Parts<'a> {
     }
 }
 
-/// The same URL with another database.
+/// Replaces the database name in a URL.
 pub(crate) fn with_database(url: &str, name: &str) -> String {
-    let Parts { scheme, credentials, address, query, .. } = Parts::of(url);
+    let Parts { scheme, credentials, address, query, .. } = Parts::parse(url);
     format!("{scheme}{credentials}{address}/{name}{query}")
 }
 
-/// The same URL with another host and port.
+/// Replaces the host and port in a URL.
 pub(crate) fn with_address(url: &str, address: &str) -> String {
-    let Parts { scheme, credentials, path, query, .. } = Parts::of(url);
+    let Parts { scheme, credentials, path, query, .. } = Parts::parse(url);
     format!("{scheme}{credentials}{address}{path}{query}")
 }
 
 /// The user and the password in a URL; the user defaults to `postgres`.
 pub(crate) fn credentials_of(url: &str) -> (String, String) {
-    let credentials = Parts::of(url).credentials.trim_end_matches('@');
+    let credentials = Parts::parse(url).credentials.trim_end_matches('@');
     let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
     let user = if user.is_empty() { "postgres" } else { user };
     (user.to_owned(), password.to_owned())
@@ -52,7 +52,7 @@ pub(crate) fn credentials_of(url: &str) -> (String, String) {
 
 /// The address in a URL, as "host:port". The port defaults to 5432.
 pub(crate) fn address_of(url: &str) -> String {
-    let address = Parts::of(url).address;
+    let address = Parts::parse(url).address;
     // The colons of an IPv6 address are inside brackets.
     let has_port = address.rfind(':') > address.rfind(']');
     match (address, has_port) {
@@ -99,7 +99,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "is needed")]
-    fn what_is_no_url_is_refused() {
+    fn a_key_value_connection_string_is_rejected() {
         address_of("host=localhost dbname=app");
     }
 }

@@ -1,29 +1,28 @@
-//! Waiting for something that happens soon.
+//! Polls for a condition.
 //!
-//! Tests do not sleep for a guessed time: a guess is too long on a good day and too short on a bad
-//! one. They say what they wait for, look again and again, and report what is missing.
+//! A fixed sleep is either slow or flaky. Instead, tests name a condition, poll for it, and report
+//! the last state on timeout.
 
 use std::panic::Location;
 use std::pin::pin;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};
 
-/// The first pause between two looks. Most things have happened by then.
+/// The initial polling interval. Most conditions are met by then.
 const FIRST_PAUSE: Duration = Duration::from_millis(5);
 
-/// The longest pause, so that looking does not itself load a machine with two cores.
+/// The maximum polling interval, long enough that polling does not load a two-core machine.
 const LONGEST_PAUSE: Duration = Duration::from_millis(100);
 
-/// Calls `check` until it returns `Ok`, and returns what is in it.
+/// Calls `check` until it returns `Ok`, and returns that value.
 ///
-/// `what` is a sentence for the message, such as "all events are delivered". `check` returns `Err`
-/// with what is missing at the moment, such as "17 of 20 are delivered". The pause between two
-/// calls grows from 5 to 100 ms. A check which hangs is given up at the deadline, too.
+/// `what` describes the condition, such as "all events are delivered". `check` returns `Err` with
+/// the current state, such as "17 of 20 are delivered". The polling interval grows from 5 to 100
+/// ms. A check that hangs is cancelled at the deadline.
 ///
 /// # Panics
 ///
-/// When `timeout` has passed: with the sentence, with what was missing last, and with the place of
-/// the call.
+/// When `timeout` expires. The message includes `what`, the last state and the caller's location.
 ///
 /// ```
 /// use postrider_testkit::wait_until;
@@ -31,13 +30,13 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(100);
 ///
 /// # #[tokio::main(flavor = "current_thread")]
 /// # async fn main() {
-/// let mut looks = 0;
-/// let answer = wait_until("we have looked three times", Duration::from_secs(5), async || {
-///     looks += 1;
-///     if looks == 3 { Ok("done") } else { Err(format!("we have looked {looks} times")) }
+/// let mut polls = 0;
+/// let result = wait_until("we have polled three times", Duration::from_secs(5), async || {
+///     polls += 1;
+///     if polls == 3 { Ok("done") } else { Err(format!("we have polled {polls} times")) }
 /// })
 /// .await;
-/// assert_eq!(answer, "done");
+/// assert_eq!(result, "done");
 /// # }
 /// ```
 #[track_caller]
@@ -45,26 +44,28 @@ pub fn wait_until<T, F>(what: &str, timeout: Duration, check: F) -> impl Future<
 where
     F: AsyncFnMut() -> Result<T, String>,
 {
-    // An async function would not see its caller.
-    let place = Location::caller();
-    poll(what, timeout, check, place)
+    // `#[track_caller]` does not work on an async function.
+    let caller = Location::caller();
+    poll(what, timeout, check, caller)
 }
 
-async fn poll<T, F>(what: &str, limit: Duration, mut check: F, place: &Location<'_>) -> T
+async fn poll<T, F>(what: &str, limit: Duration, mut check: F, caller: &Location<'_>) -> T
 where
     F: AsyncFnMut() -> Result<T, String>,
 {
     let deadline = Instant::now() + limit;
     let mut pause = FIRST_PAUSE;
-    let mut missing = "the first look has not ended".to_owned();
+    let mut state = "the first check did not finish".to_owned();
     loop {
         match timeout_at(deadline, pin!(check())).await {
             Ok(Ok(value)) => return value,
-            Ok(Err(now)) => missing = now,
-            Err(_) => missing.push_str(" (and the last look has not ended)"),
+            Ok(Err(now)) => state = now,
+            Err(_) => state.push_str(" (and the last check did not finish)"),
         }
         if Instant::now() >= deadline {
-            panic!("waited {limit:?} in vain until {what}; at last: {missing} (at {place})");
+            panic!(
+                "timed out after {limit:?} waiting until {what}; last state: {state} (at {caller})"
+            );
         }
         sleep(pause.min(deadline - Instant::now())).await;
         pause = (pause * 2).min(LONGEST_PAUSE);
@@ -76,21 +77,21 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    #[should_panic(expected = "in vain until the cows come home; at last: 3 of 4 are in (at ")]
-    async fn in_the_end_it_says_what_is_missing() {
+    #[should_panic(expected = "waiting until the cows come home; last state: 3 of 4 are in (at ")]
+    async fn a_timeout_reports_the_last_state() {
         let check = async || Err::<(), _>("3 of 4 are in".to_owned());
         wait_until("the cows come home", Duration::from_millis(30), check).await;
     }
 
     #[tokio::test]
-    #[should_panic(expected = "the last look has not ended")]
-    async fn a_look_that_hangs_is_given_up() {
+    #[should_panic(expected = "the last check did not finish")]
+    async fn a_hanging_check_times_out() {
         let check = async || std::future::pending::<Result<(), String>>().await;
         wait_until("nothing in particular", Duration::from_millis(30), check).await;
     }
 
     #[tokio::test]
-    async fn what_has_happened_already_is_seen_even_with_no_time_left() {
+    async fn a_met_condition_passes_with_a_zero_timeout() {
         wait_until("it is so", Duration::ZERO, async || Ok(())).await;
     }
 }

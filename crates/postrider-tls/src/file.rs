@@ -1,5 +1,5 @@
-//! Reads a file of trusted certificates. One damaged certificate refuses the whole file, and
-//! errors never quote its content, which may be a private key.
+//! Reads a file of trusted certificates. One damaged certificate invalidates the whole file. Errors
+//! never quote the content, which may be a private key.
 
 use std::fmt;
 use std::fs::File;
@@ -10,7 +10,7 @@ use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
-/// The largest file, in MiB. A bundle of all public authorities has a quarter of one.
+/// The maximum file size in MiB. A bundle of all public authorities is about 0.25 MiB.
 const FILE_MIB_MAX: u64 = 4;
 
 /// Why a certificate file cannot be used. The message names the file.
@@ -77,29 +77,31 @@ mod tests {
 
     #[test]
     fn certificates_are_read_however_they_were_saved() {
-        let made = rcgen::generate_simple_self_signed(["a".to_owned()]).expect("a certificate");
-        let pem = made.cert.pem();
+        let generated =
+            rcgen::generate_simple_self_signed(["a".to_owned()]).expect("a certificate");
+        let pem = generated.cert.pem();
         let marked = format!("\u{feff}{pem}");
         for (form, bytes, count) in [
-            ("DER", made.cert.der().to_vec(), 1),
+            ("DER", generated.cert.der().to_vec(), 1),
             ("CRLF", pem.replace('\n', "\r\n").into(), 1),
             ("indented", pem.replace('\n', " \n  ").into(), 1),
             ("two with byte-order marks", marked.repeat(2).into(), 2),
             ("UTF-16", marked.encode_utf16().flat_map(u16::to_le_bytes).collect(), 1),
-            ("after a key", format!("{}{pem}", made.signing_key.serialize_pem()).into(), 1),
+            ("after a key", format!("{}{pem}", generated.signing_key.serialize_pem()).into(), 1),
         ] {
-            assert_eq!(parse(&bytes), Ok(vec![made.cert.der().clone(); count]), "{form}");
+            assert_eq!(parse(&bytes), Ok(vec![generated.cert.der().clone(); count]), "{form}");
         }
     }
 
     #[test]
-    fn an_unusable_file_is_refused_with_the_cause() {
-        let made = rcgen::generate_simple_self_signed(["a".to_owned()]).expect("a certificate");
-        let pem = made.cert.pem();
+    fn an_unusable_file_is_rejected_with_the_cause() {
+        let generated =
+            rcgen::generate_simple_self_signed(["a".to_owned()]).expect("a certificate");
+        let pem = generated.cert.pem();
         let junk = "-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n";
         for (text, cause) in [
             ("", "contains no certificate"),
-            (&made.signing_key.serialize_pem(), "a private key but no certificate"),
+            (&generated.signing_key.serialize_pem(), "a private key but no certificate"),
             (&format!("{pem}{junk}"), "certificate 2 is not valid"),
             (&pem[..100], "certificate 1 is not valid"),
         ] {

@@ -1,7 +1,7 @@
 //! The certificates that Postrider trusts when it connects to receivers, brokers and collectors.
 //!
-//! Three sources count together: Mozilla's roots, which are built in; the [`SystemStore`]; and the
-//! certificates that the user names. A missing system store is not an error.
+//! Three sources are combined: Mozilla's built-in roots, the [`SystemStore`], and user-supplied
+//! certificates. A missing system store is not an error.
 
 mod file;
 mod system;
@@ -15,14 +15,14 @@ pub use rustls::pki_types::CertificateDer;
 pub use system::SystemStore;
 use verifier::Verifier;
 
-/// A configuration for TLS 1.2 and 1.3 that trusts `additional` besides Mozilla's roots and the
-/// system's store. Each additional certificate is an authority or a server's own certificate.
+/// Builds a TLS 1.2 and 1.3 configuration that trusts Mozilla's roots, the system's store and
+/// `additional`. Each additional certificate is an authority or a server's own certificate.
 #[must_use]
 pub fn client_config(additional: Vec<CertificateDer<'static>>) -> ClientConfig {
     config_with(Verifier::new(additional))
 }
 
-/// Like [`client_config`], but trusts neither Mozilla's roots nor the system's store.
+/// Builds a configuration that trusts only `trusted`, not Mozilla's roots or the system's store.
 #[must_use]
 pub fn exclusive_client_config(trusted: Vec<CertificateDer<'static>>) -> ClientConfig {
     config_with(Verifier::exclusive(trusted))

@@ -26,7 +26,7 @@ impl SystemStore {
     fn load() -> Self {
         let mut loaded = load_native_certs();
         let has_errors = !loaded.errors.is_empty();
-        // The loader takes an empty variable for a file name; we take it for unset.
+        // The loader treats an empty variable as a file name; we treat it as unset.
         if std::env::var_os("SSL_CERT_FILE").is_some_and(|path| path.is_empty()) {
             let default = load_certs_from_paths(openssl_probe::probe().cert_file.as_deref(), None);
             loaded.certs.extend(default.certs);

@@ -1,6 +1,6 @@
 //! Verifies the certificate of a server.
 //!
-//! `openssl req -x509` marks a self-signed certificate as an authority, and rustls refuses an
+//! `openssl req -x509` marks a self-signed certificate as an authority, and rustls rejects an
 //! authority as a server's certificate. So a certificate that is itself trusted, byte for byte,
 //! needs no chain here. Its dates, its name and the handshake signature are still checked.
 

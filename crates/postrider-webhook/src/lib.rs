@@ -1,15 +1,15 @@
-//! Signatures of Standard Webhooks: making, verifying, and saying why one does not verify.
+//! Signs and verifies Standard Webhooks, and explains verification failures.
 //!
-//! What it is: [`SigningSecret`] signs a [`Message`]; [`VerifyingSecret`] verifies it, as
-//! HMAC-SHA256 (`v1`) or ed25519 (`v1a`). Nothing here does I/O or looks at a clock: the time is a
-//! parameter. Random bytes come from the operating system.
+//! A [`SigningSecret`] signs a [`Message`] and a [`VerifyingSecret`] verifies it, using HMAC-SHA256
+//! (`v1`) or ed25519 (`v1a`). This crate does no I/O and takes the current time as a parameter.
+//! Random bytes come from the operating system.
 //!
-//! How it fails: a secret that cannot be is an [`InvalidSecret`]; whatever does not verify is a
-//! [`Refusal`], which says what was wrong.
+//! A malformed secret is an [`InvalidSecret`]. A failed verification returns a [`Refusal`] with the
+//! reason.
 //!
-//! Invariants: a secret that exists has its full length; the signed bytes can be cut into id,
-//! timestamp and body in one way only; signatures are compared in constant time; no secret is ever
-//! in an error, a debug text or a log.
+//! Invariants: secrets always have a valid length; the signed bytes split unambiguously into id,
+//! timestamp and body; signatures are compared in constant time; secrets never appear in errors,
+//! debug output or logs.
 //!
 //! ```
 //! use postrider_webhook::{Message, Now, SigningSecret, verify};
@@ -23,13 +23,13 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-mod make;
+mod generate;
 mod message;
 mod refusal;
 mod secret;
 mod verify;
 
-pub use make::canonical_secret;
+pub use generate::canonical_secret;
 pub use message::Message;
 pub use refusal::Refusal;
 pub use secret::{InvalidSecret, SigningSecret, VerifyingSecret};

@@ -1,11 +1,11 @@
-//! What is signed: the id, the timestamp and the raw body.
+//! The signed content: the id, the timestamp and the raw body.
 //!
-//! How it fails: [`Refusal`] for an id that a header cannot carry or that would make the signed
-//! bytes ambiguous. Invariant: no two messages have the same signed bytes.
+//! No two messages have the same signed bytes. Ids that would make them ambiguous, or that are
+//! invalid in a header, are rejected.
 
 use crate::Refusal;
 
-/// A message as its signature covers it.
+/// The parts of a webhook that its signature covers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Message<'a> {
     id: &'a str,
@@ -14,14 +14,14 @@ pub struct Message<'a> {
 }
 
 impl<'a> Message<'a> {
-    /// A message; the timestamp is that of the attempt in whole Unix seconds, the body is what goes
-    /// over the wire, byte for byte.
+    /// Creates a message from its id, the time of the attempt in Unix seconds, and the exact bytes
+    /// of the body.
     ///
     /// # Errors
     ///
     /// [`Refusal::MalformedId`] unless the id is visible ASCII without a dot.
     pub fn new(id: &'a str, timestamp: u64, body: &'a [u8]) -> Result<Self, Refusal> {
-        // A dot separates the parts: within an id it would let one signature fit two messages.
+        // Dots separate the parts, so a dot in the id would let one signature match two messages.
         if id.is_empty() || !id.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'.') {
             return Err(Refusal::MalformedId);
         }

@@ -1,41 +1,39 @@
-//! Why a message does not verify.
+//! Verification errors.
 //!
-//! How it fails: it does not. Invariant: each text says what was wrong in words for whoever looks
-//! into it, and holds no secret.
+//! Each message explains the problem and never contains a secret.
 
 use std::error::Error;
 use std::fmt;
 
-/// Why a message does not verify.
+/// The reason a message failed verification.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Refusal {
-    /// The id is missing or cannot be one.
+    /// The id is missing or malformed.
     MalformedId,
-    /// The timestamp is missing or no whole number of seconds.
+    /// The timestamp is missing or not a whole number of seconds.
     MalformedTimestamp,
-    /// The timestamp lies too far in the past, by so many seconds.
+    /// The timestamp is too old: this many seconds in the past.
     TooOld(u64),
-    /// The timestamp lies too far in the future, by so many seconds.
+    /// The timestamp is too new: this many seconds in the future.
     TooNew(u64),
     /// There is no signature at all.
     NoSignature,
-    /// No signature is of the version that the secret is for.
+    /// No signature has the version that the secret verifies.
     OtherVersion {
-        /// The version that the secrets are for.
+        /// The expected version.
         wanted: &'static str,
     },
-    /// Signatures of the right version are there, but none is base64 of the right length.
+    /// There are signatures of the expected version, but none is base64 of the right length.
     MalformedSignature,
-    /// The signature is that of the same message with another body: the one without the line end
-    /// that this body ends with.
+    /// The signature would match if the body's trailing newline were removed.
     TrailingNewline,
-    /// Another secret, or another id, timestamp or body: a signature cannot tell which.
+    /// The secret, id, timestamp or body differs. A signature cannot reveal which.
     Mismatch,
 }
 
 impl Refusal {
-    /// A word for programs.
+    /// A machine-readable error code.
     #[must_use]
     pub fn code(&self) -> &'static str {
         match self {
@@ -55,24 +53,24 @@ impl Refusal {
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::MalformedId => f.write_str("the id is not visible ASCII without a dot"),
-            Self::MalformedTimestamp => f.write_str("the timestamp is not whole Unix seconds"),
+            Self::MalformedId => f.write_str("the id must be visible ASCII without a dot"),
+            Self::MalformedTimestamp => f.write_str("the timestamp must be in whole Unix seconds"),
             Self::TooOld(by) => write!(f, "the timestamp is {by} s in the past, which is too old"),
             Self::TooNew(by) => {
                 write!(f, "the timestamp is {by} s in the future, which is too new")
             }
             Self::NoSignature => f.write_str("there is no signature"),
             Self::OtherVersion { wanted } => {
-                write!(f, "no signature is of version {wanted}, which the secret is for")
+                write!(f, "no signature has version {wanted}, which this secret requires")
             }
             Self::MalformedSignature => {
-                f.write_str("the signature is not base64 of the right length: cut short or changed")
+                f.write_str("the signature is not base64 of the right length: truncated or altered")
             }
             Self::TrailingNewline => {
-                f.write_str("the body was changed: the signed one has no line end after it")
+                f.write_str("the body was changed: a trailing newline was added after signing")
             }
             Self::Mismatch => f.write_str(
-                "the signature is of another secret, or the id, timestamp or body was changed",
+                "signature mismatch: wrong secret, or the id, timestamp or body was changed",
             ),
         }
     }

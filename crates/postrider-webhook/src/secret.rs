@@ -1,7 +1,7 @@
-//! Secrets: read from their text, made from random bytes, used to sign and to check.
+//! Secrets for signing and verifying.
 //!
-//! How it fails: [`InvalidSecret`], which never repeats the text. Invariants: an HMAC key has 24 to
-//! 64 bytes; the halves of an ed25519 key belong together; keys are wiped when dropped.
+//! An HMAC key has 24 to 64 bytes, and the two halves of an ed25519 key pair must match. Keys are
+//! wiped when dropped, and [`InvalidSecret`] never quotes the input.
 
 use std::fmt;
 
@@ -15,7 +15,7 @@ use zeroize::Zeroizing;
 
 use crate::Message;
 
-/// Why a text is no secret, for a person.
+/// The reason a secret is invalid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct InvalidSecret(pub(crate) &'static str);
 
@@ -30,7 +30,7 @@ impl std::error::Error for InvalidSecret {}
 /// The bytes of an HMAC key.
 type Bytes = Zeroizing<Vec<u8>>;
 
-/// A secret that signs.
+/// A secret for signing messages.
 #[derive(Clone)]
 pub struct SigningSecret(Signing);
 
@@ -40,7 +40,7 @@ enum Signing {
     Ed25519(SigningKey),
 }
 
-/// A secret, or a public key, that verifies.
+/// A secret or public key for verifying signatures.
 #[derive(Clone)]
 pub struct VerifyingSecret(Verifying);
 
@@ -64,20 +64,20 @@ impl fmt::Debug for VerifyingSecret {
 
 fn decoded(base64: &str) -> Result<Bytes, InvalidSecret> {
     let bytes =
-        STANDARD.decode(base64).map_err(|_| InvalidSecret("what follows _ is no base64"))?;
+        STANDARD.decode(base64).map_err(|_| InvalidSecret("invalid base64 after the prefix"))?;
     Ok(Zeroizing::new(bytes))
 }
 
 impl SigningSecret {
-    /// An HMAC secret of these bytes, which should be random.
+    /// Creates an HMAC secret from bytes, which should be random.
     ///
     /// # Errors
     ///
-    /// Unless there are 24 to 64 bytes.
+    /// When the length is not 24 to 64 bytes.
     pub fn hmac(bytes: &[u8]) -> Result<Self, InvalidSecret> {
         match bytes.len() {
             24..=64 => Ok(Self(Signing::Hmac(Zeroizing::new(bytes.to_vec())))),
-            _ => Err(InvalidSecret("whsec_ holds 24 to 64 bytes")),
+            _ => Err(InvalidSecret("whsec_ must contain 24 to 64 bytes")),
         }
     }
 
@@ -85,24 +85,26 @@ impl SigningSecret {
     ///
     /// # Errors
     ///
-    /// When the text is neither, no base64, or of the wrong length.
+    /// When the prefix, the base64 encoding or the length is invalid.
     pub fn parse(text: &str) -> Result<Self, InvalidSecret> {
         if let Some(base64) = text.strip_prefix("whsec_") {
             return Self::hmac(&decoded(base64)?);
         }
         let Some(base64) = text.strip_prefix("whsk_") else {
-            return Err(InvalidSecret("it begins with neither whsec_ nor whsk_"));
+            return Err(InvalidSecret("must begin with whsec_ or whsk_"));
         };
         let bytes = decoded(base64)?;
         let pair = bytes.as_slice().try_into();
-        let pair = pair.map_err(|_| InvalidSecret("whsk_ holds 64 bytes: seed and public key"))?;
+        let pair =
+            pair.map_err(|_| InvalidSecret("whsk_ must contain 64 bytes: seed and public key"))?;
         let key = SigningKey::from_keypair_bytes(pair);
-        let key = key.map_err(|_| InvalidSecret("the public half of whsk_ is another key's"))?;
+        let key =
+            key.map_err(|_| InvalidSecret("the public key in whsk_ does not match its seed"))?;
         Ok(Self(Signing::Ed25519(key)))
     }
 
-    /// Signs: `v1,…` or `v1a,…`. During a rotation the header holds those of both secrets, with a
-    /// space between.
+    /// Returns the signature, `v1,…` or `v1a,…`. During a rotation, the header contains the
+    /// signatures of both secrets, separated by a space.
     #[must_use]
     pub fn sign(&self, message: &Message<'_>) -> String {
         let signed = message.signed();
@@ -114,15 +116,14 @@ impl SigningSecret {
         }
     }
 
-    /// The public key that verifies its signatures, `whpk_…`; none for HMAC, where both sides have
-    /// the same secret.
+    /// Returns the public key, `whpk_…`, or `None` for HMAC, where both sides share the secret.
     #[must_use]
     pub fn public_key(&self) -> Option<String> {
         let Signing::Ed25519(key) = &self.0 else { return None };
         Some(format!("whpk_{}", STANDARD.encode(key.verifying_key().as_bytes())))
     }
 
-    /// What verifies its signatures.
+    /// Returns the matching secret or public key for verification.
     #[must_use]
     pub fn verifying(&self) -> VerifyingSecret {
         VerifyingSecret(match &self.0 {
@@ -133,25 +134,25 @@ impl SigningSecret {
 }
 
 impl VerifyingSecret {
-    /// Reads `whsec_…`, `whpk_…`, or `whsk_…`, of which the public half is kept.
+    /// Parses `whsec_…`, `whpk_…` or `whsk_…`. Only the public half of a key pair is kept.
     ///
     /// # Errors
     ///
-    /// When the text is none of them, no base64, of the wrong length, or no key of the curve.
+    /// When the prefix, the base64 encoding, the length or the ed25519 key is invalid.
     pub fn parse(text: &str) -> Result<Self, InvalidSecret> {
         let Some(base64) = text.strip_prefix("whpk_") else {
             return match text.starts_with("whsec_") || text.starts_with("whsk_") {
                 true => Ok(SigningSecret::parse(text)?.verifying()),
-                false => Err(InvalidSecret("it begins with none of whsec_, whpk_ and whsk_")),
+                false => Err(InvalidSecret("must begin with whsec_, whpk_ or whsk_")),
             };
         };
         let bytes = decoded(base64)?;
         let bytes = bytes.as_slice().try_into();
-        let bytes = bytes.map_err(|_| InvalidSecret("whpk_ holds 32 bytes"))?;
+        let bytes = bytes.map_err(|_| InvalidSecret("whpk_ must contain 32 bytes"))?;
         match VerifyingKey::from_bytes(bytes) {
-            // A weak key verifies signatures that nobody made.
+            // A weak key would accept forged signatures.
             Ok(key) if !key.is_weak() => Ok(Self(Verifying::Ed25519(key))),
-            _ => Err(InvalidSecret("whpk_ holds no usable ed25519 key")),
+            _ => Err(InvalidSecret("whpk_ does not contain a usable ed25519 key")),
         }
     }
 
@@ -164,7 +165,7 @@ impl VerifyingSecret {
         }
     }
 
-    /// Whether these bytes are a signature of `signed`; nothing when they cannot be one.
+    /// Whether `base64` is a valid signature of `signed`, or `None` if it is malformed.
     pub(crate) fn matches(&self, signed: &[u8], base64: &str) -> Option<bool> {
         let signature = STANDARD.decode(base64).ok()?;
         match &self.0 {

@@ -1,34 +1,34 @@
-//! Verifying a message as it came over the wire.
+//! Verifies a received message.
 //!
-//! How it fails: [`Refusal`]. Invariants: any matching signature of any of the secrets is enough,
-//! so that secrets can be rotated; versions that are not known are passed over.
+//! One signature that matches any of the secrets is enough, which allows rotation. Signatures of
+//! unknown versions are skipped.
 
 use crate::{Message, Refusal, VerifyingSecret};
 
 /// How far a timestamp may be from the receiver's clock, either way.
 pub const TOLERANCE_SECONDS: u64 = 300;
 
-/// What the timestamp is held against.
+/// The time to compare the timestamp with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Now {
     /// The receiver's clock, in Unix seconds.
     At(u64),
-    /// Nothing: the timestamp may be any. For looking into a message of the past, never for
-    /// receiving, where it would let anybody replay what was once overheard.
+    /// Accept any timestamp. Use this only to inspect old messages: in a receiver it would allow
+    /// replay attacks.
     AnyTime,
 }
 
-/// What verified.
+/// The result of a successful verification.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Verified {
-    /// Which of the secrets, counted from 0.
+    /// The index of the matching secret.
     pub secret: usize,
-    /// The version of its signature.
+    /// The version of the matching signature.
     pub version: &'static str,
 }
 
-/// Verifies a message: the values of the headers `webhook-id`, `webhook-timestamp` and
-/// `webhook-signature`, and the body before anything has parsed it.
+/// Verifies a message, given its `webhook-id`, `webhook-timestamp` and `webhook-signature` headers
+/// and its raw body.
 ///
 /// # Errors
 ///
@@ -54,11 +54,14 @@ pub fn verify(
     if refusal != Refusal::Mismatch {
         return Err(refusal);
     }
-    // The usual slip of a shell: `echo` and editors end a body with a line end.
-    let bare = body.strip_suffix(b"\n").map(|bare| bare.strip_suffix(b"\r").unwrap_or(bare));
-    let fits = |message: Message<'_>| matching(secrets, &message, signatures).is_ok();
-    match bare {
-        Some(bare) if Message::new(id, at, bare).is_ok_and(fits) => Err(Refusal::TrailingNewline),
+    // Diagnose a common mistake: `echo` and editors append a newline to the body.
+    let trimmed =
+        body.strip_suffix(b"\n").map(|trimmed| trimmed.strip_suffix(b"\r").unwrap_or(trimmed));
+    let verifies = |message: Message<'_>| matching(secrets, &message, signatures).is_ok();
+    match trimmed {
+        Some(trimmed) if Message::new(id, at, trimmed).is_ok_and(verifies) => {
+            Err(Refusal::TrailingNewline)
+        }
         _ => Err(Refusal::Mismatch),
     }
 }
@@ -80,7 +83,7 @@ fn check_time(at: u64, now: Now) -> Result<(), Refusal> {
     }
 }
 
-/// The first secret that one of the signatures is of.
+/// Finds the first secret that matches one of the signatures.
 fn matching(
     secrets: &[VerifyingSecret],
     message: &Message<'_>,
@@ -89,14 +92,14 @@ fn matching(
     let signed = message.signed();
     let wanted = secrets.first().map_or("v1", VerifyingSecret::version);
     let mut refusal = Refusal::OtherVersion { wanted };
-    for (number, secret) in secrets.iter().enumerate() {
+    for (index, secret) in secrets.iter().enumerate() {
         for signature in signatures.split_ascii_whitespace() {
             let Some((version, base64)) = signature.split_once(',') else { continue };
             if version != secret.version() {
                 continue;
             }
             match secret.matches(&signed, base64) {
-                Some(true) => return Ok(Verified { secret: number, version: secret.version() }),
+                Some(true) => return Ok(Verified { secret: index, version: secret.version() }),
                 Some(false) => refusal = Refusal::Mismatch,
                 None if refusal != Refusal::Mismatch => refusal = Refusal::MalformedSignature,
                 None => {}

@@ -1,12 +1,12 @@
-//! The official vectors both ways, and everything that must be refused.
+//! Signs and verifies the official test vectors, and checks that invalid input is rejected.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on may say so by panicking")]
+#![expect(clippy::unwrap_used, reason = "test helpers fail by panicking")]
 
 use postrider_webhook::{
     Message, Now, Refusal, SigningSecret, Verified, VerifyingSecret, canonical_secret, verify,
 };
 
-/// Secret that signs, secret that verifies, id, timestamp, body, signature.
+/// Signing secret, verifying secret, id, timestamp, body, signature.
 type Vector = [&'static str; 6];
 
 const FIRST: Vector = [
@@ -34,7 +34,7 @@ const THIRD: Vector = [
     "v1a,hnO3f9T8Ytu9HwrXslvumlUpqtNVqkhqw/enGzPCXe5BdqzCInXqYXFymVJaA7AZdpXwVLPo3mNl8EM+m7TBAg==",
 ];
 
-/// The first vector's message under other signatures.
+/// Verifies the first vector's message against the given signatures.
 fn first(signatures: &str) -> Result<Verified, Refusal> {
     check(FIRST[1], FIRST[2], FIRST[3], signatures, FIRST[4], Now::AnyTime)
 }
@@ -51,7 +51,7 @@ fn check(
 }
 
 #[test]
-fn the_official_vectors_are_made_and_verified() {
+fn the_official_vectors_sign_and_verify() {
     for [signing, verifying, id, at, body, signature] in [FIRST, SECOND, THIRD] {
         let message = Message::new(id, at.parse().unwrap(), body.as_bytes()).unwrap();
         assert_eq!(SigningSecret::parse(signing).unwrap().sign(&message), signature);
@@ -81,7 +81,7 @@ fn during_a_rotation_either_secret_verifies() {
 }
 
 #[test]
-fn whatever_was_changed_is_refused() {
+fn any_modification_is_rejected() {
     let [_, secret, id, at, body, signature] = FIRST;
     let refusal = |secret: &str, id: &str, at: &str, signature: &str, body: &str| {
         check(secret, id, at, signature, body, Now::AnyTime).unwrap_err()
@@ -99,7 +99,7 @@ fn whatever_was_changed_is_refused() {
 }
 
 #[test]
-fn a_changed_cut_or_missing_signature_is_refused_with_its_reason() {
+fn an_altered_truncated_or_missing_signature_is_rejected_with_the_reason() {
     let changed = FIRST[5].replace("OLJ1OE=", "OLJ1OA=");
     assert_eq!(first(&changed), Err(Refusal::Mismatch));
     for cut in [&FIRST[5][..40], &FIRST[5][..FIRST[5].len() - 1], "v1,"] {
@@ -126,7 +126,7 @@ fn a_timestamp_may_be_300_seconds_off_either_way_and_no_more() {
 }
 
 #[test]
-fn an_id_or_timestamp_that_cannot_be_is_refused() {
+fn a_malformed_id_or_timestamp_is_rejected() {
     let with = |id, at| check(FIRST[1], id, at, FIRST[5], FIRST[4], Now::AnyTime).unwrap_err();
     for id in ["", "a.b", "a b", "é", "a\n"] {
         assert_eq!(with(id, FIRST[3]), Refusal::MalformedId, "{id:?}");
@@ -137,16 +137,16 @@ fn an_id_or_timestamp_that_cannot_be_is_refused() {
 }
 
 #[test]
-fn a_secret_that_cannot_be_is_refused_and_never_repeated() {
+fn an_invalid_secret_is_rejected_and_never_echoed() {
     let short = "whsec_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="; // 23 bytes
     let foreign = THIRD[0].replace("6Xb/", "7Xb/");
-    // The neutral point of the curve, under which anybody can sign.
+    // The identity point of the curve, for which anyone can forge a signature.
     let weak = "whpk_AQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
     let wrong = ["", "whsec_", "MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", "whsec_!", "whsk_AAAA", "whpk_"];
     for text in [short, &foreign, weak].into_iter().chain(wrong) {
-        let told = VerifyingSecret::parse(text).unwrap_err().to_string();
-        assert!(told.starts_with("secret: "), "{told}");
-        assert!(text.len() < 8 || !told.contains(text), "{told}");
+        let error = VerifyingSecret::parse(text).unwrap_err().to_string();
+        assert!(error.starts_with("secret: "), "{error}");
+        assert!(text.len() < 8 || !error.contains(text), "{error}");
     }
     assert!(SigningSecret::parse(THIRD[1]).is_err(), "a public key signs nothing");
     for (bytes, good) in [(23, false), (24, true), (64, true), (65, false)] {
@@ -156,10 +156,10 @@ fn a_secret_that_cannot_be_is_refused_and_never_repeated() {
 }
 
 #[test]
-fn a_secret_that_is_made_signs_and_is_new_each_time() {
+fn generated_secrets_are_usable_and_unique() {
     let message = Message::new("msg_1", 1, b"{}").unwrap();
-    for make in [SigningSecret::generate_hmac, SigningSecret::generate_ed25519] {
-        let (text, other) = (make(), make());
+    for generate in [SigningSecret::generate_hmac, SigningSecret::generate_ed25519] {
+        let (text, other) = (generate(), generate());
         assert_ne!(text, other);
         let secret = SigningSecret::parse(&text).unwrap();
         let signature = secret.sign(&message);
@@ -171,18 +171,18 @@ fn a_secret_that_is_made_signs_and_is_new_each_time() {
 }
 
 #[test]
-fn secrets_from_elsewhere_get_the_spelling_that_every_library_reads() {
-    // Has the odd characters of both alphabets, and needs padding.
+fn imported_secrets_are_normalized() {
+    // Uses the characters in which the two base64 alphabets differ, and needs padding.
     let plain = "whsec_+//7//v/+//7//v/+//7//v/+//7//v/+//7//v/+/8=";
-    let web = plain.replace('+', "-").replace('/', "_").replace("whsec_", "");
+    let url_safe = plain.replace('+', "-").replace('/', "_").replace("whsec_", "");
     for text in [
         plain.to_owned(),
         format!("  {plain}\n"),
         plain.trim_end_matches('=').to_owned(),
         plain.replace("whsec_", ""),
-        web.clone(),
-        web.trim_end_matches('=').to_owned(),
-        format!("whsec_{web}"),
+        url_safe.clone(),
+        url_safe.trim_end_matches('=').to_owned(),
+        format!("whsec_{url_safe}"),
     ] {
         assert_eq!(*canonical_secret(&text).unwrap(), plain, "{text}");
     }
@@ -192,14 +192,13 @@ fn secrets_from_elsewhere_get_the_spelling_that_every_library_reads() {
     }
 }
 
-/// Who looks no further takes each of them for base 64 of a good length, and other programs read
-/// another secret in it.
+/// Each input passes as base64 of a valid length, but other programs would derive a different key.
 #[test]
-fn what_others_would_read_as_another_secret_is_refused_with_the_reason() {
+fn ambiguous_secrets_are_rejected_with_the_reason() {
     let secret = &FIRST[0]["whsec_".len()..];
     for text in ["WHSEC_", "Whsec_", "whsec-", "whsec_whsec_", "WHSK_", "whsec", "whsek_"] {
-        let told = canonical_secret(&format!("{text}{secret}")).unwrap_err().to_string();
-        assert!(told.contains("begins with none") && !told.contains(secret), "{text}: {told}");
+        let error = canonical_secret(&format!("{text}{secret}")).unwrap_err().to_string();
+        assert!(error.contains("must begin with") && !error.contains(secret), "{text}: {error}");
     }
     for text in [
         "correct-horse-battery-staple-and-more",
@@ -207,13 +206,13 @@ fn what_others_would_read_as_another_secret_is_refused_with_the_reason() {
         "Correct-Horse-Battery-Staple-AND-2026",
         "correcthorsebatterystaplecorrecthors",
     ] {
-        let told = canonical_secret(text).unwrap_err().to_string();
-        assert!(told.contains("made of words") && !told.contains(text), "{text}: {told}");
+        let error = canonical_secret(text).unwrap_err().to_string();
+        assert!(error.contains("passphrase") && !error.contains(text), "{text}: {error}");
     }
 }
 
 #[test]
-fn a_secret_is_read_alike_where_it_is_set_and_where_it_verifies() {
+fn signing_and_verifying_normalize_a_secret_the_same_way() {
     let message = Message::new("msg_1", 1, b"{}").unwrap();
     let bare = FIRST[0].replace("whsec_", "");
     for text in [FIRST[0], &bare, &format!(" {bare}\n"), THIRD[0]] {

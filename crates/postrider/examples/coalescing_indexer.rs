@@ -1,9 +1,9 @@
-//! A search index that follows a table: the subscription coalesces, the handler reads what is.
+//! Keep a search index in sync with a table, using a coalescing subscription.
 //!
 //! `DATABASE_URL=postgres://… cargo run -p postrider --features engine --example
-//! coalescing_indexer` renames a product many times. Events of one product that the relay finds
-//! together are one job, for the latest of them. So the handler must not believe the event: it
-//! reads the row as it is now, and a job that stands for ten events does the work of all.
+//! coalescing_indexer` renames a product several times. When the relay finds several events for one
+//! product in a batch, it creates one job, for the latest. The handler therefore reads the current
+//! row instead of the payload, so that one job covers all of those events.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -17,8 +17,8 @@ const TABLES: &str = "
     create table if not exists product (id bigint primary key, name text not null);
     create table if not exists search_index (product_id bigint primary key, words text not null)";
 
-/// `for share` makes the statement wait for whoever is changing the product and lets nobody change
-/// it until it is indexed. Of two jobs that run at once, none writes an older state over a newer.
+/// `for share` waits for concurrent changes to the product and blocks new ones until it is indexed,
+/// so concurrent jobs cannot overwrite a newer state with an older one.
 const INDEX: &str = "insert into search_index (product_id, words)
     select id, lower(name) from product where id = $1 for share
     on conflict (product_id) do update set words = excluded.words";
@@ -30,7 +30,7 @@ async fn index(client: Arc<Client>, delivery: Delivery) -> Result<(), HandlerErr
     Ok(())
 }
 
-/// Gives product 1 each of the names, one transaction each, and returns what the index has for it.
+/// Renames product 1 to each name, in separate transactions, and returns its index entry.
 pub async fn run(url: &str, names: &[&str]) -> Result<String, Box<dyn Error + Send + Sync>> {
     let database = Database::new(url)?;
     let mut client = database.connect().await?;
@@ -61,7 +61,7 @@ pub async fn run(url: &str, names: &[&str]) -> Result<String, Box<dyn Error + Se
     let handled = engine.await_handled(last, "search.index", Duration::from_secs(30)).await?;
     engine.shutdown().await;
     if handled == Awaited::TimedOut {
-        return Err("the index did not follow within 30 seconds".into());
+        return Err("the index was not updated within 30 seconds".into());
     }
     let words = "select words from search_index where product_id = 1";
     Ok(client.query_one(words, &[]).await?.get(0))

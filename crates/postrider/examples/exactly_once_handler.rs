@@ -1,10 +1,10 @@
-//! A ledger that has each payment exactly once, though its handlers fail half way.
+//! A ledger that contains each payment exactly once, even though its handlers fail halfway.
 //!
 //! `DATABASE_URL=postgres://… cargo run -p postrider --features engine --example
-//! exactly_once_handler` records payments. The handler of `billing.ledger` works in a transaction
-//! of the engine, which settles the delivery in it. That of `billing.mirror` has a transaction of
-//! its own and settles there with `Delivery::complete`. Both fail on the first attempt, after their
-//! insert: it goes with the transaction, and the second attempt writes the entry once.
+//! exactly_once_handler` records payments. The `billing.ledger` handler uses a transaction that the
+//! engine opens and settles the delivery in. The `billing.mirror` handler opens its own and calls
+//! `Delivery::complete`. Both fail after their insert on the first attempt. That insert is rolled
+//! back, and the second attempt writes the entry once.
 
 use std::error::Error;
 use std::time::Duration;
@@ -15,23 +15,23 @@ use postrider::{NewEvent, Policy, Recorder, Subscription};
 const TABLE: &str = "create table if not exists ledger (event_id uuid, book text)";
 const INSERT: &str = "insert into ledger (event_id, book) values ($1, $2)";
 
-/// Fails the first attempt, as a crash in the worst place would.
-fn fail_at_first(delivery: &Delivery) -> Result<(), HandlerError> {
+/// Fails the first attempt, to simulate a crash at the worst moment.
+fn fail_first_attempt(delivery: &Delivery) -> Result<(), HandlerError> {
     (delivery.attempt > 1).then_some(()).ok_or("the first attempt fails after its insert".into())
 }
 
-/// Works in a transaction of its own. A real service takes the connection from its pool.
+/// Handles a delivery in its own transaction. A real service would use a pooled connection.
 async fn mirror(database: Database, delivery: Delivery) -> Result<(), HandlerError> {
     let mut client = database.connect().await?;
     let mut transaction = client.transaction().await?;
     transaction.execute(INSERT, &[&delivery.event.id, &"mirror"]).await?;
-    fail_at_first(&delivery)?;
-    delivery.complete(&mut transaction).await?; // an error here means: somebody else has it now
-    transaction.commit().await?; // the entry and the end of the job, or neither
+    fail_first_attempt(&delivery)?;
+    delivery.complete(&mut transaction).await?; // fails if this worker has lost the lease
+    transaction.commit().await?; // commits the entry and the job's completion atomically
     Ok(())
 }
 
-/// A subscription to payments that tries again at once, so that the example is over soon.
+/// Builds a subscription to payments that retries immediately, to keep the example quick.
 fn payments(name: &str) -> Result<Subscription, Invalid> {
     let policy =
         Policy { backoff: Backoff::list([Duration::from_millis(1)])?, ..Policy::default() };
@@ -49,14 +49,14 @@ pub async fn run(url: &str, count: usize) -> Result<(), Box<dyn Error + Send + S
         .subscribe_in_transaction(payments("billing.ledger")?, |delivery, transaction| {
             Box::pin(async move {
                 transaction.execute(INSERT, &[&delivery.event.id, &"ledger"]).await?;
-                fail_at_first(&delivery)?;
+                fail_first_attempt(&delivery)?;
                 Ok(None)
             })
         })
         .subscribe(payments("billing.mirror")?, move |delivery| {
             mirror(for_mirror.clone(), delivery)
         })
-        .queue("default", 2) // each handler in a transaction of the engine holds a connection
+        .queue("default", 2) // each transactional handler holds a connection
         .migrate_on_start()
         .start()
         .await?;
@@ -75,6 +75,6 @@ pub async fn run(url: &str, count: usize) -> Result<(), Box<dyn Error + Send + S
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error + Send + Sync>> {
     run(&std::env::var("DATABASE_URL")?, 10).await?;
-    println!("10 payments are handled: see the table ledger, 10 entries in each book");
+    println!("handled 10 payments: see the ledger table, 10 entries in each book");
     Ok(())
 }

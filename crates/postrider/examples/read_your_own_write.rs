@@ -1,9 +1,9 @@
-//! Read what a handler makes of your event, in the request that recorded it.
+//! Read a handler's result in the same request that recorded the event.
 //!
 //! `DATABASE_URL=postgres://… cargo run -p postrider --features engine --example
 //! read_your_own_write` adds up deposits in a handler. The request records a deposit, commits,
-//! waits until the handler has had the event, and then reads a balance that includes it. When the
-//! wait takes too long the request goes on and says that the balance may be behind.
+//! waits until the event is handled, and then reads a balance that includes it. If the wait times
+//! out, the request continues and reports that the balance may be stale.
 
 use std::error::Error;
 use std::time::Duration;
@@ -21,7 +21,7 @@ struct Deposit {
     cents: i64,
 }
 
-/// One request: deposits and answers with the balance, and whether it has the deposit in it.
+/// Records a deposit. Returns the balance and whether it is known to include the deposit.
 async fn deposit(
     engine: &Handle,
     client: &mut Client,
@@ -30,7 +30,7 @@ async fn deposit(
     let event = NewEvent::new("account.deposited", "account:1")?.data(&Deposit { cents })?;
     let mut transaction = client.transaction().await?;
     let id = Recorder::default().record(&mut transaction, &event).await?;
-    transaction.commit().await?; // before it, nobody else can see the event
+    transaction.commit().await?; // the relay sees the event only after the commit
 
     let waited = engine.await_handled(id, "balance", Duration::from_secs(10)).await?;
     let read = "select cents from balance where account = 'account:1'";
@@ -55,7 +55,7 @@ pub async fn run(url: &str, deposits: &[i64]) -> Result<Vec<i64>, Box<dyn Error 
                 })
             },
         )
-        .queue("default", 2) // each handler in a transaction of the engine holds a connection
+        .queue("default", 2) // each transactional handler holds a connection
         .migrate_on_start()
         .start()
         .await?;
@@ -63,7 +63,7 @@ pub async fn run(url: &str, deposits: &[i64]) -> Result<Vec<i64>, Box<dyn Error 
     for cents in deposits {
         let (balance, is_current) = deposit(&engine, &mut client, *cents).await?;
         if !is_current {
-            return Err("the balance is behind: the handler took over 10 seconds".into());
+            return Err("the balance is stale: the handler took over 10 seconds".into());
         }
         balances.push(balance);
     }

@@ -1,9 +1,9 @@
-//! A row and the event that tells of it, in one transaction: both are there, or neither is.
+//! Write a row and its event in one transaction: both are committed, or neither is.
 //!
 //! `DATABASE_URL=postgres://… cargo run -p postrider --features engine --example
 //! record_in_transaction` writes an order twice. The first transaction is rolled back and leaves
 //! neither order nor event; the second is committed and leaves both. The same `Recorder` works in
-//! transactions of sqlx, diesel-async and SeaORM.
+//! sqlx, diesel-async and SeaORM transactions.
 
 use std::error::Error;
 
@@ -48,7 +48,7 @@ pub async fn run(url: &str) -> Result<(Uuid, Uuid), Box<dyn Error + Send + Sync>
         .await?;
 
     let mut transaction = client.transaction().await?;
-    let forgotten = place_order(&mut transaction, "nobody").await?;
+    let undone = place_order(&mut transaction, "nobody").await?;
     transaction.rollback().await?;
 
     let mut transaction = client.transaction().await?;
@@ -56,12 +56,12 @@ pub async fn run(url: &str) -> Result<(Uuid, Uuid), Box<dyn Error + Send + Sync>
     transaction.commit().await?;
 
     engine.shutdown().await;
-    Ok((forgotten, kept))
+    Ok((undone, kept))
 }
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn Error + Send + Sync>> {
-    let (forgotten, kept) = run(&std::env::var("DATABASE_URL")?).await?;
-    println!("event {forgotten} was rolled back with its order, event {kept} was committed");
+    let (undone, kept) = run(&std::env::var("DATABASE_URL")?).await?;
+    println!("event {undone} was rolled back with its order, event {kept} was committed");
     Ok(())
 }

@@ -1,8 +1,8 @@
-//! A search index that is refreshed once for many changes of one document.
+//! Refresh a search index once for many changes to a document.
 //!
 //! `DATABASE_URL=postgres://… cargo run -p postrider --features engine --example unique_job` saves
-//! a document several times. Each save enqueues a refresh in its own transaction, unique by the
-//! document: while one waits, the next save finds it, and the refresh reads what all of them wrote.
+//! a document several times. Each save enqueues a refresh that is unique per document. While that
+//! job is pending, later saves reuse it, and it sees all of their changes.
 
 use std::error::Error;
 use std::time::Duration;
@@ -27,14 +27,14 @@ impl JobArguments for Refresh {
     const KIND: &'static str = "search.refresh";
 }
 
-/// Reads the document as it is now, whatever was saved when the job was enqueued.
+/// Indexes the current document, which may have changed since the job was enqueued.
 async fn refresh(database: Database, job: Job<Refresh>) -> Result<(), HandlerError> {
     let client = database.connect().await?;
     client.execute(REFRESH, &[&job.arguments.document]).await?;
     Ok(())
 }
 
-/// Saves each text as the document 7; returns how many refreshes were enqueued.
+/// Saves each text as document 7 and returns the number of refreshes enqueued.
 pub async fn run(url: &str, texts: &[&str]) -> Result<usize, Box<dyn Error + Send + Sync>> {
     let database = Database::new(url)?;
     let mut client = database.connect().await?;
@@ -46,7 +46,7 @@ pub async fn run(url: &str, texts: &[&str]) -> Result<usize, Box<dyn Error + Sen
         .start()
         .await?;
 
-    // A moment's delay lets a few saves share one refresh.
+    // A short delay lets several saves share one refresh.
     let job = Refresh { document: 7 }.job()?.delay(Duration::from_millis(100));
     let job = job.unique(Unique::by(["document"]));
     let (mut refreshes, mut last) = (0, None);
@@ -61,7 +61,7 @@ pub async fn run(url: &str, texts: &[&str]) -> Result<usize, Box<dyn Error + Sen
     if let Some(id) = last
         && let Awaited::TimedOut = engine.await_job(id, Duration::from_secs(30)).await?
     {
-        return Err("the index is not refreshed".into());
+        return Err("the index was not refreshed within 30 seconds".into());
     }
     engine.shutdown().await;
     Ok(refreshes)

@@ -1,8 +1,8 @@
-//! Administration: what the command line, the API and the panel ask and do.
+//! Administration: the queries and actions behind the command line, the API and the panel.
 //!
-//! How it fails: with an [`Error`] that names what is missing or in the way; what a conditional
-//! write found is a word, never an error and never a count. Invariant: this is the only door;
-//! nobody else speaks to the tables.
+//! Those front ends reach the tables only through this module. An [`Error`] names the missing or
+//! conflicting object. Conditional writes report their outcome as an enum, never as an error or a
+//! row count.
 //!
 //! ```no_run
 //! # async fn example() -> Result<(), postrider::Error> {
@@ -34,7 +34,6 @@ mod jobs;
 mod keys;
 mod kinds;
 mod overview;
-pub(crate) mod own;
 pub(crate) mod periodic;
 mod pull;
 mod queues;
@@ -43,6 +42,7 @@ mod recording;
 #[cfg(feature = "webhook")]
 mod recovery;
 mod requests;
+pub(crate) mod reserved;
 mod roles;
 mod subscriptions;
 mod types;
@@ -101,11 +101,11 @@ pub struct Admin {
 }
 
 impl Admin {
-    /// Connects and checks that the schema is the one of this program.
+    /// Connects and checks that the schema version matches this program.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Unreachable`] when the database does not answer,
-    /// [`crate::ErrorKind::Configuration`] when it refuses the user or there is no such database,
+    /// [`crate::ErrorKind::Unreachable`] when the database does not respond,
+    /// [`crate::ErrorKind::Configuration`] when it rejects the user or does not exist,
     /// [`crate::ErrorKind::Schema`] when the schema is missing, older or newer.
     pub async fn connect(database: &Database, schema: &Schema) -> Result<Self, Error> {
         let client = database.connect_when_free().await?;
@@ -114,23 +114,23 @@ impl Admin {
         Ok(Self { store, sinks: Arc::default() })
     }
 
-    /// Knows these kinds of sinks: subscriptions to others than handlers can only be created when
-    /// their settings can be checked.
+    /// Registers sink types. A subscription with a sink can only be created if the sink type is
+    /// registered, because its settings must be validated.
     #[must_use]
     pub fn with_sinks(mut self, sinks: impl IntoIterator<Item = SinkType>) -> Self {
         self.sinks = sinks.into_iter().collect();
         self
     }
 
-    /// Seals secrets in the settings of sinks under the first of these keys, and opens them under
-    /// any. Without keys such settings are refused.
+    /// Sets the master keys for secrets in sink settings. The first key encrypts, and any of them
+    /// decrypts. Without keys, settings that contain secrets are rejected.
     #[must_use]
     pub fn with_master_keys(mut self, keys: Option<MasterKeys>) -> Self {
         self.store = self.store.with_keys(keys);
         self
     }
 
-    /// The kinds of sinks that are known here, with their settings.
+    /// Returns the registered sink types and the settings they accept.
     #[must_use]
     pub fn sinks(&self) -> &[SinkType] {
         &self.sinks
@@ -138,7 +138,7 @@ impl Admin {
 }
 
 impl Admin {
-    /// The database's time, which also tells that it answers.
+    /// Returns the database's current time. Also useful as a connectivity check.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].

@@ -1,9 +1,9 @@
-//! Connections to PostgreSQL: the pool for short statements, and single ones that live long.
+//! Connections to PostgreSQL: a pool for short statements, and long-lived dedicated connections.
 //!
-//! How it fails: [`Error`] that says whether the address, the credentials or the network is at
-//! fault. Invariants: connections of ours have short TCP keepalives and the settings that our
-//! statements rely on; no attempt to connect is without an end; of several hosts the one that takes
-//! writes is used; the password never appears in an error.
+//! Our connections use short TCP keepalives and the settings that our statements rely on. Every
+//! connection attempt has a timeout. Given several hosts, the writable one is used. An [`Error`]
+//! says whether the address, the credentials or the network is at fault, and never contains the
+//! password.
 
 mod dial;
 mod dialects;
@@ -43,21 +43,21 @@ use crate::{Error, ErrorKind};
 
 /// How many different warnings are remembered, so that they are not repeated.
 const REMEMBERED_WARNINGS: usize = 256;
-/// How long to wait for a free connection of the pool before the pool counts as too small.
+/// How long to wait for a pooled connection before reporting the pool as exhausted.
 const POOL_WAIT: Duration = Duration::from_secs(30);
-/// The SQLSTATE of a server that has no connection to give, or none to this role or database.
+/// The SQLSTATE for reaching the connection limit of the server, role or database.
 pub(crate) const TOO_MANY_CONNECTIONS: &str = "53300";
-/// How long to wait for one.
+/// How long to wait for a free connection slot on the server.
 const FULL_WAIT: Duration = Duration::from_secs(30);
-/// The waits between attempts to get one.
+/// The delays between attempts to get a connection slot.
 const FULL_AGAIN_MIN: Duration = Duration::from_millis(50);
 const FULL_AGAIN_MAX: Duration = Duration::from_secs(1);
-/// How long the answer to one statement may take unless told otherwise.
+/// The default timeout for the response to a statement.
 const ANSWER_LIMIT: Duration = Duration::from_secs(30);
-/// How long a request to call a statement off may take; nobody waits for it.
+/// The timeout for a cancel request, which is sent in the background.
 const CANCEL_LIMIT: Duration = Duration::from_secs(5);
 
-/// A PostgreSQL database: where it is and how many connections Postrider may keep to it.
+/// A PostgreSQL database: its address and how many connections Postrider may open to it.
 ///
 /// ```
 /// let database = postrider::Database::new("postgres://app@localhost/shop")?.pool_size(12);
@@ -70,14 +70,14 @@ pub struct Database {
     pool_size: usize,
     answer_limit: Duration,
     mark: Mark,
-    /// How long to wait for a server that has no connection to give.
+    /// How long to wait for a free connection slot on the server.
     full_wait: Duration,
-    /// What its connections are told, once that was asked.
+    /// The session settings, once they have been queried.
     settings: Arc<OnceCell<Settings>>,
 }
 
 impl std::fmt::Debug for Database {
-    /// Says where it is, never the password.
+    /// Shows the address, never the password.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Database")
             .field("place", &self.place())
@@ -94,8 +94,8 @@ impl Database {
     /// The default `sslmode`, `prefer`, does not check the server's certificate; `verify-full`
     /// checks it and the host name. `docs/connecting.md` lists all parameters.
     ///
-    /// Of several hosts, the one that takes writes is used, also after a failover: connections to a
-    /// server that turned read-only are dropped.
+    /// Given several hosts, the writable one is used, even after a failover: connections to a
+    /// server that has become read-only are dropped.
     ///
     /// # Errors
     /// [`ErrorKind::Configuration`] when a parameter is malformed or unsupported, a certificate
@@ -109,7 +109,7 @@ impl Database {
     /// server that the user's settings are not meant for, such as one that the program started.
     ///
     /// # Errors
-    /// Those of [`Database::new`].
+    /// See [`Database::new`].
     pub fn without_environment(url: &str) -> Result<Self, Error> {
         Self::in_environment(url, &Environment::default())
     }
@@ -127,50 +127,51 @@ impl Database {
         })
     }
 
-    /// Sets how many pooled connections there may be, beside the two that listen and lock. An
-    /// engine keeps one of them for the renewals of its lease. Defaults to 8.
+    /// Sets the maximum number of pooled connections, not counting the two dedicated to listening
+    /// and locking. An engine reserves one for renewing its lease. Defaults to 8.
     #[must_use]
     pub fn pool_size(mut self, connections: usize) -> Self {
         self.pool_size = connections;
         self
     }
 
-    /// Sets how long the server may take to answer one statement, at least 100 ms; housekeeping and
-    /// administration get ten times as long. A connection that is silent for longer is dropped and
-    /// what it asked for is tried again, so that a dead network or a stopped server holds no loop
-    /// for good. Defaults to 30 s.
+    /// Sets the timeout for the response to a statement, at least 100 ms; housekeeping and
+    /// administration get ten times as long. After a timeout the connection is dropped and the work
+    /// is retried, so a dead network or stopped server cannot hang the engine. Defaults to 30 s.
     #[must_use]
     pub fn answer_limit(mut self, limit: Duration) -> Self {
         self.answer_limit = limit.max(Duration::from_millis(100));
         self
     }
 
-    /// How long the server may take to answer one statement.
+    /// Returns the timeout for the response to a statement.
     pub(crate) fn answer_limit_set(&self) -> Duration {
         self.answer_limit
     }
 
-    /// What `asked` answers, or an error when the server is silent for too long.
+    /// Awaits `request` under the response timeout.
     pub(crate) async fn in_time<T>(
         &self,
-        asked: impl Future<Output = Result<T, Error>>,
+        request: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Error> {
-        tokio::time::timeout(self.answer_limit, asked).await.unwrap_or_else(|_| Err(self.silent()))
+        tokio::time::timeout(self.answer_limit, request)
+            .await
+            .unwrap_or_else(|_| Err(self.silent()))
     }
 
-    /// The same, which waits so long for a server that has no connection to give.
+    /// Sets how long to wait for a free connection slot on the server.
     pub(crate) fn full_wait(mut self, longest: Duration) -> Self {
         self.full_wait = longest;
         self
     }
 
-    /// The wait for a server that has no connection to give: others may end theirs, or give one of
-    /// ours back.
+    /// Starts a wait for a connection slot. Another client may disconnect, or one of our
+    /// connections may return to the pool.
     pub(crate) fn queue(&self) -> Queue {
         Queue { until: Instant::now() + self.full_wait, wait: FULL_AGAIN_MIN }
     }
 
-    /// What its connections are told, asked on the first of them.
+    /// Returns the session settings, querying them on first use.
     pub(crate) async fn settings<C: GenericClient + Sync>(
         &self,
         client: &C,
@@ -178,18 +179,18 @@ impl Database {
         self.settings.get_or_try_init(|| Settings::ask(client)).await
     }
 
-    /// The same, unless nobody has asked.
+    /// Returns the session settings if they have already been queried.
     pub(crate) fn settings_known(&self) -> Option<&Settings> {
         self.settings.get()
     }
 
-    /// Tells a connection of our own what our statements rely on, and marks it.
+    /// Applies the session settings and the process mark to one of our connections.
     pub(crate) async fn set_up(&self, client: &Client) -> Result<(), tokio_postgres::Error> {
         self.settings(client).await?.set_up(client).await?;
         client.batch_execute(&self.mark.for_connection()).await
     }
 
-    /// The error for a server that did not answer in time.
+    /// Builds the error for a response timeout.
     pub(crate) fn silent(&self) -> Error {
         refusal::timed_out(&self.place())
     }
@@ -201,44 +202,44 @@ impl Database {
         self
     }
 
-    /// The same, with connections that say in `pg_stat_activity` what they are for.
+    /// Returns a copy whose connections show their purpose in `pg_stat_activity`.
     pub(crate) fn with_purpose(mut self, purpose: &str) -> Self {
         self.application_name = format!("{} {purpose}", self.application_name);
         self
     }
 
-    /// What marks its connections.
+    /// Returns the process mark of the connections.
     pub(crate) fn mark(&self) -> Mark {
         self.mark
     }
 
-    /// The same, whose connections are marked as those of `other`.
+    /// Uses the same process mark as `other`.
     pub(crate) fn marked_as(mut self, other: &Self) -> Self {
         self.mark = other.mark;
         self
     }
 
-    /// How its connections are named in `pg_stat_activity`.
+    /// Returns the name of the connections in `pg_stat_activity`.
     pub(crate) fn application_name(&self) -> String {
         self.application_name.clone()
     }
 
-    /// The port that the URL names.
+    /// Returns the port from the URL.
     pub(crate) fn port(&self) -> u16 {
         self.target.hosts[0].port
     }
 
-    /// How many pooled connections there may be.
+    /// Returns the maximum number of pooled connections.
     pub(crate) fn pool_size_max(&self) -> usize {
         self.pool_size
     }
 
-    /// Makes the pool. No connection is opened yet.
+    /// Creates the pool. No connection is opened yet.
     pub(crate) fn pool(&self) -> Result<Pool, Error> {
         Pool::builder(pool::Manager(self.clone()))
             .max_size(self.pool_size)
-            // The one given back last first: its server process has its plans made and its caches
-            // warm. In turns, a loop that needs one at a time would go round all of them.
+            // Reuse the most recent connection, whose backend has cached plans and warm caches.
+            // With FIFO, a loop that needs one connection at a time would cycle through them all.
             .queue_mode(QueueMode::Lifo)
             .runtime(Runtime::Tokio1)
             .wait_timeout(Some(POOL_WAIT))
@@ -248,11 +249,11 @@ impl Database {
             })
     }
 
-    /// Opens a connection of its own and drives it in the background until the client is dropped.
+    /// Opens a dedicated connection and drives it in the background until the client is dropped.
     ///
     /// # Errors
-    /// [`ErrorKind::Unreachable`] when nobody answers, [`ErrorKind::Configuration`] when the
-    /// server refuses the user, the password or the database.
+    /// [`ErrorKind::Unreachable`] when no server responds, [`ErrorKind::Configuration`] when the
+    /// server rejects the user, the password or the database.
     pub async fn connect(&self) -> Result<Client, Error> {
         self.connect_with_listener(|_| ()).await
     }
@@ -261,7 +262,7 @@ impl Database {
     /// the channels that the client listens to.
     ///
     /// # Errors
-    /// Those of [`Database::connect`].
+    /// See [`Database::connect`].
     pub async fn connect_with_listener(
         &self,
         mut listener: impl FnMut(&str) + Send + 'static,
@@ -271,7 +272,7 @@ impl Database {
         Ok(client)
     }
 
-    /// Connects, waiting while the server has no connection to give.
+    /// Connects, retrying while the server is at its connection limit.
     pub(crate) async fn connect_when_free(&self) -> Result<Client, Error> {
         let mut queue = self.queue();
         loop {
@@ -296,16 +297,16 @@ impl Database {
         Ok((client, drive(connection, listener)))
     }
 
-    /// Asks the server to call off what a connection runs. Whether it was heard is not known.
+    /// Asks the server to cancel a connection's current statement. There is no confirmation.
     pub(crate) async fn cancel(&self, token: CancelToken) {
         match tokio::time::timeout(CANCEL_LIMIT, self.send_cancel(token)).await {
             Ok(Ok(())) => {}
-            Ok(Err(error)) => tracing::debug!(%error, "a statement could not be called off"),
-            Err(_) => tracing::debug!("a request to call a statement off was not heard"),
+            Ok(Err(error)) => tracing::debug!(%error, "a statement could not be cancelled"),
+            Err(_) => tracing::debug!("a cancel request timed out"),
         }
     }
 
-    /// The first host, its port and the database, as `host:port/database`. Safe to print.
+    /// Returns the first host, its port and the database, as `host:port/database`. Safe to print.
     #[must_use]
     pub fn place(&self) -> String {
         self.target.place(&self.target.hosts[0])
@@ -316,7 +317,7 @@ fn misconfigured(message: impl Into<String>, hint: &str) -> Error {
     Error::new(ErrorKind::Configuration, message).with_hint(hint)
 }
 
-/// Logs a warning about the configuration once, although every connection meets its cause.
+/// Logs a configuration warning once, rather than for every connection.
 fn warn_once(message: String) {
     static LOGGED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
     let mut logged = LOGGED.lock().unwrap_or_else(PoisonError::into_inner);
@@ -335,19 +336,19 @@ pub(crate) struct Queue {
 }
 
 impl Queue {
-    /// Waits before another try. `false` when it was long enough.
+    /// Sleeps before the next attempt. Returns `false` once the time is up.
     pub(crate) async fn again(&mut self) -> bool {
         if Instant::now() >= self.until {
             return false;
         }
-        tracing::debug!("the server has no connection to give; waiting for one");
+        tracing::debug!("the server has no free connection; waiting for one");
         tokio::time::sleep(self.wait).await;
         self.wait = (self.wait * 2).min(FULL_AGAIN_MAX);
         true
     }
 }
 
-/// The text in the first column of the only row that simple statements return.
+/// Returns the first column of the only row of a simple query.
 pub(crate) async fn only_text<C: GenericClient + Sync>(
     client: &C,
     sql: &str,
@@ -359,13 +360,13 @@ pub(crate) async fn only_text<C: GenericClient + Sync>(
     }))
 }
 
-/// What a listening connection tells.
+/// Receives the notifications of a listening connection.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Notice {
     pub(crate) payload: String,
 }
 
-/// Runs a connection to its end and passes notifications on.
+/// Drives a connection until it closes, forwarding its notifications.
 async fn drive(mut connection: dial::Connection, mut listener: impl FnMut(Notice) + Send) {
     loop {
         match std::future::poll_fn(|context| connection.poll_message(context)).await {

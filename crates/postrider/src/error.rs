@@ -1,67 +1,67 @@
-//! The error of this crate: what was wrong, what to do, and whose fault it is.
+//! The crate's error type: what went wrong, what to do, and whose fault it is.
 //!
-//! How it fails: it does not. Invariant: the text never repeats the text of its source.
+//! An error's message never repeats the message of its source.
 
 use std::error::Error as StdError;
 use std::fmt;
 
 use postrider_core::Invalid;
 
-/// What kind of error it is; [`ErrorKind::blame`] says whose fault.
+/// The category of an error. [`ErrorKind::blame`] says whose fault it is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum ErrorKind {
-    /// A value breaks a rule. Nothing was changed.
+    /// A value is invalid. Nothing was changed.
     Invalid,
     /// The event's type was never declared.
     UndeclaredType,
     /// The job's kind was never declared.
     UndeclaredKind,
-    /// The payload is over the limit.
+    /// The payload exceeds the size limit.
     TooLarge,
-    /// The id was recorded before with other content.
+    /// The id was already recorded with different content.
     IdTaken,
-    /// The event is older than the inbox remembers: nobody knows whether it was applied before.
+    /// The event is older than the inbox retention, so it may or may not have been applied.
     Forgotten,
     /// The job is no longer held under the caller's lease.
     Stale,
-    /// There is no such thing.
+    /// The requested object does not exist.
     NotFound,
-    /// The thing is not in a state in which this can be done.
+    /// The object's current state does not allow the operation.
     Conflict,
-    /// Too much at once: a limit on waiting callers or connections was reached.
+    /// A limit on waiting callers or connections was reached.
     Busy,
-    /// The configuration cannot work.
+    /// The configuration is invalid.
     Configuration,
     /// The database cannot be reached, or the connection broke.
     Unreachable,
     /// The database's schema is missing, older or newer than this program.
     Schema,
-    /// The database refused a statement.
+    /// The database rejected a statement.
     Database,
-    /// What a subscription sends its events to cannot be reached, or would not take them.
+    /// A subscription's sink (its destination) is unreachable or does not accept events.
     Sink,
-    /// Postrider is wrong; please report it.
+    /// A bug in Postrider; please report it.
     Bug,
 }
 
 /// Whose fault an error is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Blame {
-    /// Who called: other input would do.
+    /// The caller: different input would succeed.
     Caller,
-    /// Who set the program up.
+    /// The program's configuration.
     Configuration,
-    /// The database or the way to it; trying again later may do.
+    /// The database or the network path to it; a later retry may succeed.
     Database,
-    /// A broker or another receiver, or the way to it.
+    /// A broker or other receiver, or the network path to it.
     Sink,
     /// Postrider itself.
     Bug,
 }
 
 impl ErrorKind {
-    /// Whose fault errors of this kind are.
+    /// Returns whose fault errors of this kind are.
     ///
     /// ```
     /// use postrider::{Blame, ErrorKind};
@@ -88,7 +88,7 @@ impl ErrorKind {
     }
 }
 
-/// An error of Postrider.
+/// An error returned by Postrider.
 pub struct Error(Box<Inner>);
 
 struct Inner {
@@ -101,7 +101,7 @@ struct Inner {
 }
 
 impl Error {
-    /// An error of `kind` with a message for a person.
+    /// Creates an error of `kind` with a human-readable message.
     pub(crate) fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
         Self(Box::new(Inner {
             kind,
@@ -113,19 +113,19 @@ impl Error {
         }))
     }
 
-    /// Adds what to do about it.
+    /// Adds advice on how to fix the error.
     pub(crate) fn with_hint(mut self, hint: impl Into<String>) -> Self {
         self.0.hint = Some(hint.into());
         self
     }
 
-    /// Adds the field of the input that was refused.
+    /// Adds the name of the rejected input field.
     pub(crate) fn with_field(mut self, field: impl Into<String>) -> Self {
         self.0.field = Some(field.into());
         self
     }
 
-    /// Adds the error below.
+    /// Adds the underlying error.
     pub(crate) fn with_source(
         mut self,
         source: impl Into<Box<dyn StdError + Send + Sync>>,
@@ -134,9 +134,9 @@ impl Error {
         self
     }
 
-    /// An error that the database reported, sorted by its SQLSTATE.
+    /// Converts a database error, classifying it by SQLSTATE.
     pub(crate) fn from_report(report: Report) -> Self {
-        let report = report.in_our_words();
+        let report = report.reworded();
         let kind = match report.sqlstate.as_deref() {
             None if report.refused => ErrorKind::Database,
             code => kind_of_sqlstate(code),
@@ -149,53 +149,52 @@ impl Error {
         error
     }
 
-    /// What kind of error it is.
+    /// Returns the category of the error.
     #[must_use]
     pub fn kind(&self) -> ErrorKind {
         self.0.kind
     }
 
-    /// Whose fault it is.
+    /// Returns whose fault the error is.
     #[must_use]
     pub fn blame(&self) -> Blame {
         self.0.kind.blame()
     }
 
-    /// What to do about it, where that is known.
+    /// Returns advice on how to fix the error, if any.
     #[must_use]
     pub fn hint(&self) -> Option<&str> {
         self.0.hint.as_deref()
     }
 
-    /// The field of the input that was refused, where one was.
+    /// Returns the name of the rejected input field, if any.
     #[must_use]
     pub fn field(&self) -> Option<&str> {
         self.0.field.as_deref()
     }
 
-    /// The five characters by which PostgreSQL names the error, where it came from there.
+    /// Returns the five-character SQLSTATE, if the error came from PostgreSQL.
     #[must_use]
     pub fn sqlstate(&self) -> Option<&str> {
         self.0.sqlstate.as_deref()
     }
 
-    /// Whether it says that the way to the server is broken, or that the server is not the one that
-    /// takes writes.
+    /// Returns whether the server is unreachable or read-only.
     #[cfg(feature = "engine")]
-    pub(crate) fn is_of_the_server(&self) -> bool {
+    pub(crate) fn is_server_outage(&self) -> bool {
         self.kind() == ErrorKind::Unreachable || self.sqlstate() == Some("25006")
     }
 
-    /// Whether it says that something which was prepared on the connection is no longer good there:
-    /// another connection would do, and this one never will. So it is after a schema was restored,
-    /// and when somebody on the way forgets or mixes up prepared statements.
+    /// Returns whether a prepared statement is no longer valid, so that the connection must be
+    /// replaced. This happens after a schema is restored, or when a pooler loses or mixes up
+    /// prepared statements.
     #[cfg(feature = "engine")]
-    pub(crate) fn is_of_prepared(&self) -> bool {
+    pub(crate) fn is_stale_statement(&self) -> bool {
         matches!(self.sqlstate(), Some("0A000" | "26000" | "42P05"))
     }
 
-    /// Whether the same call may succeed later without a change: the database was away, overloaded,
-    /// or ended the transaction to untangle it from another.
+    /// Returns whether the same call may succeed later: the database was unavailable or overloaded,
+    /// or aborted the transaction because of a conflict with another one.
     #[must_use]
     pub fn is_transient(&self) -> bool {
         self.0.kind == ErrorKind::Unreachable
@@ -204,10 +203,10 @@ impl Error {
     }
 }
 
-/// What a driver knows about an error of the database.
+/// The details of a database error, as reported by a driver.
 #[derive(Default)]
 pub(crate) struct Report {
-    /// Whether the server answered at all, even if the driver does not say with which code.
+    /// Whether the server responded, even if the driver does not expose the SQLSTATE.
     pub(crate) refused: bool,
     pub(crate) sqlstate: Option<String>,
     pub(crate) message: String,
@@ -217,21 +216,21 @@ pub(crate) struct Report {
 }
 
 impl Report {
-    /// What is nested too deep comes from the caller, who knows nothing of stacks and their
-    /// settings.
-    fn in_our_words(mut self) -> Self {
+    /// Rewords "stack depth limit exceeded": the cause is the caller's input, so advice about
+    /// server settings would mislead.
+    fn reworded(mut self) -> Self {
         if self.sqlstate.as_deref() == Some(TOO_DEEP) {
-            self.message = "the JSON is nested too deep: PostgreSQL cannot read it".to_owned();
+            self.message = "the JSON is nested too deeply for PostgreSQL to parse".to_owned();
             self.hint = None;
         }
         self
     }
 }
 
-/// The code for lists and objects, or parentheses of a path, that are too deep within each other.
+/// The SQLSTATE for JSON or a JSON path that is nested too deeply.
 const TOO_DEEP: &str = "54001";
 
-/// Sorts SQLSTATEs; the `PR…` codes are those of the schema's own functions.
+/// Classifies a SQLSTATE. The `PR…` codes are raised by Postrider's SQL functions.
 fn kind_of_sqlstate(sqlstate: Option<&str>) -> ErrorKind {
     match sqlstate {
         None => ErrorKind::Unreachable,
@@ -243,15 +242,15 @@ fn kind_of_sqlstate(sqlstate: Option<&str>) -> ErrorKind {
         Some("PR006") => ErrorKind::Bug,
         Some("PR007") => ErrorKind::UndeclaredKind,
         Some("PR009") => ErrorKind::Forgotten,
-        // Text or JSON that PostgreSQL cannot hold: NUL, lone surrogates, numbers out of range,
-        // lists that are too deep within each other.
+        // Text or JSON that PostgreSQL cannot store: NUL, lone surrogates, numbers out of range,
+        // excessive nesting.
         Some(
             "22P02" | "22P05" | "22021" | "22003" | "22007" | "22008" | "22009" | "22015" | "22032"
             | "2203G" | TOO_DEEP,
         ) => ErrorKind::Invalid,
         Some("28000" | "28P01" | "3D000" | "42501") => ErrorKind::Configuration,
         Some("3F000" | "42P01" | "42883" | "42704") => ErrorKind::Schema,
-        // The server ended a transaction that fell silent, and the connection with it.
+        // The server closed a connection that was idle in a transaction.
         Some("25P03") => ErrorKind::Unreachable,
         Some(code) if code.starts_with("08") || code.starts_with("57P") => ErrorKind::Unreachable,
         Some(_) => ErrorKind::Database,

@@ -1,6 +1,4 @@
-//! What our own tests need to see of the inside. No part of the public interface.
-//!
-//! How it fails: as what it shows. Invariant: it does nothing that a test does not ask for.
+//! Internals exposed to Postrider's own tests. Not part of the public API.
 
 use std::time::Duration;
 
@@ -8,11 +6,11 @@ use tokio_postgres::Client;
 use tokio_postgres::types::Type;
 
 use crate::connect::Settings;
-use crate::migrate::{self, Index, Step};
+use crate::migrate::{self, Index, Migration};
 use crate::sql::Statements;
 use crate::{Database, Error, Schema};
 
-/// Every statement of the engine for `schema`: its name, text and parameter types.
+/// Returns the name, text and parameter types of every engine statement for `schema`.
 #[must_use]
 pub fn statements(schema: &Schema) -> Vec<(&'static str, String, &'static [Type])> {
     let statements = Statements::new(schema);
@@ -22,55 +20,57 @@ pub fn statements(schema: &Schema) -> Vec<(&'static str, String, &'static [Type]
 /// The files in `sql/queries` that each statement is made of, without their extension.
 pub const STATEMENT_FILES: &[(&str, &[&str])] = crate::sql::FILES;
 
-/// What marks the connections of an engine or an administrator on this database.
+/// Returns the SQL that marks a connection as belonging to an engine or administrator.
 #[must_use]
 pub fn mark(database: &Database) -> String {
     database.mark().for_connection()
 }
 
-/// Takes a step of the test's own after those of this program, which does what `text` says.
+/// Applies `text` as an extra migration after the built-in ones.
 ///
 /// # Errors
-/// As [`migrate::apply`].
+/// See [`migrate::apply`].
 pub async fn migrate_text(
     client: &mut Client,
     schema: &Schema,
     text: &str,
-    patience: Duration,
-    tell: impl FnMut(&str) + Send,
+    timeout: Duration,
+    progress: impl FnMut(&str) + Send,
 ) -> Result<Vec<String>, Error> {
-    let step = Step { version: migrate::version() + 1, name: "of_a_test", text, indexes: &[] };
-    migrate::apply_steps(client, schema, &[step], patience, tell).await
+    let migration =
+        Migration { version: migrate::version() + 1, name: "of_a_test", text, indexes: &[] };
+    migrate::apply_migrations(client, schema, &[migration], timeout, progress).await
 }
 
-/// The same for a step that builds the index `name` of `table`; the `definition` follows the name
-/// of the table in SQL.
+/// Applies an extra migration that builds the index `name` on `table`. `definition` is the SQL that
+/// follows the table name in `create index`.
 ///
 /// # Errors
-/// As [`migrate::apply`].
+/// See [`migrate::apply`].
 pub async fn migrate_index(
     client: &mut Client,
     schema: &Schema,
     [name, table, definition]: [&str; 3],
-    tell: impl FnMut(&str) + Send,
+    progress: impl FnMut(&str) + Send,
 ) -> Result<Vec<String>, Error> {
     let indexes = &[Index { name, table, definition }];
-    let step = Step { version: migrate::version() + 1, name: "of_a_test", text: "", indexes };
-    migrate::apply_steps(client, schema, &[step], migrate::PATIENCE, tell).await
+    let migration =
+        Migration { version: migrate::version() + 1, name: "of_a_test", text: "", indexes };
+    migrate::apply_migrations(client, schema, &[migration], migrate::PATIENCE, progress).await
 }
 
-/// Tells a connection what those of an engine are told.
+/// Applies the engine's session settings to a connection.
 ///
 /// # Errors
-/// The database's.
+/// Any database error.
 pub async fn set_up(client: &Client) -> Result<(), Error> {
     Ok(Settings::ask(client).await?.set_up(client).await?)
 }
 
-/// What connections to `database` share: `Session` when each has a server process of its own.
+/// Detects the pooling mode: `Session` when each connection has a dedicated server process.
 ///
 /// # Errors
-/// [`crate::ErrorKind::Unreachable`] when the database does not answer.
+/// [`crate::ErrorKind::Unreachable`] when the database does not respond.
 pub async fn pooling(database: &Database) -> Result<String, Error> {
     let client = database.connect().await?;
     Ok(format!("{:?}", database.pooling(&client).await?))

@@ -1,12 +1,8 @@
 //! The inbox: the consumer's proof that it has already applied an event.
 //!
-//! What it is: a thin wrapper of the SQL function `first_time`, which marks an event in the
-//! transaction in which the consumer applies it; and [`Inbox::consume`], which joins mark, work and
-//! acknowledgement in the order in which nothing is lost and nothing is done twice.
-//!
-//! How it fails: [`Error`] with a kind that says what was refused, and
-//! [`ErrorKind::Forgotten`](crate::ErrorKind) for an event that is older than the inbox remembers.
-//! Invariant: the mark is committed exactly if the work is.
+//! A thin wrapper around the SQL function `first_time`, which marks an event in the transaction
+//! that applies it, so the mark is committed if and only if the work is. [`Inbox::consume`] orders
+//! the mark, the work and the acknowledgement so that no event is lost or applied twice.
 
 mod consume;
 
@@ -16,7 +12,7 @@ pub use consume::{Connection, Consumed};
 
 use crate::{Error, ErrorKind, Schema, Transaction};
 
-/// The inbox of one consumer. Cheap to make and to clone.
+/// The inbox of one consumer. Cheap to create and clone.
 ///
 /// ```no_run
 /// # async fn example(client: &mut tokio_postgres::Client, event: &postrider::Event)
@@ -37,33 +33,33 @@ pub struct Inbox {
 }
 
 impl Inbox {
-    /// The inbox of `consumer` in the schema `postrider`: letters, digits, `.`, `_`, `-`; at most
-    /// 128 bytes. Consumers share nothing: each sees every event for the first time once.
+    /// Creates the inbox of `consumer` in the schema `postrider`. The name may contain letters,
+    /// digits, `.`, `_` and `-`, up to 128 bytes. Each consumer has its own, independent marks.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] when the name breaks the rule.
+    /// [`ErrorKind::Invalid`] when the name is invalid.
     pub fn new(consumer: impl Into<String>) -> Result<Self, Error> {
         let consumer = consumer.into();
         postrider_core::check_name("consumer", &consumer)?;
         Ok(Self { consumer, first_time: String::new() }.in_schema(&Schema::default()))
     }
 
-    /// The same inbox in `schema`.
+    /// Uses `schema` instead of the default schema.
     #[must_use]
     pub fn in_schema(self, schema: &Schema) -> Self {
         let first_time = schema.render(include_str!("../sql/calls/first_time.sql"));
         Self { first_time, ..self }
     }
 
-    /// Marks an event as applied and returns true, or returns false when it was marked before. The
-    /// mark goes with the transaction. While another transaction has the event in hand, this waits
-    /// for its end.
+    /// Marks an event as applied and returns true, or returns false if it is already marked. The
+    /// mark commits or rolls back with the transaction. If another open transaction has marked the
+    /// event, this call waits for it to end.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] for an id that is empty, malformed or without a time;
-    /// [`ErrorKind::Forgotten`] for an event older than `inbox_retention` (30 days unless set
-    /// otherwise). An error that [`Error::is_transient`] asks to run the transaction again: so ends
-    /// the slower of two at REPEATABLE READ.
+    /// [`ErrorKind::Invalid`] for an id that is empty, malformed or has no timestamp;
+    /// [`ErrorKind::Forgotten`] for an event older than `inbox_retention` (30 days by default). At
+    /// REPEATABLE READ, the slower of two concurrent transactions gets a transient error
+    /// ([`Error::is_transient`]) and should be retried.
     pub async fn first_time<'a, T: Transaction>(
         &self,
         transaction: &mut T,
@@ -77,26 +73,26 @@ impl Inbox {
             event.occurred_at.as_deref(),
             event.replay,
         ];
-        let answer = transaction.call(&self.first_time, &params).await?;
-        match answer.as_deref() {
+        let result = transaction.call(&self.first_time, &params).await?;
+        match result.as_deref() {
             Some("true") => Ok(true),
             Some("false") => Ok(false),
             _ => {
-                let message = format!("`first_time` answered {answer:?}");
+                let message = format!("`first_time` unexpectedly returned {result:?}");
                 Err(Error::new(ErrorKind::Bug, message)
-                    .with_hint("report it with the versions of Postrider and PostgreSQL"))
+                    .with_hint("report this bug with your Postrider and PostgreSQL versions"))
             }
         }
     }
 }
 
-/// What a consumer knows of an event that it received: made from an [`Event`], or from the id in a
-/// header (`webhook-id`, `ce-id`).
+/// Identifies a received event. Create it from an [`Event`], or from the id in a header
+/// (`webhook-id`, `ce-id`).
 ///
 /// ```
 /// use postrider::Received;
 /// let by_id = Received::from("0198c0ff-ee00-7000-8000-000000000001");
-/// // An id that is no UUIDv7 does not tell how old the event is.
+/// // Only a UUIDv7 contains a timestamp; other ids need one.
 /// let with_time = Received::from("6fa459ea-ee8a-4ca4-894e-db77e160355e")
 ///     .occurred_at("2026-12-17T06:30:00Z");
 /// ```
@@ -108,23 +104,22 @@ pub struct Received<'a> {
 }
 
 impl<'a> Received<'a> {
-    /// Adds when the event occurred, as `time` has it in a CloudEvent. Needed for ids that are no
-    /// UUIDv7, and without effect for those that are. Never the time of arrival: it must be the
-    /// same at each delivery.
+    /// Sets when the event occurred (a CloudEvent's `time`). Required unless the id is a UUIDv7, in
+    /// which case it is ignored. Never pass the arrival time: the value must be the same for every
+    /// delivery.
     #[must_use]
     pub fn occurred_at(self, rfc3339: impl Into<String>) -> Self {
         Self { occurred_at: Some(rfc3339.into()), ..self }
     }
 
-    /// Tells one replay from another and from the first delivery, for a consumer that wants to
-    /// apply replayed events anew, once for each replay. Without it, a replayed event that was
-    /// applied is not applied again.
+    /// Names the replay that this delivery belongs to, so that the event is applied again, once per
+    /// replay. Without a name, a replayed event that was already applied is skipped.
     #[must_use]
     pub fn replay(self, name: &'a str) -> Self {
         Self { replay: Some(name), ..self }
     }
 
-    /// Refuses what no database could hold.
+    /// Rejects text that PostgreSQL cannot store.
     fn check(&self) -> Result<(), Invalid> {
         let texts = [
             ("event_id", Some(self.id.as_str())),
@@ -133,7 +128,7 @@ impl<'a> Received<'a> {
         ];
         for (field, text) in texts {
             if text.is_some_and(|text| text.contains('\0')) {
-                return Err(Invalid::new(field, "holds a NUL"));
+                return Err(Invalid::new(field, "contains a NUL character"));
             }
         }
         Ok(())
@@ -142,7 +137,7 @@ impl<'a> Received<'a> {
 
 impl From<&Event> for Received<'_> {
     fn from(event: &Event) -> Self {
-        // The day is all that matters, and a day has no digits to lose.
+        // Only the day matters, and passing just the day avoids rounding errors.
         let day = event.occurred_at.to_utc().date();
         Self::from(event.id).occurred_at(format!("{day} 00:00:00Z"))
     }

@@ -1,14 +1,14 @@
-//! Random variation of delays, so that processes do not act in step.
+//! Random variation of delays, so that processes do not act in lockstep.
 
 use std::time::Duration;
 
-/// A number from −1.0 to 1.0 by chance. Version 4 ids are random enough to spread retries.
+/// Returns a random number from −1.0 to 1.0. Version 4 UUIDs are random enough to spread retries.
 pub(crate) fn chance() -> f64 {
     let bits = uuid::Uuid::new_v4().as_u64_pair().1 as u32;
     f64::from(bits) / f64::from(u32::MAX) * 2.0 - 1.0
 }
 
-/// Moves a wait by up to ten percent, so that processes that wait alike do not act alike.
+/// Varies a delay randomly by up to ten percent.
 pub(crate) fn jittered(wait: Duration) -> Duration {
     wait.mul_f64(1.0 + 0.1 * chance())
 }

@@ -1,4 +1,4 @@
-//! <!-- What it is, how it fails and what holds: the README, which is tested with the engine. -->
+//! <!-- The crate documentation is the README; its examples are tested with feature `engine`. -->
 #![cfg_attr(any(feature = "engine", not(doctest)), doc = include_str!("../README.md"))]
 
 mod error;

@@ -1,11 +1,8 @@
-//! Master keys: what seals secrets at rest.
+//! Master keys, which encrypt secrets at rest.
 //!
-//! What it is: XChaCha20-Poly1305 under a key that only the configuration knows. What is sealed is
-//! bound to its tenant and row, so that nobody who can write to the tables can give one endpoint
-//! the secret of another.
-//!
-//! How it fails: [`ErrorKind::Configuration`] for a key that cannot be read or is not there.
-//! Invariants: nothing is stored in the clear; the first key seals, all of them open.
+//! Secrets are encrypted with XChaCha20-Poly1305 under a key that exists only in the configuration.
+//! Each ciphertext is bound to its tenant and row, so write access to the tables is not enough to
+//! give one endpoint another's secret. The first key encrypts; all keys decrypt.
 
 use std::fmt;
 use std::sync::Arc;
@@ -19,12 +16,12 @@ use zeroize::Zeroizing;
 
 use crate::{Error, ErrorKind};
 
-/// The length of a nonce, which stands before what is sealed.
+/// The length of the nonce that precedes each ciphertext.
 const NONCE_BYTES: usize = 24;
-/// The most keys at once: one in use, and those that are on their way out.
+/// The maximum number of keys: the current one plus those being rotated out.
 const KEYS_MAX: usize = 16;
 
-/// The keys that seal secrets of endpoints and sinks, the one in use first.
+/// The keys that encrypt endpoint and sink secrets, current key first.
 ///
 /// ```
 /// use postrider::MasterKeys;
@@ -39,11 +36,11 @@ pub struct MasterKeys(Arc<[Key]>);
 struct Key {
     id: String,
     cipher: XChaCha20Poly1305,
-    /// Makes nonces for what must look the same when it is sealed again.
+    /// The key from which nonces for deterministic encryption are derived.
     nonces: Zeroizing<[u8; 32]>,
 }
 
-/// What is stored instead of a secret.
+/// An encrypted secret, as stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Sealed {
     pub(crate) key_id: String,
@@ -57,102 +54,104 @@ impl fmt::Debug for MasterKeys {
 }
 
 impl MasterKeys {
-    /// Reads keys of 32 bytes in base 64, divided by commas or white space. The first seals;
-    /// further ones open what was sealed before, until it is wrapped anew.
+    /// Parses 32-byte keys in base64, separated by commas or whitespace. The first key encrypts;
+    /// the others decrypt older secrets until those are re-encrypted.
     ///
     /// # Errors
-    /// [`ErrorKind::Configuration`] when there is none or one is no such key. The text is not
-    /// repeated.
+    /// [`ErrorKind::Configuration`] when there is no key, there are more than 16, or one is
+    /// invalid. The error never includes the input.
     pub fn parse(text: &str) -> Result<Self, Error> {
         let words = text.split(|c: char| c == ',' || c.is_whitespace()).filter(|w| !w.is_empty());
         let keys = words.map(key).collect::<Result<Vec<_>, _>>()?;
         match keys.len() {
-            0 => Err(refused("there is none")),
+            0 => Err(invalid("no key was given")),
             1..=KEYS_MAX => Ok(Self(keys.into())),
-            _ => Err(refused("there are more than 16")),
+            _ => Err(invalid("at most 16 keys are allowed")),
         }
     }
 
-    /// A new key, as [`MasterKeys::parse`] reads it.
+    /// Generates a key in the format that [`MasterKeys::parse`] accepts.
     #[must_use]
     pub fn generate() -> Zeroizing<String> {
         let key = Zeroizing::new(<[u8; 32]>::generate());
         Zeroizing::new(STANDARD.encode(key.as_slice()))
     }
 
-    /// The names of the keys, which tell nothing of them: the one in use first.
+    /// Returns the key ids, current key first. An id reveals nothing about its key.
     pub fn ids(&self) -> impl Iterator<Item = &str> {
         self.0.iter().map(|key| key.id.as_str())
     }
 
-    /// The name of the key in use.
-    #[cfg_attr(not(feature = "webhook"), allow(dead_code, reason = "asked with endpoints"))]
+    /// Returns the id of the current key.
+    #[cfg_attr(not(feature = "webhook"), allow(dead_code, reason = "used for endpoints"))]
     pub(crate) fn current_id(&self) -> &str {
         self.ids().next().expect("there is at least one key")
     }
 
-    /// Seals `plain`, bound to `place`.
-    #[cfg_attr(not(feature = "webhook"), allow(dead_code, reason = "seals endpoints"))]
-    pub(crate) fn seal(&self, place: &str, plain: &[u8]) -> Sealed {
-        self.seal_with(&XNonce::generate(), place, plain)
+    /// Encrypts `plain`, bound to `context`.
+    #[cfg_attr(not(feature = "webhook"), allow(dead_code, reason = "used for endpoints"))]
+    pub(crate) fn seal(&self, context: &str, plain: &[u8]) -> Sealed {
+        self.encrypt_with(&XNonce::generate(), context, plain)
     }
 
-    /// The same, and the same text each time: that it did not change can be seen, and nothing else.
-    pub(crate) fn seal_alike(&self, place: &str, plain: &[u8]) -> Sealed {
+    /// Encrypts `plain` deterministically, bound to `context`. Comparing ciphertexts reveals
+    /// whether the secret changed, and nothing else.
+    pub(crate) fn seal_deterministic(&self, context: &str, plain: &[u8]) -> Sealed {
         let key = self.0.first().expect("there is at least one key");
-        let length = (place.len() as u64).to_be_bytes();
-        let parts = [key.nonces.as_slice(), &length, place.as_bytes(), plain].concat();
+        let length = (context.len() as u64).to_be_bytes();
+        let parts = [key.nonces.as_slice(), &length, context.as_bytes(), plain].concat();
         let digest = Sha256::digest(Zeroizing::new(parts).as_slice());
         let nonce = XNonce::try_from(&digest[..NONCE_BYTES]).expect("a digest is longer");
-        self.seal_with(&nonce, place, plain)
+        self.encrypt_with(&nonce, context, plain)
     }
 
-    fn seal_with(&self, nonce: &XNonce, place: &str, plain: &[u8]) -> Sealed {
+    fn encrypt_with(&self, nonce: &XNonce, context: &str, plain: &[u8]) -> Sealed {
         let key = self.0.first().expect("there is at least one key");
-        let payload = Payload { msg: plain, aad: place.as_bytes() };
+        let payload = Payload { msg: plain, aad: context.as_bytes() };
         let sealed = key.cipher.encrypt(nonce, payload).expect("a secret is short enough");
         let bytes = [nonce.as_slice(), &sealed].concat();
         Sealed { key_id: key.id.clone(), bytes }
     }
 
-    /// Opens what was sealed for the same `place`.
-    pub(crate) fn open(&self, place: &str, sealed: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
+    /// Decrypts a secret that was encrypted with the same `context`.
+    pub(crate) fn open(&self, context: &str, sealed: &Sealed) -> Result<Zeroizing<Vec<u8>>, Error> {
         let Some(key) = self.0.iter().find(|key| key.id == sealed.key_id) else {
             let known: Vec<&str> = self.ids().collect();
-            let message = format!("a secret is sealed under the master key {}", sealed.key_id);
+            let message = format!("a secret is encrypted with the master key {}", sealed.key_id);
             return Err(Error::new(ErrorKind::Configuration, message)
                 .with_field("master_key")
-                .with_hint(format!("this process has {}; add the one named", known.join(", "))));
+                .with_hint(format!("this process has {}; add the missing key", known.join(", "))));
         };
         let broken = || {
-            let message = "a sealed secret was changed or moved by hand, so it cannot be opened";
+            let message = "an encrypted secret was changed or moved, so it cannot be decrypted";
             Error::new(ErrorKind::Conflict, message)
-                .with_hint("make a new secret, or give it again")
+                .with_hint("create a new secret, or set it again")
         };
         let (nonce, rest) = sealed.bytes.split_at_checked(NONCE_BYTES).ok_or_else(broken)?;
         let nonce = XNonce::try_from(nonce).map_err(|_| broken())?;
-        let payload = Payload { msg: rest, aad: place.as_bytes() };
+        let payload = Payload { msg: rest, aad: context.as_bytes() };
         key.cipher.decrypt(&nonce, payload).map(Zeroizing::new).map_err(|_| broken())
     }
 }
 
 fn key(text: &str) -> Result<Key, Error> {
     let bytes =
-        STANDARD.decode(text).map(Zeroizing::new).map_err(|_| refused("it is no base 64"))?;
+        STANDARD.decode(text).map(Zeroizing::new).map_err(|_| invalid("not valid base64"))?;
     if bytes.len() != 32 {
-        return Err(refused("it must hold 32 bytes"));
+        return Err(invalid("must be 32 bytes long"));
     }
-    let cipher = XChaCha20Poly1305::new_from_slice(&bytes).map_err(|_| refused("it is no key"))?;
+    let cipher =
+        XChaCha20Poly1305::new_from_slice(&bytes).map_err(|_| invalid("not a valid key"))?;
     let digest = Sha256::digest([b"postrider master key: ".as_slice(), &bytes].concat());
     let id = digest[..4].iter().map(|byte| format!("{byte:02x}")).collect();
     let nonces = Sha256::digest([b"postrider nonces: ".as_slice(), &bytes].concat());
     Ok(Key { id, cipher, nonces: Zeroizing::new(nonces.into()) })
 }
 
-fn refused(problem: &str) -> Error {
+fn invalid(problem: &str) -> Error {
     Error::new(ErrorKind::Configuration, format!("master key: {problem}"))
         .with_field("master_key")
-        .with_hint("make one: openssl rand -base64 32")
+        .with_hint("generate one: openssl rand -base64 32")
 }
 
 #[cfg(test)]
@@ -160,11 +159,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_sealed_opens_at_its_place_alone() {
+    fn a_secret_decrypts_only_unchanged_and_in_its_context() {
         let keys = MasterKeys::parse(&MasterKeys::generate()).expect("a key");
         let sealed = keys.seal("acme 7", b"secret");
         assert!(!sealed.bytes.windows(6).any(|bytes| bytes == b"secret"));
-        assert_eq!(keys.open("acme 7", &sealed).expect("opens").as_slice(), b"secret");
+        assert_eq!(keys.open("acme 7", &sealed).expect("decrypts").as_slice(), b"secret");
         assert_ne!(keys.seal("acme 7", b"secret"), sealed, "another nonce each time");
         let changed = |at: usize| {
             let mut changed = sealed.clone();
@@ -172,31 +171,31 @@ mod tests {
             changed
         };
         let cut = Sealed { bytes: vec![0; 9], ..sealed.clone() };
-        for (place, sealed) in [
+        for (context, sealed) in [
             ("acme 8", sealed.clone()),
             ("acme 7", changed(0)),
             ("acme 7", changed(30)),
             ("acme 7", cut),
         ] {
-            let refused = keys.open(place, &sealed).expect_err("changed or moved");
-            assert_eq!(refused.kind(), ErrorKind::Conflict);
+            let invalid = keys.open(context, &sealed).expect_err("changed or moved");
+            assert_eq!(invalid.kind(), ErrorKind::Conflict);
         }
     }
 
     #[test]
-    fn what_is_to_look_alike_does_at_one_place_alone() {
+    fn deterministic_nonces_depend_on_context_and_secret() {
         let keys = MasterKeys::parse(&MasterKeys::generate()).expect("a key");
-        let sealed = keys.seal_alike("a", b"secret");
-        assert_eq!(keys.seal_alike("a", b"secret"), sealed);
-        assert_eq!(keys.open("a", &sealed).expect("opens").as_slice(), b"secret");
-        for (place, plain) in [("b", "secret"), ("a", "secreu"), ("as", "ecret")] {
-            let other = keys.seal_alike(place, plain.as_bytes());
+        let sealed = keys.seal_deterministic("a", b"secret");
+        assert_eq!(keys.seal_deterministic("a", b"secret"), sealed);
+        assert_eq!(keys.open("a", &sealed).expect("decrypts").as_slice(), b"secret");
+        for (context, plain) in [("b", "secret"), ("a", "secreu"), ("as", "ecret")] {
+            let other = keys.seal_deterministic(context, plain.as_bytes());
             assert_ne!(other.bytes[..NONCE_BYTES], sealed.bytes[..NONCE_BYTES]);
         }
     }
 
     #[test]
-    fn an_old_key_opens_and_the_first_seals() {
+    fn an_old_key_decrypts_and_the_first_encrypts() {
         let (old, new) = (MasterKeys::generate(), MasterKeys::generate());
         let before = MasterKeys::parse(&old).expect("a key");
         let sealed = before.seal("x", b"secret");
@@ -209,11 +208,11 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_key_is_refused_and_not_repeated() {
+    fn invalid_keys_are_rejected_and_not_echoed() {
         for text in ["", " , ", "c2hvcnQ=", "not base 64!", &"A".repeat(44)] {
-            let refused = MasterKeys::parse(text).expect_err(text);
-            assert_eq!(refused.kind(), ErrorKind::Configuration);
-            assert!(text.trim().len() < 4 || !refused.to_string().contains(text), "{refused}");
+            let invalid = MasterKeys::parse(text).expect_err(text);
+            assert_eq!(invalid.kind(), ErrorKind::Configuration);
+            assert!(text.trim().len() < 4 || !invalid.to_string().contains(text), "{invalid}");
         }
     }
 }

@@ -1,18 +1,18 @@
-//! Migrations: versioned, embedded, and printable for one's own tool.
+//! Migrations: versioned, embedded, and printable as SQL for other migration tools.
 //!
-//! How it fails: a step that fails leaves nothing behind, since each is one transaction; a schema
-//! newer than this program is refused with [`ErrorKind::Schema`]. Invariants: one process takes a
-//! step at a time, under an advisory lock of the schema; nobody waits longer than a moment for a
-//! lock that a step asks for; nothing is granted to PUBLIC; functions are replaced only by a
-//! program whose set of functions is newer.
+//! Each migration is one transaction, under the schema's advisory lock, so a failed one leaves
+//! nothing behind. Its lock requests block other sessions only briefly. Nothing is granted to
+//! PUBLIC, and functions are only replaced by a newer revision. A schema newer than this program is
+//! rejected with [`ErrorKind::Schema`].
 //!
-//! A released program starts only where the table `migration` ends at its own version, and a deploy
-//! must be able to go back to it. Steps only add, so it works on a later schema. Therefore a step
-//! after `LAST_IN_TABLE` is noted in `function_set.schema_version`, where that program does not
-//! look. The version of a schema is the greater of both.
+//! The first released program starts only if the `migration` table ends at its own version, and a
+//! deployment must be able to roll back to it. Migrations are additive, so it works on a later
+//! schema. Migrations after `LAST_IN_TABLE` are therefore recorded in
+//! `function_set.schema_version`, which that program does not read. The schema version is the
+//! greater of the two.
 //!
-//! An index is not built by the text of a step, which would keep writers from its table, but named
-//! beside it, in `Step::indexes`: see `migrate/index.rs`.
+//! Building an index in a migration's SQL would block writers, so indexes are listed in
+//! `Migration::indexes` instead; see `migrate/index.rs`.
 
 mod index;
 mod print;
@@ -24,25 +24,25 @@ use tokio_postgres::{Client, GenericClient, Row};
 
 pub(crate) use index::Index;
 pub use print::print;
-pub(crate) use run::apply as apply_steps;
+pub(crate) use run::apply as apply_migrations;
 
 use crate::{Error, ErrorKind, Schema};
 
-/// A step, applied once, in order.
+/// A schema change, applied once and in order.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Step<'a> {
+pub(crate) struct Migration<'a> {
     pub(crate) version: i32,
     pub(crate) name: &'a str,
-    /// What it changes, in one transaction. It must be quick, whatever the tables hold.
+    /// The SQL, run in one transaction. It must be fast regardless of table size.
     pub(crate) text: &'a str,
-    /// What is built before that, beside those who write.
+    /// Indexes to build first, without blocking writers.
     pub(crate) indexes: &'a [Index<'a>],
 }
 
-/// One of [`STEPS`]; its text is in the file of its number and name.
-macro_rules! step {
+/// Defines an entry of [`MIGRATIONS`] from its file in `sql/migrations`.
+macro_rules! migration {
     ($version:literal, $name:literal, $file:literal) => {
-        Step {
+        Migration {
             version: $version,
             name: $name,
             text: include_str!(concat!("../sql/migrations/", $file, ".sql")),
@@ -51,53 +51,53 @@ macro_rules! step {
     };
 }
 
-const STEPS: &[Step<'static>] = &[
-    step!(1, "core", "0001_core"),
-    step!(2, "application_jobs", "0002_application_jobs"),
-    step!(3, "watch", "0003_watch"),
-    step!(4, "alerts", "0004_alerts"),
-    step!(5, "lanes", "0005_lanes"),
-    step!(6, "access", "0006_access"),
-    step!(7, "inbox", "0007_inbox"),
-    step!(8, "sink_settings", "0008_sink_settings"),
-    step!(9, "order", "0009_order"),
-    step!(10, "queues", "0010_queues"),
-    step!(11, "endpoints", "0011_endpoints"),
-    step!(12, "watch_renames", "0012_watch_renames"),
-    step!(13, "type_schemas", "0013_type_schemas"),
-    step!(14, "consumer_role", "0014_consumer_role"),
-    step!(15, "hot_tables", "0015_hot_tables"),
-    step!(16, "event_payload", "0016_event_payload"),
-    step!(17, "applied", "0017_applied"),
-    step!(18, "jobs_in_order", "0018_jobs_in_order"),
-    step!(19, "alert_webhook", "0019_alert_webhook"),
-    step!(20, "request_keys", "0020_request_keys"),
-    step!(21, "watch_named_only", "0021_watch_named_only"),
-    step!(22, "endpoint_consent", "0022_endpoint_consent"),
-    step!(23, "failure_types", "0023_failure_types"),
-    step!(24, "runs_in_order", "0024_runs_in_order"),
-    step!(25, "request_results", "0025_request_results"),
-    step!(26, "deliveries_by_event", "0026_deliveries_by_event"),
-    step!(27, "schema_version", "0027_schema_version"),
-    step!(28, "relay_floor", "0028_relay_floor"),
-    step!(29, "unique_keys", "0029_unique_keys"),
-    step!(30, "replica_identity", "0030_replica_identity"),
-    step!(31, "unreached", "0031_unreached"),
-    Step {
+const MIGRATIONS: &[Migration<'static>] = &[
+    migration!(1, "core", "0001_core"),
+    migration!(2, "application_jobs", "0002_application_jobs"),
+    migration!(3, "watch", "0003_watch"),
+    migration!(4, "alerts", "0004_alerts"),
+    migration!(5, "lanes", "0005_lanes"),
+    migration!(6, "access", "0006_access"),
+    migration!(7, "inbox", "0007_inbox"),
+    migration!(8, "sink_settings", "0008_sink_settings"),
+    migration!(9, "order", "0009_order"),
+    migration!(10, "queues", "0010_queues"),
+    migration!(11, "endpoints", "0011_endpoints"),
+    migration!(12, "watch_renames", "0012_watch_renames"),
+    migration!(13, "type_schemas", "0013_type_schemas"),
+    migration!(14, "consumer_role", "0014_consumer_role"),
+    migration!(15, "hot_tables", "0015_hot_tables"),
+    migration!(16, "event_payload", "0016_event_payload"),
+    migration!(17, "applied", "0017_applied"),
+    migration!(18, "jobs_in_order", "0018_jobs_in_order"),
+    migration!(19, "alert_webhook", "0019_alert_webhook"),
+    migration!(20, "request_keys", "0020_request_keys"),
+    migration!(21, "watch_named_only", "0021_watch_named_only"),
+    migration!(22, "endpoint_consent", "0022_endpoint_consent"),
+    migration!(23, "failure_types", "0023_failure_types"),
+    migration!(24, "runs_in_order", "0024_runs_in_order"),
+    migration!(25, "request_results", "0025_request_results"),
+    migration!(26, "deliveries_by_event", "0026_deliveries_by_event"),
+    migration!(27, "schema_version", "0027_schema_version"),
+    migration!(28, "relay_floor", "0028_relay_floor"),
+    migration!(29, "unique_keys", "0029_unique_keys"),
+    migration!(30, "replica_identity", "0030_replica_identity"),
+    migration!(31, "unreached", "0031_unreached"),
+    Migration {
         indexes: &[Index {
             name: "job_to_stop",
             table: "job",
             definition: "(id) where cancel_requested_at is not null",
         }],
-        ..step!(32, "attempts_anew", "0032_attempts_anew")
+        ..migration!(32, "attempts_anew", "0032_attempts_anew")
     },
 ];
 
-/// The last step that is noted in the table `migration`: the version of the first released program,
-/// which refuses a schema where that table goes on.
+/// The last migration recorded in the `migration` table. It is the version of the first released
+/// program, which rejects a schema with later rows in that table.
 const LAST_IN_TABLE: i32 = 26;
 
-/// How long [`apply`] waits for the locks of others.
+/// How long [`apply`] waits for locks held by other sessions.
 pub const PATIENCE: Duration = Duration::from_secs(300);
 
 /// The functions, replaced as a whole.
@@ -119,46 +119,46 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/inbox.sql"),
 ];
 
-/// Asks for the statements that give roles what this version needs beyond the one before.
+/// A query that returns the statements granting roles the privileges new in this version.
 const GRANTS: &str = concat!(
     include_str!("../sql/queries/privileges/privileges.sql"),
     include_str!("../sql/migrate/grants.sql")
 );
 
-/// Counts changes of [`FUNCTIONS`]: raise it with every change, so that an older program does not
-/// put its own back.
+/// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
+/// restore its own functions.
 const FUNCTIONS_REVISION: i32 = 17;
 
-/// The text of [`FUNCTIONS`] at this revision, as [`crate::schema::fnv1a`] hashes it.
+/// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
 const FUNCTIONS_HASH: u64 = 0x017b_c8de_6468_dd2a;
 
-/// The last step of a released program. Up to it they never change: raise it with each release.
+/// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
 const LAST_RELEASED: i32 = 31;
 
-/// The texts of the steps up to [`LAST_RELEASED`], as [`crate::schema::fnv1a`] hashes them.
+/// The [`crate::schema::fnv1a`] hash of the migrations up to [`LAST_RELEASED`].
 #[cfg(test)]
 const RELEASED_HASH: u64 = 0x914a_a6b7_80a2_e3c1;
 
-/// How many days of partitions are made ahead.
+/// How many days of partitions are created in advance.
 pub(crate) const PARTITION_DAYS_AHEAD: i32 = 7;
 
-/// Where a schema stands against this program.
+/// How a schema's version compares with this program's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Status {
-    /// There is no such schema, or Postrider was never installed in it.
+    /// The schema does not exist, or Postrider is not installed in it.
     Missing,
-    /// It is at `version`, and this program has newer steps.
+    /// The schema is at `version`, and this program has newer migrations or functions.
     Behind {
-        /// The last step that was applied.
+        /// The last migration applied.
         version: i32,
     },
-    /// Nothing to do.
+    /// The schema is up to date.
     Current,
-    /// A newer program migrated it to `version`.
+    /// A newer program migrated the schema to `version`.
     Ahead {
-        /// The last step that was applied.
+        /// The last migration applied.
         version: i32,
     },
 }
@@ -166,13 +166,13 @@ pub enum Status {
 /// The version of the schema that this program was written for.
 #[must_use]
 pub fn version() -> i32 {
-    STEPS.last().map_or(0, |step| step.version)
+    MIGRATIONS.last().map_or(0, |migration| migration.version)
 }
 
-/// Where `schema` stands.
+/// Compares the version of `schema` with this program's.
 ///
 /// # Errors
-/// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`] when it cannot be looked at.
+/// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`] when the version cannot be read.
 pub async fn status(client: &Client, schema: &Schema) -> Result<Status, Error> {
     let text = schema.render(include_str!("../sql/migrate/status.sql"));
     let exists: bool = only_row(client, &text).await?.try_get(0)?;
@@ -192,16 +192,16 @@ pub async fn status(client: &Client, schema: &Schema) -> Result<Status, Error> {
     })
 }
 
-/// Refuses a schema that is missing, older or newer than this program.
+/// Rejects a schema that is missing, older or newer than this program.
 ///
 /// # Errors
-/// [`ErrorKind::Schema`] with what to do; as [`status`] for the rest.
+/// [`ErrorKind::Schema`] with a hint on what to do, or any error of [`status`].
 pub async fn require_current(client: &Client, schema: &Schema) -> Result<(), Error> {
     let name = schema.name();
     let message = match status(client, schema).await? {
         Status::Current => return Ok(()),
         Status::Ahead { version } => return Err(newer(schema, version)),
-        Status::Missing => format!("there is no Postrider in the schema `{name}`"),
+        Status::Missing => format!("Postrider is not installed in the schema `{name}`"),
         Status::Behind { version: found } if found == version() => {
             format!("the functions in the schema `{name}` are older than this program")
         }
@@ -214,41 +214,41 @@ pub async fn require_current(client: &Client, schema: &Schema) -> Result<(), Err
         .with_hint(format!("run: {}", schema.migrate_command())))
 }
 
-/// Brings `schema` to the version of this program, creating it where it is missing. Safe when
-/// several processes do it at once. Returns the names of the steps that were applied.
+/// Migrates `schema` to this program's version, creating it if necessary. Safe to run from several
+/// processes at once. Returns the names of the migrations applied.
 ///
 /// # Errors
 /// [`ErrorKind::Schema`] when the schema is newer than this program; [`ErrorKind::Database`] when
-/// a step fails or a lock is not had for [`PATIENCE`], in which case the steps before it stay and
-/// nothing of it does.
+/// a migration fails or cannot get a lock within [`PATIENCE`]. That migration is rolled back;
+/// earlier ones stay applied.
 pub async fn apply(client: &mut Client, schema: &Schema) -> Result<Vec<String>, Error> {
-    let tell = |line: &str| tracing::info!(schema = schema.name(), "{line}");
-    apply_telling(client, schema, PATIENCE, tell).await
+    let progress = |line: &str| tracing::info!(schema = schema.name(), "{line}");
+    apply_telling(client, schema, PATIENCE, progress).await
 }
 
-/// As [`apply`], with another patience. Tells what takes its time: for whom a step waits, and how
-/// long an index is likely to take before it is built.
+/// Migrates like [`apply`], waiting up to `timeout` for locks. Reports to `progress` which session
+/// blocks a migration, and how long each index is expected to take.
 ///
 /// # Errors
-/// As [`apply`].
+/// See [`apply`].
 pub async fn apply_telling(
     client: &mut Client,
     schema: &Schema,
-    patience: Duration,
-    tell: impl FnMut(&str) + Send,
+    timeout: Duration,
+    progress: impl FnMut(&str) + Send,
 ) -> Result<Vec<String>, Error> {
-    apply_steps(client, schema, STEPS, patience, tell).await
+    apply_migrations(client, schema, MIGRATIONS, timeout, progress).await
 }
 
-/// The only row of a statement, which is parsed without a name: behind a pooler in transaction mode
-/// names are left over from others, or gone.
+/// Returns the single row of a query. Uses an unnamed statement, because behind a transaction
+/// pooler a named one may be missing or left over from another client.
 async fn only_row<C: GenericClient + Sync>(client: &C, text: &str) -> Result<Row, Error> {
     let rows = client.query_typed(text, &[]).await?;
-    let none = || Error::new(ErrorKind::Bug, "a look at the schema returned no row");
+    let none = || Error::new(ErrorKind::Bug, "a query about the schema returned no row");
     rows.into_iter().next().ok_or_else(none)
 }
 
-/// The error for a schema that a newer program migrated.
+/// Builds the error for a schema that a newer program migrated.
 pub(crate) fn newer(schema: &Schema, found: i32) -> Error {
     let message = format!(
         "the schema `{}` is at version {found}, this program knows versions up to {}",
@@ -258,18 +258,18 @@ pub(crate) fn newer(schema: &Schema, found: i32) -> Error {
     Error::new(ErrorKind::Schema, message).with_hint("run the newer program, or update this one")
 }
 
-/// The statement that records a step.
-fn note(step: &Step<'_>, schema: &Schema) -> String {
-    let text = if step.version <= LAST_IN_TABLE {
+/// Renders the statement that records a migration as applied.
+fn record_applied(migration: &Migration<'_>, schema: &Schema) -> String {
+    let text = if migration.version <= LAST_IN_TABLE {
         include_str!("../sql/migrate/note.sql")
     } else {
         include_str!("../sql/migrate/note_later.sql")
     };
-    let text = text.replace("{version}", &step.version.to_string());
-    schema.render(&text.replace("{name}", step.name))
+    let text = text.replace("{version}", &migration.version.to_string());
+    schema.render(&text.replace("{name}", migration.name))
 }
 
-/// The statements that replace the functions: all of them, their revision, no grants to PUBLIC.
+/// Renders the SQL that replaces all functions, records their revision and revokes PUBLIC's access.
 fn functions(schema: &Schema) -> String {
     let finish = include_str!("../sql/migrate/finish.sql")
         .replace("{revision}", &FUNCTIONS_REVISION.to_string());
@@ -277,7 +277,7 @@ fn functions(schema: &Schema) -> String {
     texts.map(|text| schema.render(text)).collect()
 }
 
-/// The statement that makes the first partitions, of today and so many days after it.
+/// Renders the statement that creates partitions for today and the next `days_ahead` days.
 fn partitions(schema: &Schema, days_ahead: i32) -> String {
     let text = include_str!("../sql/migrate/partitions.sql");
     schema.render(&text.replace("{days_ahead}", &days_ahead.to_string()))
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_server_is_told_is_ascii_which_every_encoding_has() {
+    fn sql_is_ascii_so_that_every_server_encoding_accepts_it() {
         let schema = Schema::default();
         assert!(print(&schema).is_ascii());
         for statement in crate::sql::Statements::new(&schema).all() {
@@ -307,17 +307,17 @@ mod tests {
     }
 
     #[test]
-    fn released_steps_never_change() {
-        let released = STEPS.iter().filter(|step| step.version <= LAST_RELEASED);
-        let texts: String = released.map(|step| step.text).collect();
+    fn released_migrations_never_change() {
+        let released = MIGRATIONS.iter().filter(|migration| migration.version <= LAST_RELEASED);
+        let texts: String = released.map(|migration| migration.text).collect();
         let found = crate::schema::fnv1a(texts.as_bytes());
-        assert_eq!(found, RELEASED_HASH, "add a step instead; after a release: {found:#018x}");
+        assert_eq!(found, RELEASED_HASH, "add a migration instead; after a release: {found:#018x}");
     }
 
     #[test]
-    fn steps_are_numbered_without_gaps() {
-        for (place, step) in STEPS.iter().enumerate() {
-            assert_eq!(usize::try_from(step.version), Ok(place + 1), "{}", step.name);
+    fn migrations_are_numbered_without_gaps() {
+        for (index, migration) in MIGRATIONS.iter().enumerate() {
+            assert_eq!(usize::try_from(migration.version), Ok(index + 1), "{}", migration.name);
         }
     }
 }

@@ -1,7 +1,6 @@
-//! Periodic jobs: what enqueues a job of a kind at each tick of a cron expression.
+//! Periodic jobs, which enqueue a job at each tick of a cron expression.
 //!
-//! How it fails: [`crate::Invalid`] for an expression or time zone that cannot be read. Invariant:
-//! a checked declaration has a schedule that can be computed.
+//! A declaration that passes its check always has a computable schedule.
 
 mod dialect;
 pub(crate) mod schedule;
@@ -12,22 +11,22 @@ use serde_json::value::RawValue;
 
 use self::schedule::Schedule;
 
-/// What becomes of ticks that nobody was there for.
+/// How to handle ticks that were missed because no engine was running.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum CatchUp {
-    /// They pass: a tick that is more than a minute late gets no job.
+    /// Skip them: a tick that is more than a minute late gets no job.
     Skip,
-    /// One job stands for all of them: that of the latest tick.
+    /// Enqueue one job, for the latest tick.
     #[default]
     Once,
-    /// Each gets its job, in order, up to the limit: the earliest beyond that pass.
+    /// Enqueue a job for each tick, in order. Above the limit, the oldest ticks are skipped.
     All,
 }
 
 impl CatchUp {
-    /// The word used in SQL, JSON and on the command line.
+    /// Returns the name used in SQL, JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -45,18 +44,20 @@ impl std::str::FromStr for CatchUp {
         let all = [Self::Skip, Self::Once, Self::All];
         all.into_iter()
             .find(|catch_up| catch_up.as_str().eq_ignore_ascii_case(word))
-            .ok_or_else(|| Invalid::new("catch_up", format!("`{word}` is none of skip, once, all")))
+            .ok_or_else(|| Invalid::new("catch_up", format!("`{word}` is not skip, once or all")))
     }
 }
 
-/// A job that is enqueued again and again.
+/// A job that is enqueued on a cron schedule.
 ///
 /// The expression has five fields (minute, hour, day of month, month, day of week), or six with
 /// seconds first, or is `@hourly`, `@daily` (or `@midnight`), `@weekly`, `@monthly`, `@yearly`.
-/// Weekday 1 is Monday. If both day fields are restricted, either may match. Where clocks change:
-/// a schedule with one minute and one hour fires once on each of its local days, at the end of the
-/// gap when its time is skipped, and at the first of the two when it is repeated. Any other fires
-/// whenever the local clock shows a time of it, so a quarter-hourly one keeps its spacing.
+/// Weekday 1 is Monday. If both day fields are restricted, either may match.
+///
+/// Across daylight saving changes, a schedule with a single minute and hour fires once per matching
+/// local day: at the end of the gap if its time is skipped, and at the first occurrence if it is
+/// repeated. Any other schedule fires whenever the local clock matches, so a quarter-hourly one
+/// keeps its spacing.
 ///
 /// ```
 /// use postrider::{CatchUp, Periodic};
@@ -72,29 +73,30 @@ pub struct Periodic {
     /// The unique name, such as `report.nightly`: letters, digits, `.`, `_`, `-`; at most 128
     /// bytes.
     pub name: String,
-    /// The kind of its jobs; it must be declared.
+    /// The job kind, which must be declared.
     pub kind: String,
     /// The cron expression, at most 255 bytes.
     pub cron: String,
-    /// The time zone by its IANA name. Defaults to `UTC`.
+    /// The IANA name of the time zone. Defaults to `UTC`.
     pub time_zone: String,
     /// The arguments of its jobs. Defaults to `{}`.
     pub arguments: Box<RawValue>,
-    /// Which due job goes first. Defaults to what the kind says.
+    /// The priority of its jobs. Defaults to the job kind's priority.
     pub priority: Option<Priority>,
-    /// What becomes of ticks that nobody was there for. Defaults to one job for all of them.
+    /// How to handle missed ticks. Defaults to one job for all of them.
     pub catch_up: CatchUp,
-    /// The most ticks that are caught up at once, 1 to 1,000. Defaults to 100.
+    /// The maximum number of missed ticks to catch up on, 1 to 1,000. Defaults to 100.
     pub catch_up_max: i32,
-    /// The version of this declaration, 1 or more: a lower one never overwrites. Defaults to 1.
+    /// The version of this declaration, 1 or more. A lower version never overwrites a higher one.
+    /// Defaults to 1.
     pub version: i32,
 }
 
 impl Periodic {
-    /// A job of `kind` at each tick of `cron` in UTC.
+    /// Declares a job of `kind` at each tick of `cron`, in UTC.
     ///
     /// # Errors
-    /// [`Invalid`] when a name breaks its rules or the expression cannot be read.
+    /// [`Invalid`] when a name or the expression is invalid.
     pub fn new(
         name: impl Into<String>,
         kind: impl Into<String>,
@@ -119,7 +121,7 @@ impl Periodic {
     /// Sets the time zone, such as `Europe/Berlin`.
     ///
     /// # Errors
-    /// [`Invalid`] when there is no such time zone.
+    /// [`Invalid`] when the time zone is unknown.
     pub fn time_zone(mut self, name: impl Into<String>) -> Result<Self, Invalid> {
         self.time_zone = name.into();
         self.check()?;
@@ -129,20 +131,20 @@ impl Periodic {
     /// Sets the arguments of its jobs.
     ///
     /// # Errors
-    /// [`Invalid`] when they cannot be written as JSON.
+    /// [`Invalid`] when the arguments cannot be serialized as JSON.
     pub fn arguments<T: Serialize + ?Sized>(mut self, arguments: &T) -> Result<Self, Invalid> {
         self.arguments = NewJob::new(self.kind.as_str())?.arguments(arguments)?.arguments;
         Ok(self)
     }
 
-    /// Sets which due job goes first.
+    /// Sets the priority of its jobs.
     #[must_use]
     pub fn priority(mut self, priority: Priority) -> Self {
         self.priority = Some(priority);
         self
     }
 
-    /// Sets what becomes of ticks that nobody was there for; at most `ticks` of them, 1 to 1,000.
+    /// Sets how to handle missed ticks, and the maximum number to catch up on (1 to 1,000).
     #[must_use]
     pub fn catch_up(mut self, catch_up: CatchUp, ticks: i32) -> Self {
         self.catch_up = catch_up;
@@ -166,23 +168,23 @@ impl Periodic {
     /// Checks every field.
     ///
     /// # Errors
-    /// [`Invalid`] for the first field that breaks a rule.
+    /// [`Invalid`] for the first invalid field.
     pub fn check(&self) -> Result<(), Invalid> {
-        // A periodic job and a kind are named by the same rules.
+        // Periodic jobs and job kinds share their naming rules.
         NewJob::new(self.name.as_str()).map_err(|error| {
             let text = error.to_string();
             Invalid::new("name", text.strip_prefix("kind: ").unwrap_or(&text))
         })?;
         NewJob::new(self.kind.as_str())?;
         if has_large_exponents(self.arguments.get()) {
-            let problem = "the exponents of their numbers make them too long; write them as texts";
+            let problem = "contain numbers whose exponents are too large; write them as strings";
             return Err(Invalid::new("arguments", problem));
         }
         if !(1..=1000).contains(&self.catch_up_max) {
-            return Err(Invalid::new("catch_up_max", "is out of range; 1 to 1,000 are possible"));
+            return Err(Invalid::new("catch_up_max", "must be between 1 and 1,000"));
         }
         if self.version < 1 {
-            return Err(Invalid::new("version", "is below 1"));
+            return Err(Invalid::new("version", "must be at least 1"));
         }
         Schedule::parse(&self.cron, &self.time_zone).map(|_| ())
     }

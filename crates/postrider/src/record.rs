@@ -1,14 +1,11 @@
-//! Recording: an event is written in the caller's transaction, with any driver; so is a job.
+//! Records events and enqueues jobs in the caller's transaction, with any driver.
 //!
-//! What it is: a thin wrapper of the SQL functions `record`, `record_many` and `complete`. The
-//! functions are the contract; the wrapper adds types.
+//! A thin, typed wrapper around the SQL functions `record`, `record_many` and `complete`, which
+//! define the contract. Input is validated locally where possible. An error from the database
+//! aborts the caller's transaction, like any failed statement.
 //!
-//! How it fails: [`Error`] with a kind that says what was refused. What can be seen to be wrong
-//! without the database is refused before it is asked; a refusal by the database leaves the
-//! caller's transaction aborted, as any failed statement does.
-//!
-//! Invariants: one round trip for a call; nothing is cached between calls; every driver passes the
-//! same texts, so every driver writes the same rows.
+//! Each call takes one round trip, and nothing is cached between calls. All drivers pass the same
+//! text parameters, so they write the same rows.
 
 mod enqueue;
 mod transaction;
@@ -54,10 +51,10 @@ pub trait TypedEvent: Serialize {
     /// The event type, such as `order.placed`.
     const TYPE: &'static str;
 
-    /// The event that carries `self` about `subject`.
+    /// Creates an event about `subject` with `self` as its payload.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] when the type, the subject or the data breaks a rule.
+    /// [`ErrorKind::Invalid`] when the type, the subject or the data is invalid.
     fn about(&self, subject: impl Into<String>) -> Result<NewEvent, Error>
     where
         Self: Sized,
@@ -66,7 +63,7 @@ pub trait TypedEvent: Serialize {
     }
 }
 
-/// A running job as its worker knows it: the id, and the token that proves that it is still held.
+/// A worker's lease on a running job: the job id and the token that proves ownership.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct JobLease {
     /// The id of the job.
@@ -75,7 +72,7 @@ pub struct JobLease {
     pub token: i64,
 }
 
-/// Records events in a caller's transaction. Cheap to make and to clone.
+/// Records events in a caller's transaction. Cheap to create and clone.
 ///
 /// ```no_run
 /// # #[cfg(feature = "tokio-postgres")]
@@ -102,14 +99,14 @@ pub struct Recorder {
 }
 
 impl Default for Recorder {
-    /// A recorder for the schema `postrider`.
+    /// Creates a recorder for the schema `postrider`.
     fn default() -> Self {
         Self::new(&Schema::default())
     }
 }
 
 impl Recorder {
-    /// A recorder for `schema`.
+    /// Creates a recorder for `schema`.
     #[must_use]
     pub fn new(schema: &Schema) -> Self {
         Self {
@@ -124,13 +121,13 @@ impl Recorder {
 
     /// Records one event and returns its id.
     ///
-    /// With an id of the caller's, recording the same event again within the idempotency window
-    /// (7 days unless set otherwise) changes nothing and returns the same id.
+    /// If the caller supplies the id, recording the same event again within the idempotency window
+    /// (7 days by default) changes nothing and returns the same id.
     ///
     /// # Errors
     /// [`ErrorKind::UndeclaredType`], [`ErrorKind::Invalid`], [`ErrorKind::TooLarge`],
-    /// [`ErrorKind::IdTaken`] for what the event is; [`ErrorKind::Schema`],
-    /// [`ErrorKind::Unreachable`] or [`ErrorKind::Database`] for the rest.
+    /// [`ErrorKind::IdTaken`] when the event is rejected; [`ErrorKind::Schema`],
+    /// [`ErrorKind::Unreachable`] or [`ErrorKind::Database`] otherwise.
     pub async fn record<T: Transaction>(
         &self,
         transaction: &mut T,
@@ -152,10 +149,9 @@ impl Recorder {
         parse_id(id.as_deref())
     }
 
-    /// Takes a lock on a key until the transaction ends, for writers that do not serialise on a row
-    /// of the key: with it, events that are recorded afterwards are in the order of their commits.
-    /// A transaction that locks several keys must do so in one order, or two of them may wait for
-    /// each other until the server ends one.
+    /// Locks a key until the transaction ends, so that the events recorded afterwards are in commit
+    /// order. Use it when writers do not already serialise on a row for that key. Lock multiple
+    /// keys in a consistent order to avoid deadlocks.
     ///
     /// ```no_run
     /// # #[cfg(feature = "tokio-postgres")]
@@ -185,7 +181,7 @@ impl Recorder {
     /// Records a typed event about `subject` and returns its id.
     ///
     /// # Errors
-    /// As [`Recorder::record`].
+    /// See [`Recorder::record`].
     pub async fn record_typed<T: Transaction, E: TypedEvent + Sync>(
         &self,
         transaction: &mut T,
@@ -199,7 +195,7 @@ impl Recorder {
     /// Records up to 10,000 events in order, all or none, and returns their ids in the same order.
     ///
     /// # Errors
-    /// As [`Recorder::record`]; the message names the place of the event in the batch, from 1.
+    /// See [`Recorder::record`]. The message gives the event's position in the batch, from 1.
     pub async fn record_many<T: Transaction>(
         &self,
         transaction: &mut T,
@@ -229,7 +225,7 @@ impl Recorder {
     }
 }
 
-/// The optional parts of an event as the texts that the SQL functions take.
+/// The optional parts of an event, as text parameters for the SQL functions.
 struct Parts<'a> {
     data: Option<&'a str>,
     headers: Option<String>,
@@ -276,9 +272,9 @@ struct BatchEvent<'a> {
 }
 
 fn batch_json(events: &[NewEvent]) -> Result<String, Error> {
-    for (place, event) in (1..).zip(events) {
+    for (position, event) in (1..).zip(events) {
         event.check().map_err(|invalid| {
-            let message = format!("event {place} of the batch: {invalid}");
+            let message = format!("event {position} of the batch: {invalid}");
             Error::new(ErrorKind::Invalid, message).with_field(invalid.field())
         })?;
     }
@@ -309,7 +305,7 @@ fn batch_json(events: &[NewEvent]) -> Result<String, Error> {
 
 fn to_json<T: Serialize>(value: &T) -> Result<String, Error> {
     serde_json::to_string(value).map_err(|error| {
-        Error::new(ErrorKind::Invalid, "it cannot be written as JSON").with_source(error)
+        Error::new(ErrorKind::Invalid, "the value cannot be serialized as JSON").with_source(error)
     })
 }
 
@@ -323,7 +319,7 @@ fn hex(bytes: &[u8]) -> String {
 
 fn parse_id(text: Option<&str>) -> Result<Uuid, Error> {
     text.and_then(|text| Uuid::parse_str(text).ok()).ok_or_else(|| {
-        Error::new(ErrorKind::Bug, format!("`record` answered {text:?} instead of an id"))
-            .with_hint("report it with the versions of Postrider and PostgreSQL")
+        Error::new(ErrorKind::Bug, format!("`record` returned {text:?} instead of an id"))
+            .with_hint("report this bug with your Postrider and PostgreSQL versions")
     })
 }

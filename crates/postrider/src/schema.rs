@@ -1,18 +1,17 @@
-//! The name of Postrider's schema, and the keys and channel that belong to it.
+//! The name of Postrider's schema, and the lock keys and notification channel derived from it.
 //!
-//! How it fails: [`Error`] for a name that PostgreSQL could not keep. Invariants: a name is quoted
-//! wherever it is put into SQL; two schemas of one database never share a key or a channel.
+//! The name is always quoted in SQL. Two schemas in one database never share a key or a channel.
 
 use crate::{Error, ErrorKind};
 
-/// The first key of the advisory locks by which connections are marked as those of a process: one
-/// for all schemas.
+/// The first key of the advisory locks that mark connections as belonging to a process. It is the
+/// same for all schemas.
 pub(crate) const MARK_CLASS: i32 = 1_886_352_244;
 
 /// The schema used when none is named.
 pub const DEFAULT_SCHEMA: &str = "postrider";
 
-/// A schema name that was checked.
+/// A validated schema name.
 ///
 /// ```
 /// use postrider::Schema;
@@ -32,20 +31,20 @@ impl Schema {
     /// Checks a schema name. Any name that PostgreSQL accepts works, odd characters included.
     ///
     /// # Errors
-    /// [`ErrorKind::Configuration`] when the name is empty, over 63 bytes, holds a control
-    /// character, or begins with `pg_`, which PostgreSQL keeps for itself.
+    /// [`ErrorKind::Configuration`] when the name is empty, exceeds 63 bytes, contains a control
+    /// character, or is reserved: `public`, `information_schema` or anything beginning with `pg_`.
     pub fn new(name: impl Into<String>) -> Result<Self, Error> {
         let name = name.into();
         let problem = if name.is_empty() {
             "is empty"
         } else if name.len() > 63 {
-            "is over 63 bytes long, which PostgreSQL would cut off"
+            "is over 63 bytes long, so PostgreSQL would truncate it"
         } else if name.chars().any(char::is_control) {
-            "holds a control character"
+            "contains a control character"
         } else if name.starts_with("pg_") {
-            "begins with pg_, which PostgreSQL keeps for itself"
+            "begins with pg_, which PostgreSQL reserves"
         } else if name == "public" || name == "information_schema" {
-            "belongs to others; Postrider needs one of its own"
+            "is shared; Postrider needs a dedicated schema"
         } else {
             return Ok(Self(name));
         };
@@ -53,19 +52,19 @@ impl Schema {
         Err(Error::new(ErrorKind::Configuration, message).with_field("schema"))
     }
 
-    /// The plain name.
+    /// Returns the unquoted name.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.0
     }
 
-    /// The name as an SQL identifier, quotes included.
+    /// Returns the name as a quoted SQL identifier.
     #[must_use]
     pub fn quoted(&self) -> String {
         format!("\"{}\"", self.0.replace('"', "\"\""))
     }
 
-    /// The command that brings this schema up to date, for a shell.
+    /// Returns the shell command that migrates this schema.
     #[must_use]
     pub fn migrate_command(&self) -> String {
         let name = self.name();
@@ -77,8 +76,8 @@ impl Schema {
         }
     }
 
-    /// Puts the schema's name, keys and channel into a template. What was put in is not looked at
-    /// again, so a name may hold whatever a template does.
+    /// Substitutes the schema's name, keys and channel into a template. Substituted text is not
+    /// scanned again, so a name may safely contain placeholders.
     pub(crate) fn render(&self, template: &str) -> String {
         let in_literal = self.quoted().replace('\'', "''");
         let values = [
@@ -106,7 +105,7 @@ impl Schema {
         text
     }
 
-    /// Dollar quotes for function bodies: such as the name does not hold.
+    /// Picks a dollar quote for function bodies that does not occur in the name.
     fn body_quote(&self) -> String {
         let mut quote = String::from("$$");
         while self.0.contains(&quote) {
@@ -115,18 +114,18 @@ impl Schema {
         quote
     }
 
-    /// The notification channel: short and plain, whatever the schema is called.
+    /// Returns the notification channel, a short plain identifier for any schema name.
     pub(crate) fn channel(&self) -> String {
         format!("postrider_{:016x}", fnv1a(self.0.as_bytes()))
     }
 
-    /// The key of an advisory lock of this schema.
+    /// Returns this schema's advisory lock key for `purpose`.
     pub(crate) fn key(&self, purpose: &str) -> i64 {
         fnv1a(format!("postrider:{purpose}:{}", self.0).as_bytes()).cast_signed()
     }
 }
 
-/// FNV-1a: keys must be the same in every process and version, and need not resist anybody.
+/// Hashes with FNV-1a. Keys must be stable across processes and versions, but need not be secure.
 pub(crate) fn fnv1a(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0xcbf2_9ce4_8422_2325, |hash, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3)
@@ -138,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_that_postgres_could_not_keep_are_refused() {
+    fn invalid_and_reserved_names_are_rejected() {
         let long = "a".repeat(64);
         for name in ["", "pg_x", "public", "a\0b", long.as_str()] {
             let refused = Schema::new(name).expect_err(name);
@@ -155,14 +154,14 @@ mod tests {
     }
 
     #[test]
-    fn what_stands_in_a_name_is_not_taken_for_a_part_of_the_template() {
+    fn placeholders_in_a_name_are_not_expanded() {
         let schema = Schema::new("{channel}{schema}$$").expect("valid");
         let body = schema.render("{ $$ {schema} $$ }");
         assert_eq!(body, r#"{ $q$ "{channel}{schema}$$" $q$ }"#);
     }
 
     #[test]
-    fn schemas_and_purposes_have_keys_of_their_own() {
+    fn keys_differ_by_schema_and_purpose() {
         let (a, b) = (Schema::default(), Schema::new("other").expect("valid"));
         assert_ne!(a.key("bell"), a.key("duty"));
         assert_ne!(a.key("bell"), b.key("bell"));

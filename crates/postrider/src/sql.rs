@@ -33,7 +33,7 @@ macro_rules! statements {
                 },)+ }
             }
 
-            /// All of them, for tests that prepare each.
+            /// Returns all statements, for tests that prepare each one.
             pub(crate) fn all(&self) -> Vec<&Statement> {
                 vec![$(&self.$name),+]
             }
@@ -140,13 +140,13 @@ statements! {
         "fanout/fanout_jobs", "fanout/fanout_record_plain", "fanout/fanout_done",
         "fanout/fanout_answer"
     ] (INT8, INT4, INT8);
-    /// As `fanout_batch`, where subscriptions filter, coalesce or have lanes.
+    /// The variant of `fanout_batch` for subscriptions that filter, coalesce or have lanes.
     fanout_batch_special: [
         "fanout/fanout_claim_in_order", "fanout/fanout_interest", "fanout/fanout_wanted",
         "fanout/fanout_lanes", "fanout/fanout_jobs", "fanout/fanout_record", "fanout/fanout_done",
         "fanout/fanout_answer"
     ] (INT8_ARRAY, INT4, INT8);
-    /// Events that were set aside behind others of their keys.
+    /// Fans out events that were set aside behind an earlier event with the same key.
     fanout_behind: [
         "fanout/fanout_behind_claim", "fanout/fanout_interest", "fanout/fanout_wanted",
         "fanout/fanout_lanes", "fanout/fanout_jobs", "fanout/fanout_record", "fanout/fanout_done",
@@ -157,14 +157,14 @@ statements! {
         "fanout/fanout_lanes", "fanout/fanout_jobs", "fanout/fanout_record", "fanout/fanout_done",
         "fanout/fanout_answer"
     ] (INT8, INT4, INT8, INT8_ARRAY);
-    /// The one event that woke the relay, where everything is usual.
+    /// The fast path for the single event that woke the relay.
     fanout_single: ["fanout/fanout_single"] (INT8, INT8, UUID, INT4_ARRAY);
     fanout_start: [
         "fanout/fanout_claim", "fanout/fanout_interest", "fanout/fanout_plain",
         "fanout/fanout_start", "fanout/fanout_record_plain", "fanout/fanout_done",
         "fanout/fanout_started"
     ] (INT8, INT4, INT8, UUID, INT4_ARRAY, INT8);
-    /// As `fanout_start`, where subscriptions filter, coalesce or have lanes.
+    /// The variant of `fanout_start` for subscriptions that filter, coalesce or have lanes.
     fanout_start_special: [
         "fanout/fanout_claim_in_order", "fanout/fanout_interest", "fanout/fanout_wanted",
         "fanout/fanout_lanes", "fanout/fanout_start", "fanout/fanout_record", "fanout/fanout_done",
@@ -180,7 +180,7 @@ statements! {
 
     bulk_cancel: ["job/bulk/bulk_unfinished", "job/bulk/bulk_cancel"]
         (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);
-    /// As `bulk_count_finished`, of those that can come back.
+    /// Counts the finished jobs that can be retried.
     bulk_count_retryable: ["job/bulk/bulk_finished", "job/bulk/bulk_retryable",
         "job/bulk/bulk_count_retryable"]
         (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);

@@ -358,7 +358,7 @@ fn is_full(error: &PoolError) -> bool {
 /// Whether a prepared statement was invalidated. The call changed nothing and its connection was
 /// discarded, so the call can be retried.
 fn is_invalidated<T>(answer: &Result<T, Error>) -> bool {
-    let Some(error) = answer.as_ref().err().filter(|error| error.is_of_prepared()) else {
+    let Some(error) = answer.as_ref().err().filter(|error| error.is_stale_statement()) else {
         return false;
     };
     tracing::debug!(%error, "a prepared statement was invalidated; reconnecting");

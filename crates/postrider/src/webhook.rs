@@ -1,13 +1,13 @@
 //! Webhooks: endpoints of tenants, and signed requests to them.
 //!
-//! What it is: one subscription stands for all endpoints. Its job for an event is expanded into one
-//! delivery for each endpoint that wants the event, and each delivery is a job in the lane
-//! of its endpoint. This module builds, sends and judges the requests, without a database; the
-//! engine runs the jobs. The command line, the API and the panel use [`Endpoints`].
+//! One subscription serves all endpoints. Its job for an event is expanded into one delivery per
+//! matching endpoint, and each delivery is a job in the lane of its endpoint. This module builds
+//! and sends requests and classifies responses, without a database; the engine runs the jobs. The
+//! command line, the API and the panel use [`Endpoints`].
 //!
-//! How it fails: a receiver that fails costs nobody else anything: it is held, warned about and in
-//! the end disabled (`health`). Invariants: every request goes through the one guarded client;
-//! secrets are sealed at rest; a delivery keeps the id of its event through all attempts.
+//! A failing receiver does not affect the others: its deliveries are held, warnings are raised, and
+//! it is eventually disabled (`health`). Every request goes through the one guarded client, secrets
+//! are encrypted at rest, and a delivery keeps its event's id across all attempts.
 
 pub(crate) mod alerts;
 mod change;
@@ -38,18 +38,18 @@ pub use crate::admin::{
 pub(crate) use crate::master_keys::Sealed;
 use crate::{Error, ErrorKind};
 
-/// The subscription that stands for all endpoints.
+/// The subscription that serves all endpoints.
 pub const FANOUT: &str = "webhook.fanout";
-/// The kind of jobs that deliveries to endpoints are.
+/// The job kind of webhook deliveries.
 pub const DELIVERY: &str = "webhook.delivery";
-/// The queue in which they run: its limit is how many requests a process has open at once.
+/// The queue of webhook deliveries. Its limit caps the concurrent requests of a process.
 pub const QUEUE: &str = "webhook";
-/// That limit unless told otherwise. A slow endpoint takes a quarter of it at most.
+/// The default concurrency limit of the webhook queue. One endpoint uses at most a quarter of it.
 pub(crate) const SLOTS_DEFAULT: usize = 200;
 
-/// How long a request may take, answer included, by default. Standard Webhooks recommends 15 to
-/// 30 seconds; the lower end lets a request finish within the 20 seconds of a shutdown.
-const DEADLINE: Duration = Duration::from_secs(15);
+/// The default request timeout, including the response. Standard Webhooks recommends 15 to 30
+/// seconds; the lower end lets a request finish within the 20 seconds of a shutdown.
+const TIMEOUT_DEFAULT: Duration = Duration::from_secs(15);
 
 /// How this instance sends webhooks.
 ///
@@ -70,62 +70,62 @@ pub struct Webhooks {
 }
 
 impl Webhooks {
-    /// Sends through `client`. Without master keys no secret can be stored or used: endpoints can
-    /// be looked at, and that is all.
+    /// Creates a configuration that sends through `client`. Without master keys, secrets cannot be
+    /// stored or used, so endpoints can only be viewed.
     #[must_use]
     pub fn new(keys: Option<MasterKeys>, client: Client) -> Self {
-        let envelopes = message::Envelopes::new("/postrider").expect("a good URI reference");
-        let (deadline, consent_origin, listener) = (DEADLINE, None, None);
+        let envelopes = message::Envelopes::new("/postrider").expect("a valid URI reference");
+        let (deadline, consent_origin, listener) = (TIMEOUT_DEFAULT, None, None);
         Self { keys, client, envelopes, deadline, consent_origin, listener }
     }
 
-    /// Sends through another client, with another guard.
+    /// Replaces the HTTP client, and with it the address guard.
     #[must_use]
     pub fn client(self, client: Client) -> Self {
         Self { client, ..self }
     }
 
-    /// Names this instance in CloudEvents: their `source`, a URI reference. Defaults to
-    /// `/postrider`.
+    /// Sets the CloudEvents `source` of this instance, a URI reference. Defaults to `/postrider`.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] when it is no URI reference.
+    /// [`ErrorKind::Invalid`] when `source` is not a URI reference.
     pub fn source(mut self, source: &str) -> Result<Self, Error> {
         self.envelopes = message::Envelopes::new(source)?;
         Ok(self)
     }
 
-    /// Sets how long a request may take, answer included: 10 milliseconds to 30 seconds. Defaults
-    /// to 15 seconds.
+    /// Sets the request timeout, including the response: 10 milliseconds to 30 seconds. Defaults to
+    /// 15 seconds.
     #[must_use]
     pub fn deadline(mut self, deadline: Duration) -> Self {
         self.deadline = deadline.clamp(Duration::from_millis(10), Duration::from_secs(30));
         self
     }
 
-    /// Asks each new receiver whether it agrees, as CloudEvents describe it, and refuses those that
-    /// do not. `origin` is the name under which this instance asks, such as `hooks.example.com`.
+    /// Requires each new receiver to consent through the CloudEvents validation handshake. `origin`
+    /// identifies this instance, for example `hooks.example.com`.
     #[must_use]
     pub fn ask_for_consent(mut self, origin: impl Into<String>) -> Self {
         self.consent_origin = Some(origin.into());
         self
     }
 
-    /// Refuses to go on without a master key, before anything is begun that needs one.
+    /// Checks that a master key is set, so that callers can fail before starting work that needs
+    /// it.
     ///
     /// # Errors
-    /// [`ErrorKind::Configuration`] when there is none.
+    /// [`ErrorKind::Configuration`] when no master key is set.
     pub fn check_keys(&self) -> Result<(), Error> {
         self.keys().map(|_| ())
     }
 
-    /// The keys, which whoever has to do with secrets needs.
+    /// Returns the master keys, which are required to store or use secrets.
     pub(crate) fn keys(&self) -> Result<&MasterKeys, Error> {
         self.keys.as_ref().ok_or_else(|| {
             let message = "there is no master key, and secrets are not stored in the clear";
             Error::new(ErrorKind::Configuration, message)
                 .with_field("master_key")
-                .with_hint("set POSTRIDER_MASTER_KEY to what `openssl rand -base64 32` prints")
+                .with_hint("set POSTRIDER_MASTER_KEY to the output of `openssl rand -base64 32`")
         })
     }
 }

@@ -1,13 +1,13 @@
-//! The HTTP API and the metrics: what a client of a release sends is taken, and what it reads is
-//! there.
+//! The HTTP API and metrics still accept a released client's requests and return the fields it
+//! reads.
 
 use serde_json::{Value, json};
 
 use crate::contract::Contract;
-use crate::http::Served;
-use crate::release::{RELEASES, Stored};
+use crate::http::Server;
+use crate::release::{RELEASES, Restored};
 
-/// How deep schemas are followed: those of trees have no end.
+/// How deep to follow schemas, which may be recursive.
 const DEPTH_MAX: usize = 8;
 
 /// An OpenAPI document as a contract.
@@ -16,9 +16,9 @@ struct Document<'a> {
     contract: Contract,
 }
 
-/// Who writes what a schema describes.
+/// The side that sends the data a schema describes.
 #[derive(Clone, Copy, PartialEq)]
-enum By {
+enum Sender {
     Client,
     Server,
 }
@@ -36,43 +36,43 @@ impl<'a> Document<'a> {
     }
 
     fn operation(&mut self, name: &str, operation: &'a Value) {
-        self.contract.gives(name, "is there");
+        self.contract.provides(name, "exists");
         for parameter in operation["parameters"].as_array().into_iter().flatten() {
             let text = |field: &str| parameter[field].as_str().unwrap();
-            let thing = format!("{name} {} {}", text("in"), text("name"));
+            let item = format!("{name} {} {}", text("in"), text("name"));
             if parameter["required"] == true {
-                self.contract.asks(name, format!("needs {}", text("name")));
+                self.contract.requires(name, format!("needs {}", text("name")));
             }
-            self.schema(&thing, &parameter["schema"], By::Client, 0);
+            self.schema(&item, &parameter["schema"], Sender::Client, 0);
         }
         let content = |value: &'a Value| value["content"].as_object().into_iter().flatten();
         for (kind, body) in content(&operation["requestBody"]) {
-            self.schema(&format!("{name} {kind}"), &body["schema"], By::Client, 0);
+            self.schema(&format!("{name} {kind}"), &body["schema"], Sender::Client, 0);
             if operation["requestBody"]["required"] == true {
-                self.contract.asks(name, "needs a body");
+                self.contract.requires(name, "needs a body");
             }
         }
-        for (status, answer) in operation["responses"].as_object().unwrap() {
-            let thing = format!("{name} {status}");
-            self.contract.gives(&thing, "is there");
-            for (kind, body) in content(answer) {
-                self.schema(&format!("{thing} {kind}"), &body["schema"], By::Server, 0);
+        for (status, response) in operation["responses"].as_object().unwrap() {
+            let item = format!("{name} {status}");
+            self.contract.provides(&item, "exists");
+            for (kind, body) in content(response) {
+                self.schema(&format!("{item} {kind}"), &body["schema"], Sender::Server, 0);
             }
         }
     }
 
-    fn schema(&mut self, thing: &str, schema: &'a Value, by: By, depth: usize) {
+    fn schema(&mut self, item: &str, schema: &'a Value, sender: Sender, depth: usize) {
         if depth > DEPTH_MAX {
             return;
         }
-        self.contract.gives(thing, "is there");
+        self.contract.provides(item, "exists");
         if let Some(name) = schema["$ref"].as_str() {
             let name = name.rsplit('/').next().unwrap();
-            return self.schema(thing, &self.schemas[name], by, depth + 1);
+            return self.schema(item, &self.schemas[name], sender, depth + 1);
         }
         for all in ["allOf", "anyOf", "oneOf"] {
             for part in schema[all].as_array().into_iter().flatten() {
-                self.schema(thing, part, by, depth + 1);
+                self.schema(item, part, sender, depth + 1);
             }
         }
         let types =
@@ -81,44 +81,47 @@ impl<'a> Document<'a> {
         let constant = schema.get("const").into_iter();
         let values = constant.chain(schema["enum"].as_array().into_iter().flatten());
         let values = values.map(|value| format!("may be {value}"));
-        match by {
-            // A client sends what it sent. One that reads must not meet another type, but may meet
-            // a word more.
-            By::Client => types.chain(values).for_each(|fact| self.contract.gives(thing, fact)),
-            By::Server => types.for_each(|fact| self.contract.asks(thing, fact)),
+        match sender {
+            // Requests must accept all old types and values. Responses may gain enum values, but
+            // not types.
+            Sender::Client => {
+                types.chain(values).for_each(|fact| self.contract.provides(item, fact));
+            }
+            Sender::Server => types.for_each(|fact| self.contract.requires(item, fact)),
         }
         let required = |name: &String| {
             schema["required"].as_array().is_some_and(|all| all.iter().any(|one| one == name))
         };
         for (name, property) in schema["properties"].as_object().into_iter().flatten() {
-            let field = format!("{thing} .{name}");
-            match (by, required(name)) {
-                (By::Client, true) => self.contract.asks(thing, format!("needs .{name}")),
-                (By::Server, true) => self.contract.gives(&field, "is always there"),
+            let field = format!("{item} .{name}");
+            match (sender, required(name)) {
+                (Sender::Client, true) => self.contract.requires(item, format!("needs .{name}")),
+                (Sender::Server, true) => self.contract.provides(&field, "always exists"),
                 (_, false) => {}
             }
-            self.schema(&field, property, by, depth + 1);
+            self.schema(&field, property, sender, depth + 1);
         }
         for part in ["items", "additionalProperties"] {
             if schema[part].is_object() {
-                self.schema(&format!("{thing} []"), &schema[part], by, depth + 1);
+                self.schema(&format!("{item} []"), &schema[part], sender, depth + 1);
             }
         }
     }
 }
 
-/// The families of metrics with their types, and the labels of their samples.
+/// Collects the metric families with their types, and the labels of their samples.
 fn metrics(text: &str) -> Contract {
     let mut contract = Contract::default();
     for line in text.lines() {
         if let Some((name, of)) = line.strip_prefix("# TYPE ").and_then(|rest| rest.split_once(' '))
         {
-            contract.gives(name, format!("is a {of}"));
+            contract.provides(name, format!("is a {of}"));
         } else if let Some((sample, _)) = line.rsplit_once(' ').filter(|_| !line.starts_with('#')) {
             let (name, labels) = sample.split_once('{').unwrap_or((sample, ""));
-            contract.gives(name, "is there");
+            contract.provides(name, "exists");
             for label in labels.trim_end_matches('}').split(',').filter(|label| !label.is_empty()) {
-                contract.gives(name, format!("has the label {}", label.split('=').next().unwrap()));
+                contract
+                    .provides(name, format!("has the label {}", label.split('=').next().unwrap()));
             }
         }
     }
@@ -126,7 +129,7 @@ fn metrics(text: &str) -> Contract {
 }
 
 #[test]
-fn what_a_client_sends_may_be_less_and_what_it_reads_may_be_more() {
+fn requests_may_require_less_and_responses_may_contain_more() {
     let text = json!({ "a": { "type": "string" } });
     let number = json!({ "a": { "type": "integer" } });
     let both = json!({ "a": { "type": "string" }, "b": { "type": "integer" } });
@@ -144,7 +147,7 @@ fn what_a_client_sends_may_be_less_and_what_it_reads_may_be_more() {
     assert_eq!(then.broken_by(&more), Vec::<String>::new());
     let other = contract(object(&both, &["a", "b"]), object(&number, &[]));
     let expected = [
-        "POST /a 200 application/json .a: no longer is always there",
+        "POST /a 200 application/json .a: no longer always exists",
         "POST /a 200 application/json .a: now may be of type integer",
         "POST /a application/json: now needs .b",
     ];
@@ -152,22 +155,22 @@ fn what_a_client_sends_may_be_less_and_what_it_reads_may_be_more() {
 }
 
 #[tokio::test]
-async fn the_http_api_and_the_metrics_of_a_release_are_there() {
+async fn the_http_api_and_metrics_of_a_release_are_preserved() {
     for release in RELEASES {
-        let stored = Stored::migrated(release).await;
-        let Some(released) = stored.released_program() else { return };
+        let restored = Restored::migrated(release).await;
+        let Some(released) = restored.released_program() else { return };
         let token = release.secret("token");
-        let ask = async |program| {
-            let served = Served::start(&program).await;
-            let document = served.json("/v1/openapi.json", &token, None).await;
-            let (status, text) = served.ask("/metrics", &token, None).await;
+        let fetch = async |program| {
+            let server = Server::start(&program).await;
+            let document = server.json("/v1/openapi.json", &token, None).await;
+            let (status, text) = server.request("/metrics", &token, None).await;
             assert_eq!(status, 200, "{text}");
-            served.running.stop().await;
+            server.running.stop().await;
             (Document::read(&document), metrics(&text))
         };
         let ((api_then, metrics_then), (api_now, metrics_now)) =
-            (ask(released).await, ask(stored.program()).await);
-        api_then.is_kept_by(&api_now, "POST /v1/events application/json .subject");
-        metrics_then.is_kept_by(&metrics_now, "postrider_alerts");
+            (fetch(released).await, fetch(restored.program()).await);
+        api_then.assert_kept_by(&api_now, "POST /v1/events application/json .subject");
+        metrics_then.assert_kept_by(&metrics_now, "postrider_alerts");
     }
 }

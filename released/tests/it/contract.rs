@@ -1,90 +1,85 @@
-//! What a program offers to its users, as lists that can be compared.
+//! A program's public interface, in a form that can be compared across versions.
 //!
-//! Whatever a release gave must be given still, and of what users knew nothing more may be asked.
-//! New things may give and ask what they like. The comparison names each thing that breaks this.
+//! Everything a release provided must still be provided, and existing items must not gain
+//! requirements. New items are unconstrained. The comparison names each violation.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// For each thing, such as a flag or a field, what there is to say of it.
+/// The facts about each item, such as a flag or a field.
 type Facts = BTreeMap<String, BTreeSet<String>>;
 
-/// What users may rely on, and what they have to put up with.
+/// The guarantees that users may rely on, and the requirements that they must meet.
 #[derive(Debug, Default)]
 pub(crate) struct Contract {
-    gives: Facts,
-    asks: Facts,
+    provides: Facts,
+    requires: Facts,
 }
 
 impl Contract {
-    /// Users may rely on this.
-    pub(crate) fn gives(&mut self, thing: impl Into<String>, fact: impl Into<String>) {
-        self.gives.entry(thing.into()).or_default().insert(fact.into());
+    /// Adds a guarantee.
+    pub(crate) fn provides(&mut self, item: impl Into<String>, fact: impl Into<String>) {
+        self.provides.entry(item.into()).or_default().insert(fact.into());
     }
 
-    /// Users have to know, give or expect this.
-    pub(crate) fn asks(&mut self, thing: impl Into<String>, fact: impl Into<String>) {
-        self.asks.entry(thing.into()).or_default().insert(fact.into());
+    /// Adds a requirement: something users must supply or be prepared for.
+    pub(crate) fn requires(&mut self, item: impl Into<String>, fact: impl Into<String>) {
+        self.requires.entry(item.into()).or_default().insert(fact.into());
     }
 
-    /// The things that another contract says nothing of.
+    /// Returns the items that are missing from `now`.
     pub(crate) fn gone_from(&self, now: &Self) -> Vec<String> {
-        self.gives.keys().filter(|thing| !now.gives.contains_key(*thing)).cloned().collect()
+        self.provides.keys().filter(|item| !now.provides.contains_key(*item)).cloned().collect()
     }
 
-    /// Takes over what another contract gives under this name.
-    pub(crate) fn adopt(&mut self, other: &Self, thing: &str) {
-        self.gives.insert(thing.to_owned(), other.gives[thing].clone());
+    /// Copies the guarantees for `item` from `other`.
+    pub(crate) fn adopt(&mut self, other: &Self, item: &str) {
+        self.provides.insert(item.to_owned(), other.provides[item].clone());
     }
 
-    /// What users of a release would miss, or be surprised by, in each case with the thing's name.
+    /// Lists the breaking changes in `now`, each with the item's name.
     pub(crate) fn broken_by(&self, now: &Self) -> Vec<String> {
         let mut broken = Vec::new();
-        for (thing, facts) in &self.gives {
-            match now.gives.get(thing) {
-                None => broken.push(format!("{thing}: is gone")),
+        for (item, facts) in &self.provides {
+            match now.provides.get(item) {
+                None => broken.push(format!("{item}: is gone")),
                 Some(now) => broken
-                    .extend(facts.difference(now).map(|fact| format!("{thing}: no longer {fact}"))),
+                    .extend(facts.difference(now).map(|fact| format!("{item}: no longer {fact}"))),
             }
         }
         let nothing = BTreeSet::new();
-        for (thing, facts) in now.asks.iter().filter(|(thing, _)| self.gives.contains_key(*thing)) {
-            let before = self.asks.get(thing).unwrap_or(&nothing);
-            broken.extend(facts.difference(before).map(|fact| format!("{thing}: now {fact}")));
+        for (item, facts) in
+            now.requires.iter().filter(|(item, _)| self.provides.contains_key(*item))
+        {
+            let before = self.requires.get(item).unwrap_or(&nothing);
+            broken.extend(facts.difference(before).map(|fact| format!("{item}: now {fact}")));
         }
         broken
     }
 
-    /// Asserts that today's program keeps what a release gave. `known` is one thing that the
-    /// release has for certain: a list that could not be read must not pass for an empty one.
+    /// Asserts that `now` has no breaking changes. `known` is an item that the release certainly
+    /// has, so that a parsing failure cannot pass as an empty contract.
     #[track_caller]
-    pub(crate) fn is_kept_by(&self, now: &Self, known: &str) {
-        assert!(self.gives.contains_key(known), "{known} is not in the list: {self:#?}");
+    pub(crate) fn assert_kept_by(&self, now: &Self, known: &str) {
+        assert!(self.provides.contains_key(known), "{known} is not in the list: {self:#?}");
         let broken = self.broken_by(now);
         assert!(broken.is_empty(), "users of the release rely on this:\n{}", broken.join("\n"));
     }
 }
 
 #[test]
-fn whatever_is_gone_or_asked_of_users_is_named_and_additions_pass() {
-    let contract = |gives: &[(&str, &str)], asks: &[(&str, &str)]| {
+fn removals_and_new_requirements_are_reported_and_additions_pass() {
+    let contract = |provides: &[(&str, &str)], requires: &[(&str, &str)]| {
         let mut contract = Contract::default();
-        gives.iter().for_each(|(thing, fact)| contract.gives(*thing, *fact));
-        asks.iter().for_each(|(thing, fact)| contract.asks(*thing, *fact));
+        provides.iter().for_each(|(item, fact)| contract.provides(*item, *fact));
+        requires.iter().for_each(|(item, fact)| contract.requires(*item, *fact));
         contract
     };
-    let then =
-        contract(&[("a", "is there"), ("a", "has -x"), ("b", "is there")], &[("a", "needs y")]);
+    let then = contract(&[("a", "exists"), ("a", "has -x"), ("b", "exists")], &[("a", "needs y")]);
     let more = contract(
-        &[
-            ("a", "is there"),
-            ("a", "has -x"),
-            ("a", "has -z"),
-            ("b", "is there"),
-            ("c", "is there"),
-        ],
+        &[("a", "exists"), ("a", "has -x"), ("a", "has -z"), ("b", "exists"), ("c", "exists")],
         &[("c", "needs x")],
     );
     assert_eq!(then.broken_by(&more), Vec::<String>::new());
-    let other = contract(&[("a", "is there")], &[("a", "needs y"), ("a", "needs z")]);
+    let other = contract(&[("a", "exists")], &[("a", "needs y"), ("a", "needs z")]);
     assert_eq!(then.broken_by(&other), ["a: no longer has -x", "b: is gone", "a: now needs z"]);
 }

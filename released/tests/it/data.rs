@@ -1,4 +1,4 @@
-//! What a release stored opens whole: today's program migrates it, and everything in it goes on.
+//! The current binary migrates a release's data without loss, and all pending work continues.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
@@ -9,20 +9,20 @@ use postrider::{
 };
 use serde_json::{Value, json};
 
-use crate::http::Served;
+use crate::http::Server;
 use crate::receiver::Receiver;
-use crate::release::{MASTER_KEY, RELEASES, Stored};
+use crate::release::{MASTER_KEY, RELEASES, Restored};
 
-/// The subjects of events, in their order.
+/// Returns the subjects of `events`, in order.
 fn subjects(events: &[Value]) -> Vec<&str> {
     events.iter().map(|event| event["subject"].as_str().unwrap()).collect()
 }
 
 #[tokio::test]
-async fn mail_of_a_release_is_delivered_with_what_was_owed_and_what_a_dead_worker_held() {
+async fn owed_events_and_a_dead_workers_jobs_are_delivered_after_the_upgrade() {
     for release in RELEASES {
-        let stored = Stored::migrated(release).await;
-        let tail = stored.program().start(&["tail", "--subscription", "mail"]);
+        let restored = Restored::migrated(release).await;
+        let tail = restored.program().start(&["tail", "--subscription", "mail"]);
         let mut events = tail.wait_for_documents(9).await;
         events.sort_by_key(|event| event["seq"].as_i64());
         let [one, two, three, big, own, note, bytes, owed_1, owed_2] = subjects(&events)[..] else {
@@ -45,25 +45,25 @@ async fn mail_of_a_release_is_delivered_with_what_was_owed_and_what_a_dead_worke
         assert!(tail.printed().iter().any(|line| line.contains(big)), "{:?}", tail.printed());
         tail.stop().await;
         let left = "select subject from postrider.event join postrider.owed using (seq)";
-        assert!(stored.texts(left).await.is_empty());
+        assert!(restored.texts(left).await.is_empty());
         // The attempt that died with its worker counts.
-        let jobs = stored.program().ok(&["jobs", "show", "7", "--json"]).await.json();
+        let jobs = restored.program().ok(&["jobs", "show", "7", "--json"]).await.json();
         assert_eq!((&jobs["state"], &jobs["attempt"]), (&json!("completed"), &json!(2)), "{jobs}");
     }
 }
 
 #[tokio::test]
-async fn mail_of_a_release_that_stood_still_for_a_hundred_days_is_delivered_all_the_same() {
+async fn events_are_still_delivered_after_a_hundred_days_of_downtime() {
     for release in RELEASES {
-        let stored = Stored::migrated_after(release, 100).await;
-        let engine = Engine::builder(Database::new(&stored.db.url()).unwrap()).start();
+        let restored = Restored::migrated_after(release, 100).await;
+        let engine = Engine::builder(Database::new(&restored.db.url()).unwrap()).start();
         let engine = engine.await.unwrap();
         engine.maintain().await.unwrap();
         engine.shutdown().await;
         let old_days = "select relname::text from pg_class where relname like 'event_2%'
             and relname < to_char(now() - interval '9 days', '\"event_\"YYYYMMDD')";
-        assert!(stored.texts(old_days).await.is_empty(), "their days are over");
-        let tail = stored.program().start(&["tail", "--subscription", "mail"]);
+        assert!(restored.texts(old_days).await.is_empty(), "expired partitions are dropped");
+        let tail = restored.program().start(&["tail", "--subscription", "mail"]);
         let events = tail.wait_for_documents(9).await;
         tail.stop().await;
         let subjects: BTreeSet<_> = subjects(&events).into_iter().collect();
@@ -72,10 +72,10 @@ async fn mail_of_a_release_that_stood_still_for_a_hundred_days_is_delivered_all_
 }
 
 #[tokio::test]
-async fn subscriptions_of_a_release_keep_what_waits_for_them_their_filters_and_their_lanes() {
+async fn subscriptions_keep_their_backlog_filters_and_lanes() {
     for release in RELEASES {
-        let stored = Stored::migrated(release).await;
-        let program = stored.program();
+        let restored = Restored::migrated(release).await;
+        let program = restored.program();
         program.ok(&["subscriptions", "resume", "slow"]).await;
         let orders = ["order:1", "order:2", "order:3", "order:big", "order:own", "order:bytes"];
         let owed = ["owed:1", "owed:2"];
@@ -95,10 +95,10 @@ async fn subscriptions_of_a_release_keep_what_waits_for_them_their_filters_and_t
 }
 
 #[tokio::test]
-async fn keys_of_a_release_that_were_parked_or_blocked_go_on_in_order() {
+async fn parked_and_blocked_keys_resume_in_order() {
     for release in RELEASES {
-        let stored = Stored::migrated(release).await;
-        let program = stored.program();
+        let restored = Restored::migrated(release).await;
+        let program = restored.program();
         let held = program.ok(&["keys", "list", "--json"]).await.json();
         let of =
             |name: &str| held.as_array().unwrap().iter().find(|key| key["subscription"] == name);
@@ -118,10 +118,10 @@ async fn keys_of_a_release_that_were_parked_or_blocked_go_on_in_order() {
 }
 
 #[tokio::test]
-async fn webhooks_of_a_release_go_on_with_its_sealed_secrets_and_headers() {
+async fn webhooks_keep_their_encrypted_secrets_and_headers() {
     for release in RELEASES {
-        let stored = Stored::migrated(release).await;
-        let program = stored.program();
+        let restored = Restored::migrated(release).await;
+        let program = restored.program();
         let (good, failing) = (Receiver::start().await, Receiver::start().await);
         program.ok(&["endpoints", "update", "1", "--url", &good.url]).await;
         program.ok(&["endpoints", "update", "2", "--url", &failing.url]).await;
@@ -136,21 +136,21 @@ async fn webhooks_of_a_release_go_on_with_its_sealed_secrets_and_headers() {
         for request in failing.wait_for(8).await {
             request.verify(&release.secret("endpoint2"));
         }
-        // One that was disabled gets nothing but what a person sends.
+        // A disabled endpoint receives only manual deliveries.
         program.ok(&["endpoints", "test", "3"]).await;
         let test = good.wait_for(3).await.remove(2);
         test.verify(&release.secret("endpoint3"));
         serve.stop().await;
         let second_attempts = "select endpoint.id::text from postrider.job_history job
             join postrider.endpoint on endpoint.id::text = job.key where job.attempt = 2";
-        assert_eq!(stored.texts(second_attempts).await, ["2"; 5], "retries go on");
+        assert_eq!(restored.texts(second_attempts).await, ["2"; 5], "retries go on");
     }
 }
 
 #[tokio::test]
-async fn a_sealed_password_of_a_release_reaches_its_sink_and_the_paused_subscription_goes_on() {
+async fn an_encrypted_password_reaches_its_sink_and_the_paused_subscription_resumes() {
     for release in RELEASES {
-        let stored = Stored::migrated(release).await;
+        let restored = Restored::migrated(release).await;
         let url = Arc::new(Mutex::new(String::new()));
         let seen = Arc::clone(&url);
         let settings = vec![
@@ -161,14 +161,14 @@ async fn a_sealed_password_of_a_release_reaches_its_sink_and_the_paused_subscrip
             settings.text("url").clone_into(&mut seen.lock().unwrap());
             Err(Invalid::new("url", "was looked at"))
         });
-        let database = Database::new(&stored.db.url()).unwrap();
+        let database = Database::new(&restored.db.url()).unwrap();
         let keys = MasterKeys::parse(MASTER_KEY).unwrap();
         let admin = Admin::connect(&database, &Schema::default()).await.unwrap();
         let admin = admin.with_sinks([sink]).with_master_keys(Some(keys));
         admin.check_sink("out").await.unwrap_err();
         assert_eq!(*url.lock().unwrap(), "nats://user:secret@127.0.0.1:4222");
-        stored.program().ok(&["subscriptions", "resume", "out"]).await;
-        let listed = stored.program().ok(&["subscriptions", "list", "--json"]).await.json();
+        restored.program().ok(&["subscriptions", "resume", "out"]).await;
+        let listed = restored.program().ok(&["subscriptions", "list", "--json"]).await.json();
         let out = listed.as_array().unwrap().iter().find(|one| one["name"] == "out").unwrap();
         assert_eq!(
             (&out["paused_at"], &out["lag"]["waiting"]["at_least"]),
@@ -178,22 +178,22 @@ async fn a_sealed_password_of_a_release_reaches_its_sink_and_the_paused_subscrip
 }
 
 #[tokio::test]
-async fn tokens_of_a_release_are_as_good_as_they_were_and_its_events_are_pulled() {
+async fn tokens_keep_their_validity_and_events_can_be_pulled() {
     for release in RELEASES {
-        let stored = Stored::migrated(release).await;
-        let program = stored.program();
-        let served = Served::start(&program).await;
+        let restored = Restored::migrated(release).await;
+        let program = restored.program();
+        let server = Server::start(&program).await;
         let reader = release.secret("token");
         assert_eq!(
-            served.json("/v1/me", &reader, None).await,
+            server.json("/v1/me", &reader, None).await,
             json!({ "name": "reader", "role": "viewer" })
         );
         assert_eq!(
-            served.ask("/v1/subscriptions/slow/resume", &reader, Some(json!({}))).await.0,
+            server.request("/v1/subscriptions/slow/resume", &reader, Some(json!({}))).await.0,
             403
         );
         assert_eq!(
-            served.ask("/v1/me", "", None).await.0,
+            server.request("/v1/me", "", None).await.0,
             401,
             "there are tokens, so one is needed"
         );
@@ -203,26 +203,26 @@ async fn tokens_of_a_release_are_as_good_as_they_were_and_its_events_are_pulled(
         let consumer =
             program.ok(&["tokens", "create", "puller", "--role", "consumer", "--json"]).await;
         let consumer = consumer.json()["token"].as_str().unwrap().to_owned();
-        let wish = Some(json!({ "events_max": 6 }));
-        let events = served.json("/v1/subscriptions/fetch/pull", &consumer, wish).await;
+        let body = Some(json!({ "events_max": 6 }));
+        let events = server.json("/v1/subscriptions/fetch/pull", &consumer, body).await;
         assert_eq!(events[0]["event"]["subject"], "order:1", "{events}");
         let receipts: Vec<_> =
             events.as_array().unwrap().iter().map(|event| &event["receipt"]).collect();
-        let told = served
+        let output = server
             .json("/v1/pull/acknowledge", &consumer, Some(json!({ "receipts": receipts })))
             .await;
-        assert_eq!(told, Value::from(vec!["taken"; 6]));
-        served.running.stop().await;
+        assert_eq!(output, Value::from(vec!["taken"; 6]));
+        server.running.stop().await;
     }
 }
 
 #[tokio::test]
 async fn a_table_that_a_release_watched_is_recorded_as_before() {
     for release in RELEASES {
-        let stored = Stored::migrated(release).await;
+        let restored = Restored::migrated(release).await;
         let change = "update stock set place = 'c' where id = 1;
             update stock set amount = 8 where id = 2; delete from stock where id = 1";
-        stored.client.batch_execute(change).await.unwrap();
+        restored.client.batch_execute(change).await.unwrap();
         let events =
             "select concat_ws(' ', subject, data - '{key, changed}'::text[]) from postrider.event
             join postrider.owed using (seq) where type = 'stock.changed' order by seq";
@@ -230,16 +230,16 @@ async fn a_table_that_a_release_watched_is_recorded_as_before() {
             r#"stock:2 {"op": "updated", "new": {"amount": 8}, "old": {"amount": 6}}"#,
             r#"stock:1 {"op": "deleted", "old": {"amount": 7}}"#,
         ];
-        assert_eq!(stored.texts(events).await, expected);
-        stored.program().ok(&["watch", "list"]).await.says("stock.changed").says("active");
+        assert_eq!(restored.texts(events).await, expected);
+        restored.program().ok(&["watch", "list"]).await.prints("stock.changed").prints("active");
     }
 }
 
 #[tokio::test]
-async fn jobs_and_schedules_of_a_release_are_unique_due_and_ticking_as_they_were() {
+async fn jobs_and_schedules_keep_their_uniqueness_due_times_and_ticks() {
     for release in RELEASES {
-        let stored = Stored::migrated(release).await;
-        let program = stored.program();
+        let restored = Restored::migrated(release).await;
+        let program = restored.program();
         let enqueue = async |month: &str| {
             let arguments = format!("{{\"month\": {month}}}");
             let enqueue = ["jobs", "enqueue", "report.build", "--unique-by", "month", "--json"];
@@ -247,49 +247,49 @@ async fn jobs_and_schedules_of_a_release_are_unique_due_and_ticking_as_they_were
             enqueued.json()["result"].as_str().unwrap().to_owned()
         };
         assert_eq!((&*enqueue("1").await, &*enqueue("4").await), ("exists", "inserted"));
-        // The clock of this engine alone goes on to the next tick.
-        let engine = Engine::builder(Database::new(&stored.db.url()).unwrap()).start();
+        // Advance only this engine's clock past the next tick.
+        let engine = Engine::builder(Database::new(&restored.db.url()).unwrap()).start();
         let engine = engine.await.unwrap();
         engine.advance_clock(std::time::Duration::from_secs(25 * 3600));
         engine.enqueue_ticks().await.unwrap();
         engine.shutdown().await;
         let ticks = "select distinct key from postrider.job where tick_at is not null";
-        assert_eq!(stored.texts(ticks).await, ["nightly"], "the other schedule is paused");
+        assert_eq!(restored.texts(ticks).await, ["nightly"], "the other schedule is paused");
         let due =
             "select extract(day from due_at - created_at)::text from postrider.job where id = 2";
-        assert_eq!(stored.texts(due).await, ["30"]);
+        assert_eq!(restored.texts(due).await, ["30"]);
     }
 }
 
 #[tokio::test]
-async fn a_poisoned_event_of_a_release_is_put_back_or_given_up() {
+async fn a_poisoned_event_can_be_requeued_or_skipped() {
     for release in RELEASES {
-        let stored = Stored::migrated(release).await;
-        let program = stored.program();
+        let restored = Restored::migrated(release).await;
+        let program = restored.program();
         let poisoned = ["events", "list", "--state", "poisoned", "--json"];
         let seq = program.ok(&poisoned).await.json()["items"][0]["seq"].to_string();
         assert_eq!(seq, "14");
-        program.ok(&["events", "requeue", &seq]).await.says("requeued");
+        program.ok(&["events", "requeue", &seq]).await.prints("requeued");
         assert_eq!(program.ok(&poisoned).await.json()["items"], json!([]));
-        program.ok(&["events", "skip", &seq]).await.says("skipped");
+        program.ok(&["events", "skip", &seq]).await.prints("skipped");
     }
 }
 
 #[tokio::test]
-async fn inbox_audit_log_and_plan_of_a_release_know_what_they_knew() {
+async fn the_inbox_audit_log_and_plan_keep_their_state() {
     for release in RELEASES {
-        let stored = Stored::migrated(release).await;
+        let restored = Restored::migrated(release).await;
         let applied =
             "select postrider.first_time('shop', id, occurred_at)::text from postrider.event
             where subject in ('order:1', 'order:2') order by subject";
-        assert_eq!(stored.texts(applied).await, ["false", "true"]);
-        let noted = "select action from postrider.audit where target = 'endpoint/1' order by id";
-        assert_eq!(stored.texts(noted).await, ["endpoint.create", "endpoint.rotate"]);
-        let plan = std::env::temp_dir().join(format!("{}.toml", stored.db.name()));
+        assert_eq!(restored.texts(applied).await, ["false", "true"]);
+        let audited = "select action from postrider.audit where target = 'endpoint/1' order by id";
+        assert_eq!(restored.texts(audited).await, ["endpoint.create", "endpoint.rotate"]);
+        let plan = std::env::temp_dir().join(format!("{}.toml", restored.db.name()));
         std::fs::write(&plan, "name = \"kept\"\n").unwrap();
-        let told = stored.program().ok(&["plan", plan.to_str().unwrap()]).await;
+        let output = restored.program().ok(&["plan", plan.to_str().unwrap()]).await;
         std::fs::remove_file(&plan).unwrap();
-        // What the file made and no longer has.
-        told.says("- ").says("applied");
+        // The file created this subscription and no longer lists it.
+        output.prints("- ").prints("applied");
     }
 }

@@ -1,10 +1,10 @@
-//! What services call in SQL: functions with the names, types and defaults of their arguments, and
-//! the settings of an instance.
+//! The SQL interface: functions with their argument names, types and defaults, and the instance
+//! settings.
 
 use crate::contract::Contract;
-use crate::release::{RELEASES, Stored};
+use crate::release::{RELEASES, Restored};
 
-/// The functions that the documentation tells of.
+/// The documented functions.
 const FUNCTIONS: [&str; 12] = [
     "record",
     "record_many",
@@ -20,8 +20,8 @@ const FUNCTIONS: [&str; 12] = [
     "forget_inbox",
 ];
 
-/// What there is to say of these functions, a fact in each row. The types of what must be given
-/// tell functions of one name apart. The last argument of some is for the functions themselves.
+/// Lists one fact about these functions per row. Overloads are distinguished by their required
+/// argument types. `batch_position` is an internal argument.
 const FACTS: &str = "
     with function as (
       select pronargs - pronargdefaults as needed, proargnames as names, prorettype as result,
@@ -48,20 +48,20 @@ const SETTINGS: &str = "
     from pg_attribute
     where attrelid = 'postrider.setting'::regclass and attnum > 0 and not attisdropped";
 
-async fn offers(stored: &Stored) -> Contract {
+async fn sql_contract(restored: &Restored) -> Contract {
     let mut contract = Contract::default();
-    let functions = stored.client.query(FACTS, &[&FUNCTIONS.as_slice()]).await.unwrap();
-    let settings = stored.client.query(SETTINGS, &[]).await.unwrap();
+    let functions = restored.client.query(FACTS, &[&FUNCTIONS.as_slice()]).await.unwrap();
+    let settings = restored.client.query(SETTINGS, &[]).await.unwrap();
     for row in functions.iter().chain(&settings) {
-        contract.gives(row.get::<_, String>(0), row.get::<_, String>(1));
+        contract.provides(row.get::<_, String>(0), row.get::<_, String>(1));
     }
     contract
 }
 
 #[tokio::test]
-async fn the_sql_functions_of_a_release_take_and_return_what_they_did() {
+async fn sql_functions_keep_their_signatures() {
     for release in RELEASES {
-        let (then, now) = (Stored::untouched(release).await, Stored::migrated(release).await);
-        offers(&then).await.is_kept_by(&offers(&now).await, "record(text, text)");
+        let (then, now) = (Restored::untouched(release).await, Restored::migrated(release).await);
+        sql_contract(&then).await.assert_kept_by(&sql_contract(&now).await, "record(text, text)");
     }
 }

@@ -1,4 +1,4 @@
-//! The HTTP API of a program that serves, as a client sees it.
+//! A minimal client for the HTTP API of a running server.
 
 use serde_json::Value;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -6,14 +6,14 @@ use tokio::net::TcpStream;
 
 use crate::programs::{Program, Running};
 
-/// A server on a port of its own. It ends with this value.
-pub(crate) struct Served {
+/// A server on a free port. It is killed when dropped.
+pub(crate) struct Server {
     /// `host:port`.
     pub(crate) address: String,
     pub(crate) running: Running,
 }
 
-impl Served {
+impl Server {
     pub(crate) async fn start(program: &Program) -> Self {
         let running = program.start(&["serve", "--json", "--listen", "127.0.0.1:0"]);
         running.wait_for("http_url").await;
@@ -22,8 +22,13 @@ impl Served {
         Self { address, running }
     }
 
-    /// The status and the text of an answer. Without a body it is a GET, with one a POST.
-    pub(crate) async fn ask(&self, path: &str, token: &str, body: Option<Value>) -> (u16, String) {
+    /// Sends a POST if there is a body and a GET otherwise. Returns the status and response body.
+    pub(crate) async fn request(
+        &self,
+        path: &str,
+        token: &str,
+        body: Option<Value>,
+    ) -> (u16, String) {
         let (address, body) = (&self.address, body.map(|body| body.to_string()));
         let method = if body.is_some() { "POST" } else { "GET" };
         let body = body.unwrap_or_default();
@@ -35,15 +40,15 @@ impl Served {
         );
         let mut stream = TcpStream::connect(address).await.unwrap();
         stream.write_all(request.as_bytes()).await.unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await.unwrap();
-        let (head, body) = answer.split_once("\r\n\r\n").unwrap();
+        let mut response = String::new();
+        stream.read_to_string(&mut response).await.unwrap();
+        let (head, body) = response.split_once("\r\n\r\n").unwrap();
         (head.split(' ').nth(1).unwrap().parse().unwrap(), body.to_owned())
     }
 
-    /// The JSON document of an answer with status 200.
+    /// Sends a request, asserts status 200 and returns the JSON body.
     pub(crate) async fn json(&self, path: &str, token: &str, body: Option<Value>) -> Value {
-        let (status, text) = self.ask(path, token, body).await;
+        let (status, text) = self.request(path, token, body).await;
         assert_eq!(status, 200, "{path}: {text}");
         serde_json::from_str(&text).unwrap()
     }

@@ -1,10 +1,9 @@
-//! What users of a release rely on: their programs go on working, their data open whole, and they
-//! can go back.
+//! Compatibility with past releases: users' programs keep working, their data survives an upgrade,
+//! and they can roll back.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on may say so by panicking")]
+#![expect(clippy::unwrap_used, reason = "tests may panic")]
 
 mod api;
-mod back;
 mod contract;
 mod data;
 mod functions;
@@ -14,4 +13,5 @@ mod output;
 mod programs;
 mod receiver;
 mod release;
+mod rollback;
 mod users;

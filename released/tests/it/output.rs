@@ -1,13 +1,13 @@
-//! What scripts read of the command line: JSON and exit codes.
+//! The command-line output that scripts depend on: JSON and exit codes.
 
 use serde_json::Value;
 
 use crate::contract::Contract;
-use crate::programs::{Program, end};
-use crate::release::{RELEASES, Stored};
+use crate::programs::{Program, run_to_end};
+use crate::release::{RELEASES, Restored};
 
-/// Commands that change nothing, for the data of every release.
-const LOOKS: [&[&str]; 26] = [
+/// Read-only commands that work on the data of every release.
+const READ_COMMANDS: [&[&str]; 26] = [
     &["types", "list"],
     &["types", "show", "payment.made"],
     &["types", "export", "--format", "asyncapi"],
@@ -36,7 +36,7 @@ const LOOKS: [&[&str]; 26] = [
     &["watch", "list"],
 ];
 
-/// Calls and how they end, in this order on the data of every release.
+/// Commands and their expected exit codes, run in this order on the data of every release.
 const CALLS: [(&[&str], i32); 31] = [
     (&["--version"], 0),
     (&["migrate", "--status"], 0),
@@ -71,91 +71,93 @@ const CALLS: [(&[&str], i32); 31] = [
     (&["doctor"], 1),
 ];
 
-/// The fields of a document, with their types.
-fn fields(thing: &str, value: &Value, contract: &mut Contract) {
-    contract.gives(thing, "is there");
+/// Adds a document's fields and their types to the contract.
+fn fields(item: &str, value: &Value, contract: &mut Contract) {
+    contract.provides(item, "exists");
     let of = match value {
         Value::Null => return,
         Value::Bool(_) => "true or false",
         Value::Number(_) => "a number",
-        Value::String(_) => "a text",
+        Value::String(_) => "a string",
         Value::Array(values) => {
-            values.iter().for_each(|value| fields(&format!("{thing}[]"), value, contract));
+            values.iter().for_each(|value| fields(&format!("{item}[]"), value, contract));
             "a list"
         }
         Value::Object(values) => {
             for (name, value) in values {
-                fields(&format!("{thing}.{name}"), value, contract);
+                fields(&format!("{item}.{name}"), value, contract);
             }
             "an object"
         }
     };
-    contract.gives(thing, format!("is {of}"));
+    contract.provides(item, format!("is {of}"));
 }
 
 #[tokio::test]
-async fn the_json_of_every_command_of_a_release_has_its_fields() {
+async fn json_output_keeps_its_released_fields() {
     for release in RELEASES {
-        let stored = Stored::migrated(release).await;
-        let Some(released) = stored.released_program() else { return };
-        let look = async |program: Program| {
+        let restored = Restored::migrated(release).await;
+        let Some(released) = restored.released_program() else { return };
+        let inspect = async |program: Program| {
             let mut contract = Contract::default();
-            for words in LOOKS {
+            for words in READ_COMMANDS {
                 let document = program.ok(&[words, &["--json"]].concat()).await.json();
                 fields(&words.join(" "), &document, &mut contract);
             }
             contract
         };
-        let (then, now) = tokio::join!(look(released), look(stored.program()));
-        then.is_kept_by(&now, "events list.items[].subject");
+        let (then, now) = tokio::join!(inspect(released), inspect(restored.program()));
+        then.assert_kept_by(&now, "events list.items[].subject");
     }
 }
 
 #[tokio::test]
 async fn every_sink_of_a_release_takes_its_settings() {
     for release in RELEASES {
-        let stored = Stored::migrated(release).await;
-        let Some(released) = stored.released_program() else { return };
-        let look = async |program: Program| {
+        let restored = Restored::migrated(release).await;
+        let Some(released) = restored.released_program() else { return };
+        let inspect = async |program: Program| {
             let mut contract = Contract::default();
             let sinks = program.ok(&["subscriptions", "sinks", "--json"]).await.json();
             for sink in sinks.as_array().unwrap() {
                 let name = sink["sink"].as_str().unwrap();
-                contract.gives(name, "is there");
+                contract.provides(name, "exists");
                 for setting in sink["settings"].as_array().unwrap() {
-                    let thing = format!("{name} {}", setting["name"]);
-                    contract.gives(&thing, format!("takes {}", setting["value"]));
-                    contract.gives(&thing, format!("has the default {}", setting["default"]));
+                    let item = format!("{name} {}", setting["name"]);
+                    contract.provides(&item, format!("takes {}", setting["value"]));
+                    contract.provides(&item, format!("has the default {}", setting["default"]));
                     if setting["required"] == true {
-                        contract.asks(name, format!("needs {}", setting["name"]));
+                        contract.requires(name, format!("needs {}", setting["name"]));
                     }
                 }
             }
             contract
         };
-        look(released).await.is_kept_by(&look(stored.program()).await, "nats \"subject\"");
+        inspect(released)
+            .await
+            .assert_kept_by(&inspect(restored.program()).await, "nats \"subject\"");
     }
 }
 
 #[tokio::test]
-async fn right_and_wrong_calls_end_with_the_exit_codes_of_a_release() {
+async fn valid_and_invalid_commands_keep_their_exit_codes() {
     for release in RELEASES {
-        let stored = [Stored::migrated(release).await, Stored::migrated(release).await];
+        let restored = [Restored::migrated(release).await, Restored::migrated(release).await];
         let call_all = async |program: Option<Program>| {
             let mut wrong = Vec::new();
             for (words, code) in CALLS {
                 let Some(program) = &program else { break };
-                let ended = program.run(words).await;
-                if ended.code != code {
+                let outcome = program.run(words).await;
+                if outcome.code != code {
                     wrong.push(format!(
                         "{words:?}: {} instead of {code}: {}",
-                        ended.code, ended.err
+                        outcome.code, outcome.err
                     ));
                 }
             }
             wrong
         };
-        let [one, other] = &stored;
+        let [one, other] = &restored;
         let (then, now) =
             tokio::join!(call_all(one.released_program()), call_all(Some(other.program())));
         assert_eq!((then, now), (Vec::<String>::new(), Vec::new()), "the release, and today");
@@ -165,17 +167,17 @@ async fn right_and_wrong_calls_end_with_the_exit_codes_of_a_release() {
 #[tokio::test]
 async fn a_configuration_file_of_a_release_is_read_with_every_setting() {
     for release in RELEASES {
-        let stored = Stored::migrated(release).await;
+        let restored = Restored::migrated(release).await;
         let file = release.file("postrider.toml");
-        let mut doctor = stored.program().command(&["doctor", "--json"]);
+        let mut doctor = restored.program().command(&["doctor", "--json"]);
         doctor.args(["--config".as_ref(), file.as_os_str()]);
-        // The environment is stronger.
+        // Environment variables would override the file.
         for variable in ["POSTRIDER_LISTEN", "POSTRIDER_MASTER_KEY", "POSTRIDER_WEBHOOK_ALLOW"] {
             doctor.env_remove(variable);
         }
-        let told = end(doctor).await.json();
+        let output = run_to_end(doctor).await.json();
         let source = |name: &str| {
-            let settings = told["settings"].as_array().unwrap().iter();
+            let settings = output["settings"].as_array().unwrap().iter();
             settings.filter(|one| one["key"] == name).map(|one| &one["source"]).next()
         };
         let text = std::fs::read_to_string(&file).unwrap();

@@ -1,7 +1,7 @@
-//! The released program and today's, run to their end or in the background.
+//! Runs the released and current binaries, to completion or in the background.
 //!
-//! How it fails: by panics that show what the program said. Where the released program cannot run,
-//! the test that needs it says so and passes; in `cargo xtask ci` it fails.
+//! Failures panic with the binary's output. On platforms where the released binary cannot run,
+//! tests that need it pass with a notice, but fail under `cargo xtask ci`.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
@@ -18,8 +18,8 @@ use tokio::task::JoinHandle;
 
 use crate::release::{MASTER_KEY, Release};
 
-/// How long a test waits for what should come within moments on a busy machine.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+/// How long tests wait, with ample margin for a busy machine.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// One of the programs, pointed at one database.
 #[derive(Clone)]
@@ -28,38 +28,38 @@ pub(crate) struct Program {
     url: String,
 }
 
-/// How a run ended.
+/// The exit code and output of a run.
 #[derive(Debug)]
-pub(crate) struct Ended {
+pub(crate) struct Outcome {
     pub(crate) code: i32,
     pub(crate) out: String,
     pub(crate) err: String,
 }
 
-impl Ended {
-    /// The JSON document on standard output.
+impl Outcome {
+    /// Parses standard output as JSON.
     #[track_caller]
     pub(crate) fn json(&self) -> serde_json::Value {
         serde_json::from_str(&self.out).unwrap_or_else(|error| panic!("{error}: {self:?}"))
     }
 
-    /// Asserts the exit code and gives the run on.
+    /// Asserts the exit code.
     #[track_caller]
     pub(crate) fn code(self, expected: i32) -> Self {
         assert_eq!(self.code, expected, "{self:?}");
         self
     }
 
-    /// Asserts that standard output holds `words`.
+    /// Asserts that standard output contains `text`.
     #[track_caller]
-    pub(crate) fn says(self, words: &str) -> Self {
-        assert!(self.out.contains(words), "no {words:?} on standard output: {self:?}");
+    pub(crate) fn prints(self, text: &str) -> Self {
+        assert!(self.out.contains(text), "no {text:?} on standard output: {self:?}");
         self
     }
 }
 
 impl Program {
-    /// Today's program, as `cargo build` left it beside the tests.
+    /// Returns the current binary from cargo's target directory.
     pub(crate) fn current(url: &str) -> Self {
         let tests = std::env::current_exe().unwrap();
         let path = tests.parent().and_then(Path::parent).unwrap().join("postrider");
@@ -68,34 +68,34 @@ impl Program {
         Self { path, url: url.to_owned() }
     }
 
-    /// Another program of the same build.
-    pub(crate) fn beside(&self, name: &str) -> PathBuf {
+    /// Returns the path of another binary from the same build.
+    pub(crate) fn sibling(&self, name: &str) -> PathBuf {
         self.path.with_file_name(name)
     }
 
-    /// The program of a release; `None` where it cannot run, which is said.
+    /// Returns a release's binary, or prints a notice and returns `None` if it cannot run here.
     pub(crate) fn released(release: Release, url: &str) -> Option<Self> {
         if !cfg!(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")) {
-            goes_without("the released program, which is for Linux on x86-64 with glibc");
+            skip("the released program, which is for Linux on x86-64 with glibc");
             return None;
         }
         Some(Self { path: unpacked(release), url: url.to_owned() })
     }
 
-    /// The program with `arguments`, and of this process's environment only what leads to others.
+    /// Builds a command that runs the binary with `arguments` in the test environment.
     pub(crate) fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(&self.path);
         command.args(arguments);
-        self.surround(&mut command);
+        self.set_environment(&mut command);
         command
     }
 
-    /// Gives a command the environment of a user of this program: that of this process, without
-    /// what could reach further than this database.
-    pub(crate) fn surround(&self, command: &mut Command) {
+    /// Gives a command this process's environment, without the variables that could point it beyond
+    /// the test database.
+    pub(crate) fn set_environment(&self, command: &mut Command) {
         let is_ours = |name: &str| {
-            let beginnings = ["POSTRIDER_", "DATABASE_URL", "PG", "OTEL_", "RUST_LOG"];
-            beginnings.iter().any(|beginning| name.starts_with(beginning))
+            let prefixes = ["POSTRIDER_", "DATABASE_URL", "PG", "OTEL_", "RUST_LOG"];
+            prefixes.iter().any(|prefix| name.starts_with(prefix))
         };
         for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_ours))
         {
@@ -103,13 +103,13 @@ impl Program {
         }
         let own = self.path.parent().unwrap().to_owned();
         let others = std::env::var_os("PATH").unwrap_or_default();
-        let places = std::iter::once(own).chain(std::env::split_paths(&others));
+        let directories = std::iter::once(own).chain(std::env::split_paths(&others));
         command
-            .env("PATH", std::env::join_paths(places).unwrap())
+            .env("PATH", std::env::join_paths(directories).unwrap())
             .env("DATABASE_URL", &self.url)
             .env("POSTRIDER_MASTER_KEY", MASTER_KEY)
             .env("POSTRIDER_WEBHOOK_ALLOW", "127.0.0.0/8")
-            // Servers of many tests run at once; who wants one names its address.
+            // Many test servers run concurrently; a test that needs HTTP passes `--listen`.
             .env("POSTRIDER_LISTEN", "off")
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
@@ -117,30 +117,30 @@ impl Program {
             .kill_on_drop(true);
     }
 
-    /// Runs to the end.
-    pub(crate) async fn run(&self, arguments: &[&str]) -> Ended {
-        end(self.command(arguments)).await
+    /// Runs to completion.
+    pub(crate) async fn run(&self, arguments: &[&str]) -> Outcome {
+        run_to_end(self.command(arguments)).await
     }
 
-    /// Runs to the end and expects exit code 0.
+    /// Runs to completion and expects exit code 0.
     #[track_caller]
-    pub(crate) fn ok(&self, arguments: &[&str]) -> impl Future<Output = Ended> {
-        let run = end(self.command(arguments));
+    pub(crate) fn ok(&self, arguments: &[&str]) -> impl Future<Output = Outcome> {
+        let run = run_to_end(self.command(arguments));
         async move { run.await.code(0) }
     }
 
-    /// Runs to the end with `input` on standard input.
-    pub(crate) async fn feed(&self, arguments: &[&str], input: &[u8]) -> Ended {
+    /// Runs to completion with `input` on standard input.
+    pub(crate) async fn feed(&self, arguments: &[&str], input: &[u8]) -> Outcome {
         let mut command = self.command(arguments);
         let mut child = command.stdin(Stdio::piped()).spawn().unwrap();
         let mut stdin = child.stdin.take().unwrap();
         // A run that fails early reads nothing more.
         let _ = stdin.write_all(input).await;
         drop(stdin);
-        ended(child.wait_with_output().await.unwrap())
+        to_outcome(child.wait_with_output().await.unwrap())
     }
 
-    /// Starts it in the background.
+    /// Starts the binary in the background.
     pub(crate) fn start(&self, arguments: &[&str]) -> Running {
         Running::spawn(self.command(arguments))
     }
@@ -153,17 +153,17 @@ impl Program {
     }
 }
 
-/// Says what a test goes without. Where none may, as in `cargo xtask ci`, it fails.
-fn goes_without(what: &str) {
-    let may_not = std::env::var_os("POSTRIDER_TEST_ALL").is_some_and(|set| !set.is_empty());
-    assert!(!may_not, "missing: {what}");
+/// Reports a skipped test, or panics if skipping is not allowed, as in `cargo xtask ci`.
+fn skip(what: &str) {
+    let is_required = std::env::var_os("POSTRIDER_TEST_ALL").is_some_and(|set| !set.is_empty());
+    assert!(!is_required, "missing: {what}");
     eprintln!("not run: {what}");
 }
 
-/// The released program, unpacked once for all tests. It is complete where it has its name.
+/// Unpacks the released binary once for all tests. It gets its final name only when complete.
 fn unpacked(release: Release) -> PathBuf {
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    let _alone = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+    let _guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
     let directory =
         Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("released-{}", release.schema));
     let program = directory.join("postrider");
@@ -172,7 +172,7 @@ fn unpacked(release: Release) -> PathBuf {
     }
     std::fs::create_dir_all(&directory).unwrap();
     let packed = release.file("postrider.xz");
-    // Tests of another process may be at it too.
+    // Another test process may be unpacking it too.
     let unfinished = directory.join(format!("unfinished-{}", std::process::id()));
     let by_xz = std::process::Command::new("xz")
         .args(["--decompress", "--stdout"])
@@ -197,13 +197,13 @@ fn unpacked(release: Release) -> PathBuf {
     program
 }
 
-/// Runs a command to its end.
-pub(crate) async fn end(mut command: Command) -> Ended {
-    ended(command.output().await.unwrap())
+/// Runs a command to completion.
+pub(crate) async fn run_to_end(mut command: Command) -> Outcome {
+    to_outcome(command.output().await.unwrap())
 }
 
-fn ended(output: std::process::Output) -> Ended {
-    Ended {
+fn to_outcome(output: std::process::Output) -> Outcome {
+    Outcome {
         code: output.status.code().unwrap_or(-1),
         out: String::from_utf8(output.stdout).unwrap(),
         err: String::from_utf8(output.stderr).unwrap(),
@@ -217,10 +217,10 @@ pub(crate) struct Running {
     err: Lines,
 }
 
-/// The lines that were written so far, and who collects them until nobody writes any more.
+/// The lines written so far, and the task that collects them until EOF.
 struct Lines {
     kept: Arc<Mutex<Vec<String>>>,
-    collects: JoinHandle<()>,
+    collector: JoinHandle<()>,
 }
 
 impl Running {
@@ -231,48 +231,48 @@ impl Running {
         Self { child, out, err }
     }
 
-    /// The lines on standard output so far.
+    /// Returns the lines on standard output so far.
     pub(crate) fn printed(&self) -> Vec<String> {
         self.out.so_far()
     }
 
-    /// The JSON documents in them, one in each.
+    /// Parses each line printed so far as JSON.
     pub(crate) fn documents(&self) -> Vec<serde_json::Value> {
         self.printed().iter().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 
-    /// Waits for a line on standard output or standard error that holds `words`.
-    pub(crate) async fn wait_for(&self, words: &str) {
-        self.wait_until(&format!("a line holds {words:?}"), |out, err| {
-            out.iter().chain(err).any(|line| line.contains(words))
+    /// Waits for a line on standard output or standard error that contains `text`.
+    pub(crate) async fn wait_for(&self, text: &str) {
+        self.wait_until(&format!("a line contains {text:?}"), |out, err| {
+            out.iter().chain(err).any(|line| line.contains(text))
         })
         .await;
     }
 
-    /// Waits until it has printed so many lines, and gives them as documents.
+    /// Waits for `count` lines of output and returns them as JSON.
     pub(crate) async fn wait_for_documents(&self, count: usize) -> Vec<serde_json::Value> {
         self.wait_until(&format!("{count} lines are printed"), |out, _| out.len() >= count).await;
         self.documents()
     }
 
-    /// Waits for something in its output. There is nothing to wait for once it has ended.
-    async fn wait_until(&self, what: &str, is_there: impl Fn(&[String], &[String]) -> bool) {
-        wait_until(what, PATIENCE, async || {
-            let has_ended = self.out.collects.is_finished() && self.err.collects.is_finished();
+    /// Waits until the output satisfies `condition`. Panics if the process exits first.
+    async fn wait_until(&self, what: &str, condition: impl Fn(&[String], &[String]) -> bool) {
+        wait_until(what, TIMEOUT, async || {
+            let has_ended = self.out.collector.is_finished() && self.err.collector.is_finished();
             let (out, err) = (self.out.so_far(), self.err.so_far());
-            let found = is_there(&out, &err);
-            assert!(found || !has_ended, "it ended before {what}; out: {out:?}, err: {err:?}");
+            let found = condition(&out, &err);
+            assert!(found || !has_ended, "exited before {what}; out: {out:?}, err: {err:?}");
             found.then_some(()).ok_or_else(|| format!("out: {out:?}, err: {err:?}"))
         })
         .await;
     }
 
-    /// Tells it to stop and asserts that it ends in order.
+    /// Sends SIGTERM and asserts a clean exit.
     pub(crate) async fn stop(mut self) {
         let pid = i32::try_from(self.child.id().unwrap()).unwrap();
         kill(Pid::from_raw(pid), Signal::SIGTERM).unwrap();
-        let status = tokio::time::timeout(PATIENCE, self.child.wait()).await;
-        let status = status.unwrap_or_else(|_| panic!("it does not end: {:?}", self.err.so_far()));
+        let status = tokio::time::timeout(TIMEOUT, self.child.wait()).await;
+        let status = status.unwrap_or_else(|_| panic!("did not exit: {:?}", self.err.so_far()));
         assert_eq!(status.unwrap().code(), Some(0), "{:?}", self.err.so_far());
     }
 }
@@ -282,13 +282,13 @@ impl Lines {
     fn of(from: impl AsyncRead + Unpin + Send + 'static) -> Self {
         let kept: Arc<Mutex<Vec<String>>> = Arc::default();
         let lines = Arc::clone(&kept);
-        let collects = tokio::spawn(async move {
+        let collector = tokio::spawn(async move {
             let mut from = BufReader::new(from).lines();
             while let Ok(Some(line)) = from.next_line().await {
                 lines.lock().unwrap().push(line);
             }
         });
-        Self { kept, collects }
+        Self { kept, collector }
     }
 
     fn so_far(&self) -> Vec<String> {

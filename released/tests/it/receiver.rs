@@ -1,4 +1,4 @@
-//! A receiver of webhooks that keeps what it gets and answers 200.
+//! A webhook receiver that stores each request and responds with 200.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -9,17 +9,17 @@ use time::OffsetDateTime;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::programs::PATIENCE;
+use crate::programs::TIMEOUT;
 
 /// One request.
 #[derive(Debug, Clone)]
 pub(crate) struct Request {
-    /// By their names in lower case.
+    /// Keyed by lowercase name.
     pub(crate) headers: HashMap<String, String>,
     pub(crate) body: Vec<u8>,
 }
 
-/// It listens until the runtime of its test ends.
+/// A receiver that listens until the test's runtime shuts down.
 pub(crate) struct Receiver {
     pub(crate) url: String,
     requests: Arc<Mutex<Vec<Request>>>,
@@ -39,9 +39,9 @@ impl Receiver {
         Self { url, requests }
     }
 
-    /// Waits until so many requests have come, and gives them in their order.
+    /// Waits for `count` requests and returns them in arrival order.
     pub(crate) async fn wait_for(&self, count: usize) -> Vec<Request> {
-        wait_until(&format!("{count} webhooks have come"), PATIENCE, async || {
+        wait_until(&format!("{count} webhooks have arrived"), TIMEOUT, async || {
             let requests = self.requests.lock().unwrap().clone();
             if requests.len() >= count { Ok(requests) } else { Err(requests.len().to_string()) }
         })
@@ -50,12 +50,12 @@ impl Receiver {
 }
 
 impl Request {
-    /// The JSON document in the body.
+    /// Parses the body as JSON.
     pub(crate) fn json(&self) -> serde_json::Value {
         serde_json::from_slice(&self.body).unwrap()
     }
 
-    /// Asserts that it verifies with the secret, as a receiver that has no other finds out.
+    /// Asserts that the signature verifies with `secret` alone.
     #[track_caller]
     pub(crate) fn verify(&self, secret: &str) {
         let header = |name: &str| self.headers[name].as_str();
@@ -68,7 +68,7 @@ impl Request {
     }
 }
 
-/// Answers one request after the other.
+/// Serves the requests on one connection.
 async fn serve(stream: TcpStream, kept: Arc<Mutex<Vec<Request>>>) -> std::io::Result<()> {
     let mut stream = BufReader::new(stream);
     loop {

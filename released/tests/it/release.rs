@@ -1,8 +1,7 @@
-//! The data of a release: its dump, restored as if it had been made within the last day.
+//! Restores a release's dump as if it had been taken within the last day.
 //!
-//! What is retained, what signs and what is due depend on the date, so a dump as it was would be
-//! another database each day. It is moved by whole days: partitions are days. How it fails: by
-//! panics with what PostgreSQL's programs said.
+//! Retention, secret expiry and due times depend on the date, so an unmodified dump would behave
+//! differently each day. Dates are shifted by whole days, because partitions are daily.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -14,7 +13,7 @@ use tokio_postgres::Client;
 
 use crate::programs::Program;
 
-/// What seals the secrets in every dump.
+/// The key that encrypts the secrets in every dump.
 pub(crate) const MASTER_KEY: &str = "MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDE=";
 
 /// A release.
@@ -22,21 +21,21 @@ pub(crate) const MASTER_KEY: &str = "MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDE
 pub(crate) struct Release {
     /// The version of its schema, which is the name of its folder.
     pub(crate) schema: i32,
-    /// When its dump was made.
+    /// When the dump was taken.
     dumped_at: OffsetDateTime,
 }
 
-/// All of them. The tests of stored data and of going back run for each.
+/// All releases. The data and rollback tests run for each.
 pub(crate) const RELEASES: [Release; 1] =
     [Release { schema: 26, dumped_at: datetime!(2026-12-21 13:40:31 UTC) }];
 
 impl Release {
-    /// A file of the folder.
+    /// Returns the path of a file in the release's folder.
     pub(crate) fn file(self, name: &str) -> PathBuf {
         Path::new(env!("CARGO_MANIFEST_DIR")).join(self.schema.to_string()).join(name)
     }
 
-    /// A secret from the README: what was shown once when the dump was made.
+    /// Reads a secret from the README, which lists those shown once when the dump was created.
     pub(crate) fn secret(self, name: &str) -> String {
         let readme = std::fs::read_to_string(self.file("README.md")).unwrap();
         let row = readme.lines().find(|line| line.starts_with(&format!("| `{name}` |")));
@@ -46,14 +45,14 @@ impl Release {
 }
 
 /// A database with the data of a release, for one test.
-pub(crate) struct Stored {
+pub(crate) struct Restored {
     pub(crate) release: Release,
     pub(crate) db: TestDatabase,
     pub(crate) client: Client,
 }
 
-impl Stored {
-    /// As the release left it.
+impl Restored {
+    /// Restores the dump without migrating it.
     pub(crate) async fn untouched(release: Release) -> Self {
         let dump = Dump::read(release, 0);
         let key = format!("released {}, moved by {}", release.schema, dump.days);
@@ -63,12 +62,12 @@ impl Stored {
         Self { release, db, client }
     }
 
-    /// After today's program has migrated it.
+    /// Restores the dump and migrates it with the current binary.
     pub(crate) async fn migrated(release: Release) -> Self {
         Self::migrated_after(release, 0).await
     }
 
-    /// The same where nobody ran the release for so many days before.
+    /// Restores and migrates the dump as if the release had been stopped for `days` days.
     pub(crate) async fn migrated_after(release: Release, days: i64) -> Self {
         let dump = Dump::read(release, days);
         let now = postrider::migrate::print(&postrider::Schema::default());
@@ -82,17 +81,17 @@ impl Stored {
         Self { release, db, client }
     }
 
-    /// Today's program.
+    /// Returns the current binary.
     pub(crate) fn program(&self) -> Program {
         Program::current(&self.db.url())
     }
 
-    /// The program of the release, where it can run.
+    /// Returns the released binary, if it can run on this platform.
     pub(crate) fn released_program(&self) -> Option<Program> {
         Program::released(self.release, &self.db.url())
     }
 
-    /// The texts in the first column of all rows.
+    /// Runs a query and returns the first column as strings.
     pub(crate) async fn texts(&self, sql: &str) -> Vec<String> {
         let rows = self.client.query(sql, &[]).await;
         let rows = rows.unwrap_or_else(|error| panic!("{sql}: {error:?}"));
@@ -100,66 +99,66 @@ impl Stored {
     }
 }
 
-/// A dump as SQL, moved to the present.
+/// A dump as SQL, with its dates shifted to the present.
 struct Dump {
     sql: String,
-    /// By how many days it was moved.
+    /// The shift, in days.
     days: i64,
 }
 
 impl Dump {
-    /// Reads it as one that was made `days` and some hours ago.
+    /// Reads the dump as if it had been taken `days` days and some hours ago.
     fn read(release: Release, days: i64) -> Self {
-        let restore = Command::new(program_of_postgresql("pg_restore"))
+        let restore = Command::new(postgres_binary("pg_restore"))
             .args(["--no-owner", "--file=-"])
             .arg(release.file("database.dump"))
             .output()
             .unwrap();
         assert!(restore.status.success(), "{restore:?}");
         let sql = String::from_utf8(restore.stdout).unwrap();
-        // An hour ago at least: what was to be tried again within minutes is due.
+        // At least an hour ago, so that retries scheduled within minutes are due.
         let age = OffsetDateTime::now_utc() - Duration::HOUR - release.dumped_at;
-        // Both secrets of a changed one sign for a day, which may be over by now.
+        // After a rotation both secrets sign for a day, which may have passed by now.
         let both_sign =
             "update postrider.endpoint_secret set expires_at = now() + interval '1 week'
             where expires_at is not null;";
         let days = age.whole_seconds().div_euclid(86_400) - days;
-        Self { sql: moved(&sql, days) + both_sign, days }
+        Self { sql: shifted(&sql, days) + both_sign, days }
     }
 
-    /// Restores it into an empty database.
+    /// Restores the dump into an empty database.
     async fn restore(&self, url: &str) {
-        let mut psql = tokio::process::Command::new(program_of_postgresql("psql"))
+        let mut psql = tokio::process::Command::new(postgres_binary("psql"))
             .args(["--no-psqlrc", "--quiet", "--set=ON_ERROR_STOP=1", "--dbname", url])
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .spawn()
             .unwrap();
         let mut input = psql.stdin.take().unwrap();
-        // It ends early when it fails, and has then said why.
+        // On failure psql exits early and prints the reason itself.
         let _ = tokio::io::AsyncWriteExt::write_all(&mut input, self.sql.as_bytes()).await;
         drop(input);
         assert!(psql.wait().await.unwrap().success(), "the dump cannot be restored");
     }
 }
 
-/// The same dump, made so many days later: its dates, its partitions, and the times within ids.
-fn moved(sql: &str, days: i64) -> String {
-    let is_of_word = |c: char| c.is_ascii_alphanumeric() || "_-".contains(c);
+/// Shifts a dump's dates, partition names and ID timestamps by `days`.
+fn shifted(sql: &str, days: i64) -> String {
+    let is_word_char = |c: char| c.is_ascii_alphanumeric() || "_-".contains(c);
     let mut result = String::with_capacity(sql.len());
     let mut rest = sql;
-    while let Some(start) = rest.find(is_of_word) {
+    while let Some(start) = rest.find(is_word_char) {
         let (between, word) = rest.split_at(start);
-        let (word, after) = word.split_at(word.find(|c| !is_of_word(c)).unwrap_or(word.len()));
+        let (word, after) = word.split_at(word.find(|c| !is_word_char(c)).unwrap_or(word.len()));
         result.push_str(between);
-        result.push_str(&moved_word(word, days).unwrap_or_else(|| word.to_owned()));
+        result.push_str(&shifted_word(word, days).unwrap_or_else(|| word.to_owned()));
         rest = after;
     }
     result + rest
 }
 
-/// `None` when there is no day in the word.
-fn moved_word(word: &str, days: i64) -> Option<String> {
+/// Shifts the date in `word`, or returns `None` if it contains none.
+fn shifted_word(word: &str, days: i64) -> Option<String> {
     if word.len() == 36 && word.as_bytes()[14] == b'7' {
         let (time, rest) = (word[..13].replace('-', ""), &word[13..]);
         let time = i64::from_str_radix(&time, 16).ok()? + days * 86_400_000;
@@ -177,7 +176,7 @@ fn moved_word(word: &str, days: i64) -> Option<String> {
     Some(word.replace(part, &date.to_string().replace('-', "")))
 }
 
-/// A day of ours; those in the text of functions are of other centuries.
+/// Parses a date from the data. Dates in function bodies are in other centuries and are ignored.
 fn date_of(year: &str, month: &str, day: &str) -> Option<Date> {
     let year = year.parse().ok().filter(|year| (2025..2100).contains(year))?;
     let month = Month::try_from(month.parse::<u8>().ok()?).ok()?;
@@ -185,17 +184,17 @@ fn date_of(year: &str, month: &str, day: &str) -> Option<Date> {
 }
 
 #[test]
-fn a_dump_is_moved_with_its_partitions_and_ids_and_nothing_else() {
+fn shifting_a_dump_changes_only_dates_partitions_and_ids() {
     let dump = "event_20261221_pkey '2026-12-31 00:00:00+00' 01a298d4-57fb-7d26-abb4-5848feafa848
         7b0c2b9e-5d1a-4c58-9d0e-3f3a4c1d2e3f date '1970-01-01' 2026-12-21T13:39:42Z 12345678 Grüße";
     let later = "event_20261222_pkey '2027-01-01 00:00:00+00' 01a29dfa-b3fb-7d26-abb4-5848feafa848
         7b0c2b9e-5d1a-4c58-9d0e-3f3a4c1d2e3f date '1970-01-01' 2026-12-22T13:39:42Z 12345678 Grüße";
-    assert_eq!(moved(dump, 1), later);
-    assert_eq!(moved(later, -1), dump);
+    assert_eq!(shifted(dump, 1), later);
+    assert_eq!(shifted(later, -1), dump);
 }
 
-/// One of PostgreSQL's client programs, from beside the server's.
-pub(crate) fn program_of_postgresql(name: &str) -> PathBuf {
+/// Finds a PostgreSQL client binary, preferring the server's directory.
+pub(crate) fn postgres_binary(name: &str) -> PathBuf {
     let beside = postrider_embedded::find_binaries().unwrap().directory().join(name);
     if beside.is_file() { beside } else { name.into() }
 }

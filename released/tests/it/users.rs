@@ -1,18 +1,18 @@
-//! Programs of users, as they were written for a release: scripts, a client, SQL, and a service.
+//! User programs written for a release: scripts, an HTTP client, SQL and a Rust service.
 //!
-//! They run unchanged with today's program and library, and print what they printed. Those without
-//! Rust run with the released program too, on a schema that today's has migrated.
+//! They run unchanged against the current binary and library and must print the same output. The
+//! script and the client also run against the released binary on the current schema.
 
 use postrider::{Database, Schema, migrate};
 use postrider_testkit::TestDatabase;
 use tokio::process::Command;
 
-use crate::http::Served;
-use crate::programs::{Program, end};
+use crate::http::Server;
+use crate::programs::{Program, run_to_end};
 use crate::receiver::Receiver;
-use crate::release::{RELEASES, Release, program_of_postgresql};
+use crate::release::{RELEASES, Release, postgres_binary};
 
-/// An empty instance, migrated by today's library.
+/// Creates an empty instance, migrated by the current library.
 async fn instance() -> TestDatabase {
     let key = format!("postrider {}", migrate::print(&Schema::default()));
     TestDatabase::create_from_template(&key, async |url: String| {
@@ -22,15 +22,15 @@ async fn instance() -> TestDatabase {
     .await
 }
 
-/// Runs a user's program, and asserts that it ends well and prints what it did for the release.
-async fn prints_what_it_did(release: Release, name: &str, program: &Program, mut command: Command) {
-    program.surround(&mut command);
-    let ended = end(command).await.code(0);
+/// Runs a user program and asserts that it succeeds with the output recorded for the release.
+async fn assert_same_output(release: Release, name: &str, program: &Program, mut command: Command) {
+    program.set_environment(&mut command);
+    let outcome = run_to_end(command).await.code(0);
     let expected = std::fs::read_to_string(release.file(&format!("{name}.out"))).unwrap();
-    assert_eq!(ended.out, expected, "{ended:?}");
+    assert_eq!(outcome.out, expected, "{outcome:?}");
 }
 
-/// Does it with today's program and with the released one, each on an instance of its own.
+/// Calls `run` with the current and the released binary, each on a separate instance.
 async fn with_both(release: Release, run: impl AsyncFn(Program)) {
     let (one, other) = tokio::join!(instance(), instance());
     let current = Program::current(&one.url());
@@ -43,58 +43,59 @@ async fn with_both(release: Release, run: impl AsyncFn(Program)) {
 }
 
 #[tokio::test]
-async fn a_shell_script_of_a_release_does_what_it_did() {
+async fn a_shell_script_of_a_release_still_works() {
     for release in RELEASES {
         with_both(release, async |program| {
             let mut command = Command::new("sh");
             command.arg(release.file("shop.sh"));
-            prints_what_it_did(release, "shop", &program, command).await;
+            assert_same_output(release, "shop", &program, command).await;
         })
         .await;
     }
 }
 
 #[tokio::test]
-async fn a_client_of_the_http_api_of_a_release_does_what_it_did() {
+async fn a_client_of_the_http_api_of_a_release_still_works() {
     for release in RELEASES {
         with_both(release, async |program| {
-            let served = Served::start(&program).await;
-            let made = program.ok(&["tokens", "create", "shop", "--role", "admin", "--json"]).await;
+            let server = Server::start(&program).await;
+            let created =
+                program.ok(&["tokens", "create", "shop", "--role", "admin", "--json"]).await;
             let mut command = Command::new("python3");
             command.arg(release.file("client.py"));
-            command.env("SHOP_TOKEN", made.json()["token"].as_str().unwrap());
-            command.env("SHOP_URL", format!("http://{}", served.address));
-            prints_what_it_did(release, "client", &program, command).await;
-            served.running.stop().await;
+            command.env("SHOP_TOKEN", created.json()["token"].as_str().unwrap());
+            command.env("SHOP_URL", format!("http://{}", server.address));
+            assert_same_output(release, "client", &program, command).await;
+            server.running.stop().await;
         })
         .await;
     }
 }
 
 #[tokio::test]
-async fn sql_of_a_release_does_what_it_did() {
+async fn sql_of_a_release_still_works() {
     for release in RELEASES {
         let db = instance().await;
         let program = Program::current(&db.url());
         program.ok(&["types", "declare", "shop.order.placed", "shop.stock.changed"]).await;
         program.ok(&["jobs", "declare", "shop.report"]).await;
-        let mut command = Command::new(program_of_postgresql("psql"));
+        let mut command = Command::new(postgres_binary("psql"));
         command.args(["--no-psqlrc", "--dbname", &db.url(), "--file"]);
         command.arg(release.file("reports.sql"));
-        prints_what_it_did(release, "reports", &program, command).await;
+        assert_same_output(release, "reports", &program, command).await;
     }
 }
 
 #[tokio::test]
-async fn a_rust_service_of_a_release_compiles_and_does_what_it_did() {
+async fn a_rust_service_of_a_release_compiles_and_still_works() {
     for release in RELEASES {
-        // It finds an empty database, and migrates.
+        // The service migrates the empty database itself.
         let (db, partner) = (TestDatabase::create().await, Receiver::start().await);
         let program = Program::current(&db.url());
-        let service = program.beside(&format!("released-service-{}", release.schema));
+        let service = program.sibling(&format!("released-service-{}", release.schema));
         let mut command = Command::new(service);
         command.env("PARTNER", &partner.url).env("PARTNER_SECRET", release.secret("endpoint1"));
-        prints_what_it_did(release, "service", &program, command).await;
+        assert_same_output(release, "service", &program, command).await;
         let webhook = partner.wait_for(1).await.remove(0);
         webhook.verify(&release.secret("endpoint1"));
         assert_eq!(webhook.headers["authorization"], "Bearer of-the-partner");

@@ -1,8 +1,8 @@
 #!/bin/sh
-# The compiler of our own crates, as cargo calls it: Clippy, which lints what it compiles.
+# Cargo's compiler wrapper for workspace crates: runs Clippy, which lints as it compiles.
 #
-# It leaves the arguments beside what it makes, one in a line. With them rustdoc and further runs of the
-# compiler can use the dependencies that are built, which cargo would build once more for each.
+# Saves the arguments next to the output, one per line, so that rustdoc and later compiler runs can
+# reuse the built dependencies. Cargo would rebuild them for each run.
 clippy-driver "$@" || exit
 shift # rustc, which Clippy stands in for
 for argument; do
@@ -15,5 +15,5 @@ for argument; do
     esac
     before=$argument
 done
-# cargo also asks questions, which make nothing.
+# Cargo also probes the compiler, without an output directory.
 [ -z "$directory" ] || printf '%s\n' "$@" >"$directory/$name$suffix.args"

@@ -1,29 +1,30 @@
-//! How cargo called the compiler for each of our crates, as `compiler.sh` has kept it.
+//! The compiler arguments that `compiler.sh` recorded for each workspace crate.
 //!
-//! With the same arguments, rustdoc and further runs of the compiler use the dependencies that are
-//! built. cargo itself would check them once more for each, which takes minutes. How it fails: when
-//! a crate was built by another compiler.
+//! With these arguments, rustdoc and later compiler runs reuse the built dependencies. Cargo would
+//! check them again for each run, which takes minutes.
 
 use anyhow::{Context as _, bail};
 use std::os::unix::fs::{DirEntryExt as _, MetadataExt as _};
 use std::path::Path;
 
-/// Options of the compiler that are followed by a value.
+/// Compiler options that take a value.
 const WITH_VALUE: [&str; 8] =
     ["--crate-name", "--crate-type", "-C", "--cfg", "--check-cfg", "--out-dir", "-L", "--extern"];
 
-/// The arguments for one crate: options, each with its value, and the file with the source.
+/// The arguments for one crate: options with their values, and the source file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Recorded(Vec<(String, Option<String>)>);
 
 impl Recorded {
-    /// The arguments that made the library or program which cargo has put at `product`.
+    /// Loads the arguments that built the library or binary at `artifact`.
     ///
     /// # Errors
     ///
-    /// When they are not there.
-    pub(crate) fn of(product: &Path) -> anyhow::Result<Self> {
-        let text = read(product).with_context(|| format!("how {} was made", product.display()))?;
+    /// If none were recorded, because the crate was built without the wrapper.
+    pub(crate) fn of(artifact: &Path) -> anyhow::Result<Self> {
+        let text = read(artifact).with_context(|| {
+            format!("cannot read the compiler arguments of {}", artifact.display())
+        })?;
         Ok(Self::parse(text.lines()))
     }
 
@@ -37,27 +38,27 @@ impl Recorded {
         Self(arguments)
     }
 
-    /// The arguments for which `keep` is true of the option and its value.
+    /// Returns the arguments for which `keep(option, value)` is true.
     pub(crate) fn only(&self, keep: impl Fn(&str, &str) -> bool) -> Vec<&str> {
         let kept = self.0.iter().filter(|(name, value)| keep(name, value.as_deref().unwrap_or("")));
         kept.flat_map(|(name, value)| [Some(name.as_str()), value.as_deref()]).flatten().collect()
     }
 }
 
-/// The arguments as they were written.
-fn read(product: &Path) -> anyhow::Result<String> {
-    let inode = std::fs::metadata(product)?.ino();
-    // cargo makes it there, under a name with a suffix, and puts a link where people look.
-    for entry in product.with_file_name("deps").read_dir()? {
+/// Reads the artifact's `.args` file.
+fn read(artifact: &Path) -> anyhow::Result<String> {
+    let inode = std::fs::metadata(artifact)?.ino();
+    // Cargo builds the file in `deps` under a suffixed name and hard-links it to its final path.
+    for entry in artifact.with_file_name("deps").read_dir()? {
         let entry = entry?;
         if entry.ino() == inode {
             let path = entry.path().with_extension("args");
             let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-            let name = if product.extension().is_some() { &name["lib".len()..] } else { name };
+            let name = if artifact.extension().is_some() { &name["lib".len()..] } else { name };
             return Ok(std::fs::read_to_string(path.with_file_name(name))?);
         }
     }
-    bail!("cargo has no other name for it")
+    bail!("no matching file in `deps`")
 }
 
 #[cfg(test)]

@@ -1,8 +1,8 @@
-//! Drops the databases of tests that have ended, while others run.
+//! Drops the databases of finished tests while other tests are still running.
 //!
-//! A thousand tests leave nine gigabytes behind, in half a million files. How it fails: a database
-//! that cannot be dropped is tried again, and all go with the server at the end. Invariant: the
-//! server is that of this run alone, so that all who make databases there are on this machine.
+//! A thousand tests would leave nine gigabytes behind, in half a million files. A failed drop is
+//! retried, and any leftovers are deleted with the server. The server must be private to this run,
+//! so that every process that creates a database is on this machine.
 
 use nix::errno::Errno;
 use nix::sys::signal::kill;
@@ -10,18 +10,18 @@ use nix::unistd::Pid;
 use std::time::Duration;
 use tokio_postgres::{Client, NoTls, SimpleQueryMessage};
 
-/// How long a database may wait.
+/// The interval between cleanups.
 const PAUSE: Duration = Duration::from_secs(2);
 
-/// Those that tests have made. The name begins with the number of the process.
+/// Lists the test databases. Each name starts with the ID of the process that created it.
 const LIST: &str = "select datname from pg_database where datname ~ '^t_[0-9a-f]{16}$'";
 
-/// Goes on until it is dropped.
+/// Drops abandoned databases periodically, until cancelled.
 pub(super) async fn tidy_up(url: String) {
     loop {
         tokio::time::sleep(PAUSE).await;
         let Ok((client, connection)) = tokio_postgres::connect(&url, NoTls).await else { continue };
-        // It ends with the client.
+        // The task ends when the client is dropped.
         tokio::spawn(connection);
         let _ = drop_abandoned(&client).await;
     }
@@ -39,7 +39,7 @@ async fn drop_abandoned(client: &Client) -> Result<(), tokio_postgres::Error> {
     Ok(())
 }
 
-/// Whether the process that made a database has ended.
+/// Returns whether the process that created a database has exited.
 fn is_abandoned(name: &str) -> bool {
     let number = name.get("t_".len()..10).and_then(|number| i32::from_str_radix(number, 16).ok());
     number.is_some_and(|number| kill(Pid::from_raw(number), None) == Err(Errno::ESRCH))
@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_database_is_abandoned_when_the_process_that_made_it_has_ended() {
+    fn a_database_is_abandoned_once_its_creator_has_exited() {
         let mut child = std::process::Command::new("true").spawn().unwrap();
         let name = |id: u32| format!("t_{id:08x}00000000");
         child.wait().unwrap();

@@ -1,21 +1,21 @@
-//! Counts tests, from the report that cargo-nextest writes and from what doc tests print.
+//! Counts test results from cargo-nextest's report and the output of doc tests.
 //!
-//! How it fails: what cannot be read counts as nothing, since the exit codes are what decides.
+//! Unparsable input is ignored, because exit codes decide whether the run passes.
 
 use std::fmt::{self, Display};
 
-/// What became of the tests.
+/// The test results.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Report {
     pub(super) passed: usize,
     pub(super) failed: usize,
     pub(super) skipped: usize,
-    /// Those that failed, and passed when they ran again.
+    /// Tests that failed and then passed on a retry.
     pub(super) flaky: Vec<String>,
 }
 
 impl Report {
-    /// Adds the report of cargo-nextest, in the format of JUnit.
+    /// Adds cargo-nextest's JUnit report.
     pub(super) fn add_junit(&mut self, junit: &str) {
         for case in junit.split("<testcase ").skip(1) {
             let case = case.split("</testcase>").next().unwrap_or(case);
@@ -47,7 +47,7 @@ impl Report {
         }
     }
 
-    /// How many tests ran.
+    /// Returns how many tests ran.
     pub(super) fn ran(&self) -> usize {
         self.passed + self.failed
     }
@@ -60,7 +60,7 @@ impl Display for Report {
     }
 }
 
-/// The value of an attribute of the first element in `xml`, whose name is cut off.
+/// Returns an attribute of the first element in `xml`, which starts after the tag name.
 fn attribute<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
     let (_, rest) = xml.split_once(&format!("{name}=\""))?;
     rest.split('"').next()
@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_test_that_passes_when_it_runs_again_is_flaky_and_no_failure() {
+    fn a_test_that_passes_on_a_retry_is_flaky_not_failed() {
         let junit = r#"<testsuites><testsuite name="postrider::it">
             <testcase name="a" classname="postrider::it" time="0.1"/>
             <testcase name="b" classname="postrider::it"><flakyFailure/></testcase>

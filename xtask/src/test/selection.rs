@@ -1,13 +1,12 @@
-//! Which tests the arguments choose: `[PACKAGES, TARGETS, FILTER] [-- ARGUMENTS OF TEST PROGRAMS]`,
-//! as `cargo test` takes them.
+//! Parses `cargo test` arguments: `[PACKAGES, TARGETS, FILTER] [-- TEST BINARY ARGUMENTS]`.
 //!
-//! cargo-nextest takes the same, but runs no doc tests. Those are run beside it, unless the
-//! arguments choose other targets.
+//! cargo-nextest accepts the same arguments but does not run doc tests. They run separately, unless
+//! the arguments select other targets.
 
-/// Options of `cargo test` that are followed by a value and leave doc tests as they are.
+/// `cargo test` options that take a value and also apply to doc tests.
 const WITH_VALUE: [&str; 7] =
     ["-p", "--package", "--exclude", "-F", "--features", "--target", "--manifest-path"];
-/// Options without one.
+/// `cargo test` flags that also apply to doc tests.
 const WITHOUT_VALUE: [&str; 6] = [
     "--workspace",
     "--all-features",
@@ -17,28 +16,28 @@ const WITHOUT_VALUE: [&str; 6] = [
     "--offline",
 ];
 
-/// The packages some of whose tests speak to a broker.
+/// The packages with tests that need a broker.
 const WITH_BROKERS: [&str; 2] = ["postrider-server", "postrider-sinks"];
 
-/// The arguments, taken apart.
+/// The parsed arguments.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Selection {
-    /// Packages by name; all when there is none.
+    /// The selected packages; empty means all.
     pub(super) packages: Vec<String>,
-    /// What stands in front of `--`, packages included.
+    /// The arguments before `--`, including packages.
     for_cargo: Vec<String>,
-    /// What stands behind it.
+    /// The arguments after `--`.
     for_programs: Vec<String>,
-    /// Options that are no packages and leave doc tests as they are.
+    /// Options other than packages that also apply to doc tests.
     options: Vec<String>,
-    /// What must be in the name of a test.
+    /// Test name filters.
     filters: Vec<String>,
     /// Whether an option chooses among targets, or is one that only cargo-nextest knows.
     is_special: bool,
 }
 
 impl Selection {
-    /// Takes the arguments apart. A first `--` only separates them from the chore.
+    /// Parses the arguments. A leading `--` only separates them from the task name.
     pub(super) fn of(arguments: &[String]) -> Self {
         let arguments = match arguments.split_first() {
             Some((first, rest)) if first == "--" => rest,
@@ -75,31 +74,31 @@ impl Selection {
         selection
     }
 
-    /// Whether doc tests alone are asked for.
-    pub(super) fn is_doc_alone(&self) -> bool {
+    /// Returns whether only doc tests are selected.
+    pub(super) fn is_doc_only(&self) -> bool {
         self.for_cargo.iter().any(|argument| argument == "--doc")
     }
 
-    /// Whether doc tests belong to the run.
+    /// Returns whether the run includes doc tests.
     pub(super) fn has_doc(&self) -> bool {
-        !self.is_special || self.is_doc_alone()
+        !self.is_special || self.is_doc_only()
     }
 
-    /// Whether a test of the run may need a broker.
+    /// Returns whether a selected test may need a broker.
     pub(super) fn needs_brokers(&self) -> bool {
         self.packages.is_empty()
             || self.packages.iter().any(|name| WITH_BROKERS.contains(&name.as_str()))
     }
 
-    /// The arguments for cargo-nextest: those that were given.
+    /// Returns the arguments for cargo-nextest.
     pub(super) fn for_nextest(&self) -> Vec<&str> {
         let scope = self.packages.is_empty().then_some("--workspace");
         let given = scope.into_iter().chain(self.for_cargo.iter().map(String::as_str));
         given.chain(["--"]).chain(self.for_programs.iter().map(String::as_str)).collect()
     }
 
-    /// The arguments for `cargo test --doc`, which refuses a package without a library. `None` when
-    /// there is none with one.
+    /// Returns the arguments for `cargo test --doc`, which rejects packages without a library, or
+    /// `None` if no selected package has one.
     pub(super) fn for_doc(&self, libraries: &[String]) -> Option<Vec<&str>> {
         let is_library = |name: &&String| name.contains('*') || libraries.contains(name);
         let named: Vec<&String> = self.packages.iter().filter(is_library).collect();
@@ -138,10 +137,10 @@ mod tests {
 
     #[test]
     fn packages_can_be_named() {
-        for way in [&["-p", "postrider"][..], &["--package=postrider"], &["-ppostrider"]] {
-            assert_eq!(selected(way).packages, ["postrider"]);
-            assert_eq!(selected(way).for_nextest()[..way.len()], *way);
-            assert_eq!(doc(way).unwrap(), "--package postrider --");
+        for form in [&["-p", "postrider"][..], &["--package=postrider"], &["-ppostrider"]] {
+            assert_eq!(selected(form).packages, ["postrider"]);
+            assert_eq!(selected(form).for_nextest()[..form.len()], *form);
+            assert_eq!(doc(form).unwrap(), "--package postrider --");
         }
     }
 
@@ -153,10 +152,10 @@ mod tests {
     }
 
     #[test]
-    fn who_chooses_a_target_gets_no_doc_tests() {
+    fn selecting_a_target_skips_doc_tests() {
         assert!(selected(&["-p", "postrider", "--release", "retry"]).has_doc());
         assert!(!selected(&["--test", "it", "-p", "postrider"]).has_doc());
-        assert!(selected(&["--doc"]).is_doc_alone() && selected(&["--doc"]).has_doc());
+        assert!(selected(&["--doc"]).is_doc_only() && selected(&["--doc"]).has_doc());
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Which crate of the workspace may depend on which.
 //!
-//! A crate boundary is a promise to whoever embeds the library about what they must compile. The
-//! table here is that promise; a dependency which is not in it fails.
+//! Crate boundaries determine what users of the library must compile. A dependency that is not in
+//! the table fails the check.
 
 use super::Problem;
 use serde_json::Value;
@@ -34,11 +34,11 @@ const ALLOWED: [(&str, &[&str]); 12] = [
     ("xtask", &["postrider-embedded"]),
 ];
 
-/// What the tests of any listed crate but the first may depend on besides: the kit for tests, and
-/// the library that the kit depends on.
+/// Extra dev-dependencies allowed for every listed crate except the core: the test kit and the
+/// crates it depends on.
 const FOR_TESTS: [&str; 3] = ["postrider", "postrider-testkit", "postrider-embedded"];
 
-/// Checks the answer of `cargo metadata --no-deps`.
+/// Checks the output of `cargo metadata --no-deps`.
 pub(super) fn check(metadata: &Value) -> Vec<Problem> {
     let packages = || metadata["packages"].as_array().into_iter().flatten();
     let members: Vec<&str> = packages().filter_map(|package| package["name"].as_str()).collect();
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    /// A workspace in which `name` depends on `on`, normally (`null`) or for its tests ("dev").
+    /// Checks a workspace in which `name` has a normal (`null`) or "dev" dependency on `on`.
     fn depends(name: &str, on: &str, kind: &Value) -> Vec<String> {
         let metadata = json!({ "packages": [
             { "name": on, "manifest_path": "on/Cargo.toml", "dependencies": [] },
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn an_edge_against_the_direction_fails() {
+    fn a_forbidden_dependency_fails() {
         for (name, on) in [
             ("postrider-core", "postrider"),
             ("postrider", "postrider-embedded"),
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn an_edge_along_the_direction_passes() {
+    fn an_allowed_dependency_passes() {
         for (name, on) in [
             ("postrider", "postrider-core"),
             ("postrider-testkit", "postrider-embedded"),

@@ -1,7 +1,7 @@
-//! Which module of the library may use which: each only those of lower layers.
+//! Checks that each module of the library uses only modules in lower layers.
 //!
-//! A name that `lib.rs` re-exports counts as the module that defines it. A `pub use` is no
-//! dependency: it only keeps a public path.
+//! A name that `lib.rs` re-exports counts as the module that defines it. A `pub use` is not a
+//! dependency: it only preserves a public path.
 
 use super::lexer::Source;
 use super::{File, Problem};
@@ -44,7 +44,7 @@ pub(super) fn check(files: &[File]) -> Vec<Problem> {
     problems
 }
 
-/// The top-level module of the library that a file belongs to.
+/// Returns the top-level module of the library that a file belongs to.
 fn module_of(file: &File) -> Option<&str> {
     file.path.strip_prefix(ROOT)?.strip_suffix(".rs")?.split('/').next()
 }
@@ -53,7 +53,7 @@ fn layer_of(module: &str) -> Option<usize> {
     LAYERS.iter().position(|layer| layer.contains(&module))
 }
 
-/// The module of each type and constant that the root re-exports.
+/// Returns the module of each type and constant that the root re-exports.
 fn exports(root: &str) -> HashMap<&str, &str> {
     let mut exports = HashMap::new();
     for (_, path) in root.split(';').filter_map(|item| item.split_once("pub use ")) {
@@ -63,7 +63,7 @@ fn exports(root: &str) -> HashMap<&str, &str> {
     exports
 }
 
-/// The name that follows each `crate::`, or all names of a list there, with the line.
+/// Returns the name, or list of names, after each `crate::`, with the line number.
 fn names_from_root(code: &str) -> Vec<(usize, &str)> {
     let mut names = Vec::new();
     for (at, prefix) in code.match_indices("crate::") {

@@ -1,13 +1,13 @@
-//! Tells code, strings and comments of a Rust file apart.
+//! Splits a Rust file into code, strings and comments.
 //!
 //! It is not a parser: it knows just enough of the language that braces in a string do not count as
 //! braces, and words in a comment not as code. Invariant: [`Source::code`] has as many lines as the
 //! file, so that line numbers agree.
 
-/// A Rust file, taken apart.
+/// A lexed Rust file.
 #[derive(Debug, Default)]
 pub(super) struct Source {
-    /// The file, with spaces in place of comments and of what is inside quotes.
+    /// The file, with comments and the contents of literals replaced by spaces.
     pub(super) code: String,
     pub(super) strings: Vec<Piece>,
     pub(super) comments: Vec<Piece>,
@@ -16,13 +16,13 @@ pub(super) struct Source {
 /// A string literal without its quotes, or a comment.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Piece {
-    /// The line it begins in, from 1.
+    /// The 1-based line on which the piece starts.
     pub(super) line: usize,
     pub(super) text: String,
 }
 
 impl Source {
-    /// Takes a file apart. A literal that does not end goes on to the end of the file.
+    /// Lexes a file. An unterminated literal extends to the end of the file.
     pub(super) fn of(text: &str) -> Self {
         let chars: Vec<char> = text.chars().collect();
         let mut lexer = Lexer { rest: &chars, line: 1, source: Self::default() };
@@ -40,7 +40,7 @@ struct Lexer<'a> {
 }
 
 impl Lexer<'_> {
-    /// Takes the next piece of any kind.
+    /// Consumes the next piece of any kind.
     fn step(&mut self) {
         match self.rest {
             ['/', '/', ..] => self.comment(line_comment(self.rest)),
@@ -53,7 +53,7 @@ impl Lexer<'_> {
         }
     }
 
-    /// Takes a word, and the raw string behind it if it is the prefix of one.
+    /// Consumes a word, and the following raw string if the word is its prefix.
     fn word(&mut self) {
         let is_word = |c: &&char| c.is_alphanumeric() || **c == '_';
         let length = self.rest.iter().take_while(is_word).count();
@@ -66,7 +66,7 @@ impl Lexer<'_> {
         }
     }
 
-    /// Takes a string literal: the opening, what is inside, and the closing.
+    /// Consumes a string literal, given the lengths of its delimiters and contents.
     fn string(&mut self, opening: usize, inside: usize, closing: usize) {
         self.keep(opening);
         let text = self.rest[..inside].iter().collect();
@@ -81,12 +81,12 @@ impl Lexer<'_> {
         self.hide(length);
     }
 
-    /// Moves on, copying the characters to the code.
+    /// Advances, copying the characters to the code.
     fn keep(&mut self, length: usize) {
         self.advance(length, |c| c);
     }
 
-    /// Moves on, leaving spaces in the code.
+    /// Advances, leaving spaces in the code.
     fn hide(&mut self, length: usize) {
         self.advance(length.min(self.rest.len()), |c| if c == '\n' { c } else { ' ' });
     }
@@ -99,12 +99,12 @@ impl Lexer<'_> {
     }
 }
 
-/// The length of a comment up to the end of the line.
+/// Returns the length of a comment up to the end of the line.
 fn line_comment(text: &[char]) -> usize {
     text.iter().take_while(|c| **c != '\n').count()
 }
 
-/// The length of a block comment, which may contain others.
+/// Returns the length of a block comment, which may contain others.
 fn block_comment(text: &[char]) -> usize {
     let (mut at, mut depth) = (0, 0);
     while at < text.len() {
@@ -120,7 +120,7 @@ fn block_comment(text: &[char]) -> usize {
     at.min(text.len())
 }
 
-/// The length of what is inside quotes, of which only the closing one is still to come.
+/// Returns the length of a literal's contents. `text` starts after the opening quote.
 fn quoted(text: &[char], quote: char) -> usize {
     let mut at = 0;
     while at < text.len() && text[at] != quote {
@@ -129,7 +129,7 @@ fn quoted(text: &[char], quote: char) -> usize {
     at.min(text.len())
 }
 
-/// The length of what is inside a raw string, which ends with a quote and as many hashes.
+/// Returns the length of a raw string's contents, which end at a quote and `hashes` hashes.
 fn raw(text: &[char], hashes: usize) -> usize {
     let is_end = |at: &usize| {
         text[*at] == '"' && text[at + 1..].iter().take_while(|c| **c == '#').count() >= hashes
@@ -152,12 +152,12 @@ mod tests {
     }
 
     #[test]
-    fn words_that_end_like_a_prefix_are_no_prefix() {
+    fn a_word_ending_in_r_does_not_start_a_raw_string() {
         assert_eq!(strings("for\"a\" r#type"), ["a"]);
     }
 
     #[test]
-    fn characters_are_no_strings_and_lifetimes_no_characters() {
+    fn characters_strings_and_lifetimes_are_distinguished() {
         let source = Source::of(r#"fn f<'a>(c: &'a str) { ['"', '{', '\'', '\u{7b}', 'b'] }"#);
         assert!(source.strings.is_empty());
         assert_eq!(source.code.matches('{').count(), 1);
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_end_goes_on_to_the_end() {
+    fn unterminated_tokens_extend_to_the_end_of_the_file() {
         for text in ["\"abc", "r#\"abc\"", "/* abc", "'\\", "\"a\\", "/*/"] {
             assert_eq!(Source::of(text).code.chars().count(), text.chars().count(), "{text}");
         }

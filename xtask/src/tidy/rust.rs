@@ -1,4 +1,4 @@
-//! Rules for Rust files: documented, of bounded size, nothing switched off.
+//! Rules for Rust files: module docs, size limits, no debug prints and no ignored tests.
 
 use super::lexer::Source;
 use super::{File, Problem};
@@ -16,7 +16,7 @@ const MAX_FUNCTION_LINES: usize = 70;
 pub(super) fn check(file: &File, source: &Source) -> Vec<Problem> {
     let mut problems = Vec::new();
     if !file.text.starts_with("//!") {
-        let message = "a file begins with `//!` and states its purpose and invariants";
+        let message = "the file must begin with a `//!` comment that states its purpose";
         problems.push(file.problem(1, message));
     }
     for (number, line) in file.lines() {
@@ -31,7 +31,7 @@ pub(super) fn check(file: &File, source: &Source) -> Vec<Problem> {
             problems.push(file.problem(number, "a debugging print was left in"));
         }
         if line.contains(concat!("#[ign", "ore")) {
-            problems.push(file.problem(number, "a test is switched off: mend or delete it"));
+            problems.push(file.problem(number, "a test is ignored: fix or delete it"));
         }
     }
     problems.extend(file_size(file));
@@ -70,7 +70,7 @@ struct Function {
     lines: usize,
 }
 
-/// All functions with a body, in code without strings and comments.
+/// Finds all functions with a body, in code stripped of strings and comments.
 fn functions(code: &str) -> Vec<Function> {
     code.match_indices("fn ")
         .filter(|(at, _)| !code[..*at].ends_with(|c: char| c.is_alphanumeric() || c == '_'))
@@ -86,14 +86,14 @@ fn functions(code: &str) -> Vec<Function> {
         .collect()
 }
 
-/// The length from behind `fn` to the end of the body; `None` when there is no body.
+/// Returns the length from after `fn` to the end of the body, or `None` if there is no body.
 fn function_length(code: &str) -> Option<usize> {
     let (mut brackets, mut braces) = (0_usize, 0_usize);
     for (at, c) in code.char_indices() {
         match c {
             '(' | '[' => brackets += 1,
             ')' | ']' => brackets = brackets.saturating_sub(1),
-            // A semicolon inside brackets is that of an array, `[u8; 4]`.
+            // A semicolon inside brackets belongs to an array type such as `[u8; 4]`.
             ';' if brackets == 0 && braces == 0 => return None,
             '{' => braces += 1,
             '}' if braces <= 1 => return (braces == 1).then_some(at),
@@ -107,10 +107,10 @@ fn function_length(code: &str) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tidy::samples::{file, told};
+    use crate::tidy::samples::{file, messages};
 
     fn problems(path: &str, text: &str) -> Vec<String> {
-        told(&check(&file(path, text), &Source::of(text)))
+        messages(&check(&file(path, text), &Source::of(text)))
     }
 
     fn function_of(lines: usize) -> String {
@@ -119,7 +119,7 @@ mod tests {
 
     #[test]
     fn a_file_without_documentation_fails() {
-        assert!(problems("a.rs", "fn f() {}\n")[0].starts_with("1: a file begins with `//!`"));
+        assert!(problems("a.rs", "fn f() {}\n")[0].starts_with("1: the file must begin with"));
         assert!(problems("a.rs", "//! Docs.\nfn f() {}\n").is_empty());
     }
 
@@ -137,10 +137,10 @@ mod tests {
     }
 
     #[test]
-    fn a_test_that_is_switched_off_fails() {
+    fn an_ignored_test_fails() {
         for attribute in ["ignore]", "ignore = \"slow\"]"] {
             let bad = format!("//! Docs.\n#[{attribute}\nfn f() {{}}\n");
-            let expected = ["2: a test is switched off: mend or delete it"];
+            let expected = ["2: a test is ignored: fix or delete it"];
             assert_eq!(problems("a.rs", &bad), expected);
         }
     }

@@ -1,4 +1,4 @@
-//! SQL lives in `.sql` files, where it is read, commented and tested as the language it is.
+//! SQL belongs in `.sql` files, where it can be read, commented and tested as SQL.
 //!
 //! A string in `crates/postrider/src` which looks like a statement fails, except in the modules
 //! named `store`, and except after a comment `// tidy: sql — REASON` in the same line or the one
@@ -7,10 +7,10 @@
 use super::lexer::{Piece, Source};
 use super::{File, Problem};
 
-/// Where the rule holds.
+/// The directory that the rule applies to.
 const SCOPE: &str = "crates/postrider/src/";
 
-/// The comment that makes an exception.
+/// The comment that exempts a string.
 const EXCEPTION: &str = "tidy: sql";
 
 pub(super) fn check(file: &File, source: &Source) -> Vec<Problem> {
@@ -31,7 +31,7 @@ pub(super) fn check(file: &File, source: &Source) -> Vec<Problem> {
         .collect()
 }
 
-/// Whether the text is a statement, as far as its words tell.
+/// Guesses from keywords whether the text is an SQL statement.
 fn looks_like_sql(text: &str) -> bool {
     let text = text.to_lowercase();
     let is_separator = |c: char| !(c.is_alphanumeric() || c == '_');
@@ -45,7 +45,7 @@ fn looks_like_sql(text: &str) -> bool {
     })
 }
 
-/// Whether a comment beside the string makes an exception and gives a reason.
+/// Returns whether an adjacent comment exempts the string and gives a reason.
 fn has_exception(source: &Source, string: &Piece) -> bool {
     source.comments.iter().any(|comment| {
         let is_beside = comment.line == string.line || comment.line + 1 == string.line;
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn words_that_are_no_statement_pass() {
+    fn text_that_is_not_a_statement_passes() {
         let sentences = ["select 1", "update it", "the update failed", "selected from", "a from b"];
         for sentence in sentences {
             assert!(in_admin(&format!("f(\"{sentence}\")")).is_empty(), "{sentence}");

@@ -1,15 +1,15 @@
-//! Rules for text of any kind: no leftovers, no machine's own paths, no trailing whitespace.
+//! Rules for all text files: no to-do markers, machine-specific paths or trailing whitespace.
 
 use super::{File, Problem};
 
-/// Notes to oneself, which belong into an issue. Put together here so that this file obeys.
+/// Markers for work that belongs in an issue. Concatenated so that this file passes the check.
 const BANNED: [&str; 2] = [concat!("TO", "DO"), concat!("FIX", "ME")];
 
-/// Directories of one machine. Each must be followed by a name: the directory for temporary files
-/// may be mentioned, but not a file in it.
+/// Machine-specific directories. They match only when followed by a name, so the temporary
+/// directory may be mentioned, but not a file in it.
 const MACHINE: [&str; 3] = [concat!("/wo", "rk/"), concat!("/ro", "ot/"), concat!("/t", "mp/")];
 
-/// Files in which words are prose.
+/// Extensions of prose files.
 const PROSE: [&str; 2] = [".md", ".txt"];
 
 pub(super) fn check(file: &File) -> Vec<Problem> {
@@ -23,14 +23,14 @@ pub(super) fn check(file: &File) -> Vec<Problem> {
             problems.push(file.problem(number, format!("{word}: do it, or open an issue")));
         }
         if let Some(path) = MACHINE.iter().find(|path| has_path(line, path)) {
-            let message = format!("{path}… is a path of one machine: others do not have it");
+            let message = format!("{path}… is a machine-specific path");
             problems.push(file.problem(number, message));
         }
     }
     problems
 }
 
-/// Whether the word is in the line, not as a part of another word.
+/// Returns whether the line contains `word` as a whole word.
 fn has_word(line: &str, word: &str) -> bool {
     line.match_indices(word).any(|(at, _)| {
         let before = line[..at].chars().next_back();
@@ -40,7 +40,7 @@ fn has_word(line: &str, word: &str) -> bool {
     })
 }
 
-/// Whether the line has an absolute path which begins like this and goes on with a name.
+/// Returns whether the line contains an absolute path consisting of `path` followed by a name.
 fn has_path(line: &str, path: &str) -> bool {
     line.match_indices(path).any(|(at, _)| {
         let before = line[..at].chars().next_back();
@@ -53,10 +53,10 @@ fn has_path(line: &str, path: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tidy::samples::{file, told};
+    use crate::tidy::samples::{file, messages};
 
     fn lines(path: &str, text: &str) -> Vec<String> {
-        told(&check(&file(path, text)))
+        messages(&check(&file(path, text)))
     }
 
     #[test]
@@ -66,7 +66,7 @@ mod tests {
     }
 
     #[test]
-    fn notes_to_oneself_fail_in_code_and_pass_in_prose() {
+    fn markers_fail_in_code_and_pass_in_prose() {
         for word in BANNED {
             let text = format!("fn f() {{}} // {word}: later\n");
             assert_eq!(lines("a.rs", &text), [format!("1: {word}: do it, or open an issue")]);
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_of_one_machine_fail_anywhere() {
+    fn machine_specific_paths_fail_anywhere() {
         for path in MACHINE {
             for text in [format!("see {path}file"), format!("{path}file"), format!("\"{path}file")]
             {
@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_that_only_look_like_one_machine_pass() {
+    fn similar_looking_paths_pass() {
         for path in MACHINE {
             for text in [format!("~{path}a"), format!("a.example{path}b"), format!("{path} ")] {
                 assert!(!has_path(&text, path), "{text}");

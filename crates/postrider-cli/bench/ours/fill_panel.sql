@@ -36,7 +36,7 @@ insert into {schema}.job_history (id, event_seq, event_occurred_at, finished_at,
   subscription_id, attempt, extra_attempts, state, origin, priority, tenant, key, last_error, output)
 select nextval('{schema}.job_id_seq'), e.seq, e.occurred_at, now(), now(), now(), s.id, 1, 0,
   (case when e.seq % 200 = 0 then 'discarded' else 'completed' end)::{schema}.job_state, 'fanout', 2, 'tenant1', '1',
-  case when e.seq % 200 = 0 then 'the receiver answered 500' end,
+  case when e.seq % 200 = 0 then 'the receiver returned 500' end,
   case when e.seq % 200 > 0 then jsonb_build_object('status', 200, 'took_ms', 12) end
 from {schema}.event e, {schema}.subscription s
 where s.name = 'webhook.delivery' and e.seq <= :n / 50;

@@ -1,10 +1,8 @@
-//! What happens to the rates and to a restart while somebody holds vacuum up, and to the rate when
-//! very much is owed.
+//! Measures throughput and restart time while vacuum is blocked, and throughput with a large
+//! backlog.
 //!
-//! A round takes long, so one is made unless told otherwise.
-//!
-//! How it fails: with the first error. Invariant: vacuum is held up from before the first event of
-//! a round until after its last settle.
+//! Rounds are slow, so the default is one. In `held`, vacuum is blocked from before a round's first
+//! fan-out until after its last settle.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -13,7 +11,7 @@ use std::time::{Duration, Instant};
 use postrider::{Delivery, Subscription};
 use serde_json::json;
 
-use super::place::Place;
+use super::db::BenchDb;
 use super::report::{Metric, Report, median};
 use super::rounds::quotient;
 use super::{BenchError, Holder, Settings};
@@ -24,10 +22,10 @@ const TENTHS_FANOUT: &str = include_str!("../../bench/ours/tenths_fanout.sql");
 const TENTHS_SETTLE: &str = include_str!("../../bench/ours/tenths_settle.sql");
 const SMALL: i64 = 50_000;
 const LIMIT: Duration = Duration::from_secs(1800);
-/// After how many more events or jobs a restart is over.
+/// A restart counts as complete after this many further events or jobs.
 const RESTARTED: f64 = 1_000.0;
 
-/// Whether something is left. From the end, where deleted rows that cannot be removed are few.
+/// Checks for remaining work. Scans from the end, where there are few dead rows.
 const OWED: &str = "select (select seq from {schema}.owed order by seq desc limit 1) is not null";
 const UNFINISHED: &str =
     "select (select id from {schema}.job order by id desc limit 1) is not null";
@@ -35,25 +33,25 @@ const UNFINISHED: &str =
 const FANNED_OUT: &str =
     "select coalesce((select seq from {schema}.fanout order by seq desc limit 1), 0)::float8";
 
-/// What one round of [`held`] came to: the last tenth against the first, and how long the slower of
-/// two restarts took.
+/// The result of one round of [`held`]: the rates of the last tenth relative to the first, and the
+/// duration of the slower of two restarts.
 struct Round {
     fanout: f64,
     settle: f64,
     restart_s: f64,
 }
 
-/// Fan-out and settles while vacuum is held up: the last tenth of each against its first, with a
-/// restart in the middle.
-pub(crate) async fn held(place: &Place, settings: &Settings) -> Result<Report, BenchError> {
+/// Compares the last tenth of fan-outs and settles with the first while vacuum is blocked, with a
+/// restart halfway through.
+pub(crate) async fn held(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let noop = async |_: Delivery| ();
-    place.engine()?.subscribe(everything()?, noop).start().await?.shutdown().await;
+    db.engine()?.subscribe(everything()?, noop).start().await?.shutdown().await;
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
-        let Round { fanout, settle, restart_s } = Box::pin(held_once(place, settings)).await?;
+        let Round { fanout, settle, restart_s } = Box::pin(held_once(db, settings)).await?;
         eprintln!(
-            "round {}: fan-out {fanout:.2}, settles {settle:.2} of the first; \
-             restart {restart_s:.1} s",
+            "round {}: fan-out {fanout:.2}, settles {settle:.2} of the initial rate; restart \
+             {restart_s:.1} s",
             round + 1
         );
         let slower = fanout.min(settle);
@@ -78,30 +76,30 @@ fn everything() -> Result<Subscription, BenchError> {
     Ok(Subscription::new("held", ["**"])?)
 }
 
-/// One round of [`held`].
-async fn held_once(place: &Place, settings: &Settings) -> Result<Round, BenchError> {
+/// Runs one round of [`held`].
+async fn held_once(db: &BenchDb, settings: &Settings) -> Result<Round, BenchError> {
     let events = settings.events.unwrap_or(1_000_000);
-    place.script(FILL_OWED, &[("n", events)]).run_once(&place.client).await?;
-    let newest = place.number("select max(seq)::float8 from {schema}.owed").await?;
+    db.script(FILL_OWED, &[("n", events)]).run_once(&db.client).await?;
+    let newest = db.number("select max(seq)::float8 from {schema}.owed").await?;
     let half = events as f64 / 2.0;
-    let holder = place.database.connect().await?;
+    let holder = db.database.connect().await?;
     let hold = match settings.holder {
         Holder::Reader => "begin isolation level repeatable read; select 1",
         Holder::Writer => "begin; select pg_current_xact_id()",
     };
     holder.batch_execute(hold).await?;
-    let relay = place.engine()?.start().await?;
-    let fanned_out = async || place.number(FANNED_OUT).await;
+    let relay = db.engine()?.start().await?;
+    let fanned_out = async || db.number(FANNED_OUT).await;
     until_over(&fanned_out, newest - half).await?;
-    // As if it were killed: nothing is closed.
+    // Simulate a kill by skipping the shutdown.
     drop(relay);
     let (reached, began) = (fanned_out().await?, Instant::now());
-    let relay = place.engine()?.start().await?;
+    let relay = db.engine()?.start().await?;
     until_over(&fanned_out, reached + RESTARTED).await?;
     let relay_s = began.elapsed().as_secs_f64();
-    place.until_zero(OWED, LIMIT).await?;
+    db.until_false(OWED, LIMIT).await?;
     relay.shutdown().await;
-    let fanout = place.number(TENTHS_FANOUT).await?;
+    let fanout = db.number(TENTHS_FANOUT).await?;
     let count = Arc::new(AtomicU32::new(0));
     let start = async || {
         let seen = Arc::clone(&count);
@@ -109,7 +107,7 @@ async fn held_once(place: &Place, settings: &Settings) -> Result<Round, BenchErr
             seen.fetch_add(1, Ordering::Relaxed);
             std::future::ready(())
         };
-        let builder = place.engine()?.without_relay().queue("default", settings.concurrency);
+        let builder = db.engine()?.without_relay().queue("default", settings.concurrency);
         Ok::<_, BenchError>(builder.subscribe(everything()?, handler).start().await?)
     };
     let handled = async || Ok(f64::from(count.load(Ordering::Relaxed)));
@@ -120,14 +118,14 @@ async fn held_once(place: &Place, settings: &Settings) -> Result<Round, BenchErr
     let worker = start().await?;
     until_over(&handled, reached + RESTARTED).await?;
     let restart_s = began.elapsed().as_secs_f64().max(relay_s);
-    place.until_zero(UNFINISHED, LIMIT).await?;
+    db.until_false(UNFINISHED, LIMIT).await?;
     worker.shutdown().await;
-    let settle = place.number(TENTHS_SETTLE).await?;
+    let settle = db.number(TENTHS_SETTLE).await?;
     holder.batch_execute("commit").await?;
     Ok(Round { fanout, settle, restart_s })
 }
 
-/// Waits until a number is over a bound.
+/// Waits until `number` exceeds `bound`.
 async fn until_over(
     number: impl AsyncFn() -> Result<f64, BenchError>,
     bound: f64,
@@ -135,22 +133,22 @@ async fn until_over(
     let deadline = Instant::now() + LIMIT;
     while number().await? <= bound {
         if Instant::now() > deadline {
-            return Err(BenchError::new("the work was not done in time"));
+            return Err(BenchError::new("timed out waiting for the work to finish"));
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     Ok(())
 }
 
-/// The rate with very much owed against the rate with little, and the memory of the process.
-pub(crate) async fn backlog(place: &Place, settings: &Settings) -> Result<Report, BenchError> {
+/// Compares the fan-out rates with a large and a small backlog, and measures memory use.
+pub(crate) async fn backlog(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let events = settings.events.unwrap_or(5_000_000);
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
-        // The large side is between small ones, so that a machine that changes favours neither.
-        let before = [rate(place, SMALL).await?, rate(place, SMALL).await?];
-        let large = rate(place, events).await?;
-        let after = [rate(place, SMALL).await?, rate(place, SMALL).await?];
+        // Small runs surround the large one, so that drift in machine speed favours neither.
+        let before = [rate(db, SMALL).await?, rate(db, SMALL).await?];
+        let large = rate(db, events).await?;
+        let after = [rate(db, SMALL).await?, rate(db, SMALL).await?];
         let small = median(before.into_iter().chain(after));
         let rss = rss_mb();
         eprintln!(
@@ -168,15 +166,15 @@ pub(crate) async fn backlog(place: &Place, settings: &Settings) -> Result<Report
     Ok(Report { name: "backlog", metrics, rounds })
 }
 
-async fn rate(place: &Place, events: i64) -> Result<f64, BenchError> {
-    place.script(FILL_OWED, &[("n", events)]).run_once(&place.client).await?;
-    let relay = place.engine()?.start().await?;
-    place.until_zero(OWED, LIMIT).await?;
+async fn rate(db: &BenchDb, events: i64) -> Result<f64, BenchError> {
+    db.script(FILL_OWED, &[("n", events)]).run_once(&db.client).await?;
+    let relay = db.engine()?.start().await?;
+    db.until_false(OWED, LIMIT).await?;
     relay.shutdown().await;
-    place.number(FANOUT_RATE).await
+    db.number(FANOUT_RATE).await
 }
 
-/// The resident memory of this process in megabytes; zero where the system does not say.
+/// Returns this process's peak resident memory in megabytes, or zero if it is unavailable.
 fn rss_mb() -> f64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let line = status.lines().find(|line| line.starts_with("VmHWM:")).unwrap_or_default();

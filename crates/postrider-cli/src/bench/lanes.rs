@@ -1,7 +1,4 @@
-//! What order, a hot key and a tenant with a flood cost the others.
-//!
-//! How it fails: with the first error of either side. Invariant: as for the other benches, both
-//! sides run in turns on the same server.
+//! Measures the cost of ordering, and how a hot key or a noisy tenant affects other jobs.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -10,7 +7,7 @@ use std::time::{Duration, Instant};
 use postrider::{Delivery, LaneBy, Lanes, OnFailure, Subscription};
 use serde_json::json;
 
-use super::place::Place;
+use super::db::BenchDb;
 use super::report::{Metric, Report, median};
 use super::rounds::{FILL_OWED, order, quotient, relay_owed, subscribe_three};
 use super::{BenchError, Settings};
@@ -19,7 +16,7 @@ const FILL_LANES: &str = include_str!("../../bench/ours/fill_lanes.sql");
 const FILL_TENANT: &str = include_str!("../../bench/ours/fill_tenant.sql");
 const OTHERS_RATE: &str = include_str!("../../bench/ours/others_rate.sql");
 const SMALL_DELAY: &str = include_str!("../../bench/ours/small_delay.sql");
-/// How long a side may take.
+/// The timeout for one side.
 const LIMIT: Duration = Duration::from_secs(600);
 /// How long a handler works in `tenants`.
 const WORK: Duration = Duration::from_millis(20);
@@ -30,15 +27,15 @@ fn in_order() -> Result<Subscription, BenchError> {
     Ok(Subscription::new("lanes", ["order.placed"])?.in_order(OnFailure::Skip))
 }
 
-/// Drains `jobs` jobs over `keys` keys, beside `hot` more of one key; returns how many each second.
+/// Drains `jobs` jobs over `keys` keys, with `hot` more on one key. Returns jobs per second.
 async fn drain(
-    place: &Place,
+    db: &BenchDb,
     settings: &Settings,
     (jobs, keys, hot): (i64, i64, i64),
     ordered: bool,
 ) -> Result<f64, BenchError> {
     let values = [("n", jobs), ("keys", keys), ("hot", hot), ("ordered", ordered.into())];
-    place.script(FILL_LANES, &values).run_once(&place.client).await?;
+    db.script(FILL_LANES, &values).run_once(&db.client).await?;
     let left = Arc::new(AtomicI64::new(jobs));
     let counter = Arc::clone(&left);
     let handler = move |delivery: Delivery| {
@@ -51,38 +48,38 @@ async fn drain(
         true => in_order()?,
         false => Subscription::new("loose", ["order.placed"])?,
     };
-    let engine = place.engine()?.queue("default", settings.concurrency);
+    let engine = db.engine()?.queue("default", settings.concurrency);
     let engine = engine.subscribe(subscription, handler).start().await?;
     let started = Instant::now();
     while left.load(Ordering::Relaxed) > 0 {
         if started.elapsed() > LIMIT {
-            return Err(BenchError::new("the work was not done in time"));
+            return Err(BenchError::new("timed out waiting for the work to finish"));
         }
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
     engine.shutdown().await;
-    place.number(OTHERS_RATE).await
+    db.number(OTHERS_RATE).await
 }
 
 /// Declares both subscriptions of [`drain`].
-async fn declare(place: &Place) -> Result<(), BenchError> {
+async fn declare(db: &BenchDb) -> Result<(), BenchError> {
     let noop = async |_: Delivery| ();
-    let engine = place.engine()?.subscribe(in_order()?, noop);
+    let engine = db.engine()?.subscribe(in_order()?, noop);
     let loose = Subscription::new("loose", ["order.placed"])?;
     engine.subscribe(loose, noop).start().await?.shutdown().await;
     Ok(())
 }
 
-/// The jobs of other keys with 200,000 waiting for one, against the same without them.
-pub(crate) async fn hotkey(place: &Place, settings: &Settings) -> Result<Report, BenchError> {
+/// Compares the throughput of other keys with and without 200,000 jobs waiting on one key.
+pub(crate) async fn hotkey(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let jobs = settings.events.unwrap_or(20_000);
-    declare(place).await?;
+    declare(db).await?;
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
         let mut rates = [0.0; 2];
         for side in order(round, 2) {
             let hot = [0, 200_000][side];
-            rates[side] = drain(place, settings, (jobs, 10_000, hot), true).await?;
+            rates[side] = drain(db, settings, (jobs, 10_000, hot), true).await?;
         }
         let [without, with] = rates;
         eprintln!("round {}: without {without:.0}, with {with:.0} jobs/s", round + 1);
@@ -93,41 +90,41 @@ pub(crate) async fn hotkey(place: &Place, settings: &Settings) -> Result<Report,
     Ok(Report { name: "hotkey", metrics, rounds })
 }
 
-/// An ordered drain over 10,000 keys against one without order, and the fan-out of events with keys
-/// while some type goes to a subscription in order against the same without one.
-pub(crate) async fn ordered(place: &Place, settings: &Settings) -> Result<Report, BenchError> {
+/// Compares an ordered drain over 10,000 keys with an unordered one, and the fan-out of keyed
+/// events with and without an ordered subscription.
+pub(crate) async fn ordered(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let jobs = settings.events.unwrap_or(50_000);
-    declare(place).await?;
+    declare(db).await?;
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
         let mut rates = [0.0; 2];
         for side in order(round, 2) {
-            rates[side] = drain(place, settings, (jobs, 10_000, 0), side == 1).await?;
+            rates[side] = drain(db, settings, (jobs, 10_000, 0), side == 1).await?;
         }
         let [unordered, ordered] = rates;
         eprintln!("round {}: unordered {unordered:.0}, ordered {ordered:.0} jobs/s", round + 1);
         rounds.push(json!({"unordered": unordered, "ordered": ordered}));
     }
     let drained = median(rounds.iter().map(|round| quotient(round, "ordered", "unordered")));
-    let kept = keyed_fanout(place, settings, &mut rounds).await?;
+    let relative_rate = keyed_fanout(db, settings, &mut rounds).await?;
     let metrics = vec![
         Metric::at_least("ordered_vs_unordered", drained, 0.5),
-        Metric::at_least("keyed_fanout_vs_unkeyed", kept, 0.9),
+        Metric::at_least("keyed_fanout_vs_unkeyed", relative_rate, 0.9),
     ];
     Ok(Report { name: "ordered", metrics, rounds })
 }
 
-/// How much of its speed the fan-out keeps beside a subscription in order of another type.
+/// Returns the relative fan-out rate when another event type has an ordered subscription.
 async fn keyed_fanout(
-    place: &Place,
+    db: &BenchDb,
     settings: &Settings,
     rounds: &mut [serde_json::Value],
 ) -> Result<f64, BenchError> {
     let delete =
         "update {schema}.subscription set deleted_at = now() where name in ('lanes', 'loose');
         delete from {schema}.route";
-    place.script(delete, &[]).run_once(&place.client).await?;
-    subscribe_three(place).await?;
+    db.script(delete, &[]).run_once(&db.client).await?;
+    subscribe_three(db).await?;
     let events = settings.events.unwrap_or(100_000);
     for (number, round) in rounds.iter_mut().enumerate() {
         let mut rates = [0.0; 2];
@@ -139,54 +136,53 @@ async fn keyed_fanout(
                       from {schema}.subscription where name = 'ledger' on conflict do nothing"
                 }
             };
-            declare_ledger(place).await?;
-            place.script(route, &[]).run_once(&place.client).await?;
-            // One event of that type, the first: from it on the relay expects more.
-            place.script(FILL_OWED, &[("n", events)]).run_once(&place.client).await?;
+            declare_ledger(db).await?;
+            db.script(route, &[]).run_once(&db.client).await?;
+            // Give the first event that type, so that the relay expects more from then on.
+            db.script(FILL_OWED, &[("n", events)]).run_once(&db.client).await?;
             let first = "update {schema}.event set type = 'ledger.entry'
                 where seq = (select min(seq) from {schema}.owed)";
-            place.script(first, &[]).run_once(&place.client).await?;
-            rates[side] = relay_owed(place, 1).await?;
+            db.script(first, &[]).run_once(&db.client).await?;
+            rates[side] = relay_owed(db, 1).await?;
         }
         let [plain, keyed] = rates;
-        eprintln!("round {}: fan-out {plain:.0}, beside order {keyed:.0} events/s", number + 1);
+        eprintln!("round {}: fan-out {plain:.0}, with ordering {keyed:.0} events/s", number + 1);
         round["fanout"] = json!(plain);
         round["fanout_beside_order"] = json!(keyed);
     }
     Ok(median(rounds.iter().map(|round| quotient(round, "fanout_beside_order", "fanout"))))
 }
 
-async fn declare_ledger(place: &Place) -> Result<(), BenchError> {
+async fn declare_ledger(db: &BenchDb) -> Result<(), BenchError> {
     let ledger = Subscription::new("ledger", ["ledger.entry"])?.in_order(OnFailure::Park);
-    let engine =
-        place.engine()?.without_relay().declare(postrider::EventType::new("ledger.entry")?);
+    let engine = db.engine()?.without_relay().declare(postrider::EventType::new("ledger.entry")?);
     engine.subscribe(ledger, async |_: Delivery| ()).start().await?.shutdown().await;
     Ok(())
 }
 
-/// How long the single job of a small tenant waits behind 100,000 of another, in jobs.
-pub(crate) async fn tenants(place: &Place, settings: &Settings) -> Result<Report, BenchError> {
+/// Measures how long a small tenant's job waits behind 100,000 others, in job durations.
+pub(crate) async fn tenants(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let jobs = settings.events.unwrap_or(100_000);
     let fair = || -> Result<Subscription, BenchError> {
         let lanes = Lanes::by(LaneBy::Tenant, 1_000);
         Ok(Subscription::new("fair", ["order.placed"])?.lanes(lanes))
     };
     let work = async |_: Delivery| tokio::time::sleep(WORK).await;
-    place.engine()?.subscribe(fair()?, work).start().await?.shutdown().await;
+    db.engine()?.subscribe(fair()?, work).start().await?.shutdown().await;
     let record = "select {schema}.record('order.placed', 'order:small', tenant => 'small')";
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
-        place.script(FILL_TENANT, &[("n", jobs)]).run_once(&place.client).await?;
-        let engine = place.engine()?.queue("default", 50).subscribe(fair()?, work).start().await?;
+        db.script(FILL_TENANT, &[("n", jobs)]).run_once(&db.client).await?;
+        let engine = db.engine()?.queue("default", 50).subscribe(fair()?, work).start().await?;
         for _ in 0..SMALL_JOBS {
             tokio::time::sleep(WORK * 5).await;
-            place.script(record, &[]).run_once(&place.client).await?;
+            db.script(record, &[]).run_once(&db.client).await?;
         }
         let left = "select exists (select from {schema}.owed)
             or exists (select from {schema}.job where tenant = 'small')";
-        place.until_zero(left, LIMIT).await?;
+        db.until_false(left, LIMIT).await?;
         engine.shutdown().await;
-        let delay_ms = place.number(SMALL_DELAY).await?;
+        let delay_ms = db.number(SMALL_DELAY).await?;
         eprintln!("round {}: a single job waits {delay_ms:.1} ms", round + 1);
         rounds.push(json!({"delay_ms": delay_ms, "work_ms": WORK.as_millis() as u64}));
     }

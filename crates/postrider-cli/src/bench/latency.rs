@@ -1,8 +1,7 @@
-//! How long from a commit to the start of its handler: idle, against a bare loop, and under load.
+//! Measures latency from commit to handler: when idle, against a bare loop, and under load.
 //!
-//! How it fails: with the first error; an event that never arrives ends the wait after ten seconds.
-//! Invariant: a sample is the time from the return of the commit to the first line of the handler,
-//! by one clock, since both are in this process.
+//! A sample runs from the commit's return to the handler's first line. Both happen in this process,
+//! so they share a clock. The wait for an idle sample times out after ten seconds.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -12,35 +11,35 @@ use postrider::{Delivery, Handle, NewEvent, Recorder, Subscription};
 use serde_json::json;
 use tokio::sync::mpsc;
 
-use super::place::Place;
+use super::db::BenchDb;
 use super::report::{Metric, Report, median, percentile};
 use super::rounds::{order, quotient};
 use super::{BenchError, Settings};
 
 const IDLE_SAMPLES: usize = 100;
-/// A relay falls asleep within 40 ms of the last event; until then an event may meet it half awake.
+/// A relay goes to sleep within 40 ms of its last event; the pause must be longer than that.
 const IDLE_PAUSE: Duration = Duration::from_millis(100);
 const WRITERS: usize = 32;
 const ARRIVAL_LIMIT: Duration = Duration::from_secs(10);
 
-/// When a handler started, by the subject of its event.
+/// An event's subject and the time its handler started.
 type Start = (String, Instant);
 
-/// The three latencies. What is told of many rounds is told of all their samples together; the
-/// ratio is the median of those of the rounds.
-pub(crate) async fn latency(place: &Place, settings: &Settings) -> Result<Report, BenchError> {
-    let (told, mut starts) = mpsc::unbounded_channel();
-    let engine = telling(place, told).await?;
+/// Measures the three latencies. Percentiles cover the samples of all rounds; the ratio is the
+/// median of the per-round ratios.
+pub(crate) async fn latency(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
+    let (sender, mut starts) = mpsc::unbounded_channel();
+    let engine = start_engine(db, sender).await?;
     let mut rounds = Vec::new();
-    // idle, of the bare loop, busy
+    // idle, bare loop, busy
     let mut all: [Vec<f64>; 3] = Default::default();
     for round in 0..settings.rounds {
         let mut samples: [Vec<f64>; 3] = Default::default();
         for side in order(round, 3) {
             samples[side] = match side {
-                0 => idle_samples(place, &mut starts).await?,
-                1 => bare_samples(place).await?,
-                _ => busy_samples(place, settings, &mut starts).await?,
+                0 => idle_samples(db, &mut starts).await?,
+                1 => bare_samples(db).await?,
+                _ => busy_samples(db, settings, &mut starts).await?,
             };
         }
         let figures = figures(&samples);
@@ -62,22 +61,25 @@ pub(crate) async fn latency(place: &Place, settings: &Settings) -> Result<Report
     Ok(Report { name: "latency", metrics, rounds })
 }
 
-/// An engine whose handler tells when it starts.
-async fn telling(place: &Place, told: mpsc::UnboundedSender<Start>) -> Result<Handle, BenchError> {
+/// Starts an engine whose handler reports its start times.
+async fn start_engine(
+    db: &BenchDb,
+    sender: mpsc::UnboundedSender<Start>,
+) -> Result<Handle, BenchError> {
     let handler = move |delivery: Delivery| {
         // The clock is read before anything else.
         let start = (delivery.event.subject, Instant::now());
-        let told = told.clone();
+        let sender = sender.clone();
         async move {
-            let _ = told.send(start);
+            let _ = sender.send(start);
         }
     };
     let subscription = Subscription::new("latency", ["order.placed"])?;
-    let engine = place.engine()?.queue("default", 500).subscribe(subscription, handler);
+    let engine = db.engine()?.queue("default", 500).subscribe(subscription, handler);
     Ok(engine.start().await?)
 }
 
-/// What a round came to.
+/// Summarizes one round.
 fn figures([idle, bare, busy]: &[Vec<f64>; 3]) -> serde_json::Value {
     json!({
         "idle_samples": idle.len(), "idle_p50_ms": percentile(idle, 0.5),
@@ -92,13 +94,13 @@ fn millis(duration: Duration) -> f64 {
     duration.as_secs_f64() * 1000.0
 }
 
-/// One event at a time, with pauses long enough for everything to fall asleep.
+/// Samples one event at a time, pausing long enough for the engine to go idle.
 async fn idle_samples(
-    place: &Place,
+    db: &BenchDb,
     starts: &mut mpsc::UnboundedReceiver<Start>,
 ) -> Result<Vec<f64>, BenchError> {
-    let recorder = Recorder::new(&place.schema);
-    let mut client = place.database.connect().await?;
+    let recorder = Recorder::new(&db.schema);
+    let mut client = db.database.connect().await?;
     let mut samples = Vec::new();
     for number in 0..IDLE_SAMPLES {
         tokio::time::sleep(IDLE_PAUSE).await;
@@ -110,27 +112,24 @@ async fn idle_samples(
         let (_, started) = tokio::time::timeout(ARRIVAL_LIMIT, starts.recv())
             .await
             .map_err(|_| BenchError::new("an event did not arrive within ten seconds"))?
-            .ok_or_else(|| BenchError::new("the engine ended"))?;
+            .ok_or_else(|| BenchError::new("the engine stopped"))?;
         samples.push(millis(started.saturating_duration_since(committed)));
     }
     Ok(samples)
 }
 
-/// The least that LISTEN and a claim can take.
-async fn bare_samples(place: &Place) -> Result<Vec<f64>, BenchError> {
-    place
-        .script(include_str!("../../bench/ours/bare_loop.sql"), &[])
-        .run_once(&place.client)
-        .await?;
+/// Samples the baseline: a bare LISTEN and claim.
+async fn bare_samples(db: &BenchDb) -> Result<Vec<f64>, BenchError> {
+    db.script(include_str!("../../bench/ours/bare_loop.sql"), &[]).run_once(&db.client).await?;
     let (woken, mut wakes) = mpsc::unbounded_channel();
-    let listener = place.database.connect_with_listener(move |_| _ = woken.send(())).await?;
+    let listener = db.database.connect_with_listener(move |_| _ = woken.send(())).await?;
     listener.batch_execute("listen ceiling_bare").await?;
-    let worker = place.database.connect().await?;
+    let worker = db.database.connect().await?;
     let claim = "with c as materialized ( \
                    select id from ceiling.bare order by id limit 1 for no key update skip locked) \
                  delete from ceiling.bare b using c where b.id = c.id returning b.id";
     let claim = worker.prepare(claim).await?;
-    let mut client = place.database.connect().await?;
+    let mut client = db.database.connect().await?;
     let insert = client.prepare("insert into ceiling.bare (id) values ($1)").await?;
     let mut samples = Vec::new();
     for number in 0..IDLE_SAMPLES {
@@ -148,30 +147,28 @@ async fn bare_samples(place: &Place) -> Result<Vec<f64>, BenchError> {
     Ok(samples)
 }
 
-/// Thirty-two writers at half of the rate that they can reach.
+/// Samples with 32 writers running at half their maximum rate.
 async fn busy_samples(
-    place: &Place,
+    db: &BenchDb,
     settings: &Settings,
     starts: &mut mpsc::UnboundedReceiver<Start>,
 ) -> Result<Vec<f64>, BenchError> {
     let time = Duration::from_secs(settings.seconds);
-    let full = write_for(place, time, Duration::ZERO, "full").await?.len();
+    let full = write_for(db, time, Duration::ZERO, "full").await?.len();
     let rate = full as f64 / time.as_secs_f64();
     let pause = Duration::from_secs_f64(WRITERS as f64 / (rate / 2.0).max(1.0));
-    place
-        .until_zero(
-            "select exists (select from {schema}.owed) or exists (select from {schema}.job)",
-            Duration::from_secs(120),
-        )
-        .await?;
+    db.until_false(
+        "select exists (select from {schema}.owed) or exists (select from {schema}.job)",
+        Duration::from_secs(120),
+    )
+    .await?;
     while starts.try_recv().is_ok() {}
-    let committed = write_for(place, time, pause, "busy").await?;
-    place
-        .until_zero(
-            "select exists (select from {schema}.owed) or exists (select from {schema}.job)",
-            Duration::from_secs(120),
-        )
-        .await?;
+    let committed = write_for(db, time, pause, "busy").await?;
+    db.until_false(
+        "select exists (select from {schema}.owed) or exists (select from {schema}.job)",
+        Duration::from_secs(120),
+    )
+    .await?;
     let mut samples = Vec::new();
     while let Ok((subject, started)) = starts.try_recv() {
         if let Some(committed) = committed.get(&subject) {
@@ -184,10 +181,9 @@ async fn busy_samples(
     Ok(samples)
 }
 
-/// Writes for some time with a pause between the transactions of a writer; returns when each was
-/// committed.
+/// Records events for `time`, one per `pause` and writer. Returns the commit times by subject.
 async fn write_for(
-    place: &Place,
+    db: &BenchDb,
     time: Duration,
     pause: Duration,
     name: &'static str,
@@ -196,8 +192,8 @@ async fn write_for(
     let started = Instant::now();
     let mut writers = Vec::new();
     for writer in 0..WRITERS {
-        let mut client = place.database.connect().await?;
-        let (recorder, committed) = (Recorder::new(&place.schema), Arc::clone(&committed));
+        let mut client = db.database.connect().await?;
+        let (recorder, committed) = (Recorder::new(&db.schema), Arc::clone(&committed));
         writers.push(tokio::spawn(async move {
             let mut number = 0;
             while started.elapsed() < time {
@@ -209,7 +205,7 @@ async fn write_for(
                 recorder.record(&mut transaction, &event).await?;
                 transaction.commit().await?;
                 let now = Instant::now();
-                committed.lock().expect("no holder panics").insert(subject, now);
+                committed.lock().expect("not poisoned").insert(subject, now);
                 tokio::time::sleep(pause.saturating_sub(begun.elapsed())).await;
             }
             Ok::<(), BenchError>(())
@@ -218,6 +214,6 @@ async fn write_for(
     for writer in writers {
         writer.await.map_err(|_| BenchError::new("a writer panicked"))??;
     }
-    let committed = std::mem::take(&mut *committed.lock().expect("no holder panics"));
+    let committed = std::mem::take(&mut *committed.lock().expect("not poisoned"));
     Ok(committed)
 }

@@ -1,7 +1,7 @@
-//! Runs SQL scripts as a load: the same driver, the same way, for both sides of a comparison.
+//! Runs SQL scripts as a load, with the same driver for both sides of a comparison.
 //!
-//! How it fails: with the server's error and the statement. Invariant: `begin` and `commit` are
-//! sent as they are, everything else as prepared statements, as `pgbench -M prepared` does.
+//! `begin` and `commit` are sent as simple queries and everything else as prepared statements, like
+//! `pgbench -M prepared`.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,8 +13,8 @@ use tokio_postgres::{Client, Statement};
 
 use super::BenchError;
 
-/// How long a load runs before it counts. A new connection compiles functions and plans each
-/// statement anew for the first five times, and so does a relay that has just started.
+/// How long a load runs before measuring starts. A new connection, including a new relay's,
+/// compiles functions and replans each statement for its first five executions.
 const WARM_UP: Duration = Duration::from_secs(1);
 
 /// A script of statements.
@@ -24,7 +24,7 @@ pub(crate) struct Script {
 }
 
 impl Script {
-    /// Splits a script, puts the values in, and drops comments.
+    /// Strips comments, substitutes the values and splits the script into statements.
     pub(crate) fn new(text: &str, schema: &str, values: &[(&str, i64)]) -> Self {
         let code: Vec<&str> =
             text.lines().filter(|line| !line.trim_start().starts_with("--")).collect();
@@ -36,7 +36,7 @@ impl Script {
         Self { statements }
     }
 
-    /// Runs every statement once, each as it is.
+    /// Runs every statement once, unprepared.
     pub(crate) async fn run_once(&self, client: &Client) -> Result<(), BenchError> {
         for statement in &self.statements {
             client.batch_execute(statement).await?;
@@ -64,13 +64,13 @@ fn split(code: &str) -> Vec<String> {
     let mut statements = vec![String::new()];
     for (number, part) in code.split("$$").enumerate() {
         if number % 2 == 1 {
-            let last = statements.last_mut().expect("there is always one");
+            let last = statements.last_mut().expect("the list is never empty");
             last.push_str(&format!("$${part}$$"));
             continue;
         }
-        for (place, piece) in part.split(';').enumerate() {
+        for (index, piece) in part.split(';').enumerate() {
             match statements.last_mut() {
-                Some(last) if place == 0 => last.push_str(piece),
+                Some(last) if index == 0 => last.push_str(piece),
                 _ => statements.push(piece.to_owned()),
             }
         }
@@ -84,14 +84,14 @@ enum Step {
     Prepared(Statement),
 }
 
-/// A script on one connection.
+/// A script prepared on one connection.
 pub(crate) struct Prepared {
     client: Client,
     steps: Vec<Step>,
 }
 
 impl Prepared {
-    /// Runs it once.
+    /// Runs the script once.
     pub(crate) async fn run(&self) -> Result<(), BenchError> {
         for step in &self.steps {
             match step {
@@ -105,8 +105,8 @@ impl Prepared {
     }
 }
 
-/// Runs `script` on `connections` connections for [`WARM_UP`] and then for `time`; returns how
-/// often each second of the latter.
+/// Runs `script` on `connections` connections for [`WARM_UP`] and then for `time`. Returns runs per
+/// second, excluding the warm-up.
 pub(crate) async fn rate(
     database: &Database,
     script: &Script,
@@ -135,7 +135,7 @@ pub(crate) async fn rate(
     Ok(f64::from(total) / counts_from.elapsed().as_secs_f64())
 }
 
-/// What the tasks of a load come to; the first that fails ends the others.
+/// Collects the tasks' results. The first failure aborts the remaining tasks.
 async fn all<T: 'static>(mut tasks: JoinSet<Result<T, BenchError>>) -> Result<Vec<T>, BenchError> {
     let mut results = Vec::new();
     while let Some(task) = tasks.join_next().await {
@@ -144,8 +144,8 @@ async fn all<T: 'static>(mut tasks: JoinSet<Result<T, BenchError>>) -> Result<Ve
     Ok(results)
 }
 
-/// Runs a hand-written fan-out over and over until `stop` turns true, with a short rest whenever it
-/// found nothing: the relay beside hand-written writes.
+/// Runs the baseline relay: repeats a hand-written fan-out until `stop` is set, sleeping briefly
+/// whenever there is no work.
 pub(crate) async fn relay(
     database: &Database,
     script: &Script,
@@ -163,7 +163,7 @@ pub(crate) async fn relay(
     }))
 }
 
-/// Runs `script` `times` times on one connection; returns how often each second.
+/// Runs `script` `times` times, split across `connections`. Returns runs per second.
 pub(crate) async fn rate_of(
     database: &Database,
     script: &Script,
@@ -175,7 +175,7 @@ pub(crate) async fn rate_of(
     for _ in 0..connections {
         let (client, script) = (database.connect().await?, script.clone());
         tasks.spawn(async move {
-            // A script that makes its own temporary table can only be prepared after that.
+            // The script's temporary table must exist before the script can be prepared.
             if let Some(first) = script.statements.iter().find(|one| one.starts_with("create temp"))
             {
                 client.batch_execute(first).await?;

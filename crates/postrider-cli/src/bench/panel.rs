@@ -1,8 +1,8 @@
-//! The pages of the panel on an instance with very many jobs: how long each takes, and its size;
-//! then what the panel and telemetry cost a drain.
+//! Measures the response time and size of panel pages with millions of jobs, then the overhead of
+//! the panel and telemetry on a drain.
 //!
-//! How it fails: with the first page that is not answered with 200. Invariant: pages are asked
-//! for over a connection, one at a time, as a browser does.
+//! Pages are requested one at a time over TCP, as a browser would. Any status but 200 fails the
+//! benchmark.
 
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -15,13 +15,13 @@ use serde_json::json;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-use super::place::Place;
+use super::db::BenchDb;
 use super::report::{Metric, Report, median};
 use super::{BenchError, Settings, telemetry};
 
 const FILL_PANEL: &str = include_str!("../../bench/ours/fill_panel.sql");
 
-/// Pages with what each of them has to look for: the newest, the rare, and what is not there.
+/// The pages to request. They cover recent rows, rare rows and filters that match nothing.
 const PAGES: [&str; 18] = [
     "/",
     "/events",
@@ -43,7 +43,7 @@ const PAGES: [&str; 18] = [
     "/audit",
 ];
 
-/// Lists of the API, asked for in the same way.
+/// The API lists to request.
 const LISTS: [&str; 9] = [
     "/v1/jobs",
     "/v1/jobs?before=1000000",
@@ -56,15 +56,15 @@ const LISTS: [&str; 9] = [
     "/v1/deliveries?endpoint=1&state=discarded",
 ];
 
-/// So many jobs are drained with telemetry and without, at most.
+/// The maximum number of jobs drained to measure telemetry overhead.
 const DRAINED_MAX: i64 = 100_000;
 
-/// Asks for each page in turn, some rounds long, then drains with telemetry and without.
-pub(crate) async fn panel(place: &Place, settings: &Settings) -> Result<Report, BenchError> {
+/// Requests each page several times, then drains with and without telemetry.
+pub(crate) async fn panel(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let jobs = settings.events.unwrap_or(5_000_000);
-    place.script(FILL_PANEL, &[("n", jobs)]).run_once(&place.client).await?;
-    let engine = place.engine()?.start().await?;
-    let server = serve(place, settings.pages, &engine).await?;
+    db.script(FILL_PANEL, &[("n", jobs)]).run_once(&db.client).await?;
+    let engine = db.engine()?.start().await?;
+    let server = serve(db, settings.pages, &engine).await?;
     let (mut slowest, mut slowest_list, mut largest) = (0.0_f64, 0.0_f64, 0.0_f64);
     let mut rounds = Vec::new();
     for path in PAGES.iter().chain(&LISTS).copied() {
@@ -86,23 +86,24 @@ pub(crate) async fn panel(place: &Place, settings: &Settings) -> Result<Report, 
     server.close().await;
     engine.shutdown().await;
     let drained = jobs.min(DRAINED_MAX);
-    let kept = Box::pin(telemetry::kept(place, settings, drained, &mut rounds)).await?;
+    let relative_rate =
+        Box::pin(telemetry::relative_rate(db, settings, drained, &mut rounds)).await?;
     let metrics = vec![
         Metric::at_most("page_ms", slowest, 50.0),
         Metric::at_most("page_kb", largest, 60.0),
         Metric::at_most("api_list_ms", slowest_list, 20.0),
-        Metric::at_least("drain_with_telemetry_vs_without", kept, 0.95),
+        Metric::at_least("drain_with_telemetry_vs_without", relative_rate, 0.95),
     ];
     Ok(Report { name: "panel", metrics, rounds })
 }
 
-/// Serves the panel and the API beside an engine, on a port of its own.
+/// Serves the panel and the API for an engine on a free port.
 pub(super) async fn serve(
-    place: &Place,
+    db: &BenchDb,
     pages: Pages,
     engine: &Handle,
 ) -> Result<Server, BenchError> {
-    let admin = Admin::connect(&place.database, &place.schema).await?;
+    let admin = Admin::connect(&db.database, &db.schema).await?;
     let here = Listen::At("127.0.0.1:0".to_owned());
     let listener = bind(Some(&here)).await.map_err(BenchError::new)?;
     let listener = listener.ok_or_else(|| BenchError::new("there is no address to listen on"))?;
@@ -118,12 +119,12 @@ pub(super) async fn fetch(address: SocketAddr, path: &str) -> Result<usize, Benc
         "GET {path} HTTP/1.1\r\nhost: {address}\r\naccept: text/html\r\nconnection: close\r\n\r\n"
     );
     connection.write_all(request.as_bytes()).await.map_err(BenchError::from_display)?;
-    let mut answer = Vec::new();
-    let read = tokio::time::timeout(Duration::from_secs(60), connection.read_to_end(&mut answer));
+    let mut response = Vec::new();
+    let read = tokio::time::timeout(Duration::from_secs(60), connection.read_to_end(&mut response));
     read.await.map_err(BenchError::from_display)?.map_err(BenchError::from_display)?;
-    if answer.starts_with(b"HTTP/1.1 200") {
-        return Ok(answer.len());
+    if response.starts_with(b"HTTP/1.1 200") {
+        return Ok(response.len());
     }
-    let first = String::from_utf8_lossy(&answer[..answer.len().min(300)]).into_owned();
-    Err(BenchError::new(format!("{path} was answered with: {first}")))
+    let first = String::from_utf8_lossy(&response[..response.len().min(300)]).into_owned();
+    Err(BenchError::new(format!("unexpected response from {path}: {first}")))
 }

@@ -1,11 +1,10 @@
-//! What a bench prints: ratios against their bars, and the raw figures of each round.
-//!
-//! How it fails: it does not. Invariant: the JSON line is the last line on standard output.
+//! Benchmark output: metrics with their targets, and each round's raw figures. With `--json`, the
+//! report is the last line on standard output.
 
 use serde::Serialize;
 use serde_json::Value;
 
-/// Whether more or less of a metric is better.
+/// Whether higher or lower values are better.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Better {
@@ -13,7 +12,7 @@ pub(crate) enum Better {
     Lower,
 }
 
-/// One figure against its bar.
+/// A measured value and its target (`bar`).
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct Metric {
     name: &'static str,
@@ -24,12 +23,12 @@ pub(crate) struct Metric {
 }
 
 impl Metric {
-    /// A metric of which more is better.
+    /// Creates a metric for which higher is better.
     pub(crate) fn at_least(name: &'static str, value: f64, bar: f64) -> Self {
         Self { name, value, bar, better: Better::Higher, met: value >= bar }
     }
 
-    /// A metric of which less is better.
+    /// Creates a metric for which lower is better.
     pub(crate) fn at_most(name: &'static str, value: f64, bar: f64) -> Self {
         Self { name, value, bar, better: Better::Lower, met: value <= bar }
     }
@@ -44,7 +43,7 @@ pub(crate) struct Report {
 }
 
 impl Report {
-    /// Whether every bar is met.
+    /// Returns whether every target is met.
     pub(crate) fn met(&self) -> bool {
         self.metrics.iter().all(|metric| metric.met)
     }
@@ -53,7 +52,7 @@ impl Report {
     pub(crate) fn print(&self, json: bool) {
         if json {
             let line =
-                serde_json::to_string(self).expect("a report has only finite numbers and texts");
+                serde_json::to_string(self).expect("a report has only finite numbers and strings");
             println!("{line}");
             return;
         }
@@ -70,7 +69,7 @@ impl Report {
     }
 }
 
-/// The median of some figures; zero of none.
+/// Returns the median, or zero for an empty input.
 pub(crate) fn median(figures: impl IntoIterator<Item = f64>) -> f64 {
     let mut figures: Vec<f64> = figures.into_iter().collect();
     figures.sort_by(f64::total_cmp);
@@ -81,7 +80,7 @@ pub(crate) fn median(figures: impl IntoIterator<Item = f64>) -> f64 {
     }
 }
 
-/// The value below which `part` (0.0 to 1.0) of the figures lie.
+/// Returns the value below which `part` (0.0 to 1.0) of the figures lie.
 pub(crate) fn percentile(figures: &[f64], part: f64) -> f64 {
     let mut sorted = figures.to_vec();
     sorted.sort_by(f64::total_cmp);
@@ -95,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn medians_and_percentiles_are_those_of_the_textbook() {
+    fn median_and_percentile_follow_the_standard_definitions() {
         assert!((median([3.0, 1.0, 2.0]) - 2.0).abs() < f64::EPSILON);
         assert!((median([4.0, 1.0, 2.0, 3.0]) - 2.5).abs() < f64::EPSILON);
         let hundred: Vec<f64> = (1..=100).map(f64::from).collect();
@@ -104,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bar_that_is_not_met_shows() {
+    fn a_missed_target_fails_the_report() {
         let metrics = vec![Metric::at_least("a", 0.5, 0.6), Metric::at_most("b", 1.0, 2.0)];
         assert!(!Report { name: "x", metrics, rounds: Vec::new() }.met());
     }

@@ -1,7 +1,6 @@
-//! The benches themselves.
+//! The `write`, `fanout` and `drain` benchmarks.
 //!
-//! How it fails: with the first error of either side. Invariant: both sides of a ratio run in
-//! turns, A B, B A, A B, …, on the same server in the same minute.
+//! The two sides of a ratio alternate (A B, B A, A B, …) on the same server within the same minute.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -10,8 +9,8 @@ use std::time::Duration;
 use postrider::{Delivery, Subscription};
 use serde_json::json;
 
+use super::db::BenchDb;
 use super::load::{self, Script};
-use super::place::Place;
 use super::report::{Metric, Report, median};
 use super::{BenchError, Settings};
 
@@ -31,36 +30,35 @@ pub(super) const EMPTY: &str = include_str!("../../bench/ours/empty.sql");
 pub(super) const CONNECTIONS: usize = 32;
 const BATCH: i64 = 200;
 
-/// The order of the sides in a round: 0 1 2, then 2 1 0, and so on.
+/// Returns the order of the sides in a round: 0 1 2, then 2 1 0, and so on.
 pub(super) fn order(round: usize, sides: usize) -> Vec<usize> {
     let forward: Vec<usize> = (0..sides).collect();
     if round.is_multiple_of(2) { forward } else { forward.into_iter().rev().collect() }
 }
 
-/// `record` against the hand-written writes, and five relays against one. Every side writes under
-/// the same load: what it writes is fanned out to the three subscriptions meanwhile, by the
-/// hand-written fan-out or by the relay. What the writes come to with no fan-out beside them is
-/// shown, not judged.
-pub(crate) async fn write(place: &Place, settings: &Settings) -> Result<Report, BenchError> {
-    subscribe_three(place).await?;
+/// Compares `record` with hand-written writes, and five relays with one. Every side has the same
+/// background load: its events are fanned out to three subscriptions, by the hand-written fan-out
+/// or by the relay. The write rate without fan-out is reported but has no target.
+pub(crate) async fn write(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
+    subscribe_three(db).await?;
     let scripts = [
-        place.script(WRITE_PLAIN, &[]),
-        place.script(WRITE_PLAIN, &[]),
-        place.script(WRITE_NOTIFY, &[]),
-        place.script(WRITE_RECORD, &[]),
+        db.script(WRITE_PLAIN, &[]),
+        db.script(WRITE_PLAIN, &[]),
+        db.script(WRITE_NOTIFY, &[]),
+        db.script(WRITE_RECORD, &[]),
     ];
     let time = Duration::from_secs(settings.seconds);
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
-        // plain with nothing beside it, plain, notify, ours with one relay, ours with five
+        // plain without fan-out, plain, notify, ours with one relay, ours with five
         let mut rates = [0.0; 5];
         for side in order(round, 5) {
-            place.script(EMPTY, &[]).run_once(&place.client).await?;
+            db.script(EMPTY, &[]).run_once(&db.client).await?;
             let script = &scripts[side.min(3)];
             rates[side] = match side {
-                0 => load::rate(&place.database, script, CONNECTIONS, time).await?,
-                1 | 2 => beside_ceiling_relay(place, script, time).await?,
-                _ => beside_relays(place, script, time, [1, 5][side - 3]).await?,
+                0 => load::rate(&db.database, script, CONNECTIONS, time).await?,
+                1 | 2 => with_ceiling_relay(db, script, time).await?,
+                _ => with_relays(db, script, time, [1, 5][side - 3]).await?,
             };
         }
         let [alone, plain, notify, one, five] = rates;
@@ -83,50 +81,50 @@ pub(crate) async fn write(place: &Place, settings: &Settings) -> Result<Report, 
     Ok(Report { name: "write", metrics, rounds })
 }
 
-async fn beside_ceiling_relay(
-    place: &Place,
+async fn with_ceiling_relay(
+    db: &BenchDb,
     script: &Script,
     time: Duration,
 ) -> Result<f64, BenchError> {
     let stop = Arc::new(AtomicBool::new(false));
-    let fanout = place.script(FANOUT, &[("b", BATCH)]);
-    let relay = load::relay(&place.database, &fanout, Arc::clone(&stop)).await?;
-    let rate = load::rate(&place.database, script, CONNECTIONS, time).await;
+    let fanout = db.script(FANOUT, &[("b", BATCH)]);
+    let relay = load::relay(&db.database, &fanout, Arc::clone(&stop)).await?;
+    let rate = load::rate(&db.database, script, CONNECTIONS, time).await;
     stop.store(true, Ordering::Relaxed);
     relay.await.map_err(|_| BenchError::new("the hand-written relay panicked"))??;
     rate
 }
 
-async fn beside_relays(
-    place: &Place,
+async fn with_relays(
+    db: &BenchDb,
     script: &Script,
     time: Duration,
     relays: usize,
 ) -> Result<f64, BenchError> {
     let mut engines = Vec::new();
     for _ in 0..relays {
-        engines.push(place.engine()?.start().await?);
+        engines.push(db.engine()?.start().await?);
     }
-    let rate = load::rate(&place.database, script, CONNECTIONS, time).await;
+    let rate = load::rate(&db.database, script, CONNECTIONS, time).await;
     for engine in engines {
         engine.shutdown().await;
     }
     rate
 }
 
-/// The relay against the hand-written fan-out, with one and with two.
-pub(crate) async fn fanout(place: &Place, settings: &Settings) -> Result<Report, BenchError> {
+/// Compares the relay with the hand-written fan-out, using one and two instances of each.
+pub(crate) async fn fanout(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let events = settings.events.unwrap_or(100_000);
-    subscribe_three(place).await?;
-    let script = place.script(FANOUT, &[("b", BATCH)]);
+    subscribe_three(db).await?;
+    let script = db.script(FANOUT, &[("b", BATCH)]);
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
         // the ceiling with one and two clients, ours with one and two relays
         let mut rates = [0.0; 4];
         for side in order(round, 4) {
             rates[side] = match side {
-                0 | 1 => ceiling_fanout(place, &script, side as u32 + 1, events).await?,
-                _ => our_fanout(place, side - 1, events).await?,
+                0 | 1 => ceiling_fanout(db, &script, side as u32 + 1, events).await?,
+                _ => our_fanout(db, side - 1, events).await?,
             };
         }
         let [ceiling, ceiling_two, relay, relay_two] = rates;
@@ -156,9 +154,9 @@ pub(crate) async fn fanout(place: &Place, settings: &Settings) -> Result<Report,
     Ok(Report { name: "fanout", metrics, rounds })
 }
 
-/// The three subscriptions of the ceiling, without a handler running.
-pub(super) async fn subscribe_three(place: &Place) -> Result<(), BenchError> {
-    let mut builder = place.engine()?.without_relay();
+/// Creates the same three subscriptions as the baseline, leaving no handler running.
+pub(super) async fn subscribe_three(db: &BenchDb) -> Result<(), BenchError> {
+    let mut builder = db.engine()?.without_relay();
     for (name, glob) in [("search.index", "corpus.**"), ("webhooks", "**"), ("audit", "**")] {
         builder = builder.subscribe(Subscription::new(name, [glob])?, async |_: Delivery| ());
     }
@@ -167,66 +165,66 @@ pub(super) async fn subscribe_three(place: &Place) -> Result<(), BenchError> {
 }
 
 async fn ceiling_fanout(
-    place: &Place,
+    db: &BenchDb,
     script: &Script,
     clients: u32,
     events: i64,
 ) -> Result<f64, BenchError> {
     let fill = "truncate ceiling.jobs, ceiling.owed; \
                 insert into ceiling.owed select seq from ceiling.events";
-    place.client.batch_execute(fill).await?;
-    place.client.batch_execute("vacuum analyze ceiling.owed").await?;
+    db.client.batch_execute(fill).await?;
+    db.client.batch_execute("vacuum analyze ceiling.owed").await?;
     let times = u32::try_from(events / BATCH).unwrap_or(u32::MAX);
-    Ok(load::rate_of(&place.database, script, clients, times).await? * BATCH as f64)
+    Ok(load::rate_of(&db.database, script, clients, times).await? * BATCH as f64)
 }
 
-async fn our_fanout(place: &Place, relays: usize, events: i64) -> Result<f64, BenchError> {
-    place.script(FILL_OWED, &[("n", events)]).run_once(&place.client).await?;
-    relay_owed(place, relays).await
+async fn our_fanout(db: &BenchDb, relays: usize, events: i64) -> Result<f64, BenchError> {
+    db.script(FILL_OWED, &[("n", events)]).run_once(&db.client).await?;
+    relay_owed(db, relays).await
 }
 
-/// Has everything that is owed fanned out; returns how many events each second.
-pub(super) async fn relay_owed(place: &Place, relays: usize) -> Result<f64, BenchError> {
+/// Fans out all owed events and returns events per second.
+pub(super) async fn relay_owed(db: &BenchDb, relays: usize) -> Result<f64, BenchError> {
     let mut engines = Vec::new();
     for _ in 0..relays {
-        engines.push(place.engine()?.start().await?);
+        engines.push(db.engine()?.start().await?);
     }
-    place.until_zero("select exists (select from {schema}.owed)", Duration::from_secs(300)).await?;
+    db.until_false("select exists (select from {schema}.owed)", Duration::from_secs(300)).await?;
     for engine in engines {
         engine.shutdown().await;
     }
-    place.number(FANOUT_RATE).await
+    db.number(FANOUT_RATE).await
 }
 
-/// No-op handlers in one process against the hand-written drain.
-pub(crate) async fn drain(place: &Place, settings: &Settings) -> Result<Report, BenchError> {
+/// Compares no-op handlers in one process with the hand-written drain.
+pub(crate) async fn drain(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let jobs = settings.events.unwrap_or(100_000);
     let subscription = || Subscription::new("drain", ["order.placed"]);
     let noop = async |_: Delivery| ();
-    place.engine()?.subscribe(subscription()?, noop).start().await?.shutdown().await;
-    let script = place.script(DRAIN, &[("b", 500)]);
+    db.engine()?.subscribe(subscription()?, noop).start().await?.shutdown().await;
+    let script = db.script(DRAIN, &[("b", 500)]);
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
         let mut rates = [0.0; 2];
         for side in order(round, 2) {
             rates[side] = match side {
                 0 => {
-                    place.script(CEILING_JOBS, &[("n", jobs)]).run_once(&place.client).await?;
+                    db.script(CEILING_JOBS, &[("n", jobs)]).run_once(&db.client).await?;
                     let times = u32::try_from(jobs / 500).unwrap_or(u32::MAX);
-                    load::rate_of(&place.database, &script, 1, times).await? * 500.0
+                    load::rate_of(&db.database, &script, 1, times).await? * 500.0
                 }
                 _ => {
-                    place.script(FILL_JOBS, &[("n", jobs)]).run_once(&place.client).await?;
-                    let engine = place
+                    db.script(FILL_JOBS, &[("n", jobs)]).run_once(&db.client).await?;
+                    let engine = db
                         .engine()?
                         .queue("default", settings.concurrency)
                         .subscribe(subscription()?, noop)
                         .start()
                         .await?;
                     let left = "select exists (select from {schema}.job)";
-                    place.until_zero(left, Duration::from_secs(300)).await?;
+                    db.until_false(left, Duration::from_secs(300)).await?;
                     engine.shutdown().await;
-                    place.number(DRAIN_RATE).await?
+                    db.number(DRAIN_RATE).await?
                 }
             };
         }
@@ -242,7 +240,7 @@ pub(crate) async fn drain(place: &Place, settings: &Settings) -> Result<Report, 
     })
 }
 
-/// One figure of a round over another.
+/// Divides one figure of a round by another.
 pub(super) fn quotient(round: &serde_json::Value, above: &str, below: &str) -> f64 {
     let figure = |name: &str| round[name].as_f64().unwrap_or(0.0);
     figure(above) / figure(below).max(f64::MIN_POSITIVE)

@@ -1,8 +1,8 @@
-//! Events on their way to a broker, against its client alone.
+//! Compares delivery to a broker with the bare broker client.
 //!
-//! How it fails: with the first error, and when the broker does not have what was sent. Invariants:
-//! both sides publish events of the same form to the same destination in the same run, and wait for
-//! the same acknowledgement; what the engine sends was fanned out before the clock starts.
+//! Both sides publish equivalent events to the same destination and wait for the same
+//! acknowledgement. The engine's events are fanned out before timing starts. The benchmark fails if
+//! the broker is missing events.
 
 use std::time::{Duration, Instant};
 
@@ -15,7 +15,7 @@ use serde_json::value::RawValue;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use super::place::Place;
+use super::db::BenchDb;
 use super::report::{Metric, Report, median};
 use super::{BenchError, Settings};
 use crate::broker::Broker;
@@ -26,9 +26,9 @@ const DATA: &str = r#"{"amount_cents":1200,"currency":"EUR","customer":"c-1042"}
 const DONE: &str = "select exists (select from {schema}.owed) or exists (select from {schema}.job)";
 const LIMIT: Duration = Duration::from_secs(120);
 
-/// The bench.
+/// Runs the sink benchmark.
 pub(crate) async fn sink(
-    place: &Place,
+    db: &BenchDb,
     settings: &Settings,
     kind: BrokerKind,
     url: Option<&str>,
@@ -37,8 +37,8 @@ pub(crate) async fn sink(
     let broker = Broker::find(kind, url).await.map_err(BenchError::new)?;
     let to = broker.trial.settings();
     let sink = broker.sink.open(&to)?;
-    place.engine()?.declare(EventType::new(TYPE)?.external()).start().await?.shutdown().await;
-    let admin = Admin::connect(&place.database, &place.schema).await?;
+    db.engine()?.declare(EventType::new(TYPE)?.external()).start().await?.shutdown().await;
+    let admin = Admin::connect(&db.database, &db.schema).await?;
     let admin = admin.with_sinks([broker.sink.clone()]);
     let new = Subscription::new(SUBSCRIPTION, [TYPE])?.sink(broker.sink.kind, to);
     admin.create_subscription(&new).await?;
@@ -51,7 +51,7 @@ pub(crate) async fn sink(
             rates[side] = match side {
                 0 => bare(&*sink, 1, time).await?,
                 1 => bare(&*sink, broker.sink.batch_max, time).await?,
-                _ => ours(place, &admin, &broker, events).await?,
+                _ => ours(db, &admin, &broker, events).await?,
             };
         }
         let [bare, batched, ours] = rates;
@@ -68,7 +68,7 @@ pub(crate) async fn sink(
     Ok(Report { name: "sink", metrics, rounds })
 }
 
-/// An event as the engine would hand it over.
+/// Builds an event as the engine would pass it to a sink.
 fn outgoing(number: i64) -> Result<Outgoing, BenchError> {
     let data = RawValue::from_string(DATA.to_owned()).map_err(BenchError::from_display)?;
     let event = Event {
@@ -89,36 +89,36 @@ fn key(number: i64) -> String {
     format!("order:{}", number % 1_000)
 }
 
-/// The client alone, without engine and database: `together` messages, their acknowledgements, and
-/// the next.
-async fn bare(sink: &dyn Sink, together: usize, time: Duration) -> Result<f64, BenchError> {
+/// Measures the client without engine or database, awaiting the acknowledgements of each batch
+/// before sending the next.
+async fn bare(sink: &dyn Sink, batch_size: usize, time: Duration) -> Result<f64, BenchError> {
     let (started, mut sent) = (Instant::now(), 0);
     while started.elapsed() < time {
-        let next = sent..sent + i64::try_from(together).unwrap_or(1);
+        let next = sent..sent + i64::try_from(batch_size).unwrap_or(1);
         let batch = next.map(outgoing).collect::<Result<Vec<_>, _>>()?;
         let answers = Answers::new(batch.len());
         sink.deliver(&batch, &answers).await;
         for answer in answers.take() {
             match answer {
                 Some(Outcome::Done(_)) => sent += 1,
-                other => return Err(BenchError::new(format!("the broker refused: {other:?}"))),
+                other => return Err(BenchError::new(format!("publishing failed: {other:?}"))),
             }
         }
     }
     Ok(sent as f64 / started.elapsed().as_secs_f64())
 }
 
-/// The engine: events that wait when the clock starts.
+/// Measures the engine on events that are already queued when timing starts.
 async fn ours(
-    place: &Place,
+    db: &BenchDb,
     admin: &Admin,
     broker: &Broker,
     events: i64,
 ) -> Result<f64, BenchError> {
     admin.pause_subscription(SUBSCRIPTION).await?;
-    let engine = place.engine()?.sink(broker.sink.clone()).start().await?;
-    let mut client = place.database.connect().await?;
-    let recorder = Recorder::new(&place.schema);
+    let engine = db.engine()?.sink(broker.sink.clone()).start().await?;
+    let mut client = db.database.connect().await?;
+    let recorder = Recorder::new(&db.schema);
     let data = RawValue::from_string(DATA.to_owned()).map_err(BenchError::from_display)?;
     for first in (0..events).step_by(5_000) {
         let batch = (first..events.min(first + 5_000))
@@ -127,18 +127,18 @@ async fn ours(
         recorder.record_many(&mut client, &batch).await?;
     }
     let waiting = format!("select (select count(*) from {{schema}}.job) < {events}");
-    place.until_zero(&waiting, LIMIT).await?;
-    place.client.batch_execute("analyze").await?;
-    // What the other sides sent is read by now and not counted.
+    db.until_false(&waiting, LIMIT).await?;
+    db.client.batch_execute("analyze").await?;
+    // Consume the other sides' messages, so that they are not counted.
     broker.trial.arrived().await.map_err(BenchError::from_display)?;
     let started = Instant::now();
     admin.resume_subscription(SUBSCRIPTION).await?;
-    place.until_zero(DONE, LIMIT).await?;
+    db.until_false(DONE, LIMIT).await?;
     let took = started.elapsed();
     engine.shutdown().await;
     let arrived = broker.trial.arrived().await.map_err(BenchError::from_display)?.len();
     match i64::try_from(arrived) {
         Ok(arrived) if arrived >= events => Ok(events as f64 / took.as_secs_f64()),
-        _ => Err(BenchError::new(format!("{arrived} of {events} events are at the broker"))),
+        _ => Err(BenchError::new(format!("the broker has only {arrived} of {events} events"))),
     }
 }

@@ -1,8 +1,7 @@
-//! What telemetry and the panel cost a drain.
+//! Measures the overhead of telemetry and the panel on a drain.
 //!
-//! How it fails: with the first error of either side, and when no span arrived at the collector.
-//! Invariants: both sides drain the same jobs, whose events carry a trace, one in a hundred of them
-//! sampled; nothing starts before all of a side runs.
+//! Both sides drain the same jobs, starting only once everything is running. Every event carries a
+//! trace, and 1% are sampled. The benchmark fails if no span reaches the collector.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -21,74 +20,74 @@ use tracing_subscriber::layer::{Layer as _, SubscriberExt as _};
 use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{Registry, reload};
 
+use super::db::BenchDb;
 use super::panel::{fetch, serve};
-use super::place::Place;
 use super::report::median;
 use super::rounds::{DRAIN_RATE, FILL_JOBS, order, quotient};
 use super::{BenchError, Settings};
 use crate::telemetry::{self, Spans};
 
 const TRACE_EVENTS: &str = include_str!("../../bench/ours/trace_events.sql");
-/// The subscription whose jobs `FILL_JOBS` makes.
+/// The subscription for which `FILL_JOBS` creates jobs.
 const NAME: &str = "drain";
-/// How long a side may take.
+/// The timeout for one side.
 const LIMIT: Duration = Duration::from_secs(300);
-/// What is asked for each second: what Prometheus scrapes, and the page that stays open.
+/// Paths requested every second, simulating Prometheus and an open browser tab.
 const WATCHED: [&str; 2] = ["/metrics", "/"];
 
-/// How much of its rate a drain keeps while spans are exported, metrics scraped and the panel
-/// looked at. Adds its figures to `rounds`.
-pub(super) async fn kept(
-    place: &Place,
+/// Returns the relative drain rate while spans are exported, metrics are scraped and the panel is
+/// open. Appends the raw figures to `rounds`.
+pub(super) async fn relative_rate(
+    db: &BenchDb,
     settings: &Settings,
     jobs: i64,
     rounds: &mut Vec<Value>,
 ) -> Result<f64, BenchError> {
     let subscription = Subscription::new(NAME, ["order.placed"])?;
     let noop = async |_: Delivery| ();
-    place.engine()?.subscribe(subscription, noop).start().await?.shutdown().await;
-    let (collector, taken) = collector().await?;
+    db.engine()?.subscribe(subscription, noop).start().await?.shutdown().await;
+    let (collector, received) = collector().await?;
     let spans = Switch::install(collector).await?;
     let mut drains = Vec::new();
     for round in 0..settings.rounds {
         let mut rates = [0.0; 2];
         for side in order(round, 2) {
             spans.turn(side == 1)?;
-            rates[side] = Box::pin(drain(place, settings, jobs, side == 1)).await?;
+            rates[side] = Box::pin(drain(db, settings, jobs, side == 1)).await?;
         }
         let [without, with] = rates;
         eprintln!("round {}: without {without:.0}, with telemetry {with:.0} jobs/s", round + 1);
         drains.push(json!({"drain_without": without, "drain_with_telemetry": with}));
     }
-    // The last spans are waited for.
+    // Flush the remaining spans.
     tokio::task::spawn_blocking(telemetry::flush).await.map_err(BenchError::from_display)?;
-    if taken.load(Ordering::Relaxed) == 0 {
+    if received.load(Ordering::Relaxed) == 0 {
         return Err(BenchError::new("no span reached the collector, so nothing was compared"));
     }
     let ratios =
         drains.iter().map(|round| quotient(round, "drain_with_telemetry", "drain_without"));
-    let kept = median(ratios);
+    let relative_rate = median(ratios);
     rounds.append(&mut drains);
-    Ok(kept)
+    Ok(relative_rate)
 }
 
-/// Drains `jobs` jobs with handlers that do nothing; returns how many each second.
+/// Drains `jobs` jobs with no-op handlers and returns jobs per second.
 async fn drain(
-    place: &Place,
+    db: &BenchDb,
     settings: &Settings,
     jobs: i64,
     is_watched: bool,
 ) -> Result<f64, BenchError> {
-    place.script(FILL_JOBS, &[("n", jobs)]).run_once(&place.client).await?;
-    place.script(TRACE_EVENTS, &[]).run_once(&place.client).await?;
-    let admin = Admin::connect(&place.database, &place.schema).await?;
+    db.script(FILL_JOBS, &[("n", jobs)]).run_once(&db.client).await?;
+    db.script(TRACE_EVENTS, &[]).run_once(&db.client).await?;
+    let admin = Admin::connect(&db.database, &db.schema).await?;
     admin.pause_subscription(NAME).await?;
     let subscription = Subscription::new(NAME, ["order.placed"])?;
-    let engine = place.engine()?.queue("default", settings.concurrency);
+    let engine = db.engine()?.queue("default", settings.concurrency);
     let engine = engine.subscribe(subscription, async |_: Delivery| ()).start().await?;
-    let server = if is_watched { Some(serve(place, settings.pages, &engine).await?) } else { None };
+    let server = if is_watched { Some(serve(db, settings.pages, &engine).await?) } else { None };
     admin.resume_subscription(NAME).await?;
-    let done = place.until_zero("select exists (select from {schema}.job)", LIMIT);
+    let done = db.until_false("select exists (select from {schema}.job)", LIMIT);
     match server {
         None => done.await?,
         Some(server) => {
@@ -100,10 +99,10 @@ async fn drain(
         }
     }
     engine.shutdown().await;
-    place.number(DRAIN_RATE).await
+    db.number(DRAIN_RATE).await
 }
 
-/// Looks each second, until that fails.
+/// Requests the watched paths every second until a request fails.
 async fn watch(address: SocketAddr) -> BenchError {
     let mut seconds = tokio::time::interval(Duration::from_secs(1));
     loop {
@@ -116,10 +115,10 @@ async fn watch(address: SocketAddr) -> BenchError {
     }
 }
 
-/// A collector that takes everything and keeps nothing, and how many requests it took.
+/// Starts a collector that discards all spans. Returns its URL and a request counter.
 async fn collector() -> Result<(String, Arc<AtomicUsize>), BenchError> {
-    let taken: Arc<AtomicUsize> = Arc::default();
-    let counter = Arc::clone(&taken);
+    let received: Arc<AtomicUsize> = Arc::default();
+    let counter = Arc::clone(&received);
     let take = async move |_: Bytes| {
         counter.fetch_add(1, Ordering::Relaxed);
     };
@@ -127,16 +126,16 @@ async fn collector() -> Result<(String, Arc<AtomicUsize>), BenchError> {
     let address = listener.local_addr().map_err(BenchError::from_display)?;
     let router = Router::new().route("/v1/traces", post(take));
     tokio::spawn(async move { axum::serve(listener, router).await });
-    Ok((format!("http://{address}"), taken))
+    Ok((format!("http://{address}"), received))
 }
 
-/// Exports spans as `serve` does, while it is on.
+/// Enables or disables a span exporter like the one in `serve`.
 struct Switch(reload::Handle<Targets, Registry>);
 
 impl Switch {
-    /// Installs the export for this process, switched off.
+    /// Installs the exporter for this process, initially disabled.
     async fn install(collector: String) -> Result<Self, BenchError> {
-        // Its client has a runtime of its own, which must not start on a thread of this one.
+        // The exporter's client starts its own runtime, which is not allowed on an async thread.
         let url = format!("{collector}/v1/traces");
         let spans = tokio::task::spawn_blocking(move || Spans::to(&url)).await;
         let spans = spans.map_err(BenchError::from_display)?.map_err(BenchError::new)?;

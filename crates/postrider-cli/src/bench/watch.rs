@@ -1,13 +1,12 @@
-//! Watched tables against a trigger written by hand, and against no trigger.
+//! Compares watched tables with a hand-written trigger and with no trigger.
 //!
-//! How it fails: as every bench. Invariant: both sides of a ratio write equal tables in the same
-//! way, with nothing beside them.
+//! Both sides of a ratio run the same writes on identical tables, with no other load.
 
 use std::time::Duration;
 
 use serde_json::json;
 
-use super::place::Place;
+use super::db::BenchDb;
 use super::report::{Metric, Report, median};
 use super::rounds::{CONNECTIONS, EMPTY, order, quotient};
 use super::{BenchError, Settings, load};
@@ -16,31 +15,31 @@ const TABLES: &str = include_str!("../../bench/ours/watch_tables.sql");
 const WRITE: &str = include_str!("../../bench/ours/watch_write.sql");
 const UNWATCHED: &str = include_str!("../../bench/ours/watch_unwatched.sql");
 
-/// What is run on which table, in the order of a round.
+/// The name, script and table of each side, in running order.
 const SIDES: [(&str, &str, &str); 6] = [
     ("by_hand", WRITE, "by_hand"),
     ("watched", WRITE, "watched"),
     ("no_trigger", UNWATCHED, "bare"),
     ("unwatched", UNWATCHED, "watched"),
     ("unwatched_named_only", UNWATCHED, "named"),
-    // No metric: what the condition costs that one writes by hand.
+    // The cost of a hand-written trigger condition. It has no target.
     ("unwatched_by_hand", UNWATCHED, "by_hand"),
 ];
 
-/// Inserts and updates of a watched table, and updates of a column that is not watched.
-pub(crate) async fn watch(place: &Place, settings: &Settings) -> Result<Report, BenchError> {
+/// Measures inserts and updates on a watched table, and updates of an unwatched column.
+pub(crate) async fn watch(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let time = Duration::from_secs(settings.seconds);
     let mut rounds = Vec::new();
-    // The types are declared by an engine.
-    place.engine()?.start().await?.shutdown().await;
+    // Starting an engine declares the event types.
+    db.engine()?.start().await?.shutdown().await;
     for round in 0..settings.rounds {
-        place.script(EMPTY, &[]).run_once(&place.client).await?;
-        place.script(TABLES, &[]).run_once(&place.client).await?;
+        db.script(EMPTY, &[]).run_once(&db.client).await?;
+        db.script(TABLES, &[]).run_once(&db.client).await?;
         let mut rates = serde_json::Map::new();
         for side in order(round, SIDES.len()) {
             let (name, script, table) = SIDES[side];
-            let script = place.script(&script.replace("{table}", table), &[]);
-            let rate = load::rate(&place.database, &script, CONNECTIONS, time).await?;
+            let script = db.script(&script.replace("{table}", table), &[]);
+            let rate = load::rate(&db.database, &script, CONNECTIONS, time).await?;
             eprintln!("round {}: {name} {rate:.0} tx/s", round + 1);
             rates.insert(name.to_owned(), json!(rate));
         }

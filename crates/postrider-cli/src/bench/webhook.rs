@@ -1,8 +1,7 @@
-//! Signed deliveries to a receiver on this machine, against the same HTTP client in a bare loop;
-//! what a dead endpoint costs the others; and how much memory ten thousand endpoints take.
+//! Compares signed deliveries with the same HTTP client in a bare loop. Also measures how a dead
+//! endpoint affects the others, and memory use with 10,000 endpoints.
 //!
-//! How it fails: with the first error. Invariants: the receiver is in this process for both sides
-//! and does as little as HTTP allows; what is delivered was expanded before the clock starts.
+//! Both sides use a minimal receiver in this process. Deliveries are created before timing starts.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -19,22 +18,22 @@ use serde_json::json;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
-use super::place::Place;
+use super::db::BenchDb;
 use super::report::{Metric, Report, median, percentile};
 use super::{BenchError, Settings};
 
 const ENDPOINTS: usize = 10_000;
-/// How many are created at once.
-const FILLING: usize = 16;
-/// How many bare loops run at once for the figure of many.
-const OPEN: usize = 64;
-/// Events a second while the others of a dead endpoint are watched.
+/// How many endpoints are created concurrently.
+const CREATE_CONCURRENCY: usize = 16;
+/// The number of loops in the concurrent baseline.
+const BARE_LOOPS: usize = 64;
+/// Events per second while measuring the effect of a dead endpoint.
 const PACE: u64 = 200;
 const DONE: &str = "select exists (select from {schema}.owed) or exists (select from {schema}.job)";
 const LIMIT: Duration = Duration::from_secs(120);
 
-/// The bench.
-pub(crate) async fn webhook(place: &Place, settings: &Settings) -> Result<Report, BenchError> {
+/// Runs the webhook benchmark.
+pub(crate) async fn webhook(db: &BenchDb, settings: &Settings) -> Result<Report, BenchError> {
     let deliveries = usize::try_from(settings.events.unwrap_or(20_000)).unwrap_or(20_000);
     let receiver = Receiver::start().await?;
     let keys = MasterKeys::parse(&MasterKeys::generate())?;
@@ -42,32 +41,32 @@ pub(crate) async fn webhook(place: &Place, settings: &Settings) -> Result<Report
         Ok(Client::new(Guard::default().allow("127.0.0.1").map_err(BenchError::new)?))
     };
     let webhooks = Webhooks::new(Some(keys), client()?);
-    place.engine()?.declare(external()?).start().await?.shutdown().await;
-    let admin = Admin::connect(&place.database, &place.schema).await?;
+    db.engine()?.declare(external()?).start().await?.shutdown().await;
+    let admin = Admin::connect(&db.database, &db.schema).await?;
     fill(&admin.endpoints(&webhooks), &receiver).await?;
     let mut rounds = Vec::new();
     for round in 0..settings.rounds {
-        // The bare loop, the same loop many times at once, and ours.
+        // One bare loop, concurrent bare loops, and the engine.
         let mut rates = [0.0; 3];
         for side in if round.is_multiple_of(2) { [0, 1, 2] } else { [2, 1, 0] } {
             rates[side] = match side {
                 0 => bare(&client()?, &receiver, deliveries, 1).await?,
-                1 => bare(&client()?, &receiver, deliveries, OPEN).await?,
-                _ => ours(place, &admin, &webhooks, &receiver, deliveries).await?,
+                1 => bare(&client()?, &receiver, deliveries, BARE_LOOPS).await?,
+                _ => ours(db, &admin, &webhooks, &receiver, deliveries).await?,
             };
         }
         let [bare, many, ours] = rates;
         eprintln!(
-            "round {}: bare loop {bare:.0}, {OPEN} of them {many:.0}, ours {ours:.0} deliveries/s",
+            "round {}: bare loop {bare:.0}, {BARE_LOOPS} loops {many:.0}, ours {ours:.0} \
+             deliveries/s",
             round + 1
         );
         rounds.push(json!({ "bare": bare, "bare_at_once": many, "ours": ours }));
     }
     let rss_mb = memory_mb()?;
-    let (all_well, one_dead) =
-        beside_a_dead_one(place, settings, &admin.endpoints(&webhooks), &webhooks, &receiver)
-            .await?;
-    rounds.push(json!({ "p99_ms": all_well, "p99_ms_beside_a_dead_endpoint": one_dead }));
+    let (all_healthy, one_dead) =
+        dead_endpoint_p99(db, settings, &admin.endpoints(&webhooks), &webhooks, &receiver).await?;
+    rounds.push(json!({ "p99_ms": all_healthy, "p99_ms_beside_a_dead_endpoint": one_dead }));
     let figure = |name: &str| {
         let rounds = &rounds;
         let name = name.to_owned();
@@ -77,7 +76,7 @@ pub(crate) async fn webhook(place: &Place, settings: &Settings) -> Result<Report
     let metrics = vec![
         Metric::at_least("deliveries_per_s", median(figure("ours")), 3_000.0),
         Metric::at_least("vs_bare_client", median(ratios), 0.5),
-        Metric::at_most("dead_endpoint_p99_ratio", one_dead / all_well.max(0.001), 2.0),
+        Metric::at_most("dead_endpoint_p99_ratio", one_dead / all_healthy.max(0.001), 2.0),
         Metric::at_most("rss_mb", rss_mb, 150.0),
     ];
     Ok(Report { name: "webhook", metrics, rounds })
@@ -94,10 +93,10 @@ fn tenant(number: usize) -> String {
 /// Creates the endpoints, one for each tenant.
 async fn fill(endpoints: &Endpoints, receiver: &Receiver) -> Result<(), BenchError> {
     let mut tasks = tokio::task::JoinSet::new();
-    for part in 0..FILLING {
+    for part in 0..CREATE_CONCURRENCY {
         let (endpoints, url) = (endpoints.clone(), receiver.url());
         tasks.spawn(async move {
-            for number in (part..ENDPOINTS).step_by(FILLING) {
+            for number in (part..ENDPOINTS).step_by(CREATE_CONCURRENCY) {
                 let settings = EndpointSettings::new(format!("{url}{number}"), ["**"])?;
                 endpoints.create(&tenant(number), &settings, Signing::Hmac, None).await?;
             }
@@ -110,7 +109,7 @@ async fn fill(endpoints: &Endpoints, receiver: &Receiver) -> Result<(), BenchErr
     Ok(())
 }
 
-/// The client alone, in so many loops at once, each one request after the other.
+/// Measures the bare client with `loops` concurrent loops of sequential requests.
 async fn bare(
     client: &Client,
     receiver: &Receiver,
@@ -140,18 +139,18 @@ async fn bare(
     Ok(requests as f64 / started.elapsed().as_secs_f64())
 }
 
-/// Deliveries that wait when the clock starts.
+/// Measures the engine on deliveries that are already queued when timing starts.
 async fn ours(
-    place: &Place,
+    db: &BenchDb,
     admin: &Admin,
     webhooks: &Webhooks,
     receiver: &Receiver,
     deliveries: usize,
 ) -> Result<f64, BenchError> {
     admin.pause_subscription(DELIVERY).await?;
-    let engine = engine(place, webhooks).await?;
-    let mut client = place.database.connect().await?;
-    let recorder = Recorder::new(&place.schema);
+    let engine = engine(db, webhooks).await?;
+    let mut client = db.database.connect().await?;
+    let recorder = Recorder::new(&db.schema);
     for first in (0..deliveries).step_by(5_000) {
         let events = (first..deliveries.min(first + 5_000))
             .map(|number| NewEvent::new("webhook.bench", "x")?.tenant(tenant(number % ENDPOINTS)));
@@ -161,37 +160,38 @@ async fn ours(
     let expanded = format!(
         "select (select count(*) from {{schema}}.job where key is not null) < {deliveries}"
     );
-    place.until_zero(&expanded, LIMIT).await?;
-    place.client.batch_execute("analyze").await?;
-    let (started, taken) = (Instant::now(), receiver.taken.load(Ordering::Relaxed) + deliveries);
+    db.until_false(&expanded, LIMIT).await?;
+    db.client.batch_execute("analyze").await?;
+    let (started, received) =
+        (Instant::now(), receiver.received.load(Ordering::Relaxed) + deliveries);
     admin.resume_subscription(DELIVERY).await?;
-    // Asking the database all the while would slow what is measured.
-    while receiver.taken.load(Ordering::Relaxed) < taken && started.elapsed() < LIMIT {
+    // Polling the database throughout would distort the measurement.
+    while receiver.received.load(Ordering::Relaxed) < received && started.elapsed() < LIMIT {
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
-    place.until_zero(DONE, LIMIT).await?;
+    db.until_false(DONE, LIMIT).await?;
     let took = started.elapsed();
     engine.shutdown().await;
     Ok(deliveries as f64 / took.as_secs_f64())
 }
 
-async fn engine(place: &Place, webhooks: &Webhooks) -> Result<Handle, BenchError> {
-    let builder = place.engine()?.declare(external()?).webhooks(webhooks.clone());
+async fn engine(db: &BenchDb, webhooks: &Webhooks) -> Result<Handle, BenchError> {
+    let builder = db.engine()?.declare(external()?).webhooks(webhooks.clone());
     Ok(builder.queue(QUEUE, 200).start().await?)
 }
 
-/// The 99th percentile from a commit to the receiver, in milliseconds: with a thousand endpoints
-/// that answer, and with one of them dead.
-async fn beside_a_dead_one(
-    place: &Place,
+/// Returns the p99 latency from commit to receiver in milliseconds: first with 1,000 healthy
+/// endpoints, then with one of them dead.
+async fn dead_endpoint_p99(
+    db: &BenchDb,
     settings: &Settings,
     endpoints: &Endpoints,
     webhooks: &Webhooks,
     receiver: &Receiver,
 ) -> Result<(f64, f64), BenchError> {
-    let engine = engine(place, webhooks).await?;
+    let engine = engine(db, webhooks).await?;
     let mut sides = [Vec::new(), Vec::new()];
-    // Accepts, and never answers.
+    // Accepts connections but never responds.
     let dead = TcpListener::bind("127.0.0.1:0").await.map_err(BenchError::from_display)?;
     let dead_url = format!("http://{}/", dead.local_addr().map_err(BenchError::from_display)?);
     let page = endpoints.of_tenant(tenant(0)).list(None, 1).await?;
@@ -199,21 +199,21 @@ async fn beside_a_dead_one(
     for side in [0, 1, 1, 0] {
         let url = if side == 1 { dead_url.clone() } else { receiver.url() };
         endpoints.update(id, |settings| settings.url = url).await?;
-        sides[side].extend(paced(place, settings, receiver).await?);
+        sides[side].extend(paced(db, settings, receiver).await?);
     }
     engine.shutdown().await;
     Ok((percentile(&sides[0], 0.99), percentile(&sides[1], 0.99)))
 }
 
-/// Events at a pace, to a thousand tenants; how long each took that arrived.
+/// Records events for 1,000 tenants at a fixed rate and returns the delivery latencies.
 async fn paced(
-    place: &Place,
+    db: &BenchDb,
     settings: &Settings,
     receiver: &Receiver,
 ) -> Result<Vec<f64>, BenchError> {
-    let mut client = place.database.connect().await?;
-    let recorder = Recorder::new(&place.schema);
-    *receiver.arrived.lock().expect("no holder panics") = Some(HashMap::new());
+    let mut client = db.database.connect().await?;
+    let recorder = Recorder::new(&db.schema);
+    *receiver.arrived.lock().expect("not poisoned") = Some(HashMap::new());
     let mut committed = HashMap::new();
     let mut ticks =
         tokio::time::interval(Duration::from_secs(1) / u32::try_from(PACE).unwrap_or(1));
@@ -229,7 +229,7 @@ async fn paced(
     let deadline = Instant::now() + Duration::from_secs(5);
     while samples.len() < committed.len() && Instant::now() < deadline {
         tokio::time::sleep(Duration::from_millis(50)).await;
-        let arrived = receiver.arrived.lock().expect("no holder panics");
+        let arrived = receiver.arrived.lock().expect("not poisoned");
         let took = committed.iter().filter_map(|(id, at)| {
             Some(arrived.as_ref()?.get(id)?.saturating_duration_since(*at).as_secs_f64() * 1000.0)
         });
@@ -241,21 +241,21 @@ async fn paced(
     }
 }
 
-/// How much memory this process has, in megabytes.
+/// Returns this process's resident memory in megabytes.
 fn memory_mb() -> Result<f64, BenchError> {
     let status = std::fs::read_to_string("/proc/self/status").map_err(BenchError::from_display)?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
     let kilobytes = line.and_then(|line| line.split_whitespace().next()?.parse::<f64>().ok());
-    kilobytes.map(|kb| kb / 1024.0).ok_or_else(|| BenchError::new("the memory is not known"))
+    kilobytes.map(|kb| kb / 1024.0).ok_or_else(|| BenchError::new("cannot read the memory usage"))
 }
 
-/// The least that a receiver of HTTP can do.
+/// A minimal HTTP receiver.
 #[derive(Clone)]
 struct Receiver {
     port: u16,
-    /// How many requests were answered.
-    taken: Arc<AtomicUsize>,
-    /// When each `webhook-id` came first, while somebody wants to know.
+    /// The number of requests served.
+    received: Arc<AtomicUsize>,
+    /// The first arrival time of each `webhook-id`, or `None` if not tracked.
     arrived: Arc<Mutex<Option<HashMap<String, Instant>>>>,
 }
 
@@ -263,7 +263,7 @@ impl Receiver {
     async fn start() -> Result<Self, BenchError> {
         let listener = TcpListener::bind("127.0.0.1:0").await.map_err(BenchError::from_display)?;
         let port = listener.local_addr().map_err(BenchError::from_display)?.port();
-        let this = Self { port, taken: Arc::default(), arrived: Arc::default() };
+        let this = Self { port, received: Arc::default(), arrived: Arc::default() };
         let receiver = this.clone();
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
@@ -293,7 +293,7 @@ impl Receiver {
                 if let Some(value) = line.strip_prefix("content-length: ") {
                     length = value.trim_end().parse().unwrap_or(0);
                 } else if let Some(id) = line.strip_prefix("webhook-id: ") {
-                    let mut arrived = self.arrived.lock().expect("no holder panics");
+                    let mut arrived = self.arrived.lock().expect("not poisoned");
                     if let Some(arrived) = arrived.as_mut() {
                         arrived.entry(id.trim_end().to_owned()).or_insert_with(Instant::now);
                     }
@@ -302,7 +302,7 @@ impl Receiver {
             let mut body = vec![0; length];
             stream.read_exact(&mut body).await?;
             stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n").await?;
-            self.taken.fetch_add(1, Ordering::Relaxed);
+            self.received.fetch_add(1, Ordering::Relaxed);
         }
     }
 }

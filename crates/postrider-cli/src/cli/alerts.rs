@@ -1,75 +1,75 @@
-//! `postrider alerts`: what a person should see to, and from when on.
+//! `postrider alerts`: lists alerts and sets their thresholds.
 //!
-//! How it fails: exit code 2 for a limit out of range. Invariant: listing changes nothing.
+//! A threshold that is out of range exits with code 2.
 
 use std::process::ExitCode;
 
 use postrider::admin::{Alert, AlertLimits};
 
 use super::context::Context;
-use super::fail::Failure;
+use super::failure::Failure;
 use super::output::{Output, Table, safe, short, time, time_or_none};
 
 const LIST_HELP: &str = "\
-Running engines look every ten seconds, and raise one alert for each cause. It is
-cleared when the cause was not found for a minute.
+Running engines check every ten seconds and raise one alert per cause. An alert
+is cleared once its cause has been absent for a minute.
 
 Examples:
   postrider alerts list
   postrider alerts list --all --json";
 
 const LIMITS_HELP: &str = "\
-Without options it shows them. They hold for every process.
+Without options, shows the current thresholds. They apply to all processes.
 
 Examples:
   postrider alerts limits
   postrider alerts limits --owed 5000 --owed-age 600";
 
-/// What to do about alerts.
+/// Subcommands of `alerts`.
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
-    /// List the alerts that stand.
+    /// List active alerts.
     List(ListArgs),
-    /// Show or set from when on something is an alert.
+    /// Show or set the alert thresholds.
     Limits(LimitsArgs),
 }
 
-/// Which alerts.
+/// Arguments of `alerts list`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = LIST_HELP)]
 pub(super) struct ListArgs {
-    /// Those too that were cleared within a month.
+    /// Include alerts cleared in the last month.
     #[arg(long)]
     all: bool,
 }
 
-/// The limits to set.
+/// The thresholds to set.
 #[derive(Debug, clap::Args)]
 #[command(after_help = LIMITS_HELP)]
 pub(super) struct LimitsArgs {
-    /// So many events may be owed.
+    /// Maximum number of owed events (recorded but not yet fanned out).
     #[arg(long, value_name = "N")]
     owed: Option<i32>,
-    /// For so long an event may be owed.
+    /// Maximum time an event may stay owed.
     #[arg(long, value_name = "SECONDS")]
     owed_age: Option<i32>,
-    /// So many discarded jobs a subscription or kind may have.
+    /// Maximum number of discarded jobs per subscription or job kind.
     #[arg(long, value_name = "N")]
     discarded: Option<i32>,
-    /// For so long a snapshot may hold vacuum back.
+    /// Maximum time a snapshot may hold back vacuum.
     #[arg(long, value_name = "SECONDS")]
     held: Option<i32>,
-    /// So full the server's notification queue may be.
+    /// Maximum usage of PostgreSQL's notification queue.
     #[arg(long, value_name = "PERCENT")]
     notifications: Option<i32>,
-    /// So many events may be kept beyond their day.
+    /// Maximum number of events kept past their retention period.
     #[arg(long, value_name = "N")]
     pinned: Option<i32>,
 }
 
 impl LimitsArgs {
-    /// The limits with what is to be changed.
-    fn over(&self, old: AlertLimits) -> AlertLimits {
+    /// Overrides the thresholds in `old` with the given options.
+    fn apply_to(&self, old: AlertLimits) -> AlertLimits {
         AlertLimits {
             owed_max: self.owed.unwrap_or(old.owed_max),
             owed_age_max_s: self.owed_age.unwrap_or(old.owed_age_max_s),
@@ -91,18 +91,18 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
 
 async fn list(args: &ListArgs, context: &Context) -> Result<(), Failure> {
     let alerts = context.admin().await?.alerts(args.all).await?;
-    let none = if args.all { "there was no alert within a month" } else { "no alert stands" };
-    context.output.print(&alerts, |alerts| told(alerts, context.output, none))?;
+    let empty = if args.all { "no alerts in the last month" } else { "no active alerts" };
+    context.output.print(&alerts, |alerts| render(alerts, context.output, empty))?;
     Ok(())
 }
 
-fn told(alerts: &[Alert], output: Output, none: &str) -> String {
-    let mut table = Table::new(output, &["RAISED", "CLEARED", "FOUND"]);
+fn render(alerts: &[Alert], output: Output, empty: &str) -> String {
+    let mut table = Table::new(output, &["RAISED", "CLEARED", "DETAILS"]);
     for alert in alerts {
         let found = short(&safe(&alert.found), 100);
         table.row([time(alert.raised_at), time_or_none(alert.cleared_at), found]);
     }
-    let mut text = table.render(none);
+    let mut text = table.render(empty);
     let mut advice: Vec<&str> = Vec::new();
     for alert in alerts.iter().filter(|alert| alert.cleared_at.is_none()) {
         if !advice.contains(&alert.advice) {
@@ -116,7 +116,7 @@ fn told(alerts: &[Alert], output: Output, none: &str) -> String {
 async fn limits(args: &LimitsArgs, context: &Context) -> Result<(), Failure> {
     let admin = context.admin().await?;
     let old = admin.alert_limits().await?;
-    let new = args.over(old);
+    let new = args.apply_to(old);
     if new != old {
         admin.set_alert_limits(&new).await.map_err(Failure::usage)?;
     }

@@ -1,7 +1,4 @@
-//! `postrider completions`: the shell completes commands and options.
-//!
-//! How it fails: it does not; an unknown shell is refused by clap. Invariant: the completions are
-//! made from the same description as the parser.
+//! `postrider completions`: shell completions, generated from the parser's definition.
 
 use std::io::Write as _;
 use std::process::ExitCode;
@@ -15,18 +12,18 @@ Examples:
   zsh    postrider completions zsh > ~/.zfunc/_postrider      (with ~/.zfunc in $fpath)
   fish   postrider completions fish > ~/.config/fish/completions/postrider.fish";
 
-/// Which shell.
+/// Arguments of `completions`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub(super) struct Args {
-    /// The shell to write completions for.
+    /// The shell to generate completions for.
     shell: Shell,
 }
 
 pub(super) fn run(args: &Args) -> ExitCode {
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut super::Cli::command(), "postrider", &mut script);
-    // A reader that has closed the pipe has seen enough.
+    // A closed pipe is not an error.
     let _ = std::io::stdout().write_all(&script);
     ExitCode::SUCCESS
 }

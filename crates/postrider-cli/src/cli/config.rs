@@ -1,8 +1,8 @@
-//! The configuration file: defaults for the command line, below environment and flags.
+//! The configuration file. Environment variables and flags override it.
 //!
-//! How it fails: exit code 2 for a file that cannot be read, with its line, and for an unknown key,
-//! with the nearest known one. Invariant: a key is an argument that has an environment variable, so
-//! every setting can be made in all three ways, and the reference is written from the arguments.
+//! Its keys are the arguments that have an environment variable, so every setting can be given in
+//! all three ways, and the reference is generated from the arguments. A syntax error (reported with
+//! its line) or an unknown key (reported with the closest match) exits with code 2.
 
 mod origin;
 
@@ -12,74 +12,74 @@ use std::path::{Path, PathBuf};
 use clap::{Arg, Command, CommandFactory as _};
 use serde::Serialize;
 
-use super::fail::Failure;
+use super::failure::Failure;
 use super::{Cli, files, variables};
 
 /// The flag and the variable that name the file.
 const FLAG: &str = "--config";
 const VARIABLE: &str = "POSTRIDER_CONFIG";
-/// The command whose arguments, beside the global ones, are keys.
+/// The command whose arguments are keys, in addition to the global arguments.
 const SERVER: &str = "serve";
 
-/// How the keys end whose values nobody should see: a URL may hold a password.
+/// Suffixes of keys whose values must not be shown. A URL may contain a password.
 const SECRETS: [&str; 4] = ["_url", "_secret", "master_key", "alert_webhook"];
 
-/// What a configuration file says.
+/// The contents of a configuration file.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Config {
     pub(super) file: Option<PathBuf>,
     values: BTreeMap<String, String>,
 }
 
-/// A setting in force.
+/// The effective value of a setting.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(super) struct Setting {
     pub(super) key: String,
-    /// `None` for what is not set and has no default.
+    /// `None` if the setting is unset and has no default.
     pub(super) value: Option<String>,
     /// `environment`, `file` or `default`.
     pub(super) source: &'static str,
 }
 
 impl Config {
-    /// Reads the file that the command line or the environment names, if one does.
+    /// Reads the file given on the command line or in the environment, if any.
     pub(super) fn find(command: &Command) -> Result<Self, Failure> {
         let mut arguments =
             std::env::args_os().map(|argument| argument.to_string_lossy().into_owned());
-        let mut named = None;
+        let mut from_flag = None;
         while let Some(argument) = arguments.next() {
             if argument == FLAG {
-                named = arguments.next();
+                from_flag = arguments.next();
             } else if let Some(path) =
                 argument.strip_prefix(FLAG).and_then(|rest| rest.strip_prefix('='))
             {
-                named = Some(path.to_owned());
+                from_flag = Some(path.to_owned());
             }
         }
-        match (named, variables::get(VARIABLE)) {
+        match (from_flag, variables::get(VARIABLE)) {
             (Some(path), _) => Self::read(Path::new(&path), command),
             (None, Some(path)) => Self::read(Path::new(&path), command)
-                .map_err(|failure| failure.hint(format!("{VARIABLE} names this file"))),
+                .map_err(|failure| failure.hint(format!("the path comes from {VARIABLE}"))),
             (None, None) => Ok(Self::default()),
         }
     }
 
     /// Reads a file.
     pub(super) fn read(path: &Path, command: &Command) -> Result<Self, Failure> {
-        let place = path.display();
+        let file_name = path.display();
         let text = files::text(path)?;
         let values =
-            parse(&text, command).map_err(|failure| failure.prefixed(format!("{place}: ")))?;
+            parse(&text, command).map_err(|failure| failure.prefixed(format!("{file_name}: ")))?;
         Ok(Self { file: Some(path.to_owned()), values })
     }
 
-    /// The same file as it is now.
-    pub(super) fn again(&self) -> Result<Self, Failure> {
+    /// Reads the file again.
+    pub(super) fn reload(&self) -> Result<Self, Failure> {
         let file = self.file.as_deref();
         file.map_or_else(|| Ok(Self::default()), |path| Self::read(path, &Cli::command()))
     }
 
-    /// The command line with the values of the environment and the file.
+    /// Applies the values from the environment and the file to `command`.
     pub(super) fn apply(&self, command: Command) -> Command {
         let with_value = |arg: Arg| {
             let from_file = self.value(arg.get_id().as_str());
@@ -88,15 +88,15 @@ impl Config {
         command.mut_args(with_value).mut_subcommands(|command| self.apply(command))
     }
 
-    /// The value of a key, if the file has it and it is not empty.
+    /// Returns the file's value for a key, unless it is missing or empty.
     pub(super) fn value(&self, key: &str) -> Option<&str> {
         self.values.get(key).map(String::as_str).filter(|value| !value.is_empty())
     }
 
-    /// What a server would run with that is started now, without flags.
-    pub(super) fn in_force(&self, command: &Command) -> Result<Vec<Setting>, Failure> {
+    /// Returns the settings that `serve` would use if started now without flags.
+    pub(super) fn effective_settings(&self, command: &Command) -> Result<Vec<Setting>, Failure> {
         let parsed = self.apply(command.clone()).try_get_matches_from(["postrider", SERVER]);
-        let matches = parsed.map_err(|error| self.refusal(&error))?;
+        let matches = parsed.map_err(|error| self.usage_failure(&error))?;
         let Some((_, matches)) = matches.subcommand() else { return Ok(Vec::new()) };
         let setting = |arg: &Arg| {
             let key = arg.get_id().as_str();
@@ -120,7 +120,7 @@ fn is_secret(key: &str) -> bool {
     SECRETS.iter().any(|ending| key.ends_with(ending))
 }
 
-/// The arguments that are keys.
+/// Returns the arguments that can be set in the file.
 fn keys(command: &Command) -> Vec<Arg> {
     let server = command.find_subcommand(SERVER);
     let all = command.get_arguments().chain(server.into_iter().flat_map(Command::get_arguments));
@@ -150,7 +150,7 @@ fn parse(text: &str, command: &Command) -> Result<BTreeMap<String, String>, Fail
     Ok(values)
 }
 
-/// A value as it would be written after its flag.
+/// Converts a scalar to its command-line form.
 fn scalar(value: toml::Value) -> Result<String, String> {
     match value {
         toml::Value::String(text) => Ok(text.trim().to_owned()),
@@ -161,7 +161,7 @@ fn scalar(value: toml::Value) -> Result<String, String> {
     }
 }
 
-/// An array, or a string of items, as it would be written after its flag.
+/// Converts an array or a delimited string to its command-line form.
 fn list(value: toml::Value, delimiter: char) -> Result<String, String> {
     let toml::Value::Array(items) = value else {
         return Ok(variables::clean_list(&scalar(value)?, delimiter));
@@ -176,20 +176,20 @@ fn list(value: toml::Value, delimiter: char) -> Result<String, String> {
 
 fn unknown(key: &str, known: &[Arg]) -> Failure {
     let names = known.iter().map(|arg| arg.get_id().as_str());
-    let near = |name: &&str| {
+    let similarity = |name: &&str| {
         (strsim::jaro_winkler(name, &key.to_lowercase().replace('-', "_")) * 1000.0) as i64
     };
-    let nearest = names.max_by_key(near).unwrap_or_default();
-    Failure::usage(format!("there is no setting `{key}`"))
-        .hint(format!("did you mean `{nearest}`? docs/configuration.md has them all"))
+    let nearest = names.max_by_key(similarity).unwrap_or_default();
+    Failure::usage(format!("unknown setting `{key}`"))
+        .hint(format!("did you mean `{nearest}`? docs/configuration.md lists all settings"))
 }
 
-/// An example with every key, each with what it is.
+/// Generates the example file, with every key and its description.
 #[cfg(test)]
 fn example(command: &Command) -> String {
     let mut text = String::from(
-        "# Every setting of `postrider serve`, with its default. Name this file with --config or\n\
-         # POSTRIDER_CONFIG; environment variables are stronger, flags are strongest.\n",
+        "# Every setting of `postrider serve`, with its default. Pass this file with --config or\n\
+         # POSTRIDER_CONFIG; environment variables override it, and flags override both.\n",
     );
     for arg in keys(command) {
         let help = arg.get_help().map(ToString::to_string).unwrap_or_default();
@@ -210,10 +210,10 @@ fn example(command: &Command) -> String {
     text
 }
 
-/// The table of the reference.
+/// Generates the reference table.
 #[cfg(test)]
 fn reference(command: &Command) -> String {
-    let mut text = String::from("| key | variable | flag | what |\n|---|---|---|---|\n");
+    let mut text = String::from("| key | variable | flag | description |\n|---|---|---|---|\n");
     for arg in keys(command) {
         let (key, help) =
             (arg.get_id(), arg.get_help().map(ToString::to_string).unwrap_or_default());
@@ -244,18 +244,18 @@ fn textwrap(text: &str, columns: usize) -> Vec<String> {
 mod tests {
     use super::*;
 
-    fn refused(text: &str) -> String {
+    fn error_for(text: &str) -> String {
         format!("{:?}", parse(text, &Cli::command()).unwrap_err())
     }
 
     #[test]
-    fn an_unknown_key_is_refused_with_the_nearest_and_a_mistake_with_its_line() {
-        assert!(refused("pool-sise = 3").contains("did you mean `pool_size`"));
-        assert!(refused("pool_size = [3]").contains("a single value"));
-        assert!(refused("pool_size = 3\nlisten = ").contains("line 2"));
-        assert!(refused("```toml\npool_size = 3").contains("Markdown"));
-        assert!(refused("log = 'info'\npool_size =\u{A0}3").contains("no-break space"));
-        assert!(refused("log = “info”").contains("typographic"));
+    fn errors_give_the_closest_key_or_the_line() {
+        assert!(error_for("pool-sise = 3").contains("did you mean `pool_size`"));
+        assert!(error_for("pool_size = [3]").contains("a single value"));
+        assert!(error_for("pool_size = 3\nlisten = ").contains("line 2"));
+        assert!(error_for("```toml\npool_size = 3").contains("Markdown"));
+        assert!(error_for("log = 'info'\npool_size =\u{A0}3").contains("no-break space"));
+        assert!(error_for("log = “info”").contains("typographic"));
     }
 
     #[test]
@@ -264,41 +264,41 @@ mod tests {
             let values = parse(&format!("redact = {list}"), &Cli::command()).unwrap();
             assert_eq!(values["redact"], "a,b");
         }
-        assert!(refused("also_database_url = ['host=a port=1']").contains("item 1 contains"));
+        assert!(error_for("also_database_url = ['host=a port=1']").contains("item 1 contains"));
     }
 
     #[test]
-    fn the_file_gives_defaults_which_flags_overrule() {
+    fn flags_override_the_file() {
         let values = parse("pool_size = 12\npoll_only = true", &Cli::command()).unwrap();
         let config = Config { file: None, values };
-        let in_force = |flags: &[&str]| {
+        let effective_settings = |flags: &[&str]| {
             let arguments = ["postrider", "serve"].iter().chain(flags);
             let matches = config.apply(Cli::command()).get_matches_from(arguments);
             let (_, serve) = matches.subcommand().unwrap();
             (*serve.get_one::<u16>("pool_size").unwrap(), serve.get_flag("poll_only"))
         };
-        assert_eq!(in_force(&[]), (12, true));
-        assert_eq!(in_force(&["--pool-size", "9"]), (9, true));
-        let settings = config.in_force(&Cli::command()).unwrap();
+        assert_eq!(effective_settings(&[]), (12, true));
+        assert_eq!(effective_settings(&["--pool-size", "9"]), (9, true));
+        let settings = config.effective_settings(&Cli::command()).unwrap();
         let pool = settings.iter().find(|setting| setting.key == "pool_size").unwrap();
         assert_eq!((pool.value.as_deref(), pool.source), (Some("12"), "file"));
     }
 
-    /// Compares a file of the repository with what the code says, or writes it.
-    fn compare(path: &str, made: &str) {
+    /// Compares a checked-in file with the generated text, or rewrites it on request.
+    fn compare(path: &str, generated: &str) {
         let path = format!("{}/../../{path}", env!("CARGO_MANIFEST_DIR"));
-        let kept = std::fs::read_to_string(&path).unwrap_or_default();
-        if kept == made {
+        let existing = std::fs::read_to_string(&path).unwrap_or_default();
+        if existing == generated {
             return;
         }
         if std::env::var_os("POSTRIDER_WRITE_GENERATED").is_some() {
-            return std::fs::write(&path, made).unwrap();
+            return std::fs::write(&path, generated).unwrap();
         }
         panic!("{path} differs from the code: run this test with POSTRIDER_WRITE_GENERATED=1");
     }
 
     #[test]
-    fn the_example_has_every_key_and_can_be_read_when_its_lines_are_taken_in() {
+    fn the_example_has_every_key_and_parses_when_uncommented() {
         let example = example(&Cli::command());
         compare("deploy/postrider.example.toml", &example);
         let lines = example.lines().filter_map(|line| line.strip_prefix("# "));
@@ -310,9 +310,10 @@ mod tests {
     #[test]
     fn the_reference_has_every_key() {
         let path = "docs/configuration.md";
-        let kept = std::fs::read_to_string(format!("{}/../../{path}", env!("CARGO_MANIFEST_DIR")));
-        let kept = kept.unwrap();
-        let (before, rest) = kept.split_once("| key |").unwrap();
+        let existing =
+            std::fs::read_to_string(format!("{}/../../{path}", env!("CARGO_MANIFEST_DIR")));
+        let existing = existing.unwrap();
+        let (before, rest) = existing.split_once("| key |").unwrap();
         let (_, after) = rest.split_once("\n\n").unwrap();
         compare(path, &format!("{before}{}\n{after}", reference(&Cli::command())));
     }

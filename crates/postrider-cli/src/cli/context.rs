@@ -1,7 +1,7 @@
-//! What every command is given: the database, the schema, and how to speak.
+//! State shared by all commands: the database, the schema and the output format.
 //!
-//! How it fails: [`Failure`] with exit code 2 for a URL or schema name that cannot be, 3 for a
-//! database that does not answer. Invariant: nothing is connected before a command asks for it.
+//! No connection is opened until a command needs one. An invalid URL or schema name exits with code
+//! 2, an unreachable database with code 3.
 
 use std::io::IsTerminal as _;
 use std::path::PathBuf;
@@ -12,7 +12,7 @@ use postrider::{DEFAULT_SCHEMA, Database, EventType, Glob, Invalid, Schema};
 use postrider_http::Pages;
 
 use super::config::Config;
-use super::fail::{Failure, may_hold_password};
+use super::failure::{Failure, may_hold_password};
 use super::logs::Format;
 use super::output::Output;
 use super::webhooks;
@@ -22,28 +22,28 @@ use crate::database_url::DatabaseUrl;
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Global options")]
 pub(super) struct Global {
-    /// Where PostgreSQL is: postgres://user:password@host:5432/database.
+    /// The PostgreSQL connection URL: postgres://user:password@host:5432/database.
     #[arg(long, global = true, env = "DATABASE_URL", hide_env_values = true, value_name = "URL")]
     pub(super) database_url: Option<DatabaseUrl>,
-    /// The schema that Postrider lives in.
+    /// The schema that Postrider is installed in.
     #[arg(long, global = true, env = "POSTRIDER_SCHEMA", default_value = DEFAULT_SCHEMA)]
     #[arg(value_name = "NAME", hide_env_values = true)]
     #[arg(value_parser = NonEmptyStringValueParser::new().try_map(Schema::new))]
     pub(super) schema: Schema,
-    /// Answer with one JSON document instead of tables.
+    /// Print one JSON document instead of tables.
     #[arg(long, global = true)]
     pub(super) json: bool,
-    /// Write no colours; NO_COLOR does the same.
+    /// Disable colours, like NO_COLOR.
     #[arg(long, global = true)]
     pub(super) no_color: bool,
-    /// Log more: -v what happens, -vv details, -vvv everything. RUST_LOG overrules it.
+    /// Log more: -v info, -vv debug, -vvv trace. RUST_LOG overrides this.
     #[arg(short, long, global = true, action = clap::ArgAction::Count)]
     pub(super) verbose: u8,
-    /// A file with settings, weaker than the environment and flags.
+    /// A configuration file. Environment variables and flags override it.
     #[arg(long, global = true, env = "POSTRIDER_CONFIG", hide_env_values = true)]
     #[arg(value_name = "FILE")]
     config: Option<PathBuf>,
-    /// What to log where there is no -v, such as `info` or `warn,postrider=debug`.
+    /// The log filter, such as `info` or `warn,postrider=debug`. Ignored with -v.
     #[arg(
         long,
         global = true,
@@ -52,19 +52,18 @@ pub(super) struct Global {
         value_name = "FILTER"
     )]
     pub(super) log: Option<String>,
-    /// How log lines are written.
+    /// The log format.
     #[arg(long, global = true, env = "POSTRIDER_LOG_FORMAT", hide_env_values = true)]
     #[arg(value_name = "FORMAT", default_value = "text")]
     pub(super) log_format: Format,
-    /// Where the spans of deliveries go: a collector that takes OTLP over HTTP, such as
-    /// http://localhost:4318.
+    /// The OTLP/HTTP collector that receives delivery spans, such as http://localhost:4318.
     #[arg(long, global = true, env = "OTEL_EXPORTER_OTLP_ENDPOINT", hide_env_values = true)]
     #[arg(value_name = "URL")]
     pub(super) otlp_endpoint: Option<String>,
 }
 
 impl Global {
-    /// The database that was named, if one was.
+    /// Returns the database URL, if one was given.
     pub(super) fn url(&self) -> Option<&str> {
         self.database_url.as_deref().filter(|url| !url.trim().is_empty())
     }
@@ -75,12 +74,12 @@ impl Global {
     }
 }
 
-/// Reads a glob from the command line.
+/// Parses a glob argument.
 pub(super) fn glob(text: &str) -> Result<Glob, Invalid> {
     Glob::parse(text)
 }
 
-/// Reads the name of a type to declare from the command line.
+/// Parses the name of an event type to declare.
 pub(super) fn event_type(text: &str) -> Result<EventType, Invalid> {
     EventType::new(text)
 }
@@ -91,23 +90,23 @@ pub(super) fn misplaced_url(error: &clap::Error, config: &Config) -> Option<Fail
     if let Some(value) = error.get(InvalidValue).map(ToString::to_string)
         && may_hold_password(&value)
     {
-        return Some(config.refusal(error).concealing(&value));
+        return Some(config.usage_failure(error).concealing(&value));
     }
     let word = error.get(InvalidSubcommand).or(error.get(InvalidArg))?.to_string();
     may_hold_password(&word).then(|| {
         Failure::usage("unexpected argument, not shown because it may contain a password")
-            .hint("a database is named with --database-url 'URL', or in DATABASE_URL")
+            .hint("pass the database with --database-url 'URL' or DATABASE_URL")
     })
 }
 
-/// What a command works with.
+/// The environment that a command runs in.
 #[derive(Debug)]
 pub(super) struct Context {
     url: DatabaseUrl,
     pub(super) schema: Schema,
     pub(super) output: Output,
     pub(super) config: Config,
-    /// What serves pages.
+    /// The pages of the panel and the portal.
     pub(super) pages: Pages,
 }
 
@@ -124,7 +123,7 @@ impl Context {
         }
     }
 
-    /// The same for another database.
+    /// Returns a copy of this context for another database.
     pub(super) fn with_url(&self, url: DatabaseUrl) -> Self {
         Self {
             url,
@@ -135,26 +134,26 @@ impl Context {
         }
     }
 
-    /// The database that the URL or the `PG*` variables name.
+    /// Returns the database given by the URL or the `PG*` variables.
     pub(super) fn database(&self) -> Result<Database, Failure> {
         match self.url.database() {
             Err(error) if error.field() == Some("url") => Err(Failure::from(error).hint(
-                "set DATABASE_URL or give --database-url postgres://user:password@host/database; \
+                "set DATABASE_URL or pass --database-url postgres://user:password@host/database; \
                  PGHOST, PGDATABASE and PGSERVICE work too",
             )),
             database => Ok(database?.pool_size(2)),
         }
     }
 
-    /// The door to administration.
+    /// Connects an admin client on behalf of the current user.
     pub(super) async fn admin(&self) -> Result<Admin, Failure> {
-        let keys = webhooks::keys_beside(&self.config)?;
+        let keys = webhooks::keys_from_config(&self.config)?;
         let admin = Admin::connect(&self.database()?, &self.schema).await?.with_master_keys(keys);
         Ok(admin.on_behalf_of(&user(), Via::Cli).with_sinks(postrider_sinks::all()))
     }
 }
 
-/// Who runs this program, for the audit log.
+/// Returns the operating system user, for the audit log.
 fn user() -> String {
     let known = nix::unistd::User::from_uid(nix::unistd::getuid()).ok().flatten();
     known.map_or_else(|| nix::unistd::getuid().to_string(), |user| user.name)

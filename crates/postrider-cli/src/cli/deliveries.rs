@@ -1,7 +1,6 @@
-//! `postrider deliveries`: what was sent to endpoints, what came back, and sending again.
+//! `postrider deliveries`: webhook requests, their responses, and redelivery.
 //!
-//! How it fails: exit code 1 for a delivery that is not there. Invariant: whatever is sent again
-//! keeps the id of its event.
+//! A redelivered webhook keeps its event id. An unknown delivery exits with code 1.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -12,11 +11,11 @@ use serde_json::json;
 use time::OffsetDateTime;
 
 use super::context::Context;
-use super::events::answered;
-use super::fail::Failure;
+use super::events::print_outcome;
+use super::failure::Failure;
 use super::jobs;
-use super::output::{Output, Table, short, time};
-use super::subscriptions::parse_span;
+use super::output::{Output, Table, counted, short, time};
+use super::subscriptions::parse_duration;
 use super::webhooks::WebhookArgs;
 
 const LIST_HELP: &str = "\
@@ -24,16 +23,16 @@ Examples:
   postrider deliveries list 7
   postrider deliveries list 7 --state discarded --json | jq -r '.items[].event_id'";
 const SHOW_HELP: &str = "\
-With --json each attempt has its report: headers and signature of the request,
-status, headers and body of the answer, and how long it took.
+With --json, each attempt includes a report: the request headers and signature,
+the response status, headers and body, and the duration.
 
 Example:
   postrider deliveries show 4711 --json | jq '.attempts[].report'";
 const REDELIVER_HELP: &str = "\
-One delivery by its id, or what an endpoint missed since a time: the events that
-it wants and that neither wait for it nor were delivered. A delivery of more than
-24 hours ago counts as missing, since completed jobs are kept no longer. The
-receiver knows a repetition by its webhook-id.
+Resends one delivery by id, or everything an endpoint missed in a period:
+matching events that are neither pending nor delivered. Events delivered more
+than 24 hours ago count as missed, because completed jobs are deleted by then.
+Receivers can detect duplicates by the webhook-id header.
 
 Examples:
   postrider deliveries redeliver 4711
@@ -41,7 +40,7 @@ Examples:
   postrider deliveries redeliver --endpoint 7 --since 2d --rate 50
   postrider deliveries redeliver --endpoint 7 --since 7d --discarded";
 
-/// What to do about deliveries, and how webhooks are sent.
+/// Arguments of `deliveries`.
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
     #[command(flatten)]
@@ -52,31 +51,31 @@ pub(super) struct Args {
 
 #[derive(Debug, clap::Subcommand)]
 enum Command {
-    /// List the deliveries of an endpoint, those of the newest events first.
+    /// List an endpoint's deliveries, newest event first.
     #[command(after_help = LIST_HELP)]
     List(ListArgs),
     /// Show one delivery with every attempt.
     #[command(after_help = SHOW_HELP)]
     Show {
-        /// Its id.
+        /// The delivery id.
         id: i64,
     },
-    /// Send one delivery again, or what an endpoint missed.
+    /// Resend one delivery, or the events that an endpoint missed.
     #[command(after_help = REDELIVER_HELP)]
     Redeliver(RedeliverArgs),
 }
 
 #[derive(Debug, clap::Args)]
 struct ListArgs {
-    /// The id of the endpoint.
+    /// The endpoint id.
     endpoint: i64,
     /// Only this state: pending, running, completed, discarded or cancelled.
     #[arg(long)]
     state: Option<JobView>,
-    /// Only those of events before this one: the next page.
+    /// Only deliveries of events before this seq, for paging.
     #[arg(long, value_name = "SEQ")]
     before: Option<i64>,
-    /// How many at most, 1 to 1000.
+    /// Maximum number of results, 1 to 1000.
     #[arg(long, value_name = "N", default_value_t = 50)]
     #[arg(value_parser = clap::value_parser!(i64).range(1..=1000))]
     limit: i64,
@@ -84,25 +83,25 @@ struct ListArgs {
 
 #[derive(Debug, clap::Args)]
 struct RedeliverArgs {
-    /// The id of one delivery.
+    /// The id of the delivery to resend.
     #[arg(required_unless_present = "endpoint", conflicts_with = "endpoint")]
     id: Option<i64>,
-    /// The endpoint that gets again what it missed.
+    /// Resend the events that this endpoint missed.
     #[arg(long, value_name = "ID", requires = "since")]
     endpoint: Option<i64>,
-    /// How far back, such as 2h or 3d.
-    #[arg(long, value_name = "SPAN", value_parser = parse_span, requires = "endpoint")]
+    /// How far back to go, such as 2h or 3d.
+    #[arg(long, value_name = "SPAN", value_parser = parse_duration, requires = "endpoint")]
     since: Option<Duration>,
-    /// Only events of which a delivery was given up.
+    /// Only events with a discarded delivery.
     #[arg(long, requires = "endpoint")]
     discarded: bool,
-    /// Also what was delivered.
+    /// Include events that were already delivered.
     #[arg(long, requires = "endpoint", conflicts_with = "discarded")]
     all: bool,
-    /// How many in a second at most. [default: as many as the endpoint takes]
+    /// Maximum deliveries per second. [default: the endpoint's limits]
     #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
     rate: u32,
-    /// Only count.
+    /// Count the events without sending them.
     #[arg(long, requires = "endpoint")]
     dry_run: bool,
 }
@@ -118,7 +117,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         }
         Command::Show { id } => {
             let detail = endpoints.delivery(id).await?;
-            context.output.print(&detail, |detail| jobs::told(detail, context.output))?;
+            context.output.print(&detail, |detail| jobs::render(detail, context.output))?;
         }
         Command::Redeliver(args) => return redeliver(args, &endpoints, context).await,
     }
@@ -142,7 +141,7 @@ fn table(page: &Page<Delivered>, output: Output) -> String {
             short(delivered.last_error.as_deref().unwrap_or_default(), 60),
         ]);
     }
-    let mut text = table.render("no delivery yet");
+    let mut text = table.render("no deliveries yet");
     if let Some(next) = page.next {
         text.push_str(&format!("\nmore: --before {next}\n"));
     }
@@ -157,22 +156,22 @@ async fn redeliver(
     if let Some(id) = args.id {
         let result = endpoints.redeliver(id).await?;
         let outcome = match result {
-            Recalled::SentAgain => Ok(format!("delivery {id} is sent once more")),
+            Recalled::SentAgain => Ok(format!("delivery {id} will be sent again")),
             Recalled::NotWanted => {
-                Err(Failure::operation("the endpoint is disabled or does not want this event now"))
+                Err(Failure::operation("the endpoint is disabled or no longer matches this event"))
             }
             Recalled::Retried(Retried::DueNow | Retried::WasDue | Retried::Revived) => {
                 Ok(format!("delivery {id} is due now"))
             }
             Recalled::Retried(Retried::EventGone) => {
-                Err(Failure::operation(format!("the event of delivery {id} is over its retention")))
+                Err(Failure::operation(format!("the event of delivery {id} has expired")))
             }
             Recalled::Retried(_) => Err(Failure::operation(format!("delivery {id} is running"))),
         };
-        return answered(context, &result, outcome);
+        return print_outcome(context, &result, outcome);
     }
     let (Some(endpoint), Some(since)) = (args.endpoint, args.since) else {
-        return Err(Failure::usage("say which delivery, or --endpoint and --since"));
+        return Err(Failure::usage("pass a delivery id, or --endpoint and --since"));
     };
     let which = match (args.all, args.discarded) {
         (true, _) => Recovered::All,
@@ -181,14 +180,14 @@ async fn redeliver(
     };
     let since = OffsetDateTime::now_utc() - since;
     let progress =
-        |events| tracing::info!(target: "postrider::cli::deliveries", events, "looked on");
+        |events| tracing::info!(target: "postrider::cli::deliveries", events, "redelivering");
     let (per_second, dry_run) = (args.rate, args.dry_run);
     let recovery = Recovery { per_second, dry_run, ..Recovery::new(which, since) };
     let events = endpoints.recover(endpoint, &recovery, progress).await?.events;
-    let answer = json!({ "events": events, "dry_run": args.dry_run });
-    context.output.print(&answer, |_| match args.dry_run {
-        true => format!("{events} events would be sent again"),
-        false => format!("{events} events are sent again"),
+    let result = json!({ "events": events, "dry_run": args.dry_run });
+    context.output.print(&result, |_| match args.dry_run {
+        true => format!("{} would be sent again", counted(events, "event")),
+        false => format!("{} will be sent again", counted(events, "event")),
     })?;
     Ok(ExitCode::SUCCESS)
 }

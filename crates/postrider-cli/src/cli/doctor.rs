@@ -1,7 +1,6 @@
-//! `postrider doctor`: looks for everything that keeps Postrider from doing well.
+//! `postrider doctor`: read-only checks of the database and the installation.
 //!
-//! How it fails: exit code 1 when something does not work, 3 when the database does not answer.
-//! Invariant: it changes nothing.
+//! Exits with code 1 if it finds a problem, and 3 if the database is unreachable.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -13,27 +12,28 @@ use serde::Serialize;
 use super::Cli;
 use super::config::Setting;
 use super::context::Context;
-use super::fail::{FAILED, Failure};
+use super::failure::{FAILED, Failure};
 use super::output::{Output, safe};
 
 const AFTER_HELP: &str = "\
-It looks at the server, the line to it, the schema, the processes, the backlog and the upkeep of the
-tables, and sends one notification to time a wake-up. Each finding is ok, a warning (it works,
-and somebody should look) or a problem (something does not work; exit code 1).
+Checks the server, the connection, the schema, the processes, the backlog and
+table maintenance, and sends one notification to measure wake-up latency. Each
+finding is ok, a warning (needs attention) or a problem (something is broken;
+exit code 1).
 
 Examples:
   postrider doctor
-  postrider doctor --held 0        name everybody who holds vacuum back, however shortly
+  postrider doctor --held 0        list everything that holds back vacuum, however briefly
   postrider doctor --json | jq '.findings[] | select(.level != \"ok\")'";
 
-/// The widest word for a level.
+/// The length of the longest level label.
 const LEVEL_WIDTH: usize = 7;
 
-/// How to look.
+/// Arguments of `doctor`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub(super) struct Args {
-    /// From how many seconds on an open snapshot that holds vacuum back is a warning.
+    /// Warn when an open snapshot has held back vacuum for this many seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = 300)]
     held: u32,
 }
@@ -41,14 +41,14 @@ pub(super) struct Args {
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let limits = Limits { held: Duration::from_secs(args.held.into()) };
     let report = admin::examine(&context.database()?, &context.schema, limits).await?;
-    let settings = context.config.in_force(&Cli::command()).unwrap_or_else(|failure| {
+    let settings = context.config.effective_settings(&Cli::command()).unwrap_or_else(|failure| {
         eprintln!("warning: `postrider serve` would not start: {}", safe(failure.message()));
         Vec::new()
     });
-    let whole = Whole { report: &report, settings };
-    context.output.print(&whole, |whole| {
-        let settings: String = whole.settings.iter().map(setting).collect();
-        format!("{}\nsettings of `postrider serve`:\n{settings}", told(&report, context.output))
+    let diagnosis = Diagnosis { report: &report, settings };
+    context.output.print(&diagnosis, |diagnosis| {
+        let settings: String = diagnosis.settings.iter().map(setting).collect();
+        format!("{}\nsettings of `postrider serve`:\n{settings}", render(&report, context.output))
     })?;
     Ok(match report.level {
         Level::Ok | Level::Warning => ExitCode::SUCCESS,
@@ -56,9 +56,9 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     })
 }
 
-/// What was found, and what a server would run with.
+/// The findings, and the settings that `serve` would use.
 #[derive(Serialize)]
-struct Whole<'a> {
+struct Diagnosis<'a> {
     #[serde(flatten)]
     report: &'a Report,
     settings: Vec<Setting>,
@@ -77,7 +77,7 @@ fn word(level: Level) -> &'static str {
     }
 }
 
-fn told(report: &Report, output: Output) -> String {
+fn render(report: &Report, output: Output) -> String {
     let width = report.findings.iter().map(|finding| finding.check.len()).max().unwrap_or(0);
     let mut text: String =
         report.findings.iter().map(|finding| line(finding, width, output)).collect();
@@ -85,8 +85,8 @@ fn told(report: &Report, output: Output) -> String {
     let (warnings, problems) = (count(Level::Warning), count(Level::Problem));
     let plural = |count: usize| if count == 1 { "" } else { "s" };
     text.push_str(&match (problems, warnings) {
-        (0, 0) => "\nall is well\n".to_owned(),
-        (0, _) => format!("\nit works, with {warnings} warning{}\n", plural(warnings)),
+        (0, 0) => "\nall checks passed\n".to_owned(),
+        (0, _) => format!("\nno problems, {warnings} warning{}\n", plural(warnings)),
         _ => format!(
             "\n{problems} problem{}, {warnings} warning{}\n",
             plural(problems),
@@ -96,10 +96,10 @@ fn told(report: &Report, output: Output) -> String {
     text
 }
 
-/// One finding: level, what was looked at, what was found; below it what to do.
+/// Formats a finding as level, check and result, with any advice on the next line.
 fn line(finding: &Finding, width: usize, output: Output) -> String {
     let word = word(finding.level);
-    // Colours take no columns, so the word is padded outside of them.
+    // Colour codes have no width, so the padding is computed separately.
     let gap = " ".repeat(LEVEL_WIDTH - word.len());
     let (check, found) = (finding.check, safe(&finding.found));
     let mut text = format!("{}{gap}  {check:<width$}  {found}\n", output.word(word));

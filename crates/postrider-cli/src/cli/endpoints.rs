@@ -1,7 +1,7 @@
-//! `postrider endpoints`: who gets webhooks.
+//! `postrider endpoints`: manages webhook endpoints.
 //!
-//! How it fails: exit code 2 for a value that breaks a rule or a missing master key, 1 for an
-//! endpoint that is not there. Invariant: a secret is printed when it is made, and never again.
+//! A secret is printed only once, when it is created. An invalid value or a missing master key
+//! exits with code 2, an unknown endpoint with code 1.
 
 mod portal;
 mod settings;
@@ -14,10 +14,10 @@ use postrider::webhook::{Endpoint, EndpointState, Endpoints, TestSent, WhyNot};
 use serde_json::json;
 
 use super::context::Context;
-use super::events::answered;
-use super::fail::Failure;
+use super::events::print_outcome;
+use super::failure::Failure;
 use super::output::{Output, Table, safe, short, time, time_or_none};
-use super::subscriptions::parse_span;
+use super::subscriptions::parse_duration;
 use super::webhooks::WebhookArgs;
 
 const LIST_HELP: &str = "\
@@ -26,14 +26,14 @@ Examples:
   postrider endpoints list --tenant acme --json | jq '.items[] | {id, url, state}'";
 const SHOW_HELP: &str = "Example:\n  postrider endpoints show 7";
 const ROTATE_HELP: &str = "\
-Requests are signed with both secrets for a while, so that the receiver can change
-over. With --overlap 0s the old one is worth nothing at once.
+During the overlap, requests are signed with both secrets so that the receiver
+has time to switch. With --overlap 0s the old secret expires immediately.
 
 Examples:
   postrider endpoints rotate 7
   postrider endpoints rotate 7 --overlap 3d";
 const ENABLE_HELP: &str = "\
-What it missed is not sent by itself.
+Events missed while the endpoint was disabled are not resent automatically.
 
 Example:
   postrider endpoints enable 7 && postrider deliveries redeliver --endpoint 7 --since 2d";
@@ -41,8 +41,8 @@ const DISABLE_HELP: &str =
     "Example:\n  postrider endpoints disable 7 --reason 'the customer asked'";
 const DELETE_HELP: &str = "Example:\n  postrider endpoints delete 7";
 const TEST_HELP: &str = "\
-Sends a signed message of the type postrider.endpoint.test at once and shows what
-came back. Exit code 1 when the receiver does not take it.
+Immediately sends a signed message of type postrider.endpoint.test and shows the
+response. Exits with code 1 if the receiver does not accept it.
 
 Example:
   postrider endpoints test 7";
@@ -50,14 +50,14 @@ const WHY_HELP: &str = "\
 Example:
   postrider endpoints why 7 01890a5d-ac96-774b-bcce-b302099a8057";
 const REWRAP_HELP: &str = "\
-Everything runs on meanwhile. First give every process both keys, the old one in
-front; when all have them, give them the new one in front, and then do this. When
-it is done, the old one can go.
+Rotating the master key needs no downtime. First give every process both keys,
+old key first. Once all have them, put the new key first and run this command.
+Afterwards you can remove the old key.
 
 Example:
   POSTRIDER_MASTER_KEY=\"$NEW,$OLD\" postrider endpoints rewrap";
 
-/// What to do about endpoints, and how webhooks are sent.
+/// Arguments of `endpoints`.
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
     #[command(flatten)]
@@ -76,37 +76,37 @@ enum Command {
     /// Show one endpoint.
     #[command(after_help = SHOW_HELP)]
     Show(IdArgs),
-    /// Change an endpoint; what is not named stays.
+    /// Update an endpoint; omitted settings are unchanged.
     Update(Box<settings::UpdateArgs>),
-    /// Give an endpoint a new secret and print it.
+    /// Rotate an endpoint's secret and print the new one.
     #[command(after_help = ROTATE_HELP)]
     Rotate(RotateArgs),
-    /// Let a disabled endpoint get webhooks again.
+    /// Enable a disabled endpoint.
     #[command(after_help = ENABLE_HELP)]
     Enable(IdArgs),
-    /// Send an endpoint nothing more; what waits for it is discarded.
+    /// Disable an endpoint and discard its pending deliveries.
     #[command(after_help = DISABLE_HELP)]
     Disable(DisableArgs),
     /// Delete an endpoint and its secrets.
     #[command(after_help = DELETE_HELP)]
     Delete(IdArgs),
-    /// Send a test message and show what came back.
+    /// Send a test message and show the response.
     #[command(after_help = TEST_HELP)]
     Test(IdArgs),
-    /// Make a link with which a tenant looks after its own endpoints.
+    /// Create a portal link that lets a tenant manage its own endpoints.
     Portal(portal::Args),
-    /// Say why an endpoint did not get an event.
+    /// Explain why an endpoint did not receive an event.
     #[command(after_help = WHY_HELP)]
     Why(WhyArgs),
-    /// Seal every secret anew under the first master key.
+    /// Re-encrypt all secrets with the first master key.
     #[command(after_help = REWRAP_HELP)]
     Rewrap,
 }
 
-/// Which endpoint.
+/// Identifies an endpoint.
 #[derive(Debug, clap::Args)]
 pub(super) struct IdArgs {
-    /// Its id.
+    /// The endpoint id.
     #[arg(value_name = "ID")]
     id: i64,
 }
@@ -116,10 +116,10 @@ struct ListArgs {
     /// Only this tenant.
     #[arg(long)]
     tenant: Option<String>,
-    /// Only those below this id: the next page.
+    /// Only endpoints below this id, for paging.
     #[arg(long, value_name = "ID")]
     before: Option<i64>,
-    /// How many at most, 1 to 1000.
+    /// Maximum number of results, 1 to 1000.
     #[arg(long, value_name = "N", default_value_t = 50)]
     #[arg(value_parser = clap::value_parser!(i64).range(1..=1000))]
     limit: i64,
@@ -129,8 +129,8 @@ struct ListArgs {
 struct RotateArgs {
     #[command(flatten)]
     endpoint: IdArgs,
-    /// How long both secrets sign.
-    #[arg(long, value_name = "SPAN", default_value = "1d", value_parser = parse_span)]
+    /// How long to sign with both secrets.
+    #[arg(long, value_name = "SPAN", default_value = "1d", value_parser = parse_duration)]
     overlap: Duration,
 }
 
@@ -138,7 +138,7 @@ struct RotateArgs {
 struct DisableArgs {
     #[command(flatten)]
     endpoint: IdArgs,
-    /// Why, for people.
+    /// The reason, shown with the endpoint.
     #[arg(long, default_value = "by a person")]
     reason: String,
 }
@@ -147,7 +147,7 @@ struct DisableArgs {
 struct WhyArgs {
     #[command(flatten)]
     endpoint: IdArgs,
-    /// The id of the event.
+    /// The event id.
     #[arg(value_name = "EVENT")]
     event: postrider::Uuid,
 }
@@ -159,18 +159,18 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         Command::Create(args) => return settings::create(*args, &endpoints, context).await,
         Command::Update(args) => {
             let endpoint = settings::update(*args, &endpoints).await?;
-            context.output.print(&endpoint, |endpoint| told(endpoint, context.output))?;
+            context.output.print(&endpoint, |endpoint| render(endpoint, context.output))?;
         }
         Command::List(args) => list(args, &endpoints, context).await?,
         Command::Show(IdArgs { id }) => {
             let endpoint = endpoints.get(id).await?;
-            context.output.print(&endpoint, |endpoint| told(endpoint, context.output))?;
+            context.output.print(&endpoint, |endpoint| render(endpoint, context.output))?;
         }
         Command::Rotate(args) => {
             let id = args.endpoint.id;
             let secret = endpoints.rotate_secret(id, args.overlap, None).await?;
-            let answer = json!({ "id": id, "secret": secret });
-            context.output.print(&answer, |_| format!("{secret}\n"))?;
+            let result = json!({ "id": id, "secret": secret });
+            context.output.print(&result, |_| format!("{secret}\n"))?;
         }
         Command::Enable(IdArgs { id }) => {
             let endpoint = endpoints.enable(id).await?;
@@ -183,19 +183,19 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         }
         Command::Delete(IdArgs { id }) => {
             endpoints.delete(id).await?;
-            let answer = json!({ "id": id, "result": "deleted" });
-            context.output.print(&answer, |_| format!("deleted endpoint {id}"))?;
+            let result = json!({ "id": id, "result": "deleted" });
+            context.output.print(&result, |_| format!("deleted endpoint {id}"))?;
         }
         Command::Test(IdArgs { id }) => return test(id, &endpoints, context).await,
         Command::Portal(args) => return portal::run(args, context).await,
         Command::Why(args) => {
             let why = endpoints.why_not(args.endpoint.id, args.event).await?;
-            return answered(context, &why, Ok(because(&why)));
+            return print_outcome(context, &why, Ok(explain(&why)));
         }
         Command::Rewrap => {
             let wrapped = endpoints.rewrap().await?;
-            let answer = json!({ "rewrapped": wrapped });
-            context.output.print(&answer, |_| format!("sealed {wrapped} anew"))?;
+            let result = json!({ "rewrapped": wrapped });
+            context.output.print(&result, |_| format!("re-encrypted {wrapped}"))?;
         }
     }
     Ok(ExitCode::SUCCESS)
@@ -224,15 +224,15 @@ fn table(page: &Page<Endpoint>, output: Output) -> String {
             short(error.unwrap_or_default(), 60),
         ]);
     }
-    let mut text = table.render("there is no endpoint yet; see: postrider endpoints create --help");
+    let mut text = table.render("no endpoints yet; see: postrider endpoints create --help");
     if let Some(next) = page.next {
         text.push_str(&format!("\nmore: --before {next}\n"));
     }
     text
 }
 
-pub(super) fn told(endpoint: &Endpoint, output: Output) -> String {
-    let rate = endpoint.rate.map(|rate| format!("{} in {} ms", rate.jobs, rate.per_ms));
+pub(super) fn render(endpoint: &Endpoint, output: Output) -> String {
+    let rate = endpoint.rate.map(|rate| format!("{} per {} ms", rate.jobs, rate.per_ms));
     output.fields(&[
         ("endpoint", endpoint.id.to_string()),
         ("state", output.word(endpoint.state.as_str())),
@@ -247,7 +247,7 @@ pub(super) fn told(endpoint: &Endpoint, output: Output) -> String {
         ("filter", safe(endpoint.filter.as_deref().unwrap_or_default())),
         ("headers", endpoint.header_names.join(" ")),
         ("format", endpoint.format.as_str().to_owned()),
-        ("at once", endpoint.running_max.to_string()),
+        ("concurrency", endpoint.running_max.to_string()),
         ("rate", rate.unwrap_or_default()),
         ("public key", endpoint.public_key.clone().unwrap_or_default()),
         ("old secret until", time_or_none(endpoint.old_secret_expires_at)),
@@ -258,37 +258,37 @@ pub(super) fn told(endpoint: &Endpoint, output: Output) -> String {
 
 async fn test(id: i64, endpoints: &Endpoints, context: &Context) -> Result<ExitCode, Failure> {
     let sent: TestSent = endpoints.test(id).await?;
-    let mut words = match (&sent.failure, sent.status) {
+    let mut message = match (&sent.failure, sent.status) {
         (Some(failure), _) => failure.clone(),
-        (None, status) => format!("the receiver answered {}", status.unwrap_or_default()),
+        (None, status) => format!("the receiver responded with {}", status.unwrap_or_default()),
     };
     if sent.delivered && endpoints.get(id).await?.state == EndpointState::Disabled {
-        words.push_str(&format!("; it may be enabled now: postrider endpoints enable {id}"));
+        message.push_str(&format!("; to enable the endpoint: postrider endpoints enable {id}"));
     }
     let outcome = match sent.delivered {
-        true => Ok(words),
-        false => Err(Failure::operation(words)),
+        true => Ok(message),
+        false => Err(Failure::operation(message)),
     };
-    answered(context, &sent, outcome)
+    print_outcome(context, &sent, outcome)
 }
 
-fn because(why: &WhyNot) -> String {
+fn explain(why: &WhyNot) -> String {
     match why {
         WhyNot::ThereIsOne { job_id, state } => {
             let see = format!("see: postrider deliveries show {job_id}");
-            format!("it has one: delivery {job_id} is {state}; {see}")
+            format!("delivery {job_id} exists and is {state}; {see}")
         }
-        WhyNot::NotFannedOut => "the event is not fanned out yet".into(),
-        WhyNot::Internal => "the type of the event is internal".into(),
+        WhyNot::NotFannedOut => "the event has not been fanned out yet".into(),
+        WhyNot::Internal => "the event type is internal".into(),
         WhyNot::OtherTenant => "the event belongs to another tenant".into(),
-        WhyNot::OtherType => "the endpoint does not want its type".into(),
-        WhyNot::OtherSubject => "the endpoint does not want its subject".into(),
-        WhyNot::Filtered => "the endpoint's filter did not let it through".into(),
+        WhyNot::OtherType => "the endpoint does not subscribe to this event type".into(),
+        WhyNot::OtherSubject => "the endpoint does not subscribe to this subject".into(),
+        WhyNot::Filtered => "the endpoint's filter excluded the event".into(),
         WhyNot::Disabled(reason) => format!("the endpoint is disabled: {reason}"),
-        WhyNot::BeforeTheEndpoint => "it was fanned out before the endpoint was there".into(),
+        WhyNot::BeforeTheEndpoint => "the event was fanned out before the endpoint existed".into(),
         WhyNot::WouldGetItNow => {
-            "nothing speaks against it now: the endpoint was disabled or wanted other events then, \
-             or the delivery is over its retention"
+            "it would be sent now: the endpoint was disabled or did not match at the time, \
+             or the delivery has expired"
                 .into()
         }
     }

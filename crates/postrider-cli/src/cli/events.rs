@@ -1,7 +1,6 @@
-//! `postrider events`: list, look at one, requeue or skip a poisoned one.
+//! `postrider events`: lists and shows events, and requeues or skips poisoned ones.
 //!
-//! How it fails: exit code 1 for an event that is not there or not in a state for it. Invariant: a
-//! page ends with the way to the next.
+//! Exits with code 1 if the event does not exist or is in the wrong state.
 
 use std::process::ExitCode;
 
@@ -12,7 +11,7 @@ use postrider::admin::{
 use time::OffsetDateTime;
 
 use super::context::{self, Context};
-use super::fail::Failure;
+use super::failure::Failure;
 use super::output::{Output, Table, safe, short, time, time_or_none};
 
 const LIST_HELP: &str = "\
@@ -27,8 +26,8 @@ Examples:
   postrider events show 01990f6e-6a3c-7cc1-8b1e-3d2f5a6b7c8d --json | jq .event.data";
 
 const REQUEUE_HELP: &str = "\
-A fan-out that failed five times is poisoned and waits for a person. Once the
-reason is gone, this gives the event all its attempts again.
+An event whose fan-out has failed five times is poisoned: it is no longer
+retried automatically. Fix the cause, then requeue it to reset its attempts.
 
 Examples:
   postrider events requeue 4711
@@ -36,39 +35,39 @@ Examples:
     xargs -n1 postrider events requeue";
 
 const SKIP_HELP: &str = "\
-The event stays, and no subscription gets it. This cannot be undone.
+The event is kept, but no subscription receives it. This cannot be undone.
 
 Example:
   postrider events skip 4711";
 
-/// What to do about events.
+/// Subcommands of `events`.
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
     /// List events, newest first.
     List(ListArgs),
-    /// Show one event and what became of it.
+    /// Show an event and its jobs.
     #[command(after_help = SHOW_HELP)]
     Show(EventArgs),
-    /// Put an event whose fan-out failed back.
+    /// Retry an event whose fan-out failed.
     #[command(after_help = REQUEUE_HELP)]
     Requeue(EventArgs),
-    /// Give an event whose fan-out failed up.
+    /// Skip an event whose fan-out failed.
     #[command(after_help = SKIP_HELP)]
     Skip(EventArgs),
 }
 
-/// Which event.
+/// Identifies an event.
 #[derive(Debug, clap::Args)]
 pub(super) struct EventArgs {
-    /// Its id or its seq.
+    /// The event's id or seq (sequence number).
     event: EventRef,
 }
 
-/// Which events.
+/// Arguments of `events list`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = LIST_HELP)]
 pub(super) struct ListArgs {
-    /// Only types that match.
+    /// Only types that match this glob.
     #[arg(long = "type", value_name = "GLOB", value_parser = context::glob)]
     type_glob: Option<Glob>,
     /// Only this tenant.
@@ -77,17 +76,18 @@ pub(super) struct ListArgs {
     /// Only this subject.
     #[arg(long)]
     subject: Option<String>,
-    /// Only this state: owed, failing, poisoned, fanned_out or skipped.
+    /// Only this state: owed (awaiting fan-out), failing, poisoned (out of fan-out attempts),
+    /// fanned_out or skipped.
     #[arg(long)]
     state: Option<EventState>,
-    /// Only those recorded since: a span such as 30m, 2h or 7d, or a time such as
+    /// Only events recorded since this time: an age such as 30m, 2h or 7d, or a timestamp such as
     /// 2026-01-31T12:00:00Z.
     #[arg(long, value_name = "WHEN", value_parser = parse_since)]
     since: Option<OffsetDateTime>,
-    /// Only those below this seq: the next page.
+    /// Only events below this seq, for paging.
     #[arg(long, value_name = "SEQ", value_parser = parse_seq)]
     before: Option<i64>,
-    /// How many at most, 1 to 1000.
+    /// Maximum number of results, 1 to 1000.
     #[arg(long, value_name = "N", default_value_t = 50)]
     #[arg(value_parser = clap::value_parser!(i64).range(1..=1000))]
     limit: i64,
@@ -115,10 +115,10 @@ async fn list(args: ListArgs, context: &Context) -> Result<ExitCode, Failure> {
     };
     let page = context.admin().await?.events(&filter).await?;
     let EventFilter { type_glob, tenant, subject, state, since, before, .. } = &filter;
-    let asks_for_all = type_glob.is_none()
+    let is_unfiltered = type_glob.is_none()
         && (state.is_none() && since.is_none() && before.is_none())
         && [tenant, subject].into_iter().all(Option::is_none);
-    let empty = if asks_for_all { "no event yet" } else { "no event matches" };
+    let empty = if is_unfiltered { "no events yet" } else { "no matching events" };
     context.output.print(&page, |page| table(page, empty, context.output))?;
     Ok(ExitCode::SUCCESS)
 }
@@ -148,11 +148,11 @@ fn table(page: &Page<EventSummary>, empty: &str, output: Output) -> String {
 
 async fn show(event: EventRef, context: &Context) -> Result<ExitCode, Failure> {
     let detail = context.admin().await?.event(event).await?.ok_or_else(|| not_found(event))?;
-    context.output.print(&detail, |detail| told(detail, context.output))?;
+    context.output.print(&detail, |detail| render(detail, context.output))?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn told(detail: &EventDetail, output: Output) -> String {
+fn render(detail: &EventDetail, output: Output) -> String {
     let mut fields = vec![("seq", detail.seq.to_string())];
     if let Some(event) = &detail.event {
         fields.extend([
@@ -186,7 +186,7 @@ fn told(detail: &EventDetail, output: Output) -> String {
     let mut text = output.fields(&fields);
     if detail.jobs.is_empty() {
         if detail.state == EventState::FannedOut {
-            text.push_str("\nno subscription wanted it\n");
+            text.push_str("\nno subscription matched this event\n");
         }
         return text;
     }
@@ -195,7 +195,7 @@ fn told(detail: &EventDetail, output: Output) -> String {
         table.row([
             job.subscription.clone(),
             job.job_id.to_string(),
-            job.state.map_or("forgotten", |state| state.as_str()).to_owned(),
+            job.state.map_or("deleted", |state| state.as_str()).to_owned(),
             job.coalesced_into.map(|seq| format!("event {seq}")).unwrap_or_default(),
         ]);
     }
@@ -206,7 +206,7 @@ fn told(detail: &EventDetail, output: Output) -> String {
 
 async fn requeue(event: EventRef, context: &Context) -> Result<ExitCode, Failure> {
     let result = context.admin().await?.requeue_event(event).await?;
-    answered(
+    print_outcome(
         context,
         &result,
         match result {
@@ -219,55 +219,59 @@ async fn requeue(event: EventRef, context: &Context) -> Result<ExitCode, Failure
 
 async fn skip(event: EventRef, context: &Context) -> Result<ExitCode, Failure> {
     let result = context.admin().await?.skip_event(event).await?;
-    answered(
+    print_outcome(
         context,
         &result,
         match result {
-            Skipped::Skipped => Ok(format!("skipped event {event}: no subscription gets it")),
+            Skipped::Skipped => {
+                Ok(format!("skipped event {event}: no subscription will receive it"))
+            }
             Skipped::NotPoisoned(state) => Err(not_poisoned(event, state)),
             Skipped::NotFound => Err(not_found(event)),
         },
     )
 }
 
-/// Prints the word of an answer as JSON, or its sentence; a negative one fails.
-pub(super) fn answered<T: serde::Serialize>(
+/// Prints `result` as JSON, or the message in `outcome`. Fails if `outcome` is an error.
+pub(super) fn print_outcome<T: serde::Serialize>(
     context: &Context,
     result: &T,
-    told: Result<String, Failure>,
+    outcome: Result<String, Failure>,
 ) -> Result<ExitCode, Failure> {
-    if context.output.json || told.is_ok() {
-        let sentence = told.as_deref().unwrap_or_default().to_owned();
-        context.output.print(result, |_| sentence)?;
+    if context.output.json || outcome.is_ok() {
+        let message = outcome.as_deref().unwrap_or_default().to_owned();
+        context.output.print(result, |_| message)?;
     }
-    told.map(|_| ExitCode::SUCCESS)
+    outcome.map(|_| ExitCode::SUCCESS)
 }
 
 fn not_poisoned(event: EventRef, state: EventState) -> Failure {
-    let words = match state {
+    let description = match state {
         EventState::Owed => "owed: its fan-out has not failed",
-        EventState::FannedOut => "fanned out already",
-        EventState::Skipped => "skipped already",
-        EventState::Failing | EventState::Poisoned => "being tried right now",
+        EventState::FannedOut => "already fanned out",
+        EventState::Skipped => "already skipped",
+        EventState::Failing | EventState::Poisoned => "being retried right now",
     };
-    Failure::operation(format!("event {event} is neither failing nor poisoned; it is {words}"))
+    Failure::operation(format!(
+        "event {event} is neither failing nor poisoned; it is {description}"
+    ))
 }
 
 fn not_found(event: EventRef) -> Failure {
-    Failure::operation(format!("there is no event {event}"))
-        .hint("it was never committed, or is over its retention; see: postrider events list")
+    Failure::operation(format!("event {event} does not exist"))
+        .hint("it was never committed or has expired; see: postrider events list")
 }
 
 fn parse_seq(text: &str) -> Result<i64, &'static str> {
-    text.parse().map_err(|_| "a seq is a number")
+    text.parse().map_err(|_| "a seq must be a number")
 }
 
-/// Reads a span before now, or a time.
+/// Parses an age or a timestamp into a point in time.
 pub(super) fn parse_since(text: &str) -> Result<OffsetDateTime, String> {
-    if let Ok(span) = super::subscriptions::parse_span(text) {
+    if let Ok(span) = super::subscriptions::parse_duration(text) {
         let since = span.try_into().ok().and_then(|s| OffsetDateTime::now_utc().checked_sub(s));
-        return since.ok_or_else(|| "the span is too long".to_owned());
+        return since.ok_or_else(|| "the duration is too long".to_owned());
     }
     postrider::input::timestamp::parse(text)
-        .map_err(|error| format!("{error}; or give a span such as 30m or 2h"))
+        .map_err(|error| format!("{error}; or pass a duration such as 30m or 2h"))
 }

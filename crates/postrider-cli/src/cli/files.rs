@@ -9,7 +9,7 @@ use postrider::input;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
-use super::fail::Failure;
+use super::failure::Failure;
 
 /// Reads a text file.
 pub(super) fn text(path: &Path) -> Result<String, Failure> {
@@ -53,7 +53,7 @@ pub(super) fn json_argument(flag: &str, given: &str) -> Result<Box<RawValue>, Fa
         read.map_err(|error| match given.contains('"') {
             true => Failure::usage(error),
             false => Failure::usage(error)
-                .hint("protect double quotes from the shell, as in '\"text\"', or give @FILE"),
+                .hint("protect double quotes from the shell, as in '\"text\"', or use @FILE"),
         })
     };
     read.map_err(|failure| failure.prefixed(format_args!("{flag}: ")))

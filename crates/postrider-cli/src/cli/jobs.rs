@@ -1,7 +1,6 @@
-//! `postrider jobs`: list, look at one, retry or cancel it or many, enqueue.
+//! `postrider jobs`: lists, shows, retries, cancels and enqueues jobs.
 //!
-//! How it fails: exit code 1 for a job that is not there or not in a state for it. Invariant: a
-//! page ends with the way to the next.
+//! Exits with code 1 if the job does not exist or is in the wrong state.
 
 mod bulk;
 mod enqueue;
@@ -13,8 +12,8 @@ use postrider::JobState;
 use postrider::admin::{Cancelled, JobDetail, JobFilter, JobSummary, JobView, Page, Retried};
 
 use super::context::Context;
-use super::events::answered;
-use super::fail::Failure;
+use super::events::print_outcome;
+use super::failure::Failure;
 use super::output::{Output, Table, safe, short, span, time, time_or_none};
 
 const LIST_HELP: &str = "\
@@ -28,8 +27,8 @@ Examples:
 const SHOW_HELP: &str = "Example:\n  postrider jobs show 4711";
 
 const RETRY_HELP: &str = "\
-A job that waits for its next attempt gets it now. A discarded or cancelled job
-comes back under its id with all attempts of its policy.
+A job that is waiting for its next attempt runs now. A discarded or cancelled
+job becomes pending again, with the same id and a full set of attempts.
 
 Examples:
   postrider jobs retry 4711
@@ -37,13 +36,13 @@ Examples:
     xargs -n1 postrider jobs retry";
 
 const CANCEL_HELP: &str = "\
-A waiting job is called off at once. A running one is asked to stop, which takes
-some seconds.
+A waiting job is cancelled immediately. A running job is asked to stop, which
+takes a few seconds.
 
 Example:
   postrider jobs cancel 4711";
 
-/// What to do about jobs.
+/// Subcommands of `jobs`.
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
     /// List jobs, newest first.
@@ -51,10 +50,10 @@ pub(super) enum Command {
     /// Show one job with every attempt.
     #[command(after_help = SHOW_HELP)]
     Show(JobArgs),
-    /// Run a job now that waits, or that was discarded or cancelled.
+    /// Run a waiting job now, or retry a discarded or cancelled job.
     #[command(after_help = RETRY_HELP)]
     Retry(JobArgs),
-    /// Call a job off.
+    /// Cancel a job.
     #[command(after_help = CANCEL_HELP)]
     Cancel(JobArgs),
     /// Retry, cancel, move or purge many jobs at once.
@@ -62,22 +61,22 @@ pub(super) enum Command {
     Bulk(bulk::Command),
     /// Enqueue a job of a declared kind.
     Enqueue(enqueue::Args),
-    /// List the kinds of jobs with what waits of each.
+    /// List job kinds and their backlogs.
     #[command(after_help = kinds::LIST_HELP)]
     Kinds,
-    /// Declare a kind of jobs, so that jobs of it can be enqueued.
+    /// Declare a job kind so that its jobs can be enqueued.
     Declare(kinds::DeclareArgs),
 }
 
-/// Which job.
+/// Identifies a job.
 #[derive(Debug, clap::Args)]
 pub(super) struct JobArgs {
-    /// Its id.
+    /// The job id.
     #[arg(value_name = "ID", value_parser = parse_id)]
     id: i64,
 }
 
-/// Which jobs.
+/// Arguments of `jobs list`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = LIST_HELP)]
 pub(super) struct ListArgs {
@@ -93,10 +92,10 @@ pub(super) struct ListArgs {
     /// Only this tenant.
     #[arg(long)]
     tenant: Option<String>,
-    /// Only those below this id: the next page.
+    /// Only jobs below this id, for paging.
     #[arg(long, value_name = "ID", value_parser = parse_id)]
     before: Option<i64>,
-    /// How many at most, 1 to 1000.
+    /// Maximum number of results, 1 to 1000.
     #[arg(long, value_name = "N", default_value_t = 50)]
     #[arg(value_parser = clap::value_parser!(i64).range(1..=1000))]
     limit: i64,
@@ -131,14 +130,14 @@ async fn list(args: ListArgs, context: &Context) -> Result<ExitCode, Failure> {
     if let (true, Some(name)) = (page.items.is_empty(), &filter.subscription)
         && admin.subscription(name).await?.is_none()
     {
-        return Err(Failure::operation(format!("there is no subscription `{name}`"))
+        return Err(Failure::operation(format!("subscription `{name}` does not exist"))
             .hint("see: postrider subscriptions list"));
     }
     let JobFilter { state, subscription, queue, tenant, before, .. } = &filter;
-    let asks_for_all = state.is_none()
+    let is_unfiltered = state.is_none()
         && before.is_none()
         && [subscription, queue, tenant].into_iter().all(Option::is_none);
-    let empty = if asks_for_all { "no job yet" } else { "no job matches" };
+    let empty = if is_unfiltered { "no jobs yet" } else { "no matching jobs" };
     context.output.print(&page, |page| table(page, empty, context.output))?;
     Ok(ExitCode::SUCCESS)
 }
@@ -168,14 +167,14 @@ fn table(page: &Page<JobSummary>, empty: &str, output: Output) -> String {
 }
 
 fn parse_id(text: &str) -> Result<i64, &'static str> {
-    text.parse().map_err(|_| "a job id is a number")
+    text.parse().map_err(|_| "a job id must be a number")
 }
 
 fn tries(job: &JobSummary) -> String {
     format!("{}/{}", job.attempt, job.attempts_max)
 }
 
-/// The time that matters in its state.
+/// Formats the timestamp that is most relevant to the job's state.
 fn when(job: &JobSummary) -> String {
     let (word, at) = match job.state {
         JobView::Pending | JobView::Scheduled | JobView::Retryable => ("due", job.due_at),
@@ -187,11 +186,11 @@ fn when(job: &JobSummary) -> String {
 
 async fn show(id: i64, context: &Context) -> Result<ExitCode, Failure> {
     let detail = context.admin().await?.job(id).await?.ok_or_else(|| not_found(id))?;
-    context.output.print(&detail, |detail| told(detail, context.output))?;
+    context.output.print(&detail, |detail| render(detail, context.output))?;
     Ok(ExitCode::SUCCESS)
 }
 
-pub(super) fn told(detail: &JobDetail, output: Output) -> String {
+pub(super) fn render(detail: &JobDetail, output: Output) -> String {
     let job = &detail.summary;
     let deleted = if job.subscription_deleted { " (deleted)" } else { "" };
     let event = match (job.event_seq, &job.event_type) {
@@ -199,7 +198,7 @@ pub(super) fn told(detail: &JobDetail, output: Output) -> String {
             let subject = safe(job.subject.as_deref().unwrap_or_default());
             format!("{seq}: {kind} about {subject}")
         }
-        (Some(seq), None) => format!("{seq} (over its retention)"),
+        (Some(seq), None) => format!("{seq} (expired)"),
         (None, _) => String::new(),
     };
     let is_final = job.state.stored().is_final();
@@ -221,7 +220,7 @@ pub(super) fn told(detail: &JobDetail, output: Output) -> String {
         ("created", time(job.created_at)),
         ("due", if is_final { String::new() } else { time_or_none(job.due_at) }),
         ("ended", time_or_none(job.finished_at)),
-        ("asked to stop", time_or_none(job.cancel_requested_at)),
+        ("stop requested", time_or_none(job.cancel_requested_at)),
         ("worker", safe(job.worker.as_deref().unwrap_or_default())),
         ("output", safe(detail.output.as_deref().map_or("", serde_json::value::RawValue::get))),
         ("error", safe(job.last_error.as_deref().unwrap_or_default())),
@@ -250,25 +249,25 @@ pub(super) fn told(detail: &JobDetail, output: Output) -> String {
 
 async fn retry(id: i64, context: &Context) -> Result<ExitCode, Failure> {
     let result = context.admin().await?.retry_job(id).await?;
-    answered(
+    print_outcome(
         context,
         &result,
         match result {
             Retried::DueNow => Ok(format!("job {id} is due now")),
-            Retried::WasDue => Ok(format!("job {id} is due already and waits for a worker")),
+            Retried::WasDue => Ok(format!("job {id} is already due and waiting for a worker")),
             Retried::Revived => Ok(format!("job {id} is pending again")),
             Retried::Conflict(JobState::Running) => {
                 Err(Failure::operation(format!("job {id} is running")))
             }
             Retried::Conflict(state) => {
                 let word = state.as_str();
-                Err(Failure::operation(format!("job {id} is {word} and is not run again")))
+                Err(Failure::operation(format!("job {id} is {word} and cannot be retried")))
             }
             Retried::EventGone => {
-                Err(Failure::operation(format!("the event of job {id} is over its retention")))
+                Err(Failure::operation(format!("the event of job {id} has expired")))
             }
             Retried::SubscriptionDeleted => {
-                Err(Failure::operation(format!("the subscription of job {id} is deleted")))
+                Err(Failure::operation(format!("the subscription of job {id} was deleted")))
             }
             Retried::NotFound => Err(not_found(id)),
         },
@@ -277,17 +276,17 @@ async fn retry(id: i64, context: &Context) -> Result<ExitCode, Failure> {
 
 async fn cancel(id: i64, context: &Context) -> Result<ExitCode, Failure> {
     let result = context.admin().await?.cancel_job(id).await?;
-    answered(
+    print_outcome(
         context,
         &result,
         match result {
             Cancelled::Cancelled => Ok(format!("cancelled job {id}")),
             Cancelled::AskedToStop => {
-                Ok(format!("job {id} is running and was asked to stop; that takes some seconds"))
+                Ok(format!("job {id} is running and was asked to stop; this takes a few seconds"))
             }
             Cancelled::AlreadyFinished(state) => {
                 let word = state.as_str();
-                Err(Failure::operation(format!("job {id} is {word} already")))
+                Err(Failure::operation(format!("job {id} is already {word}")))
             }
             Cancelled::NotFound => Err(not_found(id)),
         },
@@ -295,6 +294,6 @@ async fn cancel(id: i64, context: &Context) -> Result<ExitCode, Failure> {
 }
 
 fn not_found(id: i64) -> Failure {
-    Failure::operation(format!("there is no job {id}"))
-        .hint("it never was, or is over its retention; see: postrider jobs list")
+    Failure::operation(format!("job {id} does not exist"))
+        .hint("it may have expired; see: postrider jobs list")
 }

@@ -1,35 +1,33 @@
-//! The lanes of a subscription or kind as arguments and as text.
-//!
-//! How it fails: exit code 2 for a value that breaks a rule.
+//! Parses and describes the lane options of a subscription or job kind.
 
 use postrider::{LaneBy, Lanes, OnFailure, Rate};
 
 use super::output::span;
-use super::subscriptions::parse_span;
+use super::subscriptions::parse_duration;
 
-/// Which jobs share a limit, a rate or an order.
+/// Options for lanes: groups of jobs that share a concurrency limit, a rate limit or an order.
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Limits across all processes")]
 pub(super) struct LaneArgs {
-    /// Deliver the events of one key strictly in order, one at a time. When one fails for good:
-    /// `block` tries it again at the longest wait, `park` discards it and lets its key wait for a
-    /// person, `skip` discards it and goes on.
+    /// Deliver each key's events strictly in order, one at a time. When a delivery fails
+    /// permanently, `block` keeps retrying it at the longest backoff, `park` discards it and holds
+    /// the key until you release it, and `skip` discards it and continues.
     #[arg(long, value_name = "ON_FAILURE", conflicts_with_all = ["lanes", "running"])]
     in_order: Option<OnFailure>,
-    /// Give the jobs of each `key` or `tenant`, or of the whole `subscription`, a limit of their
-    /// own; those that waited longest go next.
+    /// Group jobs into separately limited lanes: one per `key`, one per `tenant`, or one for the
+    /// whole `subscription`. The lane that has waited longest goes next.
     #[arg(long, value_name = "BY")]
     lanes: Option<LaneBy>,
-    /// How many of them run at once, 1 to 1000.
+    /// The concurrency limit per lane, 1 to 1000 jobs.
     #[arg(long, value_name = "N", default_value_t = 1, requires = "lanes")]
     running: i32,
-    /// How many of them start within a time, such as 100/1s.
+    /// The rate limit per lane, such as 100/1s.
     #[arg(long, value_name = "JOBS/TIME", value_parser = parse_rate)]
     rate: Option<Rate>,
 }
 
 impl LaneArgs {
-    /// The lanes, if any are asked for. A rate alone is for the whole subscription.
+    /// Returns the requested lanes, if any. `--rate` alone applies to the whole subscription.
     pub(super) fn lanes(&self) -> Option<Lanes> {
         let lanes = match (self.in_order, self.lanes, self.rate) {
             (Some(on_failure), _, _) => Lanes::in_order(on_failure),
@@ -41,38 +39,38 @@ impl LaneArgs {
     }
 }
 
-/// Reads `100/1s`.
+/// Parses a rate such as `100/1s`.
 pub(super) fn parse_rate(text: &str) -> Result<Rate, String> {
-    let wrong = || format!("`{text}` is no rate such as 100/1s or 5000/1h");
-    let (jobs, per) = text.split_once('/').ok_or_else(wrong)?;
-    let per = parse_span(per).map_err(|_| wrong())?;
+    let malformed = || format!("`{text}` is not a rate such as 100/1s or 5000/1h");
+    let (jobs, per) = text.split_once('/').ok_or_else(malformed)?;
+    let per = parse_duration(per).map_err(|_| malformed())?;
     let rate = Rate {
-        jobs: jobs.trim().parse().map_err(|_| wrong())?,
+        jobs: jobs.trim().parse().map_err(|_| malformed())?,
         per_ms: i64::try_from(per.as_millis()).unwrap_or(i64::MAX),
     };
     let lanes = Lanes { rate: Some(rate), ..Lanes::by(LaneBy::Subscription, 1) };
     lanes.check().map(|()| rate).map_err(|invalid| invalid.to_string())
 }
 
-/// The lanes in words.
-pub(super) fn described(lanes: &Lanes) -> String {
+/// Describes the lanes in one line.
+pub(super) fn describe(lanes: &Lanes) -> String {
     let mut text = match (lanes.in_order, lanes.by) {
         (Some(on_failure), _) => {
             let then = match on_failure {
-                OnFailure::Block => "waits behind it",
-                OnFailure::Park => "waits for a person",
-                OnFailure::Skip => "goes on",
+                OnFailure::Block => "is blocked",
+                OnFailure::Park => "is parked until released",
+                OnFailure::Skip => "continues",
             };
-            format!("each key in order; when a delivery fails for good, its key {then}")
+            format!("ordered per key; when a delivery fails permanently, its key {then}")
         }
-        (None, LaneBy::Subscription) => format!("at most {} jobs at once", lanes.running_max),
+        (None, LaneBy::Subscription) => format!("concurrency limit {}", lanes.running_max),
         (None, by) => {
-            format!("at most {} jobs at once for each {}", lanes.running_max, by.as_str())
+            format!("concurrency limit {} per {}", lanes.running_max, by.as_str())
         }
     };
     if let Some(rate) = lanes.rate {
         let per = span(rate.per_ms);
-        text.push_str(&format!("; at most {} started within {per}", rate.jobs));
+        text.push_str(&format!("; rate limit {} per {per}", rate.jobs));
     }
     text
 }
@@ -82,11 +80,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_rate_is_a_number_of_jobs_within_a_time() {
+    fn a_rate_is_jobs_per_period() {
         assert_eq!(parse_rate("100/1s"), Ok(Rate { jobs: 100, per_ms: 1_000 }));
         assert_eq!(parse_rate("5/2m"), Ok(Rate { jobs: 5, per_ms: 120_000 }));
-        for wrong in ["", "5", "/1s", "5/", "0/1s", "5/2d", "-1/1s", "x/1s", "9999999/1s"] {
-            assert!(parse_rate(wrong).is_err(), "{wrong}");
+        for malformed in ["", "5", "/1s", "5/", "0/1s", "5/2d", "-1/1s", "x/1s", "9999999/1s"] {
+            assert!(parse_rate(malformed).is_err(), "{malformed}");
         }
     }
 }

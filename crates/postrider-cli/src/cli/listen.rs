@@ -1,7 +1,7 @@
-//! `postrider listen`: a receiver of webhooks on this machine.
+//! `postrider listen`: a local webhook receiver.
 //!
-//! How it fails: exit code 2 for a secret that cannot be one or a port that is taken. Invariants:
-//! what does not verify is told and refused with 401; the body is verified as it came.
+//! The raw body is verified; a request that fails is printed and rejected with 401. An invalid
+//! secret or a port that is in use exits with code 2.
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
@@ -21,51 +21,51 @@ use serde::Serialize;
 use tokio::net::TcpListener;
 
 use super::context::Context;
-use super::fail::Failure;
+use super::failure::Failure;
 use super::output::{Output, safe, short};
 use super::signals::Signals;
-use super::subscriptions::parse_span;
+use super::subscriptions::parse_duration;
 
 /// The largest body that is read.
 const BODY_BYTES_MAX: usize = 16 << 20;
 
 const AFTER_HELP: &str = "\
-Prints each request with what its signature is worth. What does not verify is
-answered 401. Endpoints on this machine need --webhook-allow 127.0.0.1 where the
-webhooks are sent; `postrider up` allows them.
+Prints each request and whether its signature is valid. Requests that fail
+verification get a 401 response. To reach endpoints on this machine, the sender
+needs --webhook-allow 127.0.0.1; `postrider up` allows them by default.
 
 Examples:
   postrider listen --secret whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw
-  postrider listen --answer 500 --times 3          fail three times, then take it
+  postrider listen --answer 500 --times 3          fail three times, then accept
   postrider listen --answer 429 --retry-after 30
-  postrider listen --delay 20s                     slower than the deadline";
+  postrider listen --delay 20s                     exceed the sender's timeout";
 
-/// How to answer.
+/// Arguments of `listen`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub(super) struct Args {
-    /// Where to listen.
+    /// The address to listen on.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8787")]
     address: SocketAddr,
-    /// The endpoint's secret or public key. Without one nothing is verified.
+    /// The endpoint's secret or public key. If omitted, signatures are not verified.
     #[arg(long, env = "POSTRIDER_WEBHOOK_SECRET", hide_env_values = true)]
     secret: Option<String>,
-    /// The status to answer with.
+    /// The HTTP status to respond with.
     #[arg(long, value_name = "STATUS", default_value_t = 200)]
     #[arg(value_parser = clap::value_parser!(u16).range(200..=599))]
     answer: u16,
-    /// How often to answer so, before everything is taken with 200. [default: always]
+    /// Use the --answer status this many times, then respond with 200. [default: always]
     #[arg(long, value_name = "N")]
     times: Option<u64>,
-    /// The header Retry-After of such an answer: seconds or a date.
+    /// The Retry-After header to send with the --answer status: seconds or a date.
     #[arg(long, value_name = "TEXT")]
     retry_after: Option<String>,
-    /// How long to wait before answering.
-    #[arg(long, value_name = "SPAN", default_value = "0s", value_parser = parse_span)]
+    /// How long to wait before responding.
+    #[arg(long, value_name = "SPAN", default_value = "0s", value_parser = parse_duration)]
     delay: Duration,
 }
 
-/// What answers.
+/// The state shared by all connections.
 struct Receiver {
     args: Args,
     secret: Option<VerifyingSecret>,
@@ -73,9 +73,9 @@ struct Receiver {
     seen: AtomicU64,
 }
 
-/// What is told of a request.
+/// The output for one request.
 #[derive(Debug, Serialize)]
-struct Told<'a> {
+struct RequestLog<'a> {
     id: &'a str,
     /// `null` when there is no secret to verify with.
     verified: Option<bool>,
@@ -88,8 +88,8 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let secret = args.secret.as_deref().map(VerifyingSecret::read);
     let secret = secret.transpose().map_err(Failure::usage)?;
     let listener = TcpListener::bind(args.address).await.map_err(|error| {
-        Failure::usage(format!("nobody can listen on {}: {error}", args.address))
-            .hint("another port: --address 127.0.0.1:8788")
+        Failure::usage(format!("cannot listen on {}: {error}", args.address))
+            .hint("try another port: --address 127.0.0.1:8788")
     })?;
     let address = listener.local_addr().unwrap_or(args.address);
     eprintln!("listening on http://{address}/; stop with Ctrl-C");
@@ -97,13 +97,13 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let receiver = Arc::new(receiver);
     let serving = async {
         loop {
-            // One that is gone before it was accepted concerns nobody.
+            // Ignore connections that close before they are accepted.
             let Ok((stream, _)) = listener.accept().await else { continue };
             let receiver = Arc::clone(&receiver);
             tokio::spawn(async move {
-                let service = service_fn(move |request| Arc::clone(&receiver).answer(request));
+                let service = service_fn(move |request| Arc::clone(&receiver).respond(request));
                 let server = hyper::server::conn::http1::Builder::new();
-                // What breaks off is the sender's to notice.
+                // The sender reports broken connections.
                 let _ = server.serve_connection(TokioIo::new(stream), service).await;
             });
         }
@@ -116,7 +116,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
 }
 
 impl Receiver {
-    async fn answer(
+    async fn respond(
         self: Arc<Self>,
         request: Request<Incoming>,
     ) -> Result<Response<Full<Bytes>>, Infallible> {
@@ -136,33 +136,33 @@ impl Receiver {
         };
         let id = header(&parts.headers, "webhook-id");
         let body = String::from_utf8_lossy(&body);
-        let told = Told {
+        let entry = RequestLog {
             id,
             verified: checked.as_ref().map(Result::is_ok),
             reason: checked.and_then(Result::err),
             answered: status,
             body: &body,
         };
-        self.tell(&told);
+        self.print(&entry);
         let retry_after = self.args.retry_after.as_deref().filter(|_| status == self.args.answer);
         Ok(response(StatusCode::from_u16(status).unwrap_or(StatusCode::OK), retry_after))
     }
 
-    fn tell(&self, told: &Told<'_>) {
+    fn print(&self, entry: &RequestLog<'_>) {
         use std::io::Write as _;
         let line = match self.output.json {
-            true => json_for_terminal(&serde_json::to_string(told).unwrap_or_default()),
+            true => json_for_terminal(&serde_json::to_string(entry).unwrap_or_default()),
             false => {
-                let worth = match (told.verified, &told.reason) {
-                    (None, _) => "not verified, since there is no --secret".to_owned(),
+                let verdict = match (entry.verified, &entry.reason) {
+                    (None, _) => "not verified (no --secret)".to_owned(),
                     (Some(true), _) => "verified".to_owned(),
-                    (_, reason) => format!("REFUSED: {}", reason.as_deref().unwrap_or_default()),
+                    (_, reason) => format!("REJECTED: {}", reason.as_deref().unwrap_or_default()),
                 };
-                let (id, body) = (safe(told.id), safe(&short(told.body, 2000)));
-                format!("{id}  {worth}  answered {}\n{body}\n", told.answered)
+                let (id, body) = (safe(entry.id), safe(&short(entry.body, 2000)));
+                format!("{id}  {verdict}  responded {}\n{body}\n", entry.answered)
             }
         };
-        // Who reads our output may have seen enough; the sender still gets its answer.
+        // Respond to the sender even if standard output is closed.
         let _ = writeln!(std::io::stdout().lock(), "{line}");
     }
 }
@@ -171,7 +171,7 @@ fn header<'a>(headers: &'a HeaderMap, name: &str) -> &'a str {
     headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
 }
 
-/// Why a request does not verify.
+/// Verifies a request's signature, returning the reason on failure.
 fn check(secret: &VerifyingSecret, headers: &HeaderMap, body: &[u8]) -> Result<(), String> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
     let [id, at, signatures] =

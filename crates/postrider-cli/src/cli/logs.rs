@@ -1,7 +1,7 @@
-//! The logs on standard error, and the spans to a collector.
+//! Sets up logging to standard error and span export.
 //!
-//! How it fails: exit code 2 for a filter that cannot be read or a collector that cannot be one.
-//! Invariants: payloads are never logged; the filter can be changed while the process runs.
+//! Payloads are never logged, and the filter can be changed at run time. An invalid filter or
+//! collector URL exits with code 2.
 
 use std::io::IsTerminal as _;
 use std::sync::OnceLock;
@@ -12,22 +12,22 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
 
 use super::context::Global;
-use super::fail::Failure;
+use super::failure::Failure;
 use crate::telemetry::{Spans, Variables};
 
-/// The way to the filter in force.
+/// The handle for replacing the active filter.
 static FILTER: OnceLock<reload::Handle<EnvFilter, Registry>> = OnceLock::new();
 
-/// How log lines are written.
+/// The log format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(super) enum Format {
-    /// For people.
+    /// Human-readable text.
     Text,
-    /// One JSON object for each line.
+    /// One JSON object per line.
     Json,
 }
 
-/// Starts the logs.
+/// Installs the global subscriber.
 pub(super) fn start(global: &Global, collector: Option<&str>) -> Result<(), Failure> {
     let (filter, handle) = reload::Layer::new(filter(global)?);
     let _ = FILTER.set(handle);
@@ -49,14 +49,14 @@ pub(super) fn start(global: &Global, collector: Option<&str>) -> Result<(), Fail
     Ok(())
 }
 
-/// What is logged: what `RUST_LOG` or the setting says, else by the number of `-v`.
+/// Builds the filter from `RUST_LOG`, the number of `-v` flags or the `log` setting, in that order.
 fn filter(global: &Global) -> Result<EnvFilter, Failure> {
-    let named = super::variables::get("RUST_LOG");
-    if let Some(filter) = named.and_then(|wanted| parse(&wanted).ok()) {
+    let from_env = super::variables::get("RUST_LOG");
+    if let Some(filter) = from_env.and_then(|text| parse(&text).ok()) {
         return Ok(filter);
     }
     let level = match (global.verbose, global.log.as_deref().filter(|log| !log.is_empty())) {
-        (0, Some(wanted)) => return parse(wanted).map_err(Failure::of_setting("log")),
+        (0, Some(text)) => return parse(text).map_err(Failure::of_setting("log")),
         (0, None) => "warn",
         (1, _) => "info",
         (2, _) => "info,postrider=debug",
@@ -75,12 +75,12 @@ fn parse(text: &str) -> Result<EnvFilter, Failure> {
         _ => part.trim(),
     });
     EnvFilter::try_new(directives.collect::<Vec<_>>().join(",")).map_err(|error| {
-        Failure::usage(format!("log: `{text}` cannot be read: {error}"))
-            .hint("it looks like: info, or: warn,postrider=debug")
+        Failure::usage(format!("log: invalid filter `{text}`: {error}"))
+            .hint("use a filter such as `info` or `warn,postrider=debug`")
     })
 }
 
-/// Changes what is logged from now on.
+/// Replaces the active filter.
 pub(super) fn change(global: &Global) -> Result<(), Failure> {
     let filter = filter(global)?;
     let changed = FILTER.get().map(|handle| handle.reload(filter));
@@ -90,7 +90,7 @@ pub(super) fn change(global: &Global) -> Result<(), Failure> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn levels_may_have_the_names_that_other_loggers_give_them() {
+    fn level_names_from_other_loggers_are_accepted() {
         let filter = super::parse("WARNING, postrider=debug").unwrap();
         assert_eq!(filter.to_string(), "postrider=debug,warn");
     }

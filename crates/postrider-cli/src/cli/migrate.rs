@@ -1,7 +1,7 @@
-//! `postrider migrate`: brings the schema up to date, prints it, or says where it stands.
+//! `postrider migrate`: updates the schema, prints it as SQL, or shows its status.
 //!
-//! How it fails: exit code 2 for a schema that a newer program migrated, 1 for a step that failed
-//! or waited in vain; the steps before it stay. Invariant: any number of these may run at once.
+//! Concurrent runs are safe. Exits with code 2 if a newer program migrated the schema, and 1 if a
+//! migration fails or times out; earlier migrations stay applied.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -10,47 +10,47 @@ use postrider::migrate::{self, Status};
 use serde::Serialize;
 
 use super::context::Context;
-use super::fail::{FAILED, Failure};
+use super::failure::{FAILED, Failure};
 use super::output::safe;
-use super::subscriptions::parse_span;
+use super::subscriptions::parse_duration;
 
 const AFTER_HELP: &str = "\
 Examples:
   postrider migrate                              install or update; safe to repeat
-  postrider migrate --status                     exit code 1 when there is something to do
-  postrider migrate --schema outbox              in a schema of another name
+  postrider migrate --status                     exit code 1 unless the schema is current
+  postrider migrate --schema outbox              use a different schema name
   postrider migrate --print | psql -v ON_ERROR_STOP=1 \"$DATABASE_URL\"
-                                                 the same through a tool of your own
+                                                 migrate with your own tool
 
-Writers are not blocked. If an open transaction uses a table that a step needs,
-the command names it and tries again.";
+Writers are not blocked. If an open transaction uses a table that a migration
+needs, the command reports it and retries.";
 
-/// What to do about the schema.
+/// Arguments of `migrate`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub(super) struct Args {
-    /// Print all of it as SQL instead of running it; needs no database. The text brings a schema of
-    /// any version up to date, in one transaction or several, and may run again.
+    /// Print the SQL instead of running it; needs no database. The script updates a schema of any
+    /// version, in one transaction or several, and is safe to rerun.
     #[arg(long, conflicts_with = "status")]
     print: bool,
-    /// Only say where the schema stands.
+    /// Show the schema's status without changing it.
     #[arg(long)]
     status: bool,
     /// How long to wait for open transactions before giving up.
-    #[arg(long, value_name = "SPAN", default_value = "5m", value_parser = parse_span)]
+    #[arg(long, value_name = "SPAN", default_value = "5m", value_parser = parse_duration)]
     wait: Duration,
 }
 
-/// Where the schema stands.
+/// The output of `--status`.
 #[derive(Debug, Serialize)]
-struct Standing<'a> {
+struct StatusReport<'a> {
     schema: &'a str,
     status: &'static str,
     version: Option<i32>,
     program_version: i32,
 }
 
-/// What was done.
+/// The result of migrating.
 #[derive(Debug, Serialize)]
 struct Migrated<'a> {
     schema: &'a str,
@@ -67,19 +67,19 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let mut client = context.database()?.connect().await?;
     if args.status {
         let status = migrate::status(&client, schema).await?;
-        return standing(status, context);
+        return print_status(status, context);
     }
-    let tell = |line: &str| eprintln!("{}", safe(line));
-    let applied = migrate::apply_telling(&mut client, schema, args.wait, tell).await?;
+    let on_progress = |line: &str| eprintln!("{}", safe(line));
+    let applied = migrate::apply_telling(&mut client, schema, args.wait, on_progress).await?;
     let done = Migrated { schema: schema.name(), applied, version: migrate::version() };
     context.output.print(&done, |done| match done.applied.as_slice() {
         [] => format!("`{}` is up to date (version {})", done.schema, done.version),
-        steps => format!("migrated `{}`: {}", done.schema, steps.join(", ")),
+        migrations => format!("migrated `{}`: {}", done.schema, migrations.join(", ")),
     })?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn standing(status: Status, context: &Context) -> Result<ExitCode, Failure> {
+fn print_status(status: Status, context: &Context) -> Result<ExitCode, Failure> {
     let (word, version) = match status {
         Status::Missing => ("missing", None),
         Status::Behind { version } => ("behind", Some(version)),
@@ -89,16 +89,16 @@ fn standing(status: Status, context: &Context) -> Result<ExitCode, Failure> {
     let name = context.schema.name();
     let program_version = migrate::version();
     let command = context.schema.migrate_command();
-    let standing = Standing { schema: name, status: word, version, program_version };
-    context.output.print(&standing, |_| match status {
-        Status::Missing => format!("there is no Postrider in `{name}` (run: {command})"),
+    let report = StatusReport { schema: name, status: word, version, program_version };
+    context.output.print(&report, |_| match status {
+        Status::Missing => format!("Postrider is not installed in `{name}` (run: {command})"),
         Status::Behind { version } => format!(
             "`{name}` is behind: version {version}, this program has {program_version} \
              (run: {command})"
         ),
         Status::Current => format!("`{name}` is up to date (version {program_version})"),
         Status::Ahead { version } => format!(
-            "`{name}` is ahead: version {version}, this program knows {program_version} \
+            "`{name}` is ahead: version {version}, this program has {program_version} \
              (run the newer program)"
         ),
     })?;

@@ -1,8 +1,7 @@
-//! Imports events or jobs from NDJSON or another stream of JSON objects: a batch is a transaction.
+//! Imports events or jobs from NDJSON or another stream of JSON objects, one transaction per batch.
 //!
-//! How it fails: a bad line is named by its number, nothing of its batch is written, and the
-//! failure says up to which line everything is. Invariants: lines are written in order; no line is
-//! skipped, except empty ones; memory is bounded by one batch.
+//! Lines are written in order, only empty lines are skipped, and memory is bounded by one batch. An
+//! invalid line fails its whole batch; the error gives its number and the last line committed.
 
 use std::fmt;
 use std::io::IsTerminal as _;
@@ -15,26 +14,27 @@ use postrider::{Error, ErrorKind, Recorder, Transaction};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
 use super::context::Context;
-use super::fail::{FAILED, Failure};
+use super::failure::{FAILED, Failure};
+use super::output::counted;
 use super::signals::Signals;
 
-/// A batch is written early when its lines take this much, so that memory stays bounded.
+/// A batch is written early when it reaches this size, so that memory stays bounded.
 const BATCH_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// How much of the input is read at once.
 const CHUNK_BYTES: usize = 64 * 1024;
 
 type Input = Box<dyn AsyncRead + Unpin + Send>;
-/// Makes an item of one JSON object.
+/// Parses one JSON object into an item.
 type Parse<I> = fn(&JsonRecord<'_>) -> Result<I, Failure>;
 
-/// What a line stands for.
+/// An event or job that can be imported.
 pub(super) trait Item: Sized {
-    /// What one is called, as the database calls it: `event`.
+    /// The noun used in database errors and messages, such as `event`.
     const NAME: &'static str;
-    /// What becomes of it: `recorded`.
+    /// The past participle used in the output, such as `recorded`.
     const DONE: &'static str;
 
-    /// Writes a batch, all or none. Returns how many there are more.
+    /// Writes a batch atomically and returns the number of items added.
     async fn write<T: Transaction>(
         recorder: &Recorder,
         to: &mut T,
@@ -42,53 +42,53 @@ pub(super) trait Item: Sized {
     ) -> Result<usize, Error>;
 }
 
-/// How far it got.
+/// The progress of an import.
 #[derive(Debug, Default)]
 struct Progress {
-    /// What is written.
+    /// The number of items added.
     done: usize,
-    /// Transactions.
+    /// The number of committed transactions.
     batches: u64,
-    /// Every line up to this one is written, 0 for none.
+    /// The last committed line, or 0 if there is none.
     through_line: usize,
-    /// How many objects of the input are written, including those that added nothing.
+    /// The number of input objects committed, including duplicates that added nothing.
     objects: usize,
     /// Whether the lines after `through_line` are valid input by themselves.
     resumes_by_line: bool,
-    /// Why it ended early.
+    /// The error that ended the import early.
     error: Option<String>,
 }
 
-/// Lines that are read and not yet written.
+/// Items that have been read but not yet written.
 #[derive(Debug)]
 struct Batch<I> {
     items: Vec<I>,
-    places: Vec<Place>,
+    positions: Vec<Position>,
     bytes: usize,
 }
 
 impl<I> Batch<I> {
     fn new() -> Self {
-        Self { items: Vec::new(), places: Vec::new(), bytes: 0 }
+        Self { items: Vec::new(), positions: Vec::new(), bytes: 0 }
     }
 }
 
 /// Where an object starts in the input.
 #[derive(Debug, Clone, Copy)]
-struct Place {
+struct Position {
     line: usize,
-    /// Its number in an array.
+    /// The item number, if the input is an array.
     item: Option<usize>,
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for Position {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "line {}", self.line)?;
         self.item.map_or(Ok(()), |item| write!(f, ", item {item}"))
     }
 }
 
-/// What writes, and how far it is.
+/// A running import.
 struct Import<'a> {
     client: tokio_postgres::Client,
     recorder: Recorder,
@@ -96,7 +96,7 @@ struct Import<'a> {
     bar: &'a ProgressBar,
 }
 
-/// Writes what the lines of a file, or `-` for standard input, stand for.
+/// Imports the file `source`, or standard input if it is `-`.
 pub(super) async fn run<I: Item>(
     source: &str,
     parse: Parse<I>,
@@ -108,18 +108,18 @@ pub(super) async fn run<I: Item>(
     let bar = bar(size);
     let recorder = Recorder::new(&context.schema);
     let mut import = Import { client, recorder, progress: Progress::default(), bar: &bar };
-    let ended = import.all(input, parse, batch_max).await;
+    let ended = import.run(input, parse, batch_max).await;
     bar.finish_and_clear();
     let mut progress = import.progress;
     let Err(failure) = ended else {
-        context.output.print(&progress.json::<I>(), |_| progress.told::<I>())?;
+        context.output.print(&progress.json::<I>(), |_| progress.summary::<I>())?;
         return Ok(ExitCode::SUCCESS);
     };
     progress.error = Some(failure.message().to_owned());
     if context.output.json {
         context.output.print(&progress.json::<I>(), |_| String::new())?;
     }
-    Err(failure.hint(progress.where_to_go_on::<I>()))
+    Err(failure.hint(progress.resume_hint::<I>()))
 }
 
 impl Progress {
@@ -130,33 +130,32 @@ impl Progress {
         })
     }
 
-    fn told<I: Item>(&self) -> String {
+    fn summary<I: Item>(&self) -> String {
         let (done, name, Self { done: count, batches, .. }) = (I::DONE, I::NAME, self);
-        let transactions = if *batches == 1 { "transaction" } else { "transactions" };
-        format!("{done} {count} {name}s in {batches} {transactions}")
+        format!("{done} {} in {}", counted(count, name), counted(batches, "transaction"))
     }
 
-    fn where_to_go_on<I: Item>(&self) -> String {
+    fn resume_hint<I: Item>(&self) -> String {
         let (done, name, Self { done: count, through_line, .. }) = (I::DONE, I::NAME, self);
         let objects = self.objects;
         if objects == 0 {
-            return format!("nothing is {done}");
+            return format!("nothing was {done}");
         }
         if !self.resumes_by_line {
             return format!(
-                "the first {objects} {name}s are {done}, nothing after; skip them with: \
+                "only the first {objects} {name}s were {done}; skip them with: \
                  jq -cs 'flatten | .[{objects}:][]'"
             );
         }
         format!(
-            "lines 1 to {through_line} are {done} ({count} {name}s), nothing after; go on from \
+            "only lines 1 to {through_line} were {done} ({count} {name}s); resume from \
              line {}",
             through_line + 1
         )
     }
 }
 
-/// Opens the file or standard input; gives its size when that is known.
+/// Opens the file or standard input, and returns its size if known.
 async fn open(source: &str) -> Result<(Input, Option<u64>), Failure> {
     if source == "-" {
         if std::io::stdin().is_terminal() {
@@ -171,8 +170,8 @@ async fn open(source: &str) -> Result<(Input, Option<u64>), Failure> {
     Ok((Box::new(file), Some(size).filter(|size| *size > 0)))
 }
 
-/// A bar over the bytes of a file, or a count for what has no known size. Hidden unless standard
-/// error is a terminal.
+/// Creates a progress bar over the file's bytes, or a spinner if the size is unknown. It is hidden
+/// unless standard error is a terminal.
 fn bar(size: Option<u64>) -> ProgressBar {
     let (bar, template) = match size {
         Some(size) => (
@@ -189,8 +188,8 @@ fn bar(size: Option<u64>) -> ProgressBar {
 }
 
 impl Import<'_> {
-    /// Reads and writes to the end, the first bad line, or the first signal.
-    async fn all<I: Item>(
+    /// Imports until the end of the input, the first invalid line or the first signal.
+    async fn run<I: Item>(
         &mut self,
         mut input: Input,
         parse: Parse<I>,
@@ -208,10 +207,10 @@ impl Import<'_> {
             };
             match next {
                 Ok(Some(record)) => {
-                    let place = Place { line: record.line, item: record.item };
+                    let position = Position { line: record.line, item: record.item };
                     let ends_line = record.ends_line && record.item.is_none();
-                    batch.items.push(parse(&record).map_err(|failure| at(place, failure))?);
-                    batch.places.push(place);
+                    batch.items.push(parse(&record).map_err(|failure| at(position, failure))?);
+                    batch.positions.push(position);
                     batch.bytes += record.text.len();
                     if batch.items.len() >= batch_max || batch.bytes >= BATCH_BYTES_MAX {
                         self.flush(&mut batch, records.lines_done()).await?;
@@ -239,7 +238,7 @@ impl Import<'_> {
     async fn flush<I: Item>(&mut self, batch: &mut Batch<I>, line: usize) -> Result<(), Failure> {
         if !batch.items.is_empty() {
             match I::write(&self.recorder, &mut self.client, &batch.items).await {
-                Ok(more) => self.progress.done += more,
+                Ok(added) => self.progress.done += added,
                 Err(error) => return Err(self.blame_line(batch, error).await),
             }
             self.progress.batches += 1;
@@ -251,23 +250,23 @@ impl Import<'_> {
         Ok(())
     }
 
-    /// Names the line that a batch failed for.
+    /// Finds the line that made a batch fail.
     async fn blame_line<I: Item>(&mut self, batch: &Batch<I>, error: Error) -> Failure {
         let kind = error.kind();
         let is_about_id = error.field() == Some("id");
-        let (place, mut failure) = apart::<I>(error);
+        let (position, mut failure) = split_position::<I>(error);
         if is_about_id {
             failure = failure.hint("--new-ids ignores the ids in the input");
         }
-        if let Some(place) = place.and_then(|place| batch.places.get(place - 1)) {
-            return at(*place, failure);
+        if let Some(position) = position.and_then(|position| batch.positions.get(position - 1)) {
+            return at(*position, failure);
         }
-        // JSON that PostgreSQL cannot hold fails for the batch as a whole: try each alone.
+        // JSON that PostgreSQL cannot store fails the whole batch, so try the items one by one.
         if kind == ErrorKind::Invalid {
-            for (item, place) in batch.items.iter().zip(&batch.places) {
+            for (item, position) in batch.items.iter().zip(&batch.positions) {
                 match self.try_alone(item).await {
                     Err(error) if error.kind() == ErrorKind::Invalid => {
-                        return at(*place, apart::<I>(error).1);
+                        return at(*position, split_position::<I>(error).1);
                     }
                     Err(error) => return Failure::from(error).code(FAILED),
                     Ok(()) => {}
@@ -277,7 +276,7 @@ impl Import<'_> {
         failure.code(FAILED)
     }
 
-    /// Writes one and takes it back.
+    /// Writes one item and rolls it back.
     async fn try_alone<I: Item>(&mut self, item: &I) -> Result<(), Error> {
         let mut transaction = self.client.transaction().await?;
         I::write(&self.recorder, &mut transaction, std::slice::from_ref(item)).await?;
@@ -291,29 +290,30 @@ fn stopped() -> Failure {
 }
 
 fn unreadable(records: &JsonRecords, error: impl fmt::Display) -> Failure {
-    at(Place { line: records.line(), item: None }, Failure::operation(error))
+    at(Position { line: records.line(), item: None }, Failure::operation(error))
 }
 
-fn at(place: Place, failure: Failure) -> Failure {
-    // The position of an error repeats the line, unless the object has several.
-    let message = failure.message().replace(&format!("(line {}, column ", place.line), "(column ");
-    failure.message_is(format!("{place}: {message}")).code(FAILED)
+fn at(position: Position, failure: Failure) -> Failure {
+    // Drop the line from the error's position if it repeats the object's first line.
+    let message =
+        failure.message().replace(&format!("(line {}, column ", position.line), "(column ");
+    failure.with_message(format!("{position}: {message}")).code(FAILED)
 }
 
-/// The place in the batch that an error names, if it does, and the failure without it.
-fn apart<I: Item>(error: Error) -> (Option<usize>, Failure) {
-    match place_in_batch(I::NAME, &error.to_string()) {
-        Some((place, words)) => (Some(place), Failure::from(error).message_is(words)),
+/// Splits an error into the batch position that it names, if any, and the remaining failure.
+fn split_position<I: Item>(error: Error) -> (Option<usize>, Failure) {
+    match position_in_batch(I::NAME, &error.to_string()) {
+        Some((position, reason)) => (Some(position), Failure::from(error).with_message(reason)),
         None => (None, error.into()),
     }
 }
 
-/// Takes `event 7 of the batch: words` apart.
-fn place_in_batch(name: &str, message: &str) -> Option<(usize, String)> {
+/// Splits `event 7 of the batch: reason` into the position and the reason.
+fn position_in_batch(name: &str, message: &str) -> Option<(usize, String)> {
     let message = message.strip_prefix(name)?.strip_prefix(' ')?;
-    let (place, words) = message.split_once(" of the batch: ")?;
-    let place = place.parse().ok().filter(|place| *place > 0)?;
-    Some((place, words.to_owned()))
+    let (position, reason) = message.split_once(" of the batch: ")?;
+    let position = position.parse().ok().filter(|position| *position > 0)?;
+    Some((position, reason.to_owned()))
 }
 
 #[cfg(test)]
@@ -321,10 +321,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_place_in_a_batch_is_read_from_the_message() {
-        let found = place_in_batch("event", "event 7 of the batch: type: x is not declared");
+    fn the_batch_position_is_parsed_from_the_message() {
+        let found = position_in_batch("event", "event 7 of the batch: type: x is not declared");
         assert_eq!(found, Some((7, "type: x is not declared".to_owned())));
-        assert_eq!(place_in_batch("event", "event 0 of the batch: x"), None);
-        assert_eq!(place_in_batch("job", "event 7 of the batch: x"), None);
+        assert_eq!(position_in_batch("event", "event 0 of the batch: x"), None);
+        assert_eq!(position_in_batch("job", "event 7 of the batch: x"), None);
     }
 }

@@ -1,27 +1,26 @@
-//! What a command prints: one JSON document, or tables for people.
+//! Command output: one JSON document, or human-readable tables.
 //!
-//! How it fails: an I/O error when standard output is closed. Invariants: everything is written at
-//! once; control characters from the database never reach a terminal; colours only where allowed.
+//! Output is written in one call, and control characters from the database never reach a terminal.
 
 use std::io::{self, IsTerminal as _, Write as _};
 
-/// A text from outside on one line of a terminal.
+/// Escapes untrusted text for display on one terminal line.
 pub(super) use postrider::text::for_terminal as safe;
 use postrider::text::{json_for_terminal, lines_for_terminal};
 use serde::Serialize;
 use time::OffsetDateTime;
 use time::macros::format_description;
 
-/// How to speak.
+/// The output format.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Output {
     /// JSON instead of text.
     pub(super) json: bool,
-    /// Whether standard output is a terminal that may have colours.
+    /// Whether standard output is a terminal and colours are enabled.
     pub(super) colors: bool,
 }
 
-/// What a piece of text means, which is its colour.
+/// The meaning of a piece of text, which determines its colour.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Tone {
     Plain,
@@ -33,7 +32,7 @@ pub(super) enum Tone {
 }
 
 impl Tone {
-    /// The tone of a state's or verdict's word.
+    /// Returns the tone for a state or verdict.
     pub(super) fn of_word(word: &str) -> Self {
         match word {
             "completed" | "fanned_out" | "ok" | "active" => Self::Good,
@@ -41,12 +40,12 @@ impl Tone {
                 Self::Busy
             }
             "discarded" | "poisoned" | "problem" | "lost" => Self::Bad,
-            "cancelled" | "skipped" | "scheduled" | "forgotten" => Self::Faint,
+            "cancelled" | "skipped" | "scheduled" | "deleted" => Self::Faint,
             _ => Self::Plain,
         }
     }
 
-    /// What may follow an escape character: the colours, and the end of one.
+    /// The allowed escape sequences: reset, followed by one style per tone.
     const CODES: [&'static str; 6] = ["[0m", "[1m", "[32m", "[33m", "[31m", "[2m"];
 
     fn code(self) -> &'static str {
@@ -63,7 +62,7 @@ impl Tone {
 }
 
 impl Output {
-    /// Prints `value` as JSON, or the text that `human` makes of it.
+    /// Prints `value` as JSON, or as the text that `human` returns.
     pub(super) fn print<T: Serialize + ?Sized>(
         self,
         value: &T,
@@ -73,11 +72,11 @@ impl Output {
             true => {
                 json_for_terminal(&serde_json::to_string_pretty(value).map_err(io::Error::other)?)
             }
-            false => self.shown(&human(value)),
+            false => self.sanitize(&human(value)),
         })
     }
 
-    /// Prints SQL. A file or another program gets it as it is.
+    /// Prints SQL, verbatim if the output is a file or a pipe.
     pub(super) fn print_sql(self, sql: &str) -> io::Result<()> {
         match self.json || io::stdout().is_terminal() {
             true => self.print(sql, str::to_owned),
@@ -85,8 +84,8 @@ impl Output {
         }
     }
 
-    /// What a command has to say, without an order to the terminal but those of [`Output::paint`].
-    fn shown(self, text: &str) -> String {
+    /// Escapes all terminal control sequences except those that [`Output::paint`] produces.
+    fn sanitize(self, text: &str) -> String {
         let mut pieces = text.split('\x1b');
         let mut shown = lines_for_terminal(pieces.next().unwrap_or_default());
         for piece in pieces {
@@ -107,7 +106,7 @@ impl Output {
         shown
     }
 
-    /// Colours `text` where that is allowed.
+    /// Colours `text` if colours are enabled.
     pub(super) fn paint(self, tone: Tone, text: &str) -> String {
         if !self.colors || tone == Tone::Plain || text.is_empty() {
             return text.to_owned();
@@ -115,12 +114,12 @@ impl Output {
         format!("\x1b{}{text}\x1b{}", tone.code(), Tone::Plain.code())
     }
 
-    /// A state or verdict in its colour.
+    /// Colours a state or verdict.
     pub(super) fn word(self, word: &str) -> String {
         self.paint(Tone::of_word(word), word)
     }
 
-    /// Lines of `name  value`, without those that have no value.
+    /// Formats `name  value` lines, omitting empty values.
     pub(super) fn fields(self, fields: &[(&str, String)]) -> String {
         let shown: Vec<_> = fields.iter().filter(|(_, value)| !value.is_empty()).collect();
         let width = shown.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
@@ -132,7 +131,7 @@ impl Output {
     }
 }
 
-/// Writes a text at once, with a line break at its end.
+/// Writes `text` in one call, ending it with a newline.
 fn write(mut text: String) -> io::Result<()> {
     if !text.ends_with('\n') {
         text.push('\n');
@@ -160,7 +159,7 @@ impl Table {
         self.rows.push(cells.into_iter().map(|cell| safe(&cell)).collect());
     }
 
-    /// The table as text, or `empty` when it has no rows. Columns without any value are left out.
+    /// Renders the table, or `empty` if it has no rows. Empty columns are omitted.
     pub(super) fn render(self, empty: &str) -> String {
         if self.rows.is_empty() {
             return format!("{empty}\n");
@@ -174,11 +173,11 @@ impl Table {
             .collect();
         let line = |cells: &dyn Fn(usize) -> (String, Tone)| {
             let mut text = String::new();
-            for (place, (column, wide)) in shown.iter().enumerate() {
+            for (index, (column, column_width)) in shown.iter().enumerate() {
                 let (content, tone) = cells(*column);
-                let gap = wide.saturating_sub(width(&content));
+                let gap = column_width.saturating_sub(width(&content));
                 text.push_str(&self.output.paint(tone, &content));
-                if place + 1 < shown.len() {
+                if index + 1 < shown.len() {
                     text.push_str(&" ".repeat(gap + 2));
                 }
             }
@@ -201,14 +200,21 @@ impl Table {
     }
 }
 
-/// Roughly how many columns a text takes. Wide scripts are off by one per letter, which only
-/// shifts a column.
+/// Estimates the display width. Wide characters are undercounted, which only affects alignment.
 fn width(text: &str) -> usize {
     text.chars().count()
 }
 
-/// Some of many names, and how many more there are.
-pub(super) fn some(names: &[String]) -> String {
+/// Formats a count with its noun, such as `1 job` or `2 jobs`.
+pub(super) fn counted(count: impl std::fmt::Display, noun: &str) -> String {
+    match count.to_string().as_str() {
+        "1" => format!("1 {noun}"),
+        count => format!("{count} {noun}s"),
+    }
+}
+
+/// Joins the first few names and counts the rest.
+pub(super) fn name_list(names: &[String]) -> String {
     const SHOWN: usize = 20;
     match names.len().checked_sub(SHOWN).filter(|more| *more > 0) {
         Some(more) => format!("{} and {more} more", names[..SHOWN].join(", ")),
@@ -216,7 +222,7 @@ pub(super) fn some(names: &[String]) -> String {
     }
 }
 
-/// At most `columns` of a text, with an ellipsis when there is more.
+/// Truncates `text` to `columns`, ending it with an ellipsis if it was cut.
 pub(super) fn short(text: &str, columns: usize) -> String {
     if text.chars().count() <= columns {
         return text.to_owned();
@@ -225,18 +231,18 @@ pub(super) fn short(text: &str, columns: usize) -> String {
     format!("{kept}…")
 }
 
-/// A time for people: UTC to the second.
+/// Formats a timestamp in UTC, to the second.
 pub(super) fn time(at: OffsetDateTime) -> String {
     let format = format_description!("[year]-[month]-[day] [hour]:[minute]:[second]Z");
     at.to_offset(time::UtcOffset::UTC).format(&format).unwrap_or_else(|_| at.to_string())
 }
 
-/// A time that may be missing.
+/// Formats a timestamp, or returns an empty string for `None`.
 pub(super) fn time_or_none(at: Option<OffsetDateTime>) -> String {
     at.map(time).unwrap_or_default()
 }
 
-/// A time span for people.
+/// Formats a duration given in milliseconds.
 pub(super) fn span(ms: i64) -> String {
     let seconds = ms / 1000;
     match seconds {
@@ -267,15 +273,15 @@ mod tests {
     fn only_our_own_colours_reach_a_terminal() {
         let text = "\x1b[32mok\x1b[0m\n\x1b[2J\u{9b}31m";
         let colored = Output { json: false, colors: true };
-        assert_eq!(colored.shown(text), "\x1b[32mok\x1b[0m\n\\u{1b}[2J\\u{9b}31m");
-        assert_eq!(PLAIN.shown("\x1b[32m"), "\\u{1b}[32m");
+        assert_eq!(colored.sanitize(text), "\x1b[32mok\x1b[0m\n\\u{1b}[2J\\u{9b}31m");
+        assert_eq!(PLAIN.sanitize("\x1b[32m"), "\\u{1b}[32m");
     }
 
     #[test]
-    fn of_many_names_some_are_told() {
+    fn long_name_lists_are_truncated() {
         let names: Vec<String> = (0..10_000).map(|number| format!("t{number}")).collect();
-        assert!(some(&names).ends_with("t19 and 9980 more"));
-        assert_eq!(some(&names[..2]), "t0, t1");
+        assert!(name_list(&names).ends_with("t19 and 9980 more"));
+        assert_eq!(name_list(&names[..2]), "t0, t1");
     }
 
     #[test]

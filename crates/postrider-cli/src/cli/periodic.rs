@@ -1,8 +1,7 @@
 //! `postrider periodic`: declare, list, show, pause, resume, run, delete.
 //!
-//! How it fails: exit code 2 for an expression or time zone that cannot be read, 1 for a name that
-//! is missing, a kind that is not declared or a version that is too low. Invariant: a lower version
-//! never overwrites.
+//! A lower version never overwrites a higher one. An invalid expression or time zone exits with
+//! code 2; an unknown name, an undeclared kind or an outdated version exits with code 1.
 
 use std::process::ExitCode;
 
@@ -13,20 +12,21 @@ use serde::Serialize;
 use time::macros::format_description;
 
 use super::context::Context;
-use super::events::answered;
-use super::fail::Failure;
+use super::events::print_outcome;
+use super::failure::Failure;
 use super::files::json_argument;
 use super::output::{Output, Table, safe, short, time_or_none};
 
 const DECLARE_HELP: &str = "\
-Five fields: minute, hour, day of month, month, day of week; with seconds first
-there are six. One with a single minute and hour fires once on each local day,
-also when clocks change; any other whenever the clock shows a time of it.
+A cron expression has five fields (minute, hour, day of month, month, day of
+week), or six with leading seconds. An expression with a single minute and hour
+fires once per local day, even when the clocks change. Any other expression
+fires whenever the local time matches.
 
 Weekday 1 is Monday, 0 and 7 are Sunday; Quartz counts differently, so prefer
 names. If both day fields are restricted, either may match; +MON requires both.
 @hourly, @daily, @midnight, @weekly, @monthly and @yearly work too. The next
-three ticks are printed.
+three ticks (scheduled times) are printed.
 
 Examples:
   postrider periodic declare report.nightly report.build '30 2 * * *' --time-zone Europe/Berlin
@@ -35,51 +35,51 @@ Examples:
 const LIST_HELP: &str = "Examples:\n  postrider periodic list\n  postrider periodic list --json";
 const SHOW_HELP: &str = "Example:\n  postrider periodic show report.nightly";
 const PAUSE_HELP: &str = "\
-Its ticks pass until it is resumed.
+Scheduled runs are skipped until the periodic job is resumed.
 
 Example:
   postrider periodic pause report.nightly";
 const RESUME_HELP: &str = "Example:\n  postrider periodic resume report.nightly";
 const RUN_HELP: &str = "\
-A job beside the ticks, also while it is paused.
+Enqueues an extra job outside the schedule, even if the periodic job is paused.
 
 Example:
   postrider periodic run report.nightly";
 const DELETE_HELP: &str = "\
-The jobs that it enqueued stay.
+Jobs that were already enqueued are kept.
 
 Example:
   postrider periodic delete report.nightly";
 
-/// What to do about periodic jobs.
+/// Subcommands of `periodic`.
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
-    /// Declare a job that is enqueued at each tick of a cron expression.
+    /// Declare a job that is enqueued on a cron schedule.
     Declare(DeclareArgs),
-    /// List the periodic jobs with their last and next ticks.
+    /// List periodic jobs with their last and next scheduled times.
     #[command(after_help = LIST_HELP)]
     List,
-    /// Show one.
+    /// Show a periodic job.
     #[command(after_help = SHOW_HELP)]
     Show(NameArgs),
-    /// Let its ticks pass.
+    /// Pause a periodic job.
     #[command(after_help = PAUSE_HELP)]
     Pause(NameArgs),
-    /// Let a paused one go on with the next tick.
+    /// Resume a periodic job from its next scheduled time.
     #[command(after_help = RESUME_HELP)]
     Resume(NameArgs),
-    /// Enqueue a job of it now.
+    /// Run a periodic job now.
     #[command(after_help = RUN_HELP)]
     Run(NameArgs),
-    /// Delete one.
+    /// Delete a periodic job.
     #[command(after_help = DELETE_HELP)]
     Delete(NameArgs),
 }
 
-/// Which periodic job.
+/// Identifies a periodic job.
 #[derive(Debug, clap::Args)]
 pub(super) struct NameArgs {
-    /// Its name.
+    /// The name of the periodic job.
     name: String,
 }
 
@@ -87,33 +87,33 @@ pub(super) struct NameArgs {
 #[derive(Debug, clap::Args)]
 #[command(after_help = DECLARE_HELP)]
 pub(super) struct DeclareArgs {
-    /// Its unique name: letters, digits, `.`, `_` and `-`.
+    /// A unique name: letters, digits, `.`, `_` and `-`.
     name: String,
-    /// The kind of its jobs; it must be declared.
+    /// The job kind; it must be declared.
     kind: String,
     /// The cron expression; quote it.
     cron: String,
-    /// The time zone by its IANA name.
+    /// The IANA time zone name.
     #[arg(long, value_name = "ZONE", default_value = "UTC")]
     time_zone: String,
-    /// The arguments of its jobs: JSON, or @FILE, or - for standard input.
+    /// The job arguments: JSON, or @FILE, or - for standard input.
     #[arg(long, value_name = "JSON", default_value = "{}", allow_hyphen_values = true)]
     arguments: String,
-    /// Which of two due jobs goes first: high, normal, low or bulk. [default: what the kind says]
+    /// The priority: high, normal, low or bulk. [default: set by the job kind]
     #[arg(long)]
     priority: Option<Priority>,
-    /// What becomes of ticks that nobody was there for: skip, once (one job for all) or all.
+    /// How to handle missed ticks: skip, once (one job in total) or all (one job each).
     #[arg(long, default_value = "once")]
     catch_up: CatchUp,
-    /// The most ticks that are caught up at once, 1 to 1000.
+    /// Maximum number of missed ticks to catch up on at a time, 1 to 1000.
     #[arg(long, value_name = "N", default_value_t = 100)]
     catch_up_max: i32,
-    /// The version of the declaration; a lower one never overwrites.
+    /// The version of the declaration; a lower version never overwrites a higher one.
     #[arg(long, value_name = "N", default_value_t = 1)]
     version: i32,
 }
 
-/// What became of a periodic job that was named.
+/// The result of changing a periodic job.
 #[derive(Debug, Serialize)]
 struct Changed<'a> {
     name: &'a str,
@@ -154,18 +154,18 @@ async fn declare(args: DeclareArgs, context: &Context) -> Result<ExitCode, Failu
     new.arguments = json_argument("--arguments", &args.arguments)?;
     new.priority = args.priority;
     new.check().map_err(Failure::usage)?;
-    let answer = DeclaredSchedule::declare(&context.admin().await?, &new).await?;
+    let declared = DeclaredSchedule::declare(&context.admin().await?, &new).await?;
     warn(&new);
-    let ticks = next_ticks(&answer.next_ticks, &new.time_zone);
-    let told = match answer.result {
+    let ticks = next_ticks(&declared.next_ticks, &new.time_zone);
+    let outcome = match declared.result {
         PeriodicDeclared::Declared => Ok(format!("declared {name}\n{ticks}")),
-        PeriodicDeclared::Unchanged => Ok(format!("{name} is declared like this already\n{ticks}")),
+        PeriodicDeclared::Unchanged => Ok(format!("{name} is unchanged\n{ticks}")),
         PeriodicDeclared::NewerStands(version) => {
-            Err(Failure::operation(format!("{name} stands at version {version}"))
-                .hint(format!("to overwrite it, give --version {version} or more")))
+            Err(Failure::operation(format!("{name} is already at version {version}"))
+                .hint(format!("to overwrite it, pass --version {version} or higher")))
         }
     };
-    answered(context, &answer, told)
+    print_outcome(context, &declared, outcome)
 }
 
 /// Warns about an expression that other schedulers read differently.
@@ -202,7 +202,7 @@ async fn list(context: &Context) -> Result<ExitCode, Failure> {
                 short(info.last_error.as_deref().unwrap_or_default(), 60),
             ]);
         }
-        table.render("there is no periodic job yet; see: postrider periodic declare --help")
+        table.render("no periodic jobs yet; see: postrider periodic declare --help")
     })?;
     Ok(ExitCode::SUCCESS)
 }
@@ -212,20 +212,20 @@ fn next(info: &PeriodicInfo) -> String {
 }
 
 async fn show(name: &str, context: &Context) -> Result<ExitCode, Failure> {
-    let info = context.admin().await?.periodic_job(name).await?.ok_or_else(|| missing(name))?;
-    context.output.print(&info, |info| told(info, context.output))?;
+    let info = context.admin().await?.periodic_job(name).await?.ok_or_else(|| not_found(name))?;
+    context.output.print(&info, |info| render(info, context.output))?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn told(info: &PeriodicInfo, output: Output) -> String {
-    let kind = if info.kind_is_known { "" } else { " (not declared: its ticks pass)" };
+fn render(info: &PeriodicInfo, output: Output) -> String {
+    let kind = if info.kind_is_known { "" } else { " (not declared: ticks are skipped)" };
     output.fields(&[
         ("periodic", info.name.clone()),
         ("kind", format!("{}{kind}", info.kind)),
         ("cron", info.cron.clone()),
         ("time zone", info.time_zone.clone()),
         ("arguments", safe(info.arguments.get())),
-        ("catch up", format!("{}, {} at most", info.catch_up.as_str(), info.catch_up_max)),
+        ("catch up", format!("{}, at most {}", info.catch_up.as_str(), info.catch_up_max)),
         ("version", info.version.to_string()),
         ("paused", time_or_none(info.paused_at)),
         ("next", next(info)),
@@ -239,16 +239,18 @@ fn told(info: &PeriodicInfo, output: Output) -> String {
 
 async fn run_now(name: &str, context: &Context) -> Result<ExitCode, Failure> {
     let result = context.admin().await?.run_periodic(name).await?;
-    let told = match result {
+    let outcome = match result {
         PeriodicRun::Enqueued(id) => Ok(format!("enqueued job {id}")),
-        PeriodicRun::KindGone => Err(Failure::operation(format!("the kind of {name} is deleted"))
-            .hint("see: postrider jobs kinds")),
-        PeriodicRun::NotFound => Err(missing(name)),
+        PeriodicRun::KindGone => {
+            Err(Failure::operation(format!("the job kind of {name} was deleted"))
+                .hint("see: postrider jobs kinds"))
+        }
+        PeriodicRun::NotFound => Err(not_found(name)),
     };
-    answered(context, &result, told)
+    print_outcome(context, &result, outcome)
 }
 
-fn missing(name: &str) -> Failure {
-    Failure::operation(format!("there is no periodic job `{name}`"))
+fn not_found(name: &str) -> Failure {
+    Failure::operation(format!("periodic job `{name}` does not exist"))
         .hint("see: postrider periodic list")
 }

@@ -1,12 +1,11 @@
-//! `postrider plan` and `postrider apply`: what an instance should have, kept as a file.
+//! `postrider plan` and `postrider apply`: declarative setup from a file.
 //!
-//! How it fails: exit code 2 for a file that cannot be read or breaks a rule, 1 for what the
-//! database refuses. Invariants: `plan` changes nothing; applying a file twice changes nothing the
-//! second time; nothing is deleted but what the same file made, and only when that is asked for.
+//! `plan` changes nothing, and `apply` is idempotent. Only resources that the same file created are
+//! deleted, and only with `--delete`. An unreadable or invalid file exits with code 2, a change
+//! that the database rejects with code 1.
 //!
-//! A section of the file is a module: it says what it reads, `plan` compares that with the
-//! database, `apply` declares it. [`file::File`] names the sections in the order in which they need
-//! each other.
+//! Each section of the file has a module with its format, a `plan` function that compares it with
+//! the database, and an `apply` function. [`file::File`] lists the sections in dependency order.
 
 mod endpoints;
 mod file;
@@ -27,7 +26,7 @@ use self::file::File;
 use self::instance::Instance;
 use self::step::{Change, Step};
 use super::context::Context;
-use super::fail::{FAILED, Failure};
+use super::failure::{FAILED, Failure};
 use super::output::Output;
 use super::webhooks::WebhookArgs;
 
@@ -54,77 +53,77 @@ The file is TOML:
   type = \"order.changed\"
   subject = \"order:{id}\"
 
-What a file leaves out has its default. What only the database has stays as it is,
-except what an earlier `apply` of the same file made: that has a `-`, and goes with
-`apply --delete`.
+Omitted fields take their defaults. Resources that exist only in the database
+are left alone, unless an earlier `apply` of the same file created them. Those
+are marked with `-`, and `apply --delete` deletes them.
 
 Examples:
   postrider plan postrider.toml
   postrider plan postrider.toml --check    exit code 1 when something differs, for CI";
 
 const APPLY_HELP: &str = "\
-It says what it changes, as `plan` does. The secret of a new endpoint is printed once.
+Prints the changes like `plan`. A new endpoint's secret is printed only once.
 
 Examples:
   postrider apply postrider.toml
-  postrider apply postrider.toml --delete    also delete what this file made and no longer has";
+  postrider apply postrider.toml --delete    also delete resources removed from the file";
 
-/// Which file to compare with the database.
+/// Arguments of `plan`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = PLAN_HELP)]
 pub(super) struct PlanArgs {
-    /// The file, in TOML.
+    /// The TOML file.
     file: PathBuf,
-    /// End with exit code 1 when something would change.
+    /// Exit with code 1 if anything would change.
     #[arg(long)]
     check: bool,
     #[command(flatten)]
     webhooks: WebhookArgs,
 }
 
-/// Which file to apply.
+/// Arguments of `apply`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = APPLY_HELP)]
 pub(super) struct ApplyArgs {
-    /// The file, in TOML.
+    /// The TOML file.
     file: PathBuf,
-    /// Delete what an earlier `apply` of this file made and it no longer has.
+    /// Delete resources that this file created earlier and no longer lists.
     #[arg(long)]
     delete: bool,
     #[command(flatten)]
     webhooks: WebhookArgs,
 }
 
-/// What a command found or did.
+/// The output of `plan` and `apply`.
 #[derive(Debug, Serialize)]
-struct Answer {
+struct Report {
     applied: bool,
-    /// Whether what the file no longer has was deleted.
+    /// Whether resources removed from the file were deleted.
     deleted: bool,
     changes: Vec<Step>,
-    /// What the receivers of new endpoints verify with, by their names in the file.
+    /// The secrets or public keys of new endpoints, by their names in the file.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     secrets: BTreeMap<String, String>,
 }
 
 pub(super) async fn plan(args: PlanArgs, context: &Context) -> Result<ExitCode, Failure> {
     let file = File::read(&args.file)?;
-    let instance = Instance::of(&file.name, context, &args.webhooks).await?;
+    let instance = Instance::load(&file.name, context, &args.webhooks).await?;
     let changes = file.plan(&instance).await?;
     let differs = !changes.is_empty();
-    let answer = Answer { applied: false, deleted: false, changes, secrets: BTreeMap::new() };
-    context.output.print(&answer, |answer| told(answer, context.output))?;
+    let report = Report { applied: false, deleted: false, changes, secrets: BTreeMap::new() };
+    context.output.print(&report, |report| render(report, context.output))?;
     Ok(if args.check && differs { ExitCode::from(FAILED) } else { ExitCode::SUCCESS })
 }
 
 pub(super) async fn apply(args: ApplyArgs, context: &Context) -> Result<ExitCode, Failure> {
     let file = File::read(&args.file)?;
-    let instance = Instance::of(&file.name, context, &args.webhooks).await?;
+    let instance = Instance::load(&file.name, context, &args.webhooks).await?;
     let changes = file.plan(&instance).await?;
-    let makes_endpoints = changes
+    let creates_endpoints = changes
         .iter()
         .any(|step| (step.section, step.change) == (endpoints::SECTION, Change::Create));
-    if makes_endpoints {
+    if creates_endpoints {
         args.webhooks.webhooks()?.check_keys()?;
     }
     let mut secrets = BTreeMap::new();
@@ -132,15 +131,15 @@ pub(super) async fn apply(args: ApplyArgs, context: &Context) -> Result<ExitCode
     if args.delete && result.is_ok() {
         result = file::delete(&changes, &instance).await;
     }
-    let answer = Answer { applied: result.is_ok(), deleted: args.delete, changes, secrets };
-    // A secret that was made is told whatever happened after it: nobody can ask for it later.
-    if result.is_ok() || !answer.secrets.is_empty() {
-        context.output.print(&answer, |answer| told(answer, context.output))?;
+    let report = Report { applied: result.is_ok(), deleted: args.delete, changes, secrets };
+    // Print new secrets even after a failure, because they cannot be retrieved later.
+    if result.is_ok() || !report.secrets.is_empty() {
+        context.output.print(&report, |report| render(report, context.output))?;
     }
     result.map(|()| ExitCode::SUCCESS)
 }
 
-/// Applies the types of a file and nothing else of it.
+/// Applies only the `types` section of a file.
 pub(super) async fn apply_types(path: &Path, context: &Context) -> Result<ExitCode, Failure> {
     let types = File::read(path)?.types;
     let admin = context.admin().await?;
@@ -148,35 +147,35 @@ pub(super) async fn apply_types(path: &Path, context: &Context) -> Result<ExitCo
     if !changes.is_empty() {
         types::apply(&types, &admin).await?;
     }
-    let answer = Answer { applied: true, deleted: false, changes, secrets: BTreeMap::new() };
-    context.output.print(&answer, |answer| told(answer, context.output))?;
+    let report = Report { applied: true, deleted: false, changes, secrets: BTreeMap::new() };
+    context.output.print(&report, |report| render(report, context.output))?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn told(answer: &Answer, output: Output) -> String {
-    let mut text: String = answer.changes.iter().map(|step| step.told(output)).collect();
-    for (name, secret) in &answer.secrets {
+fn render(report: &Report, output: Output) -> String {
+    let mut text: String = report.changes.iter().map(|step| step.render(output)).collect();
+    for (name, secret) in &report.secrets {
         text.push_str(&format!(
-            "\nThe receiver of {name} verifies with this, which is not shown again:"
+            "\nUse this to verify webhooks sent to {name}; it will not be shown again:"
         ));
         text.push_str(&format!("\n{secret}\n"));
     }
     let (keeps, changes) =
-        answer.changes.iter().fold((false, false), |(keeps, changes), step| match step.change {
-            Change::Delete if !answer.deleted => (true, changes),
+        report.changes.iter().fold((false, false), |(keeps, changes), step| match step.change {
+            Change::Delete if !report.deleted => (true, changes),
             _ => (keeps, true),
         });
-    text.push_str(match (answer.changes.is_empty(), answer.applied) {
-        (true, _) => "the database is as the file says\n",
+    text.push_str(match (report.changes.is_empty(), report.applied) {
+        (true, _) => "the database matches the file\n",
         (false, true) if changes => "\napplied\n",
         (false, true) => "",
-        (false, false) if answer.secrets.is_empty() => {
-            "\nnothing was changed yet; to do it: postrider apply FILE\n"
+        (false, false) if report.secrets.is_empty() => {
+            "\nnothing was changed; to apply this plan: postrider apply FILE\n"
         }
-        (false, false) => "\napplied in part\n",
+        (false, false) => "\npartially applied\n",
     });
     if keeps {
-        text.push_str("what has a - stays; to delete it: postrider apply FILE --delete\n");
+        text.push_str("items marked - are kept; to delete them: postrider apply FILE --delete\n");
     }
     text
 }

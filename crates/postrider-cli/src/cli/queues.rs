@@ -1,7 +1,6 @@
-//! `postrider queues`: limits across all processes, pause, resume, and waiting until work is done.
+//! `postrider queues`: limits, pauses, resumes and drains queues across all processes.
 //!
-//! How it fails: exit code 2 for a value out of range, 1 when a drain runs out of time. Invariant:
-//! running jobs finish.
+//! Running jobs always finish. A value out of range exits with code 2, a drain timeout with code 1.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -9,24 +8,23 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::context::Context;
-use super::fail::Failure;
-use super::output::Table;
-use super::subscriptions::parse_span;
+use super::failure::Failure;
+use super::output::{Table, counted};
+use super::subscriptions::parse_duration;
 
 const LIST_HELP: &str = "Example:\n  postrider queues list";
 
 const LIMIT_HELP: &str = "\
-The processes that serve the queue share the limit evenly; with fewer places than
-processes, those have them for which something waits, in turns of half a minute.
-A change is in force within some seconds. Without --running the limit is taken
-back.
+The processes that serve the queue share the limit evenly. With fewer slots than
+processes, those with waiting jobs take turns of 30 seconds. A change takes
+effect within a few seconds. Omit --running to remove the limit.
 
 Examples:
   postrider queues limit reports --running 4
   postrider queues limit reports";
 
 const PAUSE_HELP: &str = "\
-Its jobs wait until it is resumed; running ones finish.
+The queue's jobs wait until it is resumed; running jobs finish.
 
 Example:
   postrider queues pause reports";
@@ -34,56 +32,56 @@ Example:
 const RESUME_HELP: &str = "Example:\n  postrider queues resume reports";
 
 const DRAIN_HELP: &str = "\
-Waits until all events and jobs that there are now are done; what comes later is
-not waited for. Exit code 1 when something is left after the time.
+Waits until all existing events and jobs are done, ignoring any that arrive
+later. Exits with code 1 if work remains after the timeout.
 
 Examples:
   postrider queues drain
   postrider queues drain reports --timeout 10m
   postrider queues drain --subscription mail && deploy";
 
-/// What to do about queues.
+/// Subcommands of `queues`.
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
     /// List the queues with their limits across all processes.
     #[command(after_help = LIST_HELP)]
     List,
-    /// Limit how many jobs of a queue run at once across all processes.
+    /// Set a queue's concurrency limit across all processes.
     #[command(after_help = LIMIT_HELP)]
     Limit {
         /// The queue.
         name: String,
-        /// How many, 1 to 100000.
+        /// The concurrency limit, 1 to 100000 jobs.
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(i32).range(1..=100_000))]
         running: Option<i32>,
     },
-    /// Keep the jobs of a queue waiting in all processes.
+    /// Pause a queue in all processes.
     #[command(after_help = PAUSE_HELP)]
     Pause {
         /// The queue.
         name: String,
     },
-    /// Let a paused queue go on.
+    /// Resume a paused queue.
     #[command(after_help = RESUME_HELP)]
     Resume {
         /// The queue.
         name: String,
     },
-    /// Wait until the work that there is now is done.
+    /// Wait until all existing work is done.
     #[command(after_help = DRAIN_HELP)]
     Drain {
         /// Only the jobs of this queue.
         name: Option<String>,
-        /// Only the jobs of this subscription or kind.
+        /// Only the jobs of this subscription or job kind.
         #[arg(long)]
         subscription: Option<String>,
         /// How long to wait. Units: ms, s, m, h, d.
-        #[arg(long, value_name = "TIME", default_value = "1m", value_parser = parse_span)]
+        #[arg(long, value_name = "TIME", default_value = "1m", value_parser = parse_duration)]
         timeout: Duration,
     },
 }
 
-/// What became of a queue that was named.
+/// The result of changing a queue.
 #[derive(Debug, Serialize)]
 struct Changed<'a> {
     name: &'a str,
@@ -96,28 +94,32 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         Command::List => list(context).await,
         Command::Limit { name, running } => {
             admin.limit_queue(&name, running).await?;
-            told(&name, if running.is_some() { "limited" } else { "unlimited" }, context)
+            print_change(&name, if running.is_some() { "limited" } else { "unlimited" }, context)
         }
         Command::Pause { name } => {
             admin.pause_queue(&name, true).await?;
-            told(&name, "paused", context)
+            print_change(&name, "paused", context)
         }
         Command::Resume { name } => {
             admin.pause_queue(&name, false).await?;
-            told(&name, "resumed", context)
+            print_change(&name, "resumed", context)
         }
         Command::Drain { name, subscription, timeout } => {
             let left = admin.drain(subscription.as_deref(), name.as_deref(), timeout).await?;
             context.output.print(&left, |left| match left.is_nothing() {
                 true => "nothing is left".to_owned(),
-                false => format!("{} events and {} jobs are left", left.events, left.jobs),
+                false => format!(
+                    "{} and {} are left",
+                    counted(left.events, "event"),
+                    counted(left.jobs, "job")
+                ),
             })?;
             Ok(ExitCode::from(u8::from(!left.is_nothing())))
         }
     }
 }
 
-fn told(name: &str, result: &'static str, context: &Context) -> Result<ExitCode, Failure> {
+fn print_change(name: &str, result: &'static str, context: &Context) -> Result<ExitCode, Failure> {
     let changed = Changed { name, result };
     context.output.print(&changed, |changed| format!("{} {}", changed.result, changed.name))?;
     Ok(ExitCode::SUCCESS)
@@ -136,7 +138,7 @@ async fn list(context: &Context) -> Result<ExitCode, Failure> {
                 queue.subscriptions.to_string(),
             ]);
         }
-        table.render("no subscription names a queue yet")
+        table.render("no subscription uses a queue yet")
     })?;
     Ok(ExitCode::SUCCESS)
 }

@@ -1,8 +1,7 @@
 //! `postrider record`: one event, or many from NDJSON.
 //!
-//! How it fails: exit code 2 for what cannot be an event, 1 for what the database refuses for its
-//! own state (a type that is not declared, an id that is taken) and for a bad line of NDJSON.
-//! Invariant: an id is printed only when its event is committed.
+//! An id is printed only after its event is committed. An invalid event exits with code 2. An
+//! undeclared type, a conflicting id or an invalid NDJSON line exits with code 1.
 
 mod line;
 
@@ -13,12 +12,12 @@ use serde::Serialize;
 use uuid::Uuid;
 
 use super::context::Context;
-use super::fail::Failure;
+use super::failure::Failure;
 use super::{files, ndjson};
 
 const AFTER_HELP: &str = "\
-A service records events in its own transactions, through the library or select
-postrider.record(…); this is for trying out, scripts and imports.
+This command is for experiments, scripts and imports. A service records events
+in its own transactions, with the library or `select postrider.record(…)`.
 
 Examples:
   postrider record order.placed order:42 --data '{\"amount\": 12}'
@@ -27,23 +26,23 @@ Examples:
     postrider record --ndjson
 
 Each NDJSON line is an object with type and subject, and optionally data, key,
-tenant, headers and id, or body (base 16) and content_type instead of data. A
-batch is a transaction: a bad line is named by its number and nothing of its
-batch is recorded. Lines with an id can be recorded again without harm for a
-week. Pretty-printed objects and an array of objects work too.
+tenant, headers and id, or body (hex) and content_type instead of data. Each
+batch is one transaction: an invalid line is reported by number, and nothing in
+its batch is recorded. Lines with an id are deduplicated for a week.
+Pretty-printed objects and an array of objects work too.
 
 The output of `tail` and of `events show --json` can be recorded again. Events
 keep their id and get a new seq and occurred_at. Use --new-ids for events that
 are over a week old, or that go back into the database they came from.
 
-Exit code 2 for an event on the command line that cannot be one, 1 for a bad line
-of NDJSON, which is a failed operation: lines before it may be recorded.";
+Exits with code 2 for an invalid event on the command line, and 1 for an invalid
+NDJSON line, in which case earlier lines may have been recorded.";
 
 const USAGE: &str = "\
 postrider record [OPTIONS] TYPE SUBJECT
        postrider record [OPTIONS] --ndjson [FILE]";
 
-/// What to record.
+/// Arguments of `record`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP, override_usage = USAGE)]
 pub(super) struct Args {
@@ -53,27 +52,27 @@ pub(super) struct Args {
     /// What the event is about, such as order:42.
     #[arg(required_unless_present = "ndjson", conflicts_with = "ndjson")]
     subject: Option<String>,
-    /// The data: JSON, or @FILE, or - for standard input.
+    /// The payload: JSON, or @FILE, or - for standard input.
     #[arg(long, value_name = "JSON", default_value = "{}", conflicts_with = "ndjson")]
     #[arg(allow_hyphen_values = true)]
     data: String,
     /// The ordering key. [default: the subject]
     #[arg(long, conflicts_with = "ndjson")]
     key: Option<String>,
-    /// The owner of the event.
+    /// The tenant that owns the event.
     #[arg(long, conflicts_with = "ndjson")]
     tenant: Option<String>,
-    /// A header; repeat for more.
+    /// An event header; repeatable.
     #[arg(long = "header", value_name = "NAME=VALUE", conflicts_with = "ndjson")]
     #[arg(value_parser = parse_header)]
     headers: Vec<(String, String)>,
-    /// An id of your own: recording it again within a week changes nothing.
+    /// Your own event id. Recording it again within a week has no effect.
     #[arg(long, value_name = "UUID", value_parser = parse_id, conflicts_with = "ndjson")]
     id: Option<Uuid>,
-    /// Record a line each from FILE, or from standard input when it is - or left out.
+    /// Record one event per line of FILE, or of standard input if FILE is - or omitted.
     #[arg(long, value_name = "FILE", num_args = 0..=1, default_missing_value = "-")]
     ndjson: Option<String>,
-    /// How many lines of NDJSON are one transaction, 1 to 10000.
+    /// The number of NDJSON lines per transaction, 1 to 10000.
     #[arg(long, value_name = "N", default_value_t = 1000, requires = "ndjson")]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=10_000))]
     batch: u16,
@@ -101,9 +100,9 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
 }
 
 fn event(args: &Args) -> Result<NewEvent, Failure> {
-    // clap has seen to it that both are there.
+    // clap guarantees that both are present.
     let (Some(event_type), Some(subject)) = (&args.event_type, &args.subject) else {
-        return Err(Failure::usage("TYPE and SUBJECT are needed"));
+        return Err(Failure::usage("TYPE and SUBJECT are required"));
     };
     let build = || {
         let mut event = NewEvent::new(event_type, subject)?;
@@ -113,8 +112,8 @@ fn event(args: &Args) -> Result<NewEvent, Failure> {
         if let Some(tenant) = &args.tenant {
             event = event.tenant(tenant)?;
         }
-        for (place, (name, value)) in args.headers.iter().enumerate() {
-            if args.headers[..place].iter().any(|(earlier, _)| earlier == name) {
+        for (index, (name, value)) in args.headers.iter().enumerate() {
+            if args.headers[..index].iter().any(|(earlier, _)| earlier == name) {
                 let problem = format!("`{name}` is given twice");
                 return Err(postrider::Invalid::new("headers", problem));
             }
@@ -127,7 +126,7 @@ fn event(args: &Args) -> Result<NewEvent, Failure> {
     };
     let event =
         build().map_err(Failure::usage)?.raw_json(files::json_argument("--data", &args.data)?);
-    // Here rather than at recording: what is refused in any case needs no database.
+    // Validate before connecting: rejecting an invalid event needs no database.
     event.check().map_err(Failure::usage)?;
     Ok(event)
 }
@@ -137,6 +136,6 @@ fn parse_id(text: &str) -> Result<Uuid, &'static str> {
 }
 
 fn parse_header(text: &str) -> Result<(String, String), String> {
-    let (name, value) = text.split_once('=').ok_or("a header is NAME=VALUE")?;
+    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
     Ok((name.to_owned(), value.to_owned()))
 }

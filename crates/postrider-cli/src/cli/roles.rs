@@ -1,7 +1,7 @@
-//! `postrider roles`: what roles of the database need.
+//! `postrider roles`: privileges for database roles. Nothing changes without `--make`.
 //!
-//! How it fails: exit code 2 for a schema that is missing or of another version, 1 when the role
-//! that connects may not grant. Invariant: without `--make` nothing is changed.
+//! Exits with code 2 if the schema is missing or has another version, and 1 if the connecting role
+//! cannot grant the privileges.
 
 use std::process::ExitCode;
 
@@ -10,34 +10,34 @@ use postrider::admin::{self, DatabaseRole};
 use serde::Serialize;
 
 use super::context::Context;
-use super::fail::Failure;
+use super::failure::Failure;
 
 const AFTER_HELP: &str = "\
 Kinds:
   producer   record events and enqueue jobs in its own transactions
-  consumer   mark applied events in its own transactions, with first_time
+  consumer   deduplicate events in its own transactions, with first_time
   engine     run an engine with handlers: your program, or `postrider tail`
-  operator   run `postrider serve` with its panel and API, and commands
-  owner      have the schema: run `postrider migrate`, and watch tables
+  operator   run `postrider serve` with its panel and API, and admin commands
+  owner      own the schema: run `postrider migrate`, and watch tables
 
-Connect as the owner of the schema, who may also make roles, or as a superuser.
-`postrider migrate` gives these roles what a new version needs, and `postrider
-doctor` names what a role lacks. A new role has no password; give it one with
-psql's \\password.
+Connect as a superuser, or as the schema owner with permission to create roles.
+`postrider migrate` grants these roles whatever a new version requires, and
+`postrider doctor` reports missing privileges. A new role has no password; set
+one with psql's \\password.
 
 Examples:
   postrider roles producer web                 print the statements
   postrider roles engine worker --make         run them
   postrider roles owner postrider --make && DATABASE_URL=… postrider migrate";
 
-/// The role.
+/// Arguments of `roles`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub(super) struct Args {
-    /// What it does.
+    /// The kind of role.
     #[arg(value_enum, ignore_case = true)]
     kind: Kind,
-    /// Its name in the database; it is made where there is none.
+    /// The role name. The role is created if it does not exist.
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     name: String,
     /// Run the statements instead of printing them.
@@ -45,7 +45,7 @@ pub(super) struct Args {
     make: bool,
 }
 
-/// The kinds of roles as the command line names them.
+/// The command-line names of the role kinds.
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
 enum Kind {
     Producer,
@@ -69,7 +69,7 @@ impl From<Kind> for DatabaseRole {
 
 /// The statements, and whether they were run.
 #[derive(Debug, Serialize)]
-struct Told {
+struct Grants {
     role: String,
     made: bool,
     statements: Vec<String>,
@@ -79,9 +79,13 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let Args { kind, name: role, make: made } = args;
     let (database, schema) = (context.database()?, &context.schema);
     let statements = admin::database_role(&database, schema, kind.into(), &role, made).await?;
-    context.output.print(&Told { role, made, statements }, |told| match told.made {
-        true => format!("`{}` has what it needs ({} statements)", told.role, told.statements.len()),
-        false => told.statements.iter().map(|statement| format!("{statement};\n")).collect(),
+    context.output.print(&Grants { role, made, statements }, |grants| match grants.made {
+        true => format!(
+            "granted privileges to `{}` ({} statements)",
+            grants.role,
+            grants.statements.len()
+        ),
+        false => grants.statements.iter().map(|statement| format!("{statement};\n")).collect(),
     })?;
     Ok(ExitCode::SUCCESS)
 }

@@ -1,9 +1,9 @@
 //! `postrider serve`: relay, maintenance and sinks, without handlers.
 //!
-//! How it fails: exit code 2 for a schema that is missing or a pool that is too small, 3 when the
-//! database does not answer at the start. Once it runs, an outage is waited out; exit code 1 when a
-//! task of the engine ended by itself, which is a bug. Invariant: SIGTERM
-//! and SIGINT end it in order, with exit code 0; a second one ends it at once.
+//! At startup, a missing schema or an undersized pool exits with code 2, an unreachable database
+//! with code 3. Later outages are waited out. Code 1 means that an engine task stopped
+//! unexpectedly, which is a bug. SIGTERM or SIGINT shuts down gracefully with code 0; a second
+//! signal exits immediately.
 
 use std::net::SocketAddr;
 use std::process::ExitCode;
@@ -18,7 +18,7 @@ use tokio::sync::watch;
 
 use super::config::Config;
 use super::context::Context;
-use super::fail::Failure;
+use super::failure::Failure;
 use super::logs;
 use super::signals::Signals;
 use super::web::WebArgs;
@@ -26,21 +26,20 @@ use super::webhooks::WebhookArgs;
 use crate::database_url::DatabaseUrl;
 
 const AFTER_HELP: &str = "\
-Turns owed events into jobs, takes jobs of dead processes back, makes and drops
-partitions, sends the events of subscriptions whose sink is a broker, with a
-master key sends webhooks, and serves the panel and the HTTP API. Handlers run
-elsewhere: in your program, or in `postrider tail`. Any number of these may run
-at once.
+Fans out recorded events into jobs, recovers jobs from dead processes, creates
+and drops partitions, publishes events to brokers, sends webhooks (given a
+master key), and serves the panel and the HTTP API. Handlers run elsewhere: in
+your program or in `postrider tail`. You can run any number of servers at once.
 
 Examples:
   postrider serve
   postrider serve --migrate -v
   postrider serve --listen 0.0.0.0:8340          after: postrider tokens create
   postrider serve --poll-only                    behind a pooler in transaction mode
-  postrider serve --session-url postgres://…     with a direct way beside the pooler
+  postrider serve --session-url postgres://…     with a direct connection that bypasses the pooler
   postrider serve --also-database-url postgres://…   for a second database";
 
-/// How to serve.
+/// Arguments of `serve`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub(super) struct Args {
@@ -53,62 +52,62 @@ pub(super) struct Args {
     /// Bring the schema up to date first.
     #[arg(long)]
     migrate: bool,
-    /// Further databases to do the same for, URLs with spaces between. The panel, the API, health
-    /// and metrics stay those of the first.
+    /// Additional databases to serve, as space-separated URLs. The panel, the API, health checks
+    /// and metrics cover only the first database.
     #[arg(long, env = "POSTRIDER_ALSO_DATABASE_URL", hide_env_values = true, value_name = "URLS")]
     #[arg(value_delimiter = ' ')]
     also_database_url: Vec<DatabaseUrl>,
 }
 
-/// How to run an engine.
+/// Options of the commands that run an engine.
 #[derive(Debug, clap::Args)]
 pub(super) struct EngineArgs {
-    /// How many pooled connections there may be, beside the two that listen and lock.
+    /// The connection pool size, excluding the two connections for LISTEN and session locks.
     #[arg(long, env = "POSTRIDER_POOL_SIZE", hide_env_values = true)]
     #[arg(value_name = "N", default_value_t = 8)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..))]
     pub(super) pool_size: u16,
-    /// Neither listen nor keep session locks: for a pooler in transaction mode. Events are then
-    /// found by looking every second.
+    /// Poll for events every second instead of using LISTEN and session locks. Use this behind a
+    /// pooler in transaction mode.
     #[arg(long, env = "POSTRIDER_POLL_ONLY", hide_env_values = true)]
     #[arg(conflicts_with = "session_url")]
     poll_only: bool,
-    /// The direct way to the same database, for the two connections that listen and lock, when
-    /// DATABASE_URL leads through a pooler in transaction mode.
+    /// A direct URL to the same database, used for LISTEN and session locks when DATABASE_URL
+    /// points to a pooler in transaction mode.
     #[arg(long, env = "POSTRIDER_SESSION_URL", hide_env_values = true, value_name = "URL")]
     session_url: Option<DatabaseUrl>,
-    /// Where the panel and the API are served: HOST:PORT, or `off`. As long as no token was made
-    /// they answer this machine alone. [default: 127.0.0.1:8340, if it is free]
+    /// The address of the panel and the API: HOST:PORT, or `off`. Until a token is created, only
+    /// local requests are accepted. [default: 127.0.0.1:8340, if it is free]
     #[arg(long, env = "POSTRIDER_LISTEN", hide_env_values = true, value_name = "ADDRESS")]
     listen: Option<Listen>,
 }
 
-/// What this is called in the log, where filters name it so.
+/// The log target. Users' log filters depend on this name.
 const LOG: &str = "postrider::cli::serve";
-/// How many connections to the database the panel and the API may use together.
+/// The size of the connection pool shared by the panel and the API.
 const HTTP_POOL_SIZE: usize = 4;
 
-/// The one line that says that everything runs.
+/// The line printed when startup is complete.
 #[derive(Debug, Serialize)]
 pub(super) struct Ready<'a> {
     ready: bool,
     schema: &'a str,
     pub(super) database_url: Option<&'a str>,
-    /// Where the panel and the API are.
+    /// The URL of the panel and the API.
     http_url: Option<String>,
 }
 
-/// An engine that runs, and what is served beside it.
+/// The running engines and the HTTP server.
 pub(super) struct Serving {
     engine: Handle,
-    /// Those on further databases.
+    /// The engines for additional databases.
     others: Vec<Handle>,
     http: Option<Server>,
 }
 
 impl Serving {
-    /// Runs until the first signal, then stops in order: it is not ready any more, the engines
-    /// drain, the last requests finish.
+    /// Runs until the first signal, then shuts down gracefully: fails readiness checks, drains the
+    /// engines and finishes in-flight requests.
     pub(super) async fn run(self, signals: Signals) -> Result<(), Failure> {
         let stopping = self.http.as_ref().map(Server::stopping);
         let (stop, _) = watch::channel(false);
@@ -135,7 +134,7 @@ impl Serving {
         Ok(ended?)
     }
 
-    /// Stops at once what was only started.
+    /// Stops the engines after a failed startup.
     pub(super) async fn shutdown(self) {
         for engine in std::iter::once(self.engine).chain(self.others) {
             engine.shutdown().await;
@@ -143,12 +142,12 @@ impl Serving {
     }
 }
 
-/// Runs an engine until all are to stop. One that ends by itself ends the others: the process has
-/// to be started anew.
+/// Runs an engine until `stop` is set. If it stops unexpectedly, stops the other engines too, so
+/// that the process can be restarted.
 async fn run_one(engine: Handle, stop: watch::Sender<bool>) -> Result<(), postrider::Error> {
     let mut stopped = stop.subscribe();
     let ended = engine.run_until(async move {
-        // It fails without a sender, and there is one here.
+        // This cannot fail while `stop` keeps the sender alive.
         let _ = stopped.wait_for(|stop| *stop).await;
     });
     let ended = ended.await;
@@ -157,13 +156,16 @@ async fn run_one(engine: Handle, stop: watch::Sender<bool>) -> Result<(), postri
 }
 
 impl EngineArgs {
-    /// The database with the pool that was asked for.
+    /// Returns the database with the configured pool size.
     pub(super) fn database(&self, context: &Context) -> Result<Database, Failure> {
         Ok(context.database()?.pool_size(usize::from(self.pool_size)))
     }
 
-    /// An engine that listens where it was told to, or not at all.
-    pub(super) fn reaches(&self, builder: EngineBuilder) -> Result<EngineBuilder, Failure> {
+    /// Applies `--poll-only` or `--session-url` to the builder.
+    pub(super) fn with_session_mode(
+        &self,
+        builder: EngineBuilder,
+    ) -> Result<EngineBuilder, Failure> {
         if self.poll_only {
             return Ok(builder.poll_only());
         }
@@ -175,14 +177,14 @@ impl EngineArgs {
     }
 }
 
-/// Checks the further URLs before anything is started or migrated.
+/// Validates the additional URLs before anything is started or migrated.
 fn other_databases(urls: &[DatabaseUrl]) -> Result<Vec<&DatabaseUrl>, Failure> {
     let urls: Vec<_> = urls.iter().filter(|url| !url.trim().is_empty()).collect();
     for url in &urls {
-        // Each word of `host=a dbname=b` would name a database of its own.
+        // Each word of `host=a dbname=b` would be treated as a separate database.
         if !url.contains("://") && !url.starts_with("host=") {
             return Err(Failure::usage("an entry does not begin with postgres://")
-                .hint("spaces separate the entries: use URLs, and write a space in one as %20"));
+                .hint("entries are separated by spaces: use URLs, and encode spaces as %20"));
         }
         url.database()?;
     }
@@ -196,11 +198,11 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         .map_err(Failure::of_setting("also_database_url"))
         .map_err(|error| error.prefixed("--also-database-url: "))?;
     if !others.is_empty() && engine.session_url.as_deref().is_some_and(|url| !url.is_empty()) {
-        let message = "--session-url leads to one database, and --also-database-url names others";
-        return Err(Failure::usage(message).hint("use --poll-only, or a `serve` for each of them"));
+        let message = "--session-url cannot be used with --also-database-url";
+        return Err(Failure::usage(message).hint("use --poll-only, or one `serve` per database"));
     }
     let mut serving = start(engine, webhooks, web, *migrate, context).await?;
-    let webhooks = web.told(webhooks.webhooks()?)?;
+    let webhooks = web.with_alert_webhook(webhooks.webhooks()?)?;
     for url in others {
         let other = context.with_url(url.clone());
         match start_engine(engine, &webhooks, *migrate, &other).await {
@@ -214,28 +216,28 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     }
     let web = serving.http.as_ref().map(|http| (http.web(), http.address));
     tokio::spawn(reload(context.config.clone(), web));
-    ready(context, None, "relay and maintenance run; stop with Ctrl-C", &serving)?;
+    ready(context, None, "relay and maintenance are running; stop with Ctrl-C", &serving)?;
     serving.run(signals).await?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// Reads what can change while the process runs at each SIGHUP.
+/// Reloads the configuration on every SIGHUP.
 async fn reload(config: Config, web: Option<(Web, SocketAddr)>) {
     let Ok(mut hangups) = signal(SignalKind::hangup()) else { return };
     while hangups.recv().await.is_some() {
-        match read_again(&config, web.as_ref()) {
-            Ok(()) => tracing::info!(target: LOG, "the configuration was read again"),
+        match reload_once(&config, web.as_ref()) {
+            Ok(()) => tracing::info!(target: LOG, "configuration reloaded"),
             Err(failure) => {
-                tracing::error!(target: LOG, "it stays as it was: {}", failure.message());
+                tracing::error!(target: LOG, "configuration not reloaded: {}", failure.message());
             }
         }
     }
 }
 
-/// Takes what can change from the file as it is now. Flags and environment are stronger, as at the
-/// start. Nothing changes when a part of it cannot be.
-fn read_again(config: &Config, web: Option<&(Web, SocketAddr)>) -> Result<(), Failure> {
-    let (global, args) = super::server_again(&config.again()?)?;
+/// Applies the reloadable settings from the file. Flags and environment variables still take
+/// precedence. Nothing changes if any setting is invalid.
+fn reload_once(config: &Config, web: Option<&(Web, SocketAddr)>) -> Result<(), Failure> {
+    let (global, args) = super::reparse_serve_args(&config.reload()?)?;
     logs::change(&global)?;
     if let Some((web, address)) = web {
         web.set(args.web.settings(*address));
@@ -256,10 +258,10 @@ async fn start_engine(
         builder = builder.migrate_on_start();
     }
     builder = postrider_sinks::all().into_iter().fold(builder, EngineBuilder::sink);
-    Ok(args.reaches(builder)?.webhooks(webhooks.clone()).start().await?)
+    Ok(args.with_session_mode(builder)?.webhooks(webhooks.clone()).start().await?)
 }
 
-/// Starts an engine, and the HTTP server.
+/// Starts an engine and the HTTP server.
 pub(super) async fn start(
     args: &EngineArgs,
     webhooks: &WebhookArgs,
@@ -270,7 +272,7 @@ pub(super) async fn start(
     let listener = postrider_http::bind(args.listen.as_ref()).await.map_err(Failure::usage);
     let listener = listener.map_err(Failure::of_setting("listen"))?;
     let keys = webhooks.keys()?;
-    let webhooks = web.told(webhooks.webhooks()?)?;
+    let webhooks = web.with_alert_webhook(webhooks.webhooks()?)?;
     let engine = start_engine(args, &webhooks, migrate, context).await?;
     let others = Vec::new();
     let Some(listener) = listener else { return Ok(Serving { engine, others, http: None }) };
@@ -284,11 +286,11 @@ pub(super) async fn start(
     Ok(Serving { engine, others, http: Some(http) })
 }
 
-/// Says that everything runs: one line, whatever the form.
+/// Prints the ready message on a single line, as text or JSON.
 pub(super) fn ready(
     context: &Context,
     database_url: Option<&str>,
-    words: &str,
+    message: &str,
     serving: &Serving,
 ) -> Result<(), Failure> {
     use std::io::Write as _;
@@ -297,7 +299,7 @@ pub(super) fn ready(
     let ready = Ready { ready: true, schema: context.schema.name(), database_url, http_url };
     let line = match context.output.json {
         true => serde_json::to_string(&ready).map_err(std::io::Error::other)?,
-        false => format!("ready: {words}{panel}"),
+        false => format!("ready: {message}{panel}"),
     };
     let mut out = std::io::stdout().lock();
     writeln!(out, "{line}")?;

@@ -1,14 +1,14 @@
-//! Signals: the first asks to stop in order, the second stops at once.
+//! Shutdown signals: the first stops gracefully, the second immediately.
 //!
-//! How it fails: a handler that cannot be installed leaves the default, which ends the process.
-//! Invariant: after the first signal nothing but the second can cut an orderly stop short.
+//! Only a second signal can interrupt a graceful shutdown. If a handler cannot be installed, the
+//! default action applies and terminates the process.
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// The exit code after a second signal: 128 + SIGINT, as shells have it.
-const AT_ONCE: i32 = 130;
+/// The exit code after a second signal: 128 + SIGINT, by shell convention.
+const FORCED_EXIT: i32 = 130;
 
-/// The signals that ask to stop. Made early, so that no signal is missed.
+/// Listeners for SIGTERM and SIGINT. Create them early so that no signal is missed.
 pub(super) struct Signals(Option<(Signal, Signal)>);
 
 impl Signals {
@@ -20,14 +20,14 @@ impl Signals {
         }
     }
 
-    /// Waits for the first signal; from then on a second one ends the process at once.
+    /// Waits for the first signal. After that, a second signal exits immediately.
     pub(super) async fn first(mut self) {
         self.next().await;
-        eprintln!("stopping; once more stops at once");
+        eprintln!("stopping; press Ctrl-C again to stop immediately");
         tokio::spawn(async move {
             self.next().await;
             super::tail::kill_commands();
-            std::process::exit(AT_ONCE);
+            std::process::exit(FORCED_EXIT);
         });
     }
 

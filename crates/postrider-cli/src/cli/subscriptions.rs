@@ -1,8 +1,8 @@
 //! `postrider subscriptions`: create, list, pause, resume, delete.
 //!
-//! How it fails: exit code 2 for a value that breaks a rule, 1 for a name that is taken or missing,
-//! a glob that matches no declared type, a filter that PostgreSQL cannot read. Invariant: a refused
-//! subscription has changed nothing.
+//! A rejected subscription changes nothing. An invalid value exits with code 2. A duplicate or
+//! unknown name, a glob that matches no declared type, or a filter that PostgreSQL cannot parse
+//! exits with code 1.
 
 mod sinks;
 
@@ -14,13 +14,14 @@ use postrider::{Backoff, Policy, Priority, SinkKind, Source, Subscription};
 use serde::Serialize;
 
 use super::context::{self, Context};
-use super::fail::Failure;
+use super::failure::Failure;
 use super::lanes::LaneArgs;
-use super::output::{Table, safe, some, span};
+use super::output::{Table, name_list, safe, span};
 
 const CREATE_HELP: &str = "\
-It gets the events that are owed when it is created, and all later ones. Globs:
-* is exactly one segment, ** any number; quote them, or the shell expands them.
+The subscription receives all future events, and those not yet fanned out when
+it is created. In globs, * matches exactly one segment and ** matches any
+number. Quote globs so that the shell does not expand them.
 
 Examples:
   postrider subscriptions create mail --type order.placed --type 'order.item.*'
@@ -41,7 +42,7 @@ Examples:
   postrider subscriptions list --json | jq '.[] | {name, waiting: .lag.waiting.at_least}'";
 
 const PAUSE_HELP: &str = "\
-Its jobs wait until it is resumed; running ones finish.
+The subscription's jobs wait until it is resumed; running jobs finish.
 
 Example:
   postrider subscriptions pause mail";
@@ -49,41 +50,41 @@ Example:
 const RESUME_HELP: &str = "Example:\n  postrider subscriptions resume mail";
 
 const DELETE_HELP: &str = "\
-It gets no more events, and a running engine cancels its waiting jobs. The name
-is free again.
+The subscription receives no more events, and a running engine cancels its
+waiting jobs. Its name can be reused.
 
 Example:
   postrider subscriptions delete mail";
 
-/// What to do about subscriptions.
+/// Subcommands of `subscriptions`.
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
     /// Create a durable subscription.
     Create(Box<CreateArgs>),
-    /// List the subscriptions with what waits for each.
+    /// List subscriptions and their backlogs.
     #[command(after_help = LIST_HELP)]
     List,
-    /// Ask the sink of one whether it would take events now.
+    /// Check whether a subscription's sink can accept events.
     #[command(after_help = sinks::CHECK_HELP)]
     Check(NameArgs),
-    /// Tell which sinks there are, and what can be set.
+    /// List the available sinks (destinations for events) and their settings.
     #[command(after_help = sinks::SINKS_HELP)]
     Sinks(sinks::SinksArgs),
-    /// Keep its jobs waiting.
+    /// Pause a subscription.
     #[command(after_help = PAUSE_HELP)]
     Pause(NameArgs),
-    /// Let a paused one go on.
+    /// Resume a paused subscription.
     #[command(after_help = RESUME_HELP)]
     Resume(NameArgs),
-    /// Delete one and cancel its jobs.
+    /// Delete a subscription and cancel its jobs.
     #[command(after_help = DELETE_HELP)]
     Delete(NameArgs),
 }
 
-/// Which subscription.
+/// Identifies a subscription.
 #[derive(Debug, clap::Args)]
 pub(super) struct NameArgs {
-    /// Its name.
+    /// The subscription name.
     name: String,
 }
 
@@ -91,51 +92,51 @@ pub(super) struct NameArgs {
 #[derive(Debug, clap::Args)]
 #[command(after_help = CREATE_HELP)]
 pub(super) struct CreateArgs {
-    /// Its unique name: letters, digits, `.`, `_` and `-`.
+    /// A unique name: letters, digits, `.`, `_` and `-`.
     name: String,
-    /// A glob over types that it wants; repeat for more.
+    /// A glob of event types to subscribe to; repeatable.
     #[arg(long = "type", required = true, value_name = "GLOB", value_parser = context::glob)]
     types: Vec<postrider::Glob>,
     /// Only the events of this tenant.
     #[arg(long)]
     tenant: Option<String>,
-    /// Only the events for which this JSON path yields neither false nor null first. It sees type,
-    /// subject, key, tenant, data and headers.
+    /// Only events for which the first result of this JSON path is neither false nor null. The path
+    /// can use type, subject, key, tenant, data and headers.
     #[arg(long, value_name = "JSONPATH")]
     filter: Option<String>,
-    /// Where its events go: to a handler in a program of yours, or to a broker. `subscriptions
-    /// sinks` tells which there are.
+    /// The destination for events: a handler in your program, or a broker listed by
+    /// `subscriptions sinks`.
     #[arg(long, value_name = "SINK", default_value = "handler")]
     sink: SinkKind,
-    /// A setting of the sink; repeat for more.
+    /// A sink setting; repeatable.
     #[arg(long = "set", value_name = "NAME=VALUE", value_parser = sinks::pair)]
     settings: Vec<(String, String)>,
-    /// Let one job stand for all events of a subject that are fanned out together: for handlers
-    /// that read current state.
+    /// Create a single job for all events of a subject that are fanned out together. Useful for
+    /// handlers that read the current state.
     #[arg(long)]
     coalesce: bool,
-    /// The queue whose limit its jobs share.
+    /// The queue to run the jobs in. Jobs in a queue share its concurrency limit.
     #[arg(long, default_value = "default")]
     queue: String,
-    /// How often a job is tried before it is discarded, 1 to 1000.
+    /// Maximum number of attempts before a job is discarded, 1 to 1000.
     #[arg(long, value_name = "N", default_value_t = 20)]
     max_attempts: i32,
-    /// How long one attempt may take, in milliseconds, 1 to 86400000.
+    /// The timeout per attempt in milliseconds, 1 to 86400000.
     #[arg(long, value_name = "MS", default_value_t = 60_000)]
     timeout_ms: i64,
-    /// Which of two due jobs goes first.
+    /// The priority of the subscription's jobs.
     #[arg(long, default_value = "normal", value_parser = ["high", "normal", "low", "bulk"])]
     #[arg(ignore_case = true)]
     priority: String,
-    /// The waits between attempts: a list such as 5s,5m,2h whose last one repeats, or
-    /// FIRST..LONGEST, which doubles. Units: ms, s, m, h, d.
+    /// The delays between attempts: a list such as 5s,5m,2h whose last entry repeats, or
+    /// FIRST..LONGEST, which doubles the delay each time. Units: ms, s, m, h, d.
     #[arg(long, value_name = "WAITS", default_value = "2s..6h", value_parser = parse_backoff)]
     backoff: Backoff,
     #[command(flatten)]
     lanes: LaneArgs,
 }
 
-/// What became of a subscription that was named.
+/// The result of changing a subscription.
 #[derive(Debug, Serialize)]
 struct Changed<'a> {
     name: &'a str,
@@ -150,21 +151,21 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         Command::Sinks(args) => return sinks::list(&args, context),
         Command::Pause(NameArgs { name }) => {
             context.admin().await?.pause_subscription(&name).await?;
-            told(context, &name, "paused")?;
+            print_change(context, &name, "paused")?;
         }
         Command::Resume(NameArgs { name }) => {
             context.admin().await?.resume_subscription(&name).await?;
-            told(context, &name, "resumed")?;
+            print_change(context, &name, "resumed")?;
         }
         Command::Delete(NameArgs { name }) => {
             context.admin().await?.delete_subscription(&name).await?;
-            told(context, &name, "deleted")?;
+            print_change(context, &name, "deleted")?;
         }
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn told(context: &Context, name: &str, result: &'static str) -> Result<(), Failure> {
+fn print_change(context: &Context, name: &str, result: &'static str) -> Result<(), Failure> {
     let changed = Changed { name, result };
     context.output.print(&changed, |changed| format!("{} {}", changed.result, changed.name))?;
     Ok(())
@@ -189,9 +190,9 @@ async fn create(args: CreateArgs, context: &Context) -> Result<ExitCode, Failure
     new.check().map_err(Failure::usage)?;
     let info = context.admin().await?.create_subscription(&new).await?;
     context.output.print(&info, |info| {
-        let mut text = format!("created {}: {}\n", info.declared.name, some(&info.types));
+        let mut text = format!("created {}: {}\n", info.declared.name, name_list(&info.types));
         if !info.left_out.is_empty() {
-            text.push_str(&format!("left out as internal: {}\n", some(&info.left_out)));
+            text.push_str(&format!("excluded internal types: {}\n", name_list(&info.left_out)));
         }
         text
     })?;
@@ -218,7 +219,7 @@ async fn list(context: &Context) -> Result<ExitCode, Failure> {
                 declared.policy.max_attempts.to_string(),
             ]);
         }
-        let empty = "there is no subscription yet; see: postrider subscriptions create --help";
+        let empty = "no subscriptions yet; see: postrider subscriptions create --help";
         let mut text = table.render(empty);
         let notes: Vec<String> = subscriptions.iter().flat_map(notes).collect();
         if !notes.is_empty() {
@@ -230,7 +231,7 @@ async fn list(context: &Context) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// What does not fit into a row.
+/// Returns the details that do not fit in a table row.
 fn notes(info: &SubscriptionInfo) -> Vec<String> {
     let name = &info.declared.name;
     let mut notes = Vec::new();
@@ -243,15 +244,15 @@ fn notes(info: &SubscriptionInfo) -> Vec<String> {
         notes.push(format!("{name}: {}", settings.join(" ")));
     }
     if let Some(error) = &info.filter_error {
-        notes.push(format!("{name}: the filter failed, its events are discarded jobs: {error}"));
+        notes.push(format!("{name}: jobs were discarded because the filter failed: {error}"));
     }
     if info.declared.coalesce {
-        notes.push(format!("{name}: coalesces events of one subject"));
+        notes.push(format!("{name}: coalesces events with the same subject"));
     }
     notes.extend(declared_lanes(info));
     if !info.left_out.is_empty() {
-        let types = some(&info.left_out);
-        notes.push(format!("{name}: does not get these types, since they are internal: {types}"));
+        let types = name_list(&info.left_out);
+        notes.push(format!("{name}: does not receive these internal types: {types}"));
     }
     if info.globs_in_force != info.declared.globs {
         let declared = info.declared.globs.to_texts().join(" ");
@@ -260,43 +261,45 @@ fn notes(info: &SubscriptionInfo) -> Vec<String> {
         ));
     }
     if info.declared.source == Source::Enqueue {
-        notes.push(format!("{name}: a kind of jobs, which are enqueued"));
+        notes.push(format!("{name}: a job kind (receives enqueued jobs, not events)"));
     } else if info.types.is_empty() && info.left_out.is_empty() {
         notes.push(format!("{name}: matches no declared type"));
     }
     notes
 }
 
-/// What its lanes are, if it has some.
+/// Describes the subscription's lanes, if it has any.
 fn declared_lanes(info: &SubscriptionInfo) -> Option<String> {
     let lanes = info.declared.policy.lanes?;
-    Some(format!("{}: {}", info.declared.name, super::lanes::described(&lanes)))
+    Some(format!("{}: {}", info.declared.name, super::lanes::describe(&lanes)))
 }
 
-/// Reads `5s,5m,2h` or `2s..6h`.
+/// Parses a backoff such as `5s,5m,2h` or `2s..6h`.
 pub(super) fn parse_backoff(text: &str) -> Result<Backoff, String> {
     let backoff = match text.split_once("..") {
-        Some((first, longest)) => Backoff::exponential(parse_span(first)?, parse_span(longest)?),
-        None => Backoff::list(text.split(',').map(parse_span).collect::<Result<Vec<_>, _>>()?),
+        Some((first, longest)) => {
+            Backoff::exponential(parse_duration(first)?, parse_duration(longest)?)
+        }
+        None => Backoff::list(text.split(',').map(parse_duration).collect::<Result<Vec<_>, _>>()?),
     };
     backoff.map_err(|invalid| invalid.to_string())
 }
 
-/// Reads a time span such as `90s`.
-pub(super) fn parse_span(text: &str) -> Result<Duration, String> {
+/// Parses a duration such as `90s`.
+pub(super) fn parse_duration(text: &str) -> Result<Duration, String> {
     let text = text.trim();
     let digits = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
-    let wrong = || format!("`{text}` is no time span such as 500ms, 5s, 10m, 2h or 1d");
-    let number: u64 = text[..digits].parse().map_err(|_| wrong())?;
+    let malformed = || format!("`{text}` is not a duration such as 500ms, 5s, 10m, 2h or 1d");
+    let number: u64 = text[..digits].parse().map_err(|_| malformed())?;
     let unit_ms: u64 = match &text[digits..] {
         "ms" => 1,
         "s" => 1_000,
         "m" => 60_000,
         "h" => 3_600_000,
         "d" => 86_400_000,
-        _ => return Err(wrong()),
+        _ => return Err(malformed()),
     };
-    number.checked_mul(unit_ms).map(Duration::from_millis).ok_or_else(wrong)
+    number.checked_mul(unit_ms).map(Duration::from_millis).ok_or_else(malformed)
 }
 
 #[cfg(test)]
@@ -304,14 +307,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn waits_are_a_list_or_double() {
+    fn backoff_is_a_list_or_exponential() {
         let list = Backoff::List { delays_ms: vec![5_000, 300_000, 7_200_000] };
         assert_eq!(parse_backoff("5s, 5m,2h").expect("a list"), list);
         let doubling = Backoff::Exponential { base_ms: 500, max_ms: 86_400_000 };
         assert_eq!(parse_backoff("500ms..1d").expect("a range"), doubling);
-        for wrong in ["", "5", "s", "5x", "-1s", "1s..", "2h..1s", "99999999999999999999d", "1.5s"]
+        for malformed in
+            ["", "5", "s", "5x", "-1s", "1s..", "2h..1s", "99999999999999999999d", "1.5s"]
         {
-            assert!(parse_backoff(wrong).is_err(), "{wrong}");
+            assert!(parse_backoff(malformed).is_err(), "{malformed}");
         }
     }
 }

@@ -1,7 +1,6 @@
-//! `postrider tokens`: who may use the HTTP API and the panel.
+//! `postrider tokens`: access tokens for the HTTP API and the panel.
 //!
-//! How it fails: exit code 1 for a name that is taken, or that nobody has. Invariant: a token is
-//! shown once, when it is made; nobody can read it again.
+//! A token is shown only once, when it is created. A duplicate or unknown name exits with code 1.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -12,20 +11,20 @@ use postrider_http::{Keys, Purpose, new_token};
 use serde::Serialize;
 
 use super::context::Context;
-use super::fail::Failure;
+use super::failure::Failure;
 use super::output::{Table, time, time_or_none};
 
 const CREATE_HELP: &str = "\
-The token is printed once. Programs send it as `Authorization: Bearer TOKEN`,
-people sign in to the panel with it. From the first token on, every caller needs
+The token is printed once. Send it as `Authorization: Bearer TOKEN`, or use it
+to sign in to the panel. Once the first token is created, every caller needs
 one.
 
 Roles:
-  viewer     see everything, change nothing
-  operator   decide about events, jobs and subscriptions too
-  admin      everything, tokens included
-  producer   record events and enqueue jobs, and see nothing
-  consumer   pull the events of subscriptions, and see nothing else
+  viewer     read-only access
+  operator   also manage events, jobs and subscriptions
+  admin      full access, including tokens
+  producer   record events and enqueue jobs; no read access
+  consumer   pull events from subscriptions; no other access
 
 Examples:
   postrider tokens create alice --role operator
@@ -36,15 +35,15 @@ Examples:
   postrider tokens list";
 
 const REVOKE_HELP: &str = "\
-The token is refused at once, and whoever signed in with it is signed out.
+The token stops working immediately, and its panel sessions are signed out.
 
 Examples:
   postrider tokens revoke alice";
 
-/// What to do about tokens.
+/// Subcommands of `tokens`.
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
-    /// Make a token and print it.
+    /// Create a token and print it.
     Create(CreateArgs),
     /// List the tokens, newest first.
     #[command(after_help = LIST_HELP)]
@@ -52,28 +51,28 @@ pub(super) enum Command {
     /// Revoke a token.
     #[command(after_help = REVOKE_HELP)]
     Revoke {
-        /// Its name.
+        /// The token name.
         name: String,
     },
 }
 
-/// The token to make.
+/// The token to create.
 #[derive(Debug, clap::Args)]
 #[command(after_help = CREATE_HELP)]
 pub(super) struct CreateArgs {
-    /// Who or what will hold it; the audit log names it.
+    /// The name of the person or service that will use the token, shown in the audit log.
     #[arg(value_parser = NonEmptyStringValueParser::new())]
     name: String,
-    /// What it may do: viewer, operator, admin, producer or consumer.
+    /// The role: viewer, operator, admin, producer or consumer.
     #[arg(long, default_value = "viewer")]
     role: Role,
-    /// After how many days it expires.
+    /// The number of days until the token expires.
     #[arg(long, value_name = "N", default_value_t = 90)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=3650))]
     days: u32,
 }
 
-/// A token with the text that opens the door.
+/// A new token, including its secret value.
 #[derive(Debug, Serialize)]
 struct Created {
     token: String,
@@ -91,7 +90,10 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
             let info = admin.create_token(&NewToken { name, role, hash, lifetime }).await?;
             if !context.output.json {
                 let until = time(info.expires_at);
-                eprintln!("`{}` is {} until {until}; its token:", info.name, info.role);
+                eprintln!(
+                    "created token `{}` with role {}, valid until {until}:",
+                    info.name, info.role
+                );
             }
             context.output.print(&Created { token, info }, |created| created.token.clone())?;
         }
@@ -110,7 +112,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
                         time_or_none(info.revoked_at),
                     ]);
                 }
-                table.render("there is no token: the server answers its own machine alone")
+                table.render("no tokens yet: the server only accepts local requests")
             })?;
         }
         Command::Revoke { name } => {

@@ -1,7 +1,6 @@
 //! `postrider types`: declares event types, lists, shows and exports them.
 //!
-//! How it fails: exit code 2 for a name that breaks the rules, 1 when a declaration of a higher
-//! version stands. Invariant: declaring the same again changes nothing.
+//! Declaring is idempotent. An invalid name exits with code 2, an outdated version with code 1.
 
 mod export;
 
@@ -13,21 +12,21 @@ use postrider::admin::{Declaration, DeclaredType};
 use postrider::{Check, EventType, Exposure, TypeSchema};
 
 use super::context::{self, Context};
-use super::fail::Failure;
+use super::failure::Failure;
 use super::output::{Table, safe, time};
 use super::plan;
 
 const DECLARE_HELP: &str = "\
-An event can be recorded once its type is declared: a dotted noun, then a verb.
-Declaring it again keeps the description and the exposure, unless the command
-gives others; of two that differ, the higher version stands.
+Declare a type before recording its events. Name it with a noun and a verb,
+separated by a dot. Redeclaring a type keeps its description and exposure unless
+you pass new ones. If two declarations differ, the higher version wins.
 
 Examples:
   postrider types declare order.placed --description 'An order was placed.'
   postrider types declare order.paid order.shipped --external
-  postrider types declare order.paid --internal  take it back: only handlers get it
+  postrider types declare order.paid --internal  restrict it to handlers again
   postrider types declare order.placed --json-schema order.json --check warn
-  postrider types declare --file postrider.toml  the types that a file has; see: plan --help";
+  postrider types declare --file postrider.toml  the types in a file; see: plan --help";
 
 const LIST_HELP: &str = "\
 Examples:
@@ -36,21 +35,21 @@ Examples:
 
 const SHOW_HELP: &str = "Example:\n  postrider types show order.placed --json | jq .schema";
 
-/// What to do about types.
+/// Subcommands of `types`.
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
-    /// Declare one or more types, all or none.
+    /// Declare one or more event types atomically.
     Declare(DeclareArgs),
     /// List the declared types.
     #[command(after_help = LIST_HELP)]
     List,
-    /// Show one with its JSON Schema.
+    /// Show an event type and its JSON Schema.
     #[command(after_help = SHOW_HELP)]
     Show {
-        /// Its name.
+        /// The type name.
         name: String,
     },
-    /// Print a catalogue of the types, for people or for tools.
+    /// Export the event types as Markdown or AsyncAPI.
     Export(export::Args),
 }
 
@@ -62,28 +61,28 @@ pub(super) struct DeclareArgs {
     #[arg(required_unless_present = "file", value_name = "NAME")]
     #[arg(value_parser = context::event_type)]
     types: Vec<EventType>,
-    /// Let events of these types leave the instance: webhooks, brokers and pull clients may have
-    /// them. Without it a new type is internal and an earlier exposure stays.
+    /// Allow these events to leave the instance, to webhooks, brokers and pull clients. By default
+    /// a new type is internal and an existing type keeps its exposure.
     #[arg(long)]
     external: bool,
-    /// Keep events of these types inside: only handlers and `tail` may have them.
+    /// Restrict these events to handlers and `tail`.
     #[arg(long, conflicts_with = "external")]
     internal: bool,
-    /// What such an event tells, in a sentence. Without it an earlier description stays.
+    /// A one-sentence description. If omitted, the existing description is kept.
     #[arg(long, value_name = "TEXT", value_parser = NonEmptyStringValueParser::new())]
     description: Option<String>,
-    /// Declare the types of a file instead: its sections [types."…"], as `apply` reads them.
+    /// Declare the types from the [types."…"] sections of a plan file instead.
     #[arg(long, value_name = "FILE", conflicts_with = "types")]
     file: Option<PathBuf>,
-    /// A file with the JSON Schema of its data. Without it an earlier schema stays.
+    /// A file with the payload's JSON Schema. If omitted, the existing schema is kept.
     #[arg(long, value_name = "FILE")]
     json_schema: Option<PathBuf>,
-    /// What becomes of an event whose data break the schema: nothing, a warning, or it is refused.
+    /// How to handle a payload that violates the schema: accept it, warn, or reject it.
     #[arg(long, requires = "json_schema", default_value = "enforce")]
     #[arg(value_parser = ["off", "warn", "enforce"])]
     #[arg(ignore_case = true)]
     check: String,
-    /// The version of the declaration; raise it when you change one.
+    /// The version of the declaration; increase it with each change.
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(i32).range(1..))]
     version: i32,
@@ -119,8 +118,8 @@ async fn declare(args: DeclareArgs, context: &Context) -> Result<ExitCode, Failu
     let types: Vec<EventType> = types
         .into_iter()
         .map(|declared| {
-            // Without a new description or exposure the old one stays: repeating a command must
-            // neither erase the one nor withdraw the other.
+            // Keep the stored description and exposure unless new ones are given, so that repeating
+            // a command does not reset them.
             let kept = known.iter().find(|info| info.name == declared.name.as_str());
             let was_external = kept.is_some_and(|info| info.exposure == Exposure::External);
             let kept = kept.map(|info| info.description.clone()).unwrap_or_default();
@@ -134,25 +133,25 @@ async fn declare(args: DeclareArgs, context: &Context) -> Result<ExitCode, Failu
         })
         .collect();
     let declared = admin.declare_types(&types).await?;
-    context.output.print(&declared, |declared| declared.iter().map(told).collect())?;
+    context.output.print(&declared, |declared| declared.iter().map(render).collect())?;
     let outdated: Vec<&DeclaredType> =
         declared.iter().filter(|declared| declared.result == Declaration::Outdated).collect();
     match outdated.first() {
         None => Ok(ExitCode::SUCCESS),
         Some(first) => {
-            let (name, stands) = (&first.info.name, first.info.version);
-            Err(Failure::operation(format!("`{name}` stands at version {stands}, not {version}"))
-                .hint(format!("to change it, give --version {stands} or higher")))
+            let (name, stored) = (&first.info.name, first.info.version);
+            Err(Failure::operation(format!("`{name}` is at version {stored}, not {version}"))
+                .hint(format!("to change it, pass --version {stored} or higher")))
         }
     }
 }
 
-fn told(declared: &DeclaredType) -> String {
+fn render(declared: &DeclaredType) -> String {
     let DeclaredType { result, info } = declared;
     let exposure = info.exposure.as_str();
     match result {
         Declaration::Declared => format!("declared {} ({exposure})\n", info.name),
-        Declaration::Unchanged => format!("{} was declared like this already\n", info.name),
+        Declaration::Unchanged => format!("{} is unchanged\n", info.name),
         Declaration::Outdated => format!("{} stays at version {}\n", info.name, info.version),
     }
 }
@@ -203,7 +202,7 @@ async fn list(context: &Context) -> Result<ExitCode, Failure> {
                 info.description.clone(),
             ]);
         }
-        table.render("no type is declared yet; see: postrider types declare --help")
+        table.render("no types declared yet; see: postrider types declare --help")
     })?;
     Ok(ExitCode::SUCCESS)
 }

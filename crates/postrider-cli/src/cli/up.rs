@@ -1,8 +1,7 @@
-//! `postrider up`: a development server on a private PostgreSQL whose data are kept.
+//! `postrider up`: a development server on a private, persistent PostgreSQL.
 //!
-//! How it fails: exit code 2 when there is no PostgreSQL to start or the directory does not serve;
-//! the message says what to install or to change. Invariant: the server never outlives this
-//! process.
+//! PostgreSQL never outlives this process. If it is not available or the directory is unusable, the
+//! command says what to install or change and exits with code 2.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -10,7 +9,7 @@ use std::process::ExitCode;
 use postrider_embedded::{PrivateServer, ServerOptions, StartError};
 
 use super::context::Context;
-use super::fail::Failure;
+use super::failure::Failure;
 use super::serve::{self, EngineArgs, Serving};
 use super::signals::Signals;
 use super::web::WebArgs;
@@ -19,16 +18,16 @@ use crate::database_url::DatabaseUrl;
 
 const AFTER_HELP: &str = "\
 Starts PostgreSQL on 127.0.0.1 with a random password, installs the schema,
-prints the URL, and runs the relay until told to stop. The next `up` in the same
-directory finds everything again. DATABASE_URL is not used, and --database-url
-is refused: `postrider serve` runs the relay on a database of yours.
+prints the URL, and runs the relay until stopped. The data is kept for the next
+`up` with the same directory. DATABASE_URL is ignored and --database-url is
+rejected; use `postrider serve` to run on your own database.
 
 Examples:
   postrider up
   postrider up --data-dir ./dev-data --port 54321
-  postrider up --json > up.json &            # the URL is in it, for scripts";
+  postrider up --json > up.json &            # scripts can read the URL from the file";
 
-/// Where to keep the data.
+/// Arguments of `up`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub(super) struct Args {
@@ -58,19 +57,19 @@ pub(super) async fn run(mut args: Args, context: &Context) -> Result<ExitCode, F
         options = options.port(port);
     }
     eprintln!("starting PostgreSQL in {}", directory.display());
-    let server = PrivateServer::start(options).await.map_err(not_started)?;
+    let server = PrivateServer::start(options).await.map_err(start_failure)?;
     let url = server.url();
     let context = context.with_url(DatabaseUrl::private(&server));
     let serving = match start(&mut args, &directory, &context).await {
         Ok(serving) => serving,
         Err(failure) => {
-            // The first failure is the one to tell.
+            // Report the original failure, even if stopping fails too.
             let _ = server.stop().await;
             return Err(failure);
         }
     };
-    let said = serve::ready(&context, Some(&url), &format!("DATABASE_URL={url}"), &serving);
-    let ended = match said {
+    let printed = serve::ready(&context, Some(&url), &format!("DATABASE_URL={url}"), &serving);
+    let ended = match printed {
         Ok(()) => serving.run(signals).await,
         Err(failure) => {
             serving.shutdown().await;
@@ -81,7 +80,7 @@ pub(super) async fn run(mut args: Args, context: &Context) -> Result<ExitCode, F
     ended.map(|()| ExitCode::SUCCESS)
 }
 
-/// Starts the engine, with a master key of the directory unless one was given.
+/// Starts the engine, using the data directory's master key unless one was given.
 async fn start(args: &mut Args, directory: &Path, context: &Context) -> Result<Serving, Failure> {
     if let Some(key) = args.webhooks.for_development(directory)? {
         eprintln!(
@@ -93,32 +92,32 @@ async fn start(args: &mut Args, directory: &Path, context: &Context) -> Result<S
     serve::start(&args.engine, &args.webhooks, &args.web, true, context).await
 }
 
-/// Refuses a database: silently starting another one would surprise whoever named it.
-pub(super) fn needs_no_database() -> Failure {
-    Failure::usage("`up` starts a PostgreSQL of its own and takes no --database-url")
+/// Rejects `--database-url`, because silently using a different database would be surprising.
+pub(super) fn database_url_rejected() -> Failure {
+    Failure::usage("`up` starts its own PostgreSQL and does not accept --database-url")
         .hint("to run the relay on that database: postrider serve --migrate --database-url URL")
 }
 
-/// Where the data are kept unless somebody says otherwise.
+/// Returns the default data directory.
 fn default_directory() -> Result<PathBuf, Failure> {
     if nix::unistd::geteuid().is_root() {
-        // The server runs as another user, who cannot enter the home of root.
+        // PostgreSQL runs as another user, who cannot access root's home directory.
         return Ok(PathBuf::from("/var/lib/postrider/up"));
     }
     let set = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty());
     let share = set("XDG_DATA_HOME").map(PathBuf::from);
     let share = share.or_else(|| Some(PathBuf::from(set("HOME")?).join(".local/share")));
     share.map(|share| share.join("postrider/up")).ok_or_else(|| {
-        Failure::usage("there is no home directory to keep the data in").hint("give --data-dir DIR")
+        Failure::usage("no home directory found for the data").hint("pass --data-dir DIR")
     })
 }
 
-fn not_started(error: StartError) -> Failure {
+fn start_failure(error: StartError) -> Failure {
     let mut message = error.to_string();
-    let mut below = std::error::Error::source(&error);
-    while let Some(cause) = below {
+    let mut source = std::error::Error::source(&error);
+    while let Some(cause) = source {
         message.push_str(&format!(": {cause}"));
-        below = cause.source();
+        source = cause.source();
     }
     Failure::usage(message)
 }

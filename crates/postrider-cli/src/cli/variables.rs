@@ -6,12 +6,12 @@
 use clap::{Arg, ArgAction};
 use postrider::input::{self, unquote};
 
-/// The value of a variable, or `None` if it is unset or empty.
+/// Returns the value of a variable, or `None` if it is unset or empty.
 pub(super) fn get(name: &str) -> Option<String> {
     clean(&std::env::var(name).ok()?, None)
 }
 
-/// The value of an argument's variable, with the items of a list joined by its delimiter.
+/// Returns the value of an argument's variable, with list items joined by its delimiter.
 pub(super) fn value_of(arg: &Arg) -> Option<String> {
     clean(&std::env::var_os(arg.get_env()?)?.to_string_lossy(), arg.get_value_delimiter())
 }

@@ -1,8 +1,7 @@
-//! `postrider verify`: whether a webhook's signature is right, and why not.
+//! `postrider verify`: verifies a webhook signature and explains any failure.
 //!
-//! How it fails: exit code 1 with the reason when it does not verify, 2 for a secret that cannot be
-//! one or a body that is too large. Invariants: the body is taken byte for byte; no secret is
-//! printed.
+//! The body is read byte for byte, and the secret is never printed. Failed verification exits with
+//! code 1, an invalid secret or an oversized body with code 2.
 
 use std::process::ExitCode;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -12,20 +11,20 @@ use serde_json::json;
 use tokio::io::AsyncReadExt as _;
 
 use super::context::Context;
-use super::fail::Failure;
+use super::failure::Failure;
 
 /// The largest body that is read.
 const BODY_BYTES_MAX: u64 = 16 << 20;
 
 const AFTER_HELP: &str = "\
-The body is standard input, byte for byte as it came: JSON that was parsed and
-written again, or a line end added by echo, is another body. whsec_ verifies
-signatures v1, whpk_ (or whsk_) verifies v1a; of several signatures one must fit.
-A secret on the command line shows in the list of processes; the environment
-variable does not.
+Pass the body on standard input, exactly as received. Reserialized JSON or a
+newline added by echo breaks the signature. A whsec_ secret verifies v1
+signatures; a whpk_ (or whsk_) key verifies v1a. If there are several
+signatures, one must match. A secret on the command line is visible in the
+process list, so prefer the environment variable.
 
-Exit codes: 0 it verifies, 1 it does not (the reason is on standard error), 2 the
-secret cannot be one, or the body is larger than 16 MiB.
+Exit codes: 0 valid signature, 1 verification failed (the reason is on standard
+error), 2 invalid secret or a body larger than 16 MiB.
 
 Examples:
   export POSTRIDER_WEBHOOK_SECRET=whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw
@@ -33,30 +32,30 @@ Examples:
     --id msg_p5jXN8AQM9LWM0D4loKWxJek --timestamp 1614265330 \\
     --signature v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=";
 
-/// What came with the message.
+/// Arguments of `verify`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]
 pub(super) struct Args {
     /// The endpoint's secret or public key: whsec_…, whpk_… or whsk_….
     #[arg(long, env = "POSTRIDER_WEBHOOK_SECRET", hide_env_values = true)]
     secret: String,
-    /// The header webhook-id.
+    /// The webhook-id header.
     #[arg(long, allow_hyphen_values = true)]
     id: String,
-    /// The header webhook-timestamp.
+    /// The webhook-timestamp header.
     #[arg(long, value_name = "SECONDS", allow_hyphen_values = true)]
     timestamp: String,
-    /// The header webhook-signature, with all its signatures.
+    /// The webhook-signature header, with all its signatures.
     #[arg(long, allow_hyphen_values = true)]
     signature: String,
-    /// Accept any timestamp, to look into a message of the past. Without it, 300 s either way.
+    /// Accept any timestamp, to check an old message. Otherwise it must be within 300 s of now.
     #[arg(long)]
     any_time: bool,
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    // A parser of clap's would repeat the text, which may be a secret with a slip in it.
-    let secret = VerifyingSecret::read(&args.secret).map_err(unusable)?;
+    // A clap value parser would echo the text, which may be a mistyped secret.
+    let secret = VerifyingSecret::read(&args.secret).map_err(invalid_secret)?;
     let body = body().await?;
     let now = match args.any_time {
         true => Now::AnyTime,
@@ -65,17 +64,17 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     match verify(&[secret], &args.id, &args.timestamp, &args.signature, &body, now) {
         Ok(verified) => {
             let version = verified.version;
-            let answer = json!({ "verified": true, "version": version });
-            context.output.print(&answer, |_| format!("it verifies ({version})\n"))?;
+            let result = json!({ "verified": true, "version": version });
+            context.output.print(&result, |_| format!("the signature is valid ({version})\n"))?;
             Ok(ExitCode::SUCCESS)
         }
         Err(refusal) => {
             if context.output.json {
                 let reason = (refusal.code(), refusal.to_string());
-                let answer = json!({ "verified": false, "code": reason.0, "reason": reason.1 });
-                context.output.print(&answer, |_| String::new())?;
+                let result = json!({ "verified": false, "code": reason.0, "reason": reason.1 });
+                context.output.print(&result, |_| String::new())?;
             }
-            Err(refused(refusal))
+            Err(verification_failure(refusal))
         }
     }
 }
@@ -83,26 +82,26 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
 async fn body() -> Result<Vec<u8>, Failure> {
     let mut body = Vec::new();
     let read = tokio::io::stdin().take(BODY_BYTES_MAX + 1).read_to_end(&mut body).await;
-    let read = read.map_err(|error| Failure::operation(format!("reading failed: {error}")))?;
+    let read =
+        read.map_err(|error| Failure::operation(format!("cannot read the body: {error}")))?;
     match read as u64 > BODY_BYTES_MAX {
         true => Err(Failure::usage("the body is larger than 16 MiB")),
         false => Ok(body),
     }
 }
 
-fn unusable(invalid: InvalidSecret) -> Failure {
-    Failure::usage(invalid)
-        .hint("it looks like whsec_… (v1), or whpk_… (v1a), with base64 after it")
+fn invalid_secret(invalid: InvalidSecret) -> Failure {
+    Failure::usage(invalid).hint("expected whsec_ (v1) or whpk_ (v1a), followed by base64")
 }
 
-fn refused(refusal: Refusal) -> Failure {
-    let failure = Failure::operation(format!("it does not verify: {refusal}"));
+fn verification_failure(refusal: Refusal) -> Failure {
+    let failure = Failure::operation(format!("verification failed: {refusal}"));
     match refusal {
         Refusal::TooOld(_) | Refusal::TooNew(_) => {
-            failure.hint("look at the clocks; for a message of the past: --any-time")
+            failure.hint("check the clocks; for an old message, pass --any-time")
         }
         Refusal::TrailingNewline => failure.hint("use printf, or curl --data-binary"),
-        Refusal::Mismatch => failure.hint("give the body as it came, before anything parsed it"),
+        Refusal::Mismatch => failure.hint("pass the raw body, exactly as it was received"),
         Refusal::OtherVersion { .. } => failure.hint("whsec_ is for v1, whpk_ for v1a"),
         _ => failure,
     }

@@ -1,7 +1,7 @@
 //! `postrider watch`, `unwatch` and `rewatch`: tables whose changes the database itself records.
 //!
-//! How it fails: exit code 2 for what cannot be watched, with what to do; 1 for a table that is not
-//! watched. Invariant: `--dry-run` changes nothing.
+//! `--dry-run` changes nothing. An invalid watch exits with code 2 and a hint, a table that is not
+//! watched with code 1.
 
 use std::process::ExitCode;
 
@@ -9,13 +9,13 @@ use postrider::admin::{Include, Watch, WatchInfo};
 use serde::Serialize;
 
 use super::context::Context;
-use super::fail::Failure;
+use super::failure::Failure;
 use super::output::{Table, time};
 
 const WATCH_HELP: &str = "\
-Each insert, delete and change of a watched column becomes an event, whoever
-writes. The subject is a template over columns that are never null. Watching
-again for the same type replaces the watch.
+Every insert, delete, and update of a watched column records an event, whichever
+client makes it. The subject is a template that uses NOT NULL columns. Watching
+a table again with the same type replaces the watch.
 
 Examples:
   postrider watch orders order.changed 'order:{id}'
@@ -24,10 +24,10 @@ Examples:
   postrider watch list";
 
 const LIST_HELP: &str = "\
-STATE is active, or: renamed (events call a column as before), nullable (a column
-of the subject, key or tenant may be null by now), partial, disabled or lost
-(changes are not recorded), gone (the table is).
-Mend renamed, partial, disabled and lost with: postrider rewatch TABLE
+STATE is one of: active; renamed (events still use a column's old name);
+nullable (a subject, key or tenant column now allows null); partial, disabled or
+lost (changes are not recorded); gone (the table was dropped).
+To fix renamed, partial, disabled and lost: postrider rewatch TABLE
 
 Example:
   postrider watch list --json | jq '.[] | select(.state != \"active\")'";
@@ -35,9 +35,9 @@ Example:
 const UNWATCH_HELP: &str = "Example:\n  postrider unwatch orders order.changed";
 
 const REWATCH_HELP: &str = "\
-It makes the triggers of a table anew, under what its columns are called now.
-With --change it runs a statement in between that the triggers are in the way
-of, all in one transaction.
+Recreates the table's triggers with the current column names. Use --change for a
+statement that the triggers would block: it runs after they are dropped and
+before they are recreated, all in one transaction.
 
 Examples:
   postrider rewatch orders
@@ -50,7 +50,7 @@ Examples:
 pub(super) struct WatchArgs {
     #[command(subcommand)]
     command: Option<Command>,
-    /// The table, as SQL names it.
+    /// The table name, as written in SQL.
     #[arg(required = true)]
     table: Option<String>,
     /// The declared type of the events.
@@ -59,49 +59,49 @@ pub(super) struct WatchArgs {
     /// The subject of the events, such as 'order:{id}'.
     #[arg(required = true)]
     subject: Option<String>,
-    /// The columns whose change is an event, separated by commas; without it all there are. The
-    /// primary key is always watched.
+    /// The columns to watch, separated by commas; by default, all current columns. The primary key
+    /// is always watched.
     #[arg(long, value_delimiter = ',')]
     columns: Option<Vec<String>>,
-    /// Which values of these columns an event carries; a deletion always has the old ones.
+    /// The column values to include in events. A delete always includes the old values.
     #[arg(long, default_value = "none", value_parser = ["none", "new", "old", "both"])]
     #[arg(ignore_case = true)]
     include: String,
-    /// The ordering key, a template; without it the subject is.
+    /// A template for the ordering key. Defaults to the subject.
     #[arg(long)]
     key: Option<String>,
-    /// The tenant, a template.
+    /// A template for the tenant.
     #[arg(long, default_value = "", hide_default_value = true)]
     tenant: String,
-    /// Look at an update only when its statement names a watched column: the others cost nothing
-    /// more. Not for a table with triggers that change rows before they are written.
+    /// Only check updates whose statement names a watched column, so that other updates have no
+    /// overhead. Do not use this if BEFORE triggers modify the table's rows.
     #[arg(long)]
     named_only: bool,
-    /// Print the SQL that would run, and run nothing.
+    /// Print the SQL without running it.
     #[arg(long)]
     dry_run: bool,
 }
 
-/// What else to do about watches.
+/// Subcommands of `watch`.
 #[derive(Debug, clap::Subcommand)]
 enum Command {
-    /// List the watched tables and how each watch does.
+    /// List watched tables and the state of each watch.
     #[command(after_help = LIST_HELP)]
     List,
 }
 
-/// The watch to end.
+/// The watch to remove.
 #[derive(Debug, clap::Args)]
 #[command(after_help = UNWATCH_HELP)]
 pub(super) struct UnwatchArgs {
-    /// The table; it may be gone.
+    /// The table, even if it has been dropped.
     table: String,
-    /// The type of its events.
+    /// The event type of the watch.
     #[arg(value_name = "TYPE")]
     event_type: String,
 }
 
-/// The table whose triggers to make anew.
+/// Arguments of `rewatch`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = REWATCH_HELP)]
 pub(super) struct RewatchArgs {
@@ -112,7 +112,7 @@ pub(super) struct RewatchArgs {
     change: Option<String>,
 }
 
-/// What was done.
+/// The result of changing a watch.
 #[derive(Debug, Serialize)]
 struct Done<'a> {
     table: &'a str,
@@ -123,7 +123,7 @@ pub(super) async fn watch(args: WatchArgs, context: &Context) -> Result<ExitCode
     if let Some(Command::List) = args.command {
         return list(context).await;
     }
-    let missing = || Failure::usage("a table, a type and a subject are needed");
+    let missing = || Failure::usage("a table, a type and a subject are required");
     let watch = Watch {
         table: args.table.ok_or_else(missing)?,
         event_type: args.event_type.ok_or_else(missing)?,
@@ -174,7 +174,7 @@ async fn list(context: &Context) -> Result<ExitCode, Failure> {
         let head = ["TABLE", "TYPE", "SUBJECT", "STATE", "INCLUDE", "SINCE", "COLUMNS"];
         let mut table = Table::new(context.output, &head);
         watches.iter().for_each(|info| table.row(row(info)));
-        table.render("no table is watched yet; see: postrider watch --help")
+        table.render("no watched tables yet; see: postrider watch --help")
     })?;
     Ok(ExitCode::SUCCESS)
 }

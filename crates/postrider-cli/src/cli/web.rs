@@ -1,8 +1,6 @@
-//! What the panel shows, how the portal looks, and who is told of alerts, as flags and environment
-//! say.
+//! Options for the panel, the portal and the alert webhook.
 //!
-//! How it fails: exit code 2 for a value that cannot be. Invariant: what the HTTP server takes from
-//! here can change while it runs.
+//! The HTTP server's settings can be reloaded at run time. An invalid value exits with code 2.
 
 use std::net::SocketAddr;
 
@@ -11,14 +9,14 @@ use postrider_http::{
     BasePath, Color, Listen, Origin, Portal, Redaction, Rule, Settings, WebAddress,
 };
 
-use super::fail::Failure;
+use super::failure::Failure;
 
-/// What is shown to whom.
+/// Options for the panel, the portal and alerts.
 #[derive(Debug, Clone, clap::Args)]
 #[command(next_help_heading = "Panel, portal and alerts")]
 pub(super) struct WebArgs {
-    /// Parts of payloads that only admins see in the panel and the API: names such as `email`, or
-    /// places such as `$.customer.phone`.
+    /// Payload fields that only admins can see in the panel and the API: names such as `email`, or
+    /// paths such as `$.customer.phone`.
     #[arg(long, env = "POSTRIDER_REDACT", hide_env_values = true, value_name = "FIELDS")]
     #[arg(value_delimiter = ',')]
     redact: Vec<Rule>,
@@ -26,22 +24,22 @@ pub(super) struct WebArgs {
     #[arg(long, env = "POSTRIDER_PORTAL_NAME", hide_env_values = true, value_name = "NAME")]
     #[arg(default_value = "Webhooks")]
     portal_name: String,
-    /// Where that name leads to: the URL of your application.
+    /// The URL that the portal name links to, usually your application.
     #[arg(long, env = "POSTRIDER_PORTAL_HOME", hide_env_values = true, value_name = "ADDRESS")]
     portal_home: Option<WebAddress>,
-    /// The colour of buttons and links there, such as #1d4fa8; made readable where it is not.
+    /// The colour of the portal's buttons and links, such as #1d4fa8; adjusted for contrast.
     #[arg(long, env = "POSTRIDER_PORTAL_ACCENT", hide_env_values = true, value_name = "COLOUR")]
     portal_accent: Option<Color>,
-    /// The sites that may show the portal in a frame, each with its scheme.
+    /// The origins that may embed the portal in a frame, including the scheme.
     #[arg(long, env = "POSTRIDER_PORTAL_FRAMES", hide_env_values = true, value_name = "SITES")]
     #[arg(value_delimiter = ',')]
     portal_frames: Vec<Origin>,
     #[command(flatten)]
     addresses: AddressArgs,
-    /// A webhook that is told of each alert, at an address that webhooks may go to.
+    /// A URL that receives a webhook for each alert. The webhook address restrictions apply.
     #[arg(long, env = "POSTRIDER_ALERT_WEBHOOK", hide_env_values = true, value_name = "URL")]
     alert_webhook: Option<String>,
-    /// The secret that signs what it is told: whsec_ and 24 to 64 bytes in base 64.
+    /// The secret that signs alert webhooks: whsec_ followed by 24 to 64 bytes in base64.
     #[arg(long, env = "POSTRIDER_ALERT_WEBHOOK_SECRET", hide_env_values = true)]
     #[arg(value_name = "SECRET")]
     alert_webhook_secret: Option<String>,
@@ -66,7 +64,7 @@ pub(super) struct AddressArgs {
 }
 
 impl AddressArgs {
-    /// The start of portal links for a server that listens at `listen`.
+    /// Returns the base URL of portal links for a server that listens on `listen`.
     pub(super) fn portal(&self, listen: Option<&Listen>) -> WebAddress {
         self.portal_address.clone().unwrap_or_else(|| WebAddress::local(listen, &self.base_path()))
     }
@@ -77,12 +75,12 @@ impl AddressArgs {
 }
 
 impl WebArgs {
-    /// The path under which a proxy publishes the server.
+    /// Returns the path under which a proxy publishes the server.
     pub(super) fn base_path(&self) -> BasePath {
         self.addresses.base_path()
     }
 
-    /// The settings of an HTTP server that is bound to `address`.
+    /// Returns the settings for an HTTP server that is bound to `address`.
     pub(super) fn settings(&self, address: SocketAddr) -> Settings {
         Settings {
             portal: Portal {
@@ -96,8 +94,8 @@ impl WebArgs {
         }
     }
 
-    /// The webhooks, with who is told of alerts.
-    pub(super) fn told(&self, webhooks: Webhooks) -> Result<Webhooks, Failure> {
+    /// Adds the alert webhook to `webhooks`, if one is configured.
+    pub(super) fn with_alert_webhook(&self, webhooks: Webhooks) -> Result<Webhooks, Failure> {
         let is_set = |text: &&str| !text.is_empty();
         let url = self.alert_webhook.as_deref().filter(is_set);
         match (url, self.alert_webhook_secret.as_deref().filter(is_set)) {
@@ -106,8 +104,8 @@ impl WebArgs {
                     Some("alert_webhook_secret").filter(|key| error.field() == Some(key));
                 Failure::of_setting(secret_key.unwrap_or("alert_webhook"))(error)
             }),
-            (Some(_), None) => Err(Failure::usage("alerts are told with a signature").hint(
-                "set alert_webhook_secret to whsec_ and what `openssl rand -base64 32` says",
+            (Some(_), None) => Err(Failure::usage("the alert webhook requires a secret").hint(
+                "set alert_webhook_secret to whsec_ plus the output of `openssl rand -base64 32`",
             )),
             (None, _) => Ok(webhooks),
         }

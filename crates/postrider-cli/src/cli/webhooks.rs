@@ -1,7 +1,6 @@
-//! How this instance sends webhooks, as flags and environment say.
+//! Options for sending webhooks.
 //!
-//! How it fails: exit code 2 for a master key, a range or an origin that cannot be. Invariant: a
-//! key on the command line or in the environment is never printed.
+//! Master keys are never printed. An invalid key, address range or origin exits with code 2.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -9,63 +8,63 @@ use std::time::Duration;
 use postrider::webhook::{Client, Guard, MasterKeys, Webhooks};
 
 use super::config::Config;
-use super::fail::Failure;
-use super::subscriptions::parse_span;
+use super::failure::Failure;
+use super::subscriptions::parse_duration;
 use super::{files, variables};
 
-/// How to send webhooks.
+/// Options for sending webhooks.
 #[derive(Debug, Clone, clap::Args)]
 #[command(next_help_heading = "Webhooks")]
 pub(super) struct WebhookArgs {
-    /// The master key that seals secrets: 32 bytes in base 64. Further ones, after commas, still
-    /// open what was sealed before.
+    /// The master key that encrypts secrets: 32 bytes in base64. Additional comma-separated keys
+    /// are used only to decrypt.
     #[arg(long, global = true, env = "POSTRIDER_MASTER_KEY", hide_env_values = true)]
     #[arg(value_name = "KEYS")]
     pub(super) master_key: Option<String>,
-    /// A file with the same.
+    /// A file that contains the master keys.
     #[arg(long, global = true, env = "POSTRIDER_MASTER_KEY_FILE", value_name = "FILE")]
     pub(super) master_key_file: Option<PathBuf>,
-    /// Addresses that webhooks may go to although they are not public, such as 10.20.0.0/16.
+    /// Non-public address ranges that webhooks may be sent to, such as 10.20.0.0/16.
     #[arg(long, global = true, env = "POSTRIDER_WEBHOOK_ALLOW", value_name = "RANGES")]
     #[arg(value_delimiter = ',')]
     pub(super) webhook_allow: Vec<String>,
-    /// Refuse endpoints without TLS.
+    /// Reject endpoints without TLS.
     #[arg(long, global = true, env = "POSTRIDER_WEBHOOK_HTTPS_ONLY")]
     webhook_https_only: bool,
-    /// A file with certificates to trust besides the usual authorities: private authorities, or
-    /// the self-signed certificates of receivers.
+    /// A file of additional certificates to trust: private CAs, or receivers' self-signed
+    /// certificates.
     #[arg(long, global = true, env = "POSTRIDER_WEBHOOK_CA_FILE", value_name = "FILE")]
     webhook_ca_file: Option<PathBuf>,
-    /// How long a receiver may take to answer, from 1s to 30s.
+    /// The timeout for a receiver's response, from 1s to 30s.
     #[arg(long, global = true, env = "POSTRIDER_WEBHOOK_TIMEOUT", value_name = "SPAN")]
     #[arg(default_value = "15s", value_parser = parse_timeout)]
     webhook_timeout: Duration,
-    /// Ask new receivers whether they agree, under this name, as CloudEvents describe it.
+    /// Ask new receivers for consent with the CloudEvents handshake, using this origin name.
     #[arg(long, global = true, env = "POSTRIDER_WEBHOOK_ORIGIN", value_name = "NAME")]
     #[arg(value_parser = parse_origin)]
     webhook_origin: Option<String>,
-    /// The source in CloudEvents: a URI reference that names this instance.
+    /// The CloudEvents source: a URI reference that identifies this instance.
     #[arg(long, global = true, env = "POSTRIDER_WEBHOOK_SOURCE", value_name = "URI")]
     #[arg(default_value = "/postrider")]
     webhook_source: String,
 }
 
-/// It goes out as a header. One that cannot be would let every new receiver be refused.
+/// Validates the origin. It is sent as a header, so an invalid one would fail every handshake.
 fn parse_origin(name: &str) -> Result<String, &'static str> {
     match name.bytes().all(|byte| byte.is_ascii_graphic()) {
         true => Ok(name.to_owned()),
-        false => Err("it is a name in ASCII, such as hooks.example.com"),
+        false => Err("expected an ASCII name such as hooks.example.com"),
     }
 }
 
 fn parse_timeout(text: &str) -> Result<Duration, &'static str> {
     let allowed = Duration::from_secs(1)..=Duration::from_secs(30);
-    let timeout = parse_span(text).ok().filter(|timeout| allowed.contains(timeout));
-    timeout.ok_or("expected a time span from 1s to 30s, with its unit")
+    let timeout = parse_duration(text).ok().filter(|timeout| allowed.contains(timeout));
+    timeout.ok_or("expected a duration from 1s to 30s, with its unit")
 }
 
 impl WebhookArgs {
-    /// What they come to.
+    /// Builds the webhook configuration.
     pub(super) fn webhooks(&self) -> Result<Webhooks, Failure> {
         let mut guard = Guard::default();
         for range in self.webhook_allow.iter().filter(|range| !range.trim().is_empty()) {
@@ -93,13 +92,13 @@ impl WebhookArgs {
         Ok(webhooks.ask_for_consent(origin))
     }
 
-    /// The master keys.
+    /// Reads the master keys.
     pub(super) fn keys(&self) -> Result<Option<MasterKeys>, Failure> {
         read_keys(self.master_key.as_deref(), self.master_key_file.as_deref())
     }
 
-    /// For a development server: a master key beside `directory` that is made when there is none,
-    /// and receivers on this machine. Returns the file.
+    /// Applies development defaults: allows local receivers and, unless a master key is given, uses
+    /// a key file next to `directory`, creating it if necessary. Returns the path of that file.
     pub(super) fn for_development(&mut self, directory: &Path) -> Result<Option<PathBuf>, Failure> {
         if self.webhook_allow.is_empty() {
             self.webhook_allow = vec!["127.0.0.0/8".into(), "::1".into()];
@@ -110,17 +109,17 @@ impl WebhookArgs {
         let mut path = directory.as_os_str().to_owned();
         path.push(".master-key");
         let path = PathBuf::from(path);
-        let made = make_file(&path, &MasterKeys::generate());
-        made.map_err(|error| {
-            Failure::usage(format!("no master key can be kept in {}: {error}", path.display()))
+        let created = create_private_file(&path, &MasterKeys::generate());
+        created.map_err(|error| {
+            Failure::usage(format!("cannot write the master key to {}: {error}", path.display()))
         })?;
         self.master_key_file = Some(path.clone());
         Ok(Some(path))
     }
 }
 
-/// The master keys of a command that has no flags for them.
-pub(super) fn keys_beside(config: &Config) -> Result<Option<MasterKeys>, Failure> {
+/// Reads the master keys from the environment or the file, for commands without key flags.
+pub(super) fn keys_from_config(config: &Config) -> Result<Option<MasterKeys>, Failure> {
     let value = |variable: &str, key: &str| {
         variables::get(variable).or_else(|| config.value(key).map(str::to_owned))
     };
@@ -138,8 +137,8 @@ fn read_keys(text: Option<&str>, file: Option<&Path>) -> Result<Option<MasterKey
     keys.map(Some).map_err(Failure::of_setting("master_key_file"))
 }
 
-/// Writes a file that only its owner may read, unless there is one.
-fn make_file(path: &Path, text: &str) -> std::io::Result<()> {
+/// Creates a file that only its owner can read, unless it already exists.
+fn create_private_file(path: &Path, text: &str) -> std::io::Result<()> {
     use std::io::Write as _;
     use std::os::unix::fs::OpenOptionsExt as _;
     let options = std::fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);

@@ -1,8 +1,8 @@
-//! Chaos: kills workers with SIGKILL while jobs are running in them, and watches the rescue.
+//! Kills workers with SIGKILL while they run jobs, and waits for the jobs to be rescued.
 //!
-//! How it fails: an error of the database or a worker that does not come back ends the demo.
-//! Invariant: what counts as running at a kill was read after the worker's process and its last
-//! connection were gone, when nothing of it could settle any more, and before its lease ended.
+//! The interrupted jobs are counted before the worker's lease expires, but after its process and
+//! connections are gone, so that none can still settle. A database error or a worker that fails to
+//! restart ends the demo.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -13,72 +13,72 @@ use tokio::time::Instant;
 use tokio_postgres::{Client, Statement};
 use uuid::Uuid;
 
-use super::crew::Crew;
+use super::db::DemoDb;
 use super::failure::Failure;
-use super::place::Place;
 use super::progress::Progress;
+use super::supervisor::Supervisor;
 use super::view::View;
 use super::worker::LEASE;
 
-/// How often something that has no wake-up of its own is looked at.
-const LOOK_EVERY: Duration = Duration::from_millis(10);
-/// How many running jobs a kill waits for, and how long before it makes do with less.
-const WORTH_A_KILL: [(usize, Duration); 3] =
+/// The polling interval for conditions that have no notification.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// How many running jobs a kill waits for, and for how long before it settles for fewer.
+const KILL_THRESHOLDS: [(usize, Duration); 3] =
     [(10, Duration::from_secs(1)), (4, Duration::from_secs(3)), (1, Duration::MAX)];
-/// How long the connections of a killed process may take to go.
-const GONE_WITHIN: Duration = Duration::from_secs(2);
-/// How long to watch a rescue: the lease, the rescuer's turn, and patience with a busy machine.
-const RESCUE_WITHIN: Duration = Duration::from_secs(20);
-/// A kill that hit a worker between two jobs is tried again, this often.
+/// How long to wait for a killed process's connections to close.
+const DISCONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long to wait for a rescue: the lease, the rescue interval and a margin for busy machines.
+const RESCUE_TIMEOUT: Duration = Duration::from_secs(20);
+/// The maximum number of extra kills per run, each repeating a kill that interrupted no job.
 const MISSES_MAX: u32 = 5;
 
-/// What happened so far, for the view.
+/// Running totals for the live view.
 #[derive(Debug, Default)]
 pub(super) struct Tally {
     /// Workers killed.
     pub(super) kills: AtomicU64,
-    /// Jobs that were running in them when they died.
+    /// Jobs that were running in a worker when it was killed.
     pub(super) running_at_kill: AtomicU64,
-    /// Those that were taken back.
+    /// Interrupted jobs that were rescued.
     pub(super) rescued: AtomicU64,
-    /// Webhooks that partners took.
+    /// Webhooks that partners accepted.
     pub(super) webhooks: AtomicU64,
-    /// Webhooks that a partner refused.
+    /// Webhooks that partners rejected.
     pub(super) refused_webhooks: AtomicU64,
 }
 
-/// Everything a kill needs.
+/// The task that kills workers.
 pub(super) struct Chaos {
-    pub(super) place: Arc<Place>,
+    pub(super) db: Arc<DemoDb>,
     pub(super) progress: Arc<Progress>,
-    pub(super) crew: Arc<Mutex<Crew>>,
+    pub(super) supervisor: Arc<Mutex<Supervisor>>,
     pub(super) tally: Arc<Tally>,
     pub(super) view: View,
-    /// At which shares of the recorded events, in percent, a worker is killed.
+    /// When to kill a worker, in percent of the events recorded.
     pub(super) at_percent: &'static [i64],
 }
 
 /// The jobs of a dead worker.
 struct Held {
-    /// When the process was gone, roughly: before the jobs were looked up.
+    /// The approximate time of the kill, taken just before the jobs were queried.
     at: Instant,
     session: Uuid,
     jobs: Vec<i64>,
 }
 
 impl Chaos {
-    /// Kills as often as planned, or until there is nothing left to do.
+    /// Performs the planned kills, stopping early if all work is done.
     pub(super) async fn run(self) -> Result<(), Failure> {
-        let client = self.place.database("chaos")?.connect().await?;
-        // Worker 2 goes first, then 1: both have been the victim and the rescuer.
+        let client = self.db.database("chaos")?.connect().await?;
+        // Alternate, starting with worker 2, so that each is both victim and rescuer.
         let mut victim = 1;
         let mut misses = 0;
         for percent in self.at_percent {
-            let threshold = self.progress.wanted * percent / 100;
+            let threshold = self.progress.target * percent / 100;
             while self.progress.recorded() < threshold {
-                tokio::time::sleep(LOOK_EVERY).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
-            while let Some(held) = self.strike(&client, victim).await? {
+            while let Some(held) = self.kill_when_busy(&client, victim).await? {
                 if held.jobs.is_empty() && misses < MISSES_MAX {
                     misses += 1;
                     continue;
@@ -91,45 +91,45 @@ impl Chaos {
         Ok(())
     }
 
-    /// Kills the worker at `index` when jobs are running in it. `None`: the work was over before.
-    async fn strike(&self, client: &Client, index: usize) -> Result<Option<Held>, Failure> {
+    /// Kills the worker at `index` once it is running jobs. Returns `None` if the work ends first.
+    async fn kill_when_busy(&self, client: &Client, index: usize) -> Result<Option<Held>, Failure> {
         let statement = client.prepare(include_str!("sql/held_jobs.sql")).await?;
         let started = Instant::now();
         while !self.progress.is_idle() {
-            // Held from the look to the end, so that nobody replaces the worker in between.
-            let mut crew = self.crew.lock().await;
-            let (number, name, pid) = crew.roll().swap_remove(index);
+            // Hold the lock throughout, so that the monitor cannot replace the worker meanwhile.
+            let mut supervisor = self.supervisor.lock().await;
+            let (number, name, pid) = supervisor.roster().swap_remove(index);
             let running = held_jobs(client, &statement, &name).await?.jobs.len();
-            if running >= worth_a_kill(started.elapsed()) {
-                crew.kill(index).await?;
+            if running >= kill_threshold(started.elapsed()) {
+                supervisor.kill(index).await?;
                 self.await_gone(client, &name).await?;
                 let held = held_jobs(client, &statement, &name).await?;
-                self.note(client, number, pid, &held).await?;
-                crew.replace(index).await?;
+                self.log_kill(client, number, pid, &held).await?;
+                supervisor.replace(index).await?;
                 return Ok(Some(held));
             }
-            drop(crew);
-            tokio::time::sleep(LOOK_EVERY).await;
+            drop(supervisor);
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         Ok(None)
     }
 
-    /// Waits until the server has ended the connections of a process: a statement that it had sent
-    /// is carried out even after its death.
+    /// Waits until the server has closed a process's connections: a statement that was already sent
+    /// still runs after the process dies.
     async fn await_gone(&self, client: &Client, name: &str) -> Result<(), Failure> {
-        let deadline = Instant::now() + GONE_WITHIN;
-        let application = self.place.application(name);
+        let deadline = Instant::now() + DISCONNECT_TIMEOUT;
+        let application = self.db.application(name);
         while Instant::now() < deadline {
             let row = client.query_one(include_str!("sql/backends.sql"), &[&application]).await?;
             if row.try_get::<_, i64>(0)? == 0 {
                 break;
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }
 
-    async fn note(
+    async fn log_kill(
         &self,
         client: &Client,
         number: usize,
@@ -141,11 +141,11 @@ impl Chaos {
         client.execute(statement, &[&number.to_string(), &held.session, &held.jobs]).await?;
         self.tally.kills.fetch_add(1, Ordering::AcqRel);
         self.tally.running_at_kill.fetch_add(jobs as u64, Ordering::AcqRel);
-        self.view.tell(&match jobs {
+        self.view.print(&match jobs {
             0 => format!("Worker {number} (pid {pid}) was killed between two jobs."),
             _ => format!(
-                "Worker {number} (pid {pid}) was killed (SIGKILL) with {} running. Its lease ends \
-                 in at most {} s; then others may have them.",
+                "Worker {number} (pid {pid}) was killed (SIGKILL) with {} running. The rescue \
+                 starts once its {} s lease has expired and another worker notices.",
                 super::view::counted(jobs, "job"),
                 LEASE.as_secs()
             ),
@@ -153,7 +153,7 @@ impl Chaos {
         Ok(())
     }
 
-    /// Watches until the jobs of a dead worker were taken back.
+    /// Waits until a dead worker's jobs have been rescued, and reports how long that took.
     async fn watch_rescue(
         &self,
         client: &Client,
@@ -165,7 +165,7 @@ impl Chaos {
         }
         let statement = client.prepare(include_str!("sql/rescued.sql")).await?;
         let mut rescued = 0;
-        while held.at.elapsed() < RESCUE_WITHIN {
+        while held.at.elapsed() < RESCUE_TIMEOUT {
             let row = client.query_one(&statement, &[&held.jobs, &held.session]).await?;
             let found = usize::try_from(row.try_get::<_, i64>(0)?).unwrap_or(0);
             self.tally.rescued.fetch_add((found - rescued) as u64, Ordering::AcqRel);
@@ -173,31 +173,30 @@ impl Chaos {
             if rescued == held.jobs.len() {
                 break;
             }
-            tokio::time::sleep(LOOK_EVERY * 5).await;
+            tokio::time::sleep(POLL_INTERVAL * 5).await;
         }
         let seconds = held.at.elapsed().as_secs_f64();
         let all = held.jobs.len();
-        self.view.tell(&match rescued == all {
+        self.view.print(&match rescued == all {
             true => format!(
-                "{seconds:.1} s after its death {} of worker {number} can run again.",
+                "{seconds:.1} s after the kill, {} from worker {number} can run again.",
                 match all {
-                    1 => "the one job".into(),
+                    1 => "the job".into(),
                     _ => format!("all {all} jobs"),
                 }
             ),
             false => format!(
-                "{seconds:.1} s after its death only {rescued} of {all} jobs of worker {number} \
-                 can run \
-                 again."
+                "{seconds:.1} s after the kill, only {rescued} of {all} jobs from worker {number} \
+                 can run again."
             ),
         });
         Ok(())
     }
 }
 
-/// How many jobs must be running after having waited so long.
-fn worth_a_kill(waited: Duration) -> usize {
-    WORTH_A_KILL.iter().find(|(_, within)| waited < *within).map_or(1, |(jobs, _)| *jobs)
+/// Returns how many running jobs a kill requires after waiting for `waited`.
+fn kill_threshold(waited: Duration) -> usize {
+    KILL_THRESHOLDS.iter().find(|(_, within)| waited < *within).map_or(1, |(jobs, _)| *jobs)
 }
 
 async fn held_jobs(client: &Client, statement: &Statement, name: &str) -> Result<Held, Failure> {
@@ -205,6 +204,6 @@ async fn held_jobs(client: &Client, statement: &Statement, name: &str) -> Result
     let row = client.query_opt(statement, &[&name]).await?;
     match row {
         Some(row) => Ok(Held { at, session: row.try_get(0)?, jobs: row.try_get(1)? }),
-        None => Err(Failure::new(format!("the session of {name} is not there"))),
+        None => Err(Failure::new(format!("the session of {name} was not found"))),
     }
 }

@@ -1,7 +1,5 @@
-//! Why the demo could not go on, for a person and for the shell.
-//!
-//! How it fails: it does not. Invariant: the exit code is 1 for what failed, 2 for what is set up
-//! wrongly, 3 for a database that does not answer.
+//! The demo's error type. The exit code is 1 for a general failure, 2 for invalid configuration and
+//! 3 for an unreachable database.
 
 use std::fmt::Display;
 use std::process::ExitCode;
@@ -9,7 +7,7 @@ use std::process::ExitCode;
 use postrider::{Blame, ErrorKind};
 use postrider_embedded::StartError;
 
-/// What went wrong, what to do about it, and the exit code.
+/// An error message with an optional hint and an exit code.
 #[derive(Debug)]
 pub(super) struct Failure {
     message: String,
@@ -18,23 +16,23 @@ pub(super) struct Failure {
 }
 
 impl Failure {
-    /// Something failed on the way.
+    /// Creates a general failure.
     pub(super) fn new(message: impl Into<String>) -> Self {
         Self { message: message.into(), hint: None, code: 1 }
     }
 
-    /// Something is set up in a way that cannot work.
+    /// Creates a configuration error.
     pub(super) fn configuration(message: impl Into<String>, hint: impl Into<String>) -> Self {
         Self { message: message.into(), hint: Some(hint.into()), code: 2 }
     }
 
-    /// Says what was being done when it went wrong.
+    /// Prefixes the message with the activity that failed.
     pub(super) fn while_doing(mut self, what: impl Display) -> Self {
         self.message = format!("{what}: {}", self.message);
         self
     }
 
-    /// Writes it to standard error and returns the exit code.
+    /// Prints the failure to standard error and returns the exit code.
     pub(super) fn report(&self) -> ExitCode {
         eprintln!("error: {}", self.message);
         if let Some(hint) = &self.hint {
@@ -50,7 +48,7 @@ impl Display for Failure {
     }
 }
 
-/// An error with its causes, joined by colons.
+/// Formats an error and its causes, joined by colons.
 pub(super) fn chain(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();
@@ -69,7 +67,7 @@ impl From<postrider::Error> for Failure {
             (_, Blame::Configuration) => 2,
             _ => 1,
         };
-        // The message of an unreachable database already has its cause in it.
+        // These messages already include their cause.
         let message = match error.kind() {
             ErrorKind::Unreachable | ErrorKind::Configuration => error.to_string(),
             _ => chain(&error),
@@ -87,7 +85,7 @@ impl From<tokio_postgres::Error> for Failure {
 
 impl From<StartError> for Failure {
     fn from(error: StartError) -> Self {
-        // What to install, and the end of the server's log, are in the message.
+        // The message already says what to install, or ends with the server's log.
         let code = if matches!(error, StartError::Find(_) | StartError::NoAccount) { 2 } else { 1 };
         Self { message: chain_without_repeats(&error), hint: None, code }
     }
@@ -99,7 +97,7 @@ impl From<std::io::Error> for Failure {
     }
 }
 
-/// A transparent error prints its source already.
+/// Formats the error chain without repeating the source of a transparent error.
 fn chain_without_repeats(error: &StartError) -> String {
     match error {
         StartError::Find(find) => find.to_string(),

@@ -1,13 +1,12 @@
-//! The shop's orders: what may happen to one, and the plan of a transaction over several.
+//! The shop's orders: their state transitions, and plans for transactions that change several.
 //!
-//! How it fails: it does not; it is pure. Invariant: an order is in at most one open plan, and its
-//! revision grows by one with each event.
+//! An order is in at most one open plan, and each event increments its revision.
 
 use postrider::EventType;
 
-use super::chance::Chance;
+use super::rng::Rng;
 
-/// Where an order stands.
+/// The status of an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Status {
     Placed,
@@ -17,8 +16,8 @@ pub(super) enum Status {
 }
 
 impl Status {
-    /// The word in the shop's table.
-    pub(super) fn word(self) -> &'static str {
+    /// Returns the value stored in the shop's table.
+    pub(super) fn as_str(self) -> &'static str {
         match self {
             Self::Placed => "placed",
             Self::Paid => "paid",
@@ -27,7 +26,7 @@ impl Status {
         }
     }
 
-    /// The type of the event by which an order gets here.
+    /// Returns the type of the event that moves an order into this status.
     pub(super) fn event_type(self) -> &'static str {
         match self {
             Self::Placed => "order.placed",
@@ -38,17 +37,17 @@ impl Status {
     }
 }
 
-/// All event types of the shop, with what they mean.
+/// The shop's event types and their descriptions.
 const EVENT_TYPES: [(&str, &str); 5] = [
     ("order.placed", "A customer placed an order."),
-    ("order.paid", "The payment of an order arrived."),
-    ("order.cancelled", "An order was called off before it was paid."),
-    ("order.shipped", "A paid order left the house."),
-    (ROW_CHANGED, "The row of an order changed; the database records it by itself."),
+    ("order.paid", "An order was paid."),
+    ("order.cancelled", "An order was cancelled before it was paid."),
+    ("order.shipped", "A paid order was shipped."),
+    (ROW_CHANGED, "An order's row changed. Recorded automatically by a trigger."),
 ];
 
-/// The same as they are declared. Partners may have them all: what the table tells goes to the
-/// search index and to them.
+/// Returns the declarations of the shop's event types. All are external, because partners receive
+/// the row changes too.
 pub(super) fn declared_types() -> Result<Vec<EventType>, postrider::Invalid> {
     let declared = EVENT_TYPES
         .into_iter()
@@ -69,16 +68,16 @@ pub(super) struct Order {
 }
 
 impl Order {
-    /// A new order.
-    pub(super) fn placed(id: i64, chance: &mut Chance) -> Self {
-        let amount_cents = i64::try_from(500 + chance.below(20_000)).unwrap_or(500);
+    /// Creates a newly placed order.
+    pub(super) fn placed(id: i64, rng: &mut Rng) -> Self {
+        let amount_cents = i64::try_from(500 + rng.below(20_000)).unwrap_or(500);
         Self { id, status: Status::Placed, amount_cents, revision: 1 }
     }
 
-    /// The order after its next event, if there is any left.
-    pub(super) fn next(&self, chance: &mut Chance) -> Option<Self> {
+    /// Returns the order after its next event, or `None` if its status is final.
+    pub(super) fn next(&self, rng: &mut Rng) -> Option<Self> {
         let status = match self.status {
-            Status::Placed if chance.percent(15) => Status::Cancelled,
+            Status::Placed if rng.percent(15) => Status::Cancelled,
             Status::Placed => Status::Paid,
             Status::Paid => Status::Shipped,
             Status::Cancelled | Status::Shipped => return None,
@@ -87,39 +86,39 @@ impl Order {
     }
 }
 
-/// What one transaction is going to do: each step is an order after it, and before it if it
-/// existed.
+/// The changes that one transaction will make. Each step holds an order's previous state, if any,
+/// and its new state.
 #[derive(Debug, Default)]
 pub(super) struct Plan {
     pub(super) steps: Vec<(Option<Order>, Order)>,
 }
 
 impl Plan {
-    /// Draws `events` steps: new orders, and next steps of orders that are taken out of `open`.
+    /// Picks `events` random steps. Each places an order or advances one taken from `open`.
     pub(super) fn draw(
         events: usize,
         open: &mut Vec<Order>,
-        chance: &mut Chance,
+        rng: &mut Rng,
         mut new_id: impl FnMut() -> i64,
     ) -> Self {
         let mut plan = Self::default();
         for _ in 0..events {
-            let advances = !open.is_empty() && chance.percent(60);
+            let advances = !open.is_empty() && rng.percent(60);
             let before = advances.then(|| {
-                // As many as fit into memory, far below 2^63.
-                let place = chance.below(open.len() as u64) as usize;
-                open.swap_remove(place)
+                // The length fits in memory, so the casts are lossless.
+                let index = rng.below(open.len() as u64) as usize;
+                open.swap_remove(index)
             });
-            let after = before.as_ref().and_then(|order| order.next(chance));
+            let after = before.as_ref().and_then(|order| order.next(rng));
             match after {
                 Some(after) => plan.steps.push((before, after)),
-                None => plan.steps.push((None, Order::placed(new_id(), chance))),
+                None => plan.steps.push((None, Order::placed(new_id(), rng))),
             }
         }
         plan
     }
 
-    /// The orders that can still go on, after a commit or after a rollback.
+    /// Returns the orders that can still advance after the commit or rollback.
     pub(super) fn left_open(self, committed: bool) -> impl Iterator<Item = Order> {
         self.steps.into_iter().filter_map(move |(before, after)| match committed {
             true => matches!(after.status, Status::Placed | Status::Paid).then_some(after),
@@ -133,8 +132,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_plan_has_each_order_once_and_a_rollback_gives_the_orders_back() {
-        let (mut chance, mut next) = (Chance::new(3, 0), 0);
+    fn a_plan_has_each_order_once_and_a_rollback_restores_them() {
+        let (mut rng, mut next) = (Rng::new(3, 0), 0);
         let mut open = Vec::new();
         for _ in 0..50 {
             let new_id = || {
@@ -142,12 +141,12 @@ mod tests {
                 next
             };
             let known = open.clone();
-            let plan = Plan::draw(8, &mut open, &mut chance, new_id);
+            let plan = Plan::draw(8, &mut open, &mut rng, new_id);
             let mut ids: Vec<i64> = plan.steps.iter().map(|(_, after)| after.id).collect();
             ids.sort_unstable();
             ids.dedup();
             assert_eq!(ids.len(), 8);
-            let committed = chance.percent(50);
+            let committed = rng.percent(50);
             open.extend(plan.left_open(committed));
             if !committed {
                 let sorted = |orders: &[Order]| {
@@ -164,7 +163,7 @@ mod tests {
     fn every_status_has_its_declared_event_type() {
         for status in [Status::Placed, Status::Paid, Status::Cancelled, Status::Shipped] {
             let found = EVENT_TYPES.iter().any(|(name, _)| *name == status.event_type());
-            assert!(found && status.event_type().ends_with(status.word()));
+            assert!(found && status.event_type().ends_with(status.as_str()));
         }
     }
 }

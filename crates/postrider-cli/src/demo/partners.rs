@@ -1,9 +1,9 @@
-//! The partners: three receivers of webhooks. `prompt` takes everything at once, `shaky` refuses
-//! the first few and recovers, `slow` takes its time.
+//! Three webhook receivers: `prompt` accepts immediately, `shaky` rejects the first few webhooks
+//! and then recovers, and `slow` responds slowly.
 //!
-//! How it fails: a partner that cannot write down what came answers 500, and its webhook comes
-//! again. Invariants: what was answered is in the shop's table before the answer goes out; a
-//! webhook whose signature does not verify is never taken.
+//! Each webhook is stored in the shop's table before the response is sent. If that fails, the
+//! response is 500 and the webhook is retried. A webhook with an invalid signature is never
+//! accepted.
 
 use std::collections::HashMap;
 use std::convert::Infallible;
@@ -26,28 +26,28 @@ use tokio_postgres::Statement;
 use uuid::Uuid;
 
 use super::chaos::Tally;
+use super::db::DemoDb;
 use super::failure::Failure;
-use super::place::Place;
 use super::view::View;
 
-/// They follow the first orders only: so many webhooks come, however long the demo runs. Each step
-/// of an order is two events: the shop's and that of the watched row.
+/// Partners follow only this many orders, so the number of webhooks is bounded. Each order change
+/// produces two events: one from the shop and one from the watched table.
 const ORDERS: i64 = 15;
-/// How many webhooks `shaky` refuses. After five in a row it would be left alone for minutes, and
-/// after a 503 for some seconds each time.
+/// How many webhooks `shaky` rejects. Five failures in a row would suspend its deliveries for
+/// minutes, and each 503 would do so for seconds.
 const REFUSED: usize = 3;
-/// How long `slow` takes, and how many requests it gets at once all the same.
+/// The response time of `slow`, and its concurrency limit.
 const SLOW: Duration = Duration::from_millis(300);
-const SLOW_AT_ONCE: i32 = 4;
+const SLOW_CONCURRENCY: i32 = 4;
 const BODY_BYTES_MAX: usize = 64 << 10;
 
-/// How webhooks are sent to this machine. `key` seals the secrets of the endpoints.
+/// Configures webhook delivery to localhost. `key` encrypts the endpoint secrets.
 pub(super) fn webhooks(key: &str) -> Result<Webhooks, Failure> {
     let guard = Guard::default().allow("127.0.0.1").map_err(Failure::new)?;
     Ok(Webhooks::new(Some(MasterKeys::parse(key)?), Client::new(guard)))
 }
 
-/// The running receivers; they are gone when this is dropped.
+/// The running receivers, which stop when this is dropped.
 pub(super) struct Partners(JoinHandle<()>);
 
 impl Drop for Partners {
@@ -56,12 +56,12 @@ impl Drop for Partners {
     }
 }
 
-/// What answers for all three.
-struct Reception {
+/// The request handler shared by all three partners.
+struct Receiver {
     client: tokio_postgres::Client,
     insert: Statement,
     secrets: HashMap<&'static str, VerifyingSecret>,
-    /// What `shaky` refused, and when.
+    /// The events that `shaky` rejected, and when.
     refused: Mutex<HashMap<Uuid, Instant>>,
     has_recovered: AtomicBool,
     tally: Arc<Tally>,
@@ -69,60 +69,60 @@ struct Reception {
 }
 
 impl Partners {
-    /// Creates the three endpoints and answers what comes to them.
+    /// Creates the three endpoints and starts serving them.
     pub(super) async fn open(
-        place: &Place,
+        db: &DemoDb,
         view: &View,
         tally: &Arc<Tally>,
     ) -> Result<Self, Failure> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let address = listener.local_addr()?;
-        let admin = Admin::connect(&place.database("setup")?, &place.schema()).await?;
-        let endpoints = admin.endpoints(&webhooks(place.master_key())?);
+        let admin = Admin::connect(&db.database("setup")?, &db.schema()).await?;
+        let endpoints = admin.endpoints(&webhooks(db.master_key())?);
         let mut secrets = HashMap::new();
         for name in ["prompt", "shaky", "slow"] {
             let mut settings = EndpointSettings::new(format!("http://{address}/{name}"), ["**"])?;
             settings.description = name.to_owned();
             settings.subjects = (1..=ORDERS).map(|order| format!("order:{order}")).collect();
-            settings.running_max = if name == "slow" { SLOW_AT_ONCE } else { 1 };
+            settings.running_max = if name == "slow" { SLOW_CONCURRENCY } else { 1 };
             let created = endpoints.create("", &settings, Signing::Hmac, None).await?;
             let secret = VerifyingSecret::parse(&created.secret);
             secrets.insert(name, secret.map_err(|error| Failure::new(error.to_string()))?);
         }
-        let client = place.database("partners")?.connect().await?;
+        let client = db.database("partners")?.connect().await?;
         let insert = client.prepare(include_str!("sql/webhook_insert.sql")).await?;
         let (tally, view, refused) = (Arc::clone(tally), view.clone(), Mutex::default());
         let has_recovered = AtomicBool::new(false);
-        let reception = Reception { client, insert, secrets, refused, has_recovered, tally, view };
-        Ok(Self(tokio::spawn(serve(listener, Arc::new(reception)))))
+        let receiver = Receiver { client, insert, secrets, refused, has_recovered, tally, view };
+        Ok(Self(tokio::spawn(serve(listener, Arc::new(receiver)))))
     }
 }
 
-async fn serve(listener: TcpListener, reception: Arc<Reception>) {
+async fn serve(listener: TcpListener, receiver: Arc<Receiver>) {
     let mut connections = JoinSet::new();
     loop {
         tokio::select! {
             Ok((stream, _)) = listener.accept() => {
-                connections.spawn(converse(stream, Arc::clone(&reception)));
+                connections.spawn(serve_connection(stream, Arc::clone(&receiver)));
             }
             Some(_) = connections.join_next() => {}
         }
     }
 }
 
-async fn converse(stream: TcpStream, reception: Arc<Reception>) {
+async fn serve_connection(stream: TcpStream, receiver: Arc<Receiver>) {
     let service = service_fn(move |request| {
-        let reception = Arc::clone(&reception);
-        async move { Ok::<_, Infallible>(response(reception.answer(request).await)) }
+        let receiver = Arc::clone(&receiver);
+        async move { Ok::<_, Infallible>(response(receiver.respond(request).await)) }
     });
-    // What breaks off is the sender's to notice: it comes again.
+    // The sender notices a broken connection and retries.
     let _ = hyper::server::conn::http1::Builder::new()
         .serve_connection(TokioIo::new(stream), service)
         .await;
 }
 
-impl Reception {
-    async fn answer(&self, request: Request<Incoming>) -> StatusCode {
+impl Receiver {
+    async fn respond(&self, request: Request<Incoming>) -> StatusCode {
         let (parts, body) = request.into_parts();
         let name = parts.uri.path().trim_start_matches('/');
         let header = |name| parts.headers.get(name).and_then(|value| value.to_str().ok());
@@ -143,26 +143,27 @@ impl Reception {
         if name == "slow" {
             tokio::time::sleep(SLOW).await;
         }
-        let is_taken = status == StatusCode::OK;
+        let is_accepted = status == StatusCode::OK;
         let row: [&(dyn tokio_postgres::types::ToSql + Sync); 4] =
-            [&name, &event, &is_genuine, &is_taken];
+            [&name, &event, &is_genuine, &is_accepted];
         if self.client.execute(&self.insert, &row).await.is_err() {
             return StatusCode::INTERNAL_SERVER_ERROR;
         }
-        let tally = if is_taken { &self.tally.webhooks } else { &self.tally.refused_webhooks };
+        let tally = if is_accepted { &self.tally.webhooks } else { &self.tally.refused_webhooks };
         tally.fetch_add(1, Ordering::AcqRel);
         status
     }
 
-    /// Whether `shaky` refuses this webhook: the first few, each once, and none after a kill, which
-    /// has used up an attempt already and would make the next wait a long one.
+    /// Decides whether `shaky` rejects this webhook. It rejects the first few once each, but none
+    /// after a kill: the kill has already used an attempt, so the next backoff would be long.
     fn refuses(&self, event: Uuid) -> bool {
         let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(at) = refused.get(&event) {
             if !self.has_recovered.swap(true, Ordering::AcqRel) {
                 let waited = at.elapsed().as_secs_f64();
-                self.view.tell(&format!(
-                    "Partner shaky has recovered: it took what it had refused {waited:.1} s before."
+                self.view.print(&format!(
+                    "Partner shaky has recovered: it accepted a webhook that it rejected \
+                     {waited:.1} s ago."
                 ));
             }
             return false;
@@ -171,9 +172,9 @@ impl Reception {
             return false;
         }
         if refused.is_empty() {
-            self.view.tell(
-                "Partner shaky answers 500 to its first webhooks. Each comes again, after 5 s at \
-                 the soonest.",
+            self.view.print(
+                "Partner shaky responds to its first webhooks with 500. Each is retried after at \
+                 least 5 s.",
             );
         }
         refused.insert(event, Instant::now());

@@ -1,10 +1,8 @@
-//! A producer: a connection of the shop that writes orders and records what happened to them, both
-//! in one transaction. Some transactions roll back; some stay open while others pass them by.
+//! A producer writes orders, journal rows and events in one transaction. Some transactions roll
+//! back; others stay open while later ones commit.
 //!
-//! How it fails: an error of the database ends the demo, which says so. Invariants: the shop's
-//! rows, the journal and the events are written in the same transaction; what was rolled back is
-//! noted and its events are recorded anew by later transactions until the wanted number is
-//! committed.
+//! Rolled-back events are logged, and later transactions make up for them until the target count is
+//! committed. A database error ends the demo.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,27 +13,27 @@ use tokio::task::JoinHandle;
 use tokio_postgres::{Client, Statement};
 use uuid::Uuid;
 
-use super::chance::Chance;
+use super::db::DemoDb;
 use super::failure::Failure;
 use super::orders::{Order, Plan};
-use super::place::Place;
 use super::progress::Progress;
+use super::rng::Rng;
 
 /// One in this many transactions stays open for a while.
 const LATE_EVERY: u64 = 50;
-/// How many later transactions a late one lets pass.
+/// How many other transactions a late transaction lets commit first.
 const LATE_PASSED_BY: u64 = 20;
 /// A late transaction waits no longer than this, however slow the others are.
 const LATE_MAX: Duration = Duration::from_secs(3);
-/// How often something that has no wake-up of its own is looked at.
-const LOOK_EVERY: Duration = Duration::from_millis(5);
-/// How many of 100 transactions roll back.
+/// The polling interval for conditions that have no notification.
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// The percentage of transactions that roll back.
 const ROLLBACK_PERCENT: u64 = 8;
-/// Of the late ones more do: their events are the easiest to invent.
+/// Late transactions roll back more often, as they are the likeliest source of phantom events.
 const LATE_ROLLBACK_PERCENT: u64 = 25;
 
-/// A connection of the shop with its statements.
-struct Till {
+/// A shop connection and its prepared statements.
+struct Connection {
     client: Client,
     recorder: Recorder,
     order_insert: Statement,
@@ -44,18 +42,18 @@ struct Till {
     abandoned_insert: Statement,
 }
 
-/// How a transaction is to end.
+/// How a transaction will end.
 #[derive(Debug, Clone, Copy)]
 struct Ending {
     rolls_back: bool,
     late: bool,
 }
 
-impl Till {
-    async fn open(place: &Place) -> Result<Self, Failure> {
-        let client = place.database("shop")?.connect().await?;
+impl Connection {
+    async fn open(db: &DemoDb) -> Result<Self, Failure> {
+        let client = db.database("shop")?.connect().await?;
         Ok(Self {
-            recorder: Recorder::new(&place.schema()),
+            recorder: Recorder::new(&db.schema()),
             order_insert: client.prepare(include_str!("sql/order_insert.sql")).await?,
             order_update: client.prepare(include_str!("sql/order_update.sql")).await?,
             journal_insert: client.prepare(include_str!("sql/journal_insert.sql")).await?,
@@ -64,7 +62,7 @@ impl Till {
         })
     }
 
-    /// Carries a plan out and ends the transaction as told.
+    /// Executes a plan in one transaction, then commits or rolls back according to `ending`.
     async fn run(
         &mut self,
         plan: &Plan,
@@ -81,9 +79,9 @@ impl Till {
         }
         if !next.is_empty() {
             let ids: Vec<i64> = next.iter().map(|(_, order)| order.id).collect();
-            let words: Vec<&str> = next.iter().map(|(_, order)| order.status.word()).collect();
+            let statuses: Vec<&str> = next.iter().map(|(_, order)| order.status.as_str()).collect();
             let revisions: Vec<i32> = next.iter().map(|(_, order)| order.revision).collect();
-            transaction.execute(&self.order_update, &[&ids, &words, &revisions]).await?;
+            transaction.execute(&self.order_update, &[&ids, &statuses, &revisions]).await?;
         }
         let orders: Vec<&Order> = plan.steps.iter().map(|(_, order)| order).collect();
         let events = orders.iter().map(|order| event(order)).collect::<Result<Vec<_>, _>>()?;
@@ -105,29 +103,29 @@ impl Till {
             false => Ok(transaction.commit().await?),
             true => {
                 transaction.rollback().await?;
-                self.note_abandoned(&event_ids, &ids).await
+                self.log_abandoned(&event_ids, &ids).await
             }
         }
     }
 
-    async fn note_abandoned(&self, event_ids: &[Uuid], orders: &[i64]) -> Result<(), Failure> {
+    async fn log_abandoned(&self, event_ids: &[Uuid], orders: &[i64]) -> Result<(), Failure> {
         self.client.execute(&self.abandoned_insert, &[&event_ids, &orders]).await?;
         Ok(())
     }
 }
 
-/// The event that tells of an order's new state.
+/// Builds the event for an order's new state.
 fn event(order: &Order) -> Result<NewEvent, postrider::Error> {
     let data = json!({
         "order_id": order.id,
-        "status": order.status.word(),
+        "status": order.status.as_str(),
         "amount_cents": order.amount_cents,
     });
     let event = NewEvent::new(order.status.event_type(), format!("order:{}", order.id))?;
     Ok(event.data(&data)?)
 }
 
-/// Keeps a transaction open until enough others have begun and committed meanwhile.
+/// Waits until enough other transactions have committed.
 async fn let_others_pass(progress: &Progress) {
     let until = progress.transactions() + LATE_PASSED_BY;
     let deadline = tokio::time::Instant::now() + LATE_MAX;
@@ -135,22 +133,22 @@ async fn let_others_pass(progress: &Progress) {
         && !progress.is_reserved()
         && tokio::time::Instant::now() < deadline
     {
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-/// A late transaction under way on the producer's second connection.
-type Late = JoinHandle<Result<(Till, Vec<Order>), Failure>>;
+/// A late transaction running on the producer's second connection.
+type Late = JoinHandle<Result<(Connection, Vec<Order>), Failure>>;
 
-/// Records until the wanted number of events is committed.
+/// Records events until the target count is committed.
 pub(super) async fn run(
-    place: Arc<Place>,
+    db: Arc<DemoDb>,
     progress: Arc<Progress>,
-    mut chance: Chance,
+    mut rng: Rng,
     events_max: u64,
 ) -> Result<(), Failure> {
-    let mut till = Till::open(&place).await?;
-    let mut spare = Some(Till::open(&place).await?);
+    let mut connection = Connection::open(&db).await?;
+    let mut spare = Some(Connection::open(&db).await?);
     let mut late: Option<Late> = None;
     let mut open = Vec::new();
     let mut count = 0_u64;
@@ -158,29 +156,30 @@ pub(super) async fn run(
         if late.as_ref().is_some_and(JoinHandle::is_finished)
             && let Some(task) = late.take()
         {
-            let (till, orders) = joined(task).await?;
-            spare = Some(till);
+            let (connection, orders) = joined(task).await?;
+            spare = Some(connection);
             open.extend(orders);
         }
-        let most = i64::try_from(1 + chance.below(events_max)).unwrap_or(1);
+        let most = i64::try_from(1 + rng.below(events_max)).unwrap_or(1);
         let (events, begins_at) = progress.reserve(most);
         if events == 0 {
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
             continue;
         }
         tokio::time::sleep_until(begins_at).await;
         count += 1;
         let steps = usize::try_from(events).unwrap_or(1);
-        let plan = Plan::draw(steps, &mut open, &mut chance, || progress.new_order());
+        let plan = Plan::draw(steps, &mut open, &mut rng, || progress.new_order());
         if count % LATE_EVERY == LATE_EVERY / 2
-            && let Some(till) = spare.take()
+            && let Some(connection) = spare.take()
         {
-            let rolls_back = chance.percent(LATE_ROLLBACK_PERCENT);
-            late = Some(tokio::spawn(run_late(till, plan, rolls_back, Arc::clone(&progress))));
+            let rolls_back = rng.percent(LATE_ROLLBACK_PERCENT);
+            late =
+                Some(tokio::spawn(run_late(connection, plan, rolls_back, Arc::clone(&progress))));
             continue;
         }
-        let ending = Ending { rolls_back: chance.percent(ROLLBACK_PERCENT), late: false };
-        till.run(&plan, ending, &progress).await?;
+        let ending = Ending { rolls_back: rng.percent(ROLLBACK_PERCENT), late: false };
+        connection.run(&plan, ending, &progress).await?;
         progress.ended(events, !ending.rolls_back);
         open.extend(plan.left_open(!ending.rolls_back));
     }
@@ -191,17 +190,17 @@ pub(super) async fn run(
 }
 
 async fn run_late(
-    mut till: Till,
+    mut connection: Connection,
     plan: Plan,
     rolls_back: bool,
     progress: Arc<Progress>,
-) -> Result<(Till, Vec<Order>), Failure> {
-    till.run(&plan, Ending { rolls_back, late: true }, &progress).await?;
+) -> Result<(Connection, Vec<Order>), Failure> {
+    connection.run(&plan, Ending { rolls_back, late: true }, &progress).await?;
     progress.ended(i64::try_from(plan.steps.len()).unwrap_or(0), !rolls_back);
-    Ok((till, plan.left_open(!rolls_back).collect()))
+    Ok((connection, plan.left_open(!rolls_back).collect()))
 }
 
-async fn joined(task: Late) -> Result<(Till, Vec<Order>), Failure> {
+async fn joined(task: Late) -> Result<(Connection, Vec<Order>), Failure> {
     match task.await {
         Ok(result) => result,
         Err(error) => Err(Failure::new(format!("a producer panicked: {error}"))),

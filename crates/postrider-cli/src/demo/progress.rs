@@ -1,7 +1,7 @@
-//! What the parts of the demo tell each other: how many events are committed, and what is over.
+//! Progress counters shared by the demo's tasks.
 //!
-//! How it fails: it does not. Invariant: `reserved` counts events that are committed or in an open
-//! transaction, and never exceeds the wanted number.
+//! `reserved` counts events that are committed or in an open transaction. It never exceeds the
+//! target.
 
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
@@ -11,13 +11,13 @@ use tokio::time::Instant;
 /// Shared by producers, chaos and view.
 #[derive(Debug)]
 pub(super) struct Progress {
-    /// How many events are to be recorded.
-    pub(super) wanted: i64,
-    /// How many a second are begun at most.
+    /// The number of events to record.
+    pub(super) target: i64,
+    /// The maximum number of events started per second.
     rate: f64,
     started: Instant,
     reserved: AtomicI64,
-    /// All that were ever reserved, those of rolled-back transactions twice: paces the producers.
+    /// All reservations so far, including rolled-back ones. Paces the producers.
     begun: AtomicI64,
     recorded: AtomicI64,
     transactions: AtomicU64,
@@ -26,10 +26,10 @@ pub(super) struct Progress {
 }
 
 impl Progress {
-    /// Nothing recorded yet.
-    pub(super) fn new(wanted: i64, rate: f64) -> Self {
+    /// Starts tracking a new run.
+    pub(super) fn new(target: i64, rate: f64) -> Self {
         Self {
-            wanted,
+            target,
             rate,
             started: Instant::now(),
             reserved: AtomicI64::new(0),
@@ -41,20 +41,20 @@ impl Progress {
         }
     }
 
-    /// Reserves up to `most` events for a transaction and says when it may begin. 0 events: as many
-    /// as are wanted are committed or on their way.
+    /// Reserves up to `most` events and returns the count and the transaction's start time. The
+    /// count is 0 if all events are committed or in flight.
     pub(super) fn reserve(&self, most: i64) -> (i64, Instant) {
         let take = |reserved: i64| {
-            let free = (self.wanted - reserved).min(most);
+            let free = (self.target - reserved).min(most);
             (free > 0).then_some(reserved + free)
         };
         let before = self.reserved.fetch_update(Ordering::AcqRel, Ordering::Acquire, take);
-        let events = before.map_or(0, |reserved| (self.wanted - reserved).min(most));
+        let events = before.map_or(0, |reserved| (self.target - reserved).min(most));
         let begun = self.begun.fetch_add(events, Ordering::AcqRel);
         (events, self.started + Duration::from_secs_f64(begun as f64 / self.rate))
     }
 
-    /// A transaction with `events` events was committed, or was not.
+    /// Accounts for a transaction of `events` events that committed or rolled back.
     pub(super) fn ended(&self, events: i64, committed: bool) {
         match committed {
             true => {
@@ -67,42 +67,42 @@ impl Progress {
         }
     }
 
-    /// How many events were committed.
+    /// Returns the number of committed events.
     pub(super) fn recorded(&self) -> i64 {
         self.recorded.load(Ordering::Acquire)
     }
 
-    /// Whether as many events are committed as are wanted.
+    /// Returns whether the target count is committed.
     pub(super) fn is_complete(&self) -> bool {
-        self.recorded() >= self.wanted
+        self.recorded() >= self.target
     }
 
-    /// Whether nothing more can begin until an open transaction ends.
+    /// Returns whether all events are committed or in flight.
     pub(super) fn is_reserved(&self) -> bool {
-        self.reserved.load(Ordering::Acquire) >= self.wanted
+        self.reserved.load(Ordering::Acquire) >= self.target
     }
 
-    /// How many transactions were committed.
+    /// Returns the number of committed transactions.
     pub(super) fn transactions(&self) -> u64 {
         self.transactions.load(Ordering::Acquire)
     }
 
-    /// An order number that nobody has.
+    /// Allocates an order id.
     pub(super) fn new_order(&self) -> i64 {
         self.next_order.fetch_add(1, Ordering::AcqRel)
     }
 
-    /// Whether all is recorded and handled.
+    /// Returns whether all events are recorded and handled.
     pub(super) fn is_idle(&self) -> bool {
         self.idle.load(Ordering::Acquire)
     }
 
-    /// All is recorded and handled.
+    /// Marks all events as recorded and handled.
     pub(super) fn set_idle(&self) {
         self.idle.store(true, Ordering::Release);
     }
 
-    /// How long the demo has run.
+    /// Returns the time since the run started.
     pub(super) fn elapsed(&self) -> Duration {
         self.started.elapsed()
     }
@@ -113,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn never_more_is_reserved_than_wanted_and_a_rollback_gives_it_back() {
+    fn reservations_stop_at_the_target_and_rollbacks_release_them() {
         let progress = Progress::new(10, 100.0);
         assert_eq!(progress.reserve(7).0, 7);
         assert_eq!(progress.reserve(7).0, 3);

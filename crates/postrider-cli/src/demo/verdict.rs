@@ -1,8 +1,7 @@
-//! The verdict: rows of the shop against rows of Postrider and of the subscribers.
+//! The verdict compares the shop's rows with those of Postrider and the subscribers.
 //!
-//! How it fails: an error of the database. Invariant: everything in it comes from one query over
-//! tables, so that it can be taken again later on what a run kept; no number of the running demo
-//! goes into it.
+//! It comes from a single query and uses no in-memory counters, so it can be recomputed after a run
+//! with `--keep`.
 
 use serde::Serialize;
 use tokio_postgres::Client;
@@ -10,7 +9,7 @@ use tokio_postgres::Client;
 use super::failure::Failure;
 use super::view::thousands;
 
-/// What the query found. The fields are the JSON output.
+/// The result of the verdict query. The fields are the JSON output.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub(super) struct Verdict {
     /// Events of committed transactions.
@@ -28,25 +27,25 @@ pub(super) struct Verdict {
     duplicate_fanouts: i64,
     phantom: i64,
     ledger_mismatch: i64,
-    /// Webhooks that are missing, were told to the wrong partner, or do not verify.
+    /// Webhooks that are missing, went to the wrong partner, or have an invalid signature.
     webhook_mismatch: i64,
-    /// Webhooks that the partners took.
+    /// Webhooks that partners accepted.
     webhooks: i64,
-    /// Webhooks that a partner refused; each came again.
+    /// Webhooks that a partner rejected; each was retried.
     webhooks_refused: i64,
-    /// Attempts that failed and were made again.
+    /// Attempts that failed and were retried.
     retries: i64,
-    /// Transactions that stayed open while others passed them by, and then committed.
+    /// Transactions that stayed open and committed after later ones.
     late_commits: i64,
-    /// Events that are at the broker of --sink.
+    /// Distinct events that the `--sink` broker received.
     at_broker: i64,
-    /// How often one of them arrived once more.
+    /// Duplicate messages that the broker received.
     again_at_broker: i64,
     seconds: f64,
 }
 
 impl Verdict {
-    /// Asks the database.
+    /// Runs the verdict query.
     pub(super) async fn take(client: &Client) -> Result<Self, Failure> {
         let row = client.query_one(include_str!("sql/verdict.sql"), &[]).await?;
         let seconds: f64 = row.try_get("seconds")?;
@@ -74,67 +73,67 @@ impl Verdict {
         })
     }
 
-    /// What speaks against it; empty when all is well.
-    pub(super) fn objections(&self, chaos: bool) -> Vec<String> {
-        let mut objections = Vec::new();
-        let mut object = |is_bad: bool, text: String| {
+    /// Describes each failed check. The list is empty if the run passed.
+    pub(super) fn violations(&self, chaos: bool) -> Vec<String> {
+        let mut violations = Vec::new();
+        let mut check = |is_bad: bool, text: String| {
             if is_bad {
-                objections.push(text);
+                violations.push(text);
             }
         };
-        object(self.lost != 0, format!("{} committed events did not arrive", self.lost));
+        check(self.lost != 0, format!("{} committed events did not arrive", self.lost));
         let twice = self.duplicate_fanouts;
-        object(twice != 0, format!("{twice} fan-outs happened more than once"));
-        object(self.phantom != 0, format!("{} rolled-back events left traces", self.phantom));
+        check(twice != 0, format!("{twice} fan-outs happened more than once"));
+        check(self.phantom != 0, format!("{} rolled-back events left traces", self.phantom));
         let mismatch = self.ledger_mismatch;
-        object(mismatch != 0, format!("the ledger is wrong about {mismatch} orders"));
+        check(mismatch != 0, format!("the ledger is wrong for {mismatch} orders"));
         let webhooks = self.webhook_mismatch;
-        object(webhooks != 0, format!("{webhooks} webhooks are missing, foreign or forged"));
+        check(webhooks != 0, format!("{webhooks} webhooks are missing, misrouted or badly signed"));
         let (fanned, recorded) = (self.fanned_out, self.recorded);
-        object(fanned != recorded, format!("{fanned} of {recorded} events were fanned out"));
+        check(fanned != recorded, format!("{fanned} of {recorded} events were fanned out"));
         if chaos {
-            object(
+            check(
                 self.running_at_kill == 0,
                 "no worker was killed while it had jobs running: use more events".into(),
             );
-            object(
+            check(
                 self.running_at_kill > 0 && self.rescued == 0,
                 "no job of a killed worker was completed by another".into(),
             );
         }
-        objections
+        violations
     }
 
-    /// The verdict for a person.
+    /// Formats the verdict as text.
     pub(super) fn text(&self, chaos: bool) -> String {
         let n = thousands;
         let mut text = format!(
-            "\nVerdict after {:.1} s, from rows compared, not from Postrider's counters\n\n",
+            "\nVerdict after {:.1} s, based on table rows, not on Postrider's counters\n\n",
             self.seconds
         );
         let facts = [
             (n(self.recorded), "events committed by the shop"),
-            (n(self.rolled_back), "events rolled back by it"),
-            (n(self.late_commits), "transactions committed late, after others had passed them"),
+            (n(self.rolled_back), "events rolled back by the shop"),
+            (n(self.late_commits), "transactions committed late, after newer ones"),
             (n(self.fanned_out), "events fanned out"),
             (n(self.handled), "jobs handled"),
-            (n(self.retries), "failed attempts, all made again"),
-            (n(self.webhooks), "signed webhooks taken by the three partners"),
-            (n(self.webhooks_refused), "refused by one of them at first, and sent again"),
+            (n(self.retries), "failed attempts, all retried"),
+            (n(self.webhooks), "signed webhooks accepted by the three partners"),
+            (n(self.webhooks_refused), "webhooks rejected at first, then retried"),
             (n(self.kills), "worker processes killed by SIGKILL"),
-            (n(self.running_at_kill), "jobs were running in them"),
+            (n(self.running_at_kill), "jobs interrupted by those kills"),
             (n(self.rescued), "of these were completed by another process"),
         ];
         let checks = [
             (self.lost, "lost: committed, but a subscriber never handled it"),
             (self.phantom, "phantom: rolled back, but found anyway"),
             (self.duplicate_fanouts, "fanned out twice"),
-            (self.ledger_mismatch, "ledger entries missing, doubled or of a wrong amount"),
-            (self.webhook_mismatch, "webhooks missing, not meant for their partner, or forged"),
+            (self.ledger_mismatch, "ledger entries missing, duplicated or with the wrong amount"),
+            (self.webhook_mismatch, "webhooks missing, sent to the wrong partner or badly signed"),
         ];
         let at_broker = [
-            (n(self.at_broker), "events at the broker"),
-            (n(self.again_at_broker), "arrived there once more, under the same id"),
+            (n(self.at_broker), "events received by the broker"),
+            (n(self.again_at_broker), "duplicates received by the broker, with the same id"),
         ];
         let at_broker = at_broker.into_iter().filter(|_| self.at_broker > 0);
         for (number, what) in facts.into_iter().chain(at_broker) {
@@ -145,9 +144,9 @@ impl Verdict {
             let mark = if number == 0 { "ok " } else { "BAD" };
             text.push_str(&format!("  {mark} {:>5}  {what}\n", n(number)));
         }
-        match &self.objections(chaos)[..] {
+        match &self.violations(chaos)[..] {
             [] => text.push_str("\nNothing was lost, nothing was invented, nothing came twice.\n"),
-            some => text.push_str(&format!("\nNot as promised: {}.\n", some.join("; "))),
+            some => text.push_str(&format!("\nChecks failed: {}.\n", some.join("; "))),
         }
         text
     }
@@ -183,8 +182,8 @@ mod tests {
     }
 
     #[test]
-    fn each_broken_promise_is_an_objection() {
-        assert_eq!(good().objections(true), Vec::<String>::new());
+    fn each_violated_guarantee_is_reported() {
+        assert_eq!(good().violations(true), Vec::<String>::new());
         for bad in [
             Verdict { lost: 1, ..good() },
             Verdict { duplicate_fanouts: 1, ..good() },
@@ -193,19 +192,19 @@ mod tests {
             Verdict { webhook_mismatch: 1, ..good() },
             Verdict { fanned_out: 9, ..good() },
         ] {
-            assert_eq!(bad.objections(false).len(), 1, "{bad:?}");
-            assert!(bad.text(false).contains("Not as promised"));
+            assert_eq!(bad.violations(false).len(), 1, "{bad:?}");
+            assert!(bad.text(false).contains("Checks failed"));
         }
     }
 
     #[test]
-    fn chaos_that_hit_nothing_proves_nothing() {
+    fn chaos_requires_an_interrupted_and_rescued_job() {
         for bad in [
             Verdict { kills: 0, running_at_kill: 0, rescued: 0, ..good() },
             Verdict { rescued: 0, ..good() },
         ] {
-            assert_eq!(bad.objections(true).len(), 1);
-            assert_eq!(bad.objections(false), Vec::<String>::new());
+            assert_eq!(bad.violations(true).len(), 1);
+            assert_eq!(bad.violations(false), Vec::<String>::new());
         }
     }
 }

@@ -1,35 +1,34 @@
-//! What a person sees: sentences about what happens, and below them the numbers, drawn in place on
-//! a terminal or as a line now and then elsewhere.
+//! The demo's output: progress messages above live statistics. A terminal redraws the statistics in
+//! place; otherwise they are logged periodically.
 //!
-//! How it fails: it does not; a terminal that cannot be written to is not worth a failure.
-//! Invariants: everything goes to standard error, so that standard output holds the verdict alone;
-//! no line is wider than the terminal, because drawing in place counts lines.
+//! Everything goes to standard error, so that standard output holds only the verdict. No line is
+//! wider than the terminal, because redrawing counts lines.
 
 use std::io::{IsTerminal as _, Write as _};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use super::scene::{Scene, plain_line};
+use super::stats::{Stats, plain_line};
 
-/// Without a terminal a line of numbers comes this often.
+/// How often statistics are logged when there is no terminal.
 const PLAIN_EVERY: Duration = Duration::from_secs(2);
-/// The width when nobody knows it.
+/// The fallback terminal width.
 const WIDTH: usize = 80;
 
-/// Where the sentences and numbers go. Clones write to the same place.
+/// A handle to the output. Clones share one screen.
 #[derive(Clone)]
 pub(super) struct View(Arc<Mutex<Screen>>);
 
 struct Screen {
     is_live: bool,
     has_color: bool,
-    /// The numbers as they stand on the terminal.
+    /// The statistics lines currently on screen.
     drawn: Vec<String>,
     last_plain: Option<(Instant, String)>,
 }
 
 impl View {
-    /// Looks at standard error and the environment.
+    /// Detects the terminal's capabilities from standard error and the environment.
     pub(super) fn new() -> Self {
         let is_dumb = std::env::var_os("TERM").is_none_or(|term| term == "dumb");
         let is_live = std::io::stderr().is_terminal() && !is_dumb;
@@ -43,8 +42,8 @@ impl View {
         Self(Arc::new(Mutex::new(screen)))
     }
 
-    /// Says a sentence.
-    pub(super) fn tell(&self, sentence: &str) {
+    /// Prints a message above the statistics.
+    pub(super) fn print(&self, sentence: &str) {
         self.with(|screen| {
             screen.erase();
             match screen.is_live {
@@ -55,23 +54,23 @@ impl View {
         });
     }
 
-    /// Shows the numbers.
-    pub(super) fn draw(&self, scene: &Scene) {
+    /// Updates the statistics.
+    pub(super) fn draw(&self, stats: &Stats) {
         self.with(|screen| match screen.is_live {
             true => {
-                let lines = scene.lines(screen.has_color, width());
+                let lines = stats.lines(screen.has_color, width());
                 screen.erase();
                 screen.drawn = lines;
                 screen.redraw();
             }
-            false => screen.plain(scene),
+            false => screen.plain(stats),
         });
     }
 
-    /// Leaves the numbers standing; what comes next goes below them.
+    /// Leaves the statistics on screen, so that further output appears below them.
     pub(super) fn leave(&self) {
         self.with(|screen| {
-            // What a person typed may stand below them: ^C.
+            // Redraw to remove any echoed input, such as ^C.
             screen.erase();
             screen.redraw();
             screen.drawn.clear();
@@ -84,14 +83,14 @@ impl View {
 }
 
 impl Screen {
-    /// Removes the numbers, so that a sentence can take their place.
+    /// Erases the statistics to make room for a message.
     fn erase(&self) {
         if !self.drawn.is_empty() {
             eprint!("\x1b[{}A\r\x1b[J", self.drawn.len());
         }
     }
 
-    /// Puts the numbers below whatever was written.
+    /// Draws the statistics below the latest output.
     fn redraw(&self) {
         if !self.drawn.is_empty() {
             eprintln!("{}", self.drawn.join("\n"));
@@ -99,8 +98,8 @@ impl Screen {
         let _ = std::io::stderr().flush();
     }
 
-    fn plain(&mut self, scene: &Scene) {
-        let line = plain_line(scene);
+    fn plain(&mut self, stats: &Stats) {
+        let line = plain_line(stats);
         let is_due = match &self.last_plain {
             None => true,
             Some((at, last)) => at.elapsed() >= PLAIN_EVERY && *last != line,
@@ -116,7 +115,7 @@ fn width() -> usize {
     terminal_size::terminal_size_of(std::io::stderr()).map_or(WIDTH, |(width, _)| width.0.into())
 }
 
-/// The text with line breaks between words where it is wider than `width`.
+/// Word-wraps `text` to `width`.
 fn wrapped(text: &str, width: usize) -> String {
     let mut out = String::with_capacity(text.len());
     for (number, line) in text.split('\n').enumerate() {
@@ -140,18 +139,18 @@ fn wrapped(text: &str, width: usize) -> String {
     out
 }
 
-/// A number and its noun: `1 job`, `2,000 jobs`.
+/// Formats a count with its noun: `1 job`, `2,000 jobs`.
 pub(super) fn counted(number: usize, noun: &str) -> String {
     let plural = if number == 1 { "" } else { "s" };
     format!("{} {noun}{plural}", thousands(number as i64))
 }
 
-/// A number with commas between its thousands.
+/// Formats a number with thousands separators.
 pub(super) fn thousands(number: i64) -> String {
     let digits = number.unsigned_abs().to_string();
     let mut text = String::from(if number < 0 { "-" } else { "" });
-    for (place, digit) in digits.chars().enumerate() {
-        if place > 0 && (digits.len() - place).is_multiple_of(3) {
+    for (index, digit) in digits.chars().enumerate() {
+        if index > 0 && (digits.len() - index).is_multiple_of(3) {
             text.push(',');
         }
         text.push(digit);
@@ -170,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn thousands_are_set_apart() {
+    fn numbers_have_thousands_separators() {
         for (number, text) in [(0, "0"), (999, "999"), (1000, "1,000"), (-1_234_567, "-1,234,567")]
         {
             assert_eq!(thousands(number), text);

@@ -1,8 +1,8 @@
-//! A worker process: an engine with the three subscribers and webhooks, until standard input ends.
+//! A worker process: an engine that runs the three subscribers and sends webhooks.
 //!
-//! How it fails: it says why on standard error and ends; the demo reports that and starts another.
-//! It ends by itself when the demo does, because its standard input is a pipe from it. Invariant:
-//! it knows nothing of the demo but the database: all that it does would do in a real service.
+//! It exits when standard input, a pipe from the demo, closes. On failure it prints the error and
+//! exits, and the demo restarts it. It shares only the database with the demo, just as a real
+//! service would.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -17,39 +17,39 @@ use tokio::io::AsyncReadExt as _;
 use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Statement};
 
-use super::chance::{Chance, stream_of};
+use super::db::ENGINE_SCHEMA;
 use super::failure::Failure;
 use super::orders::{ROW_CHANGED, declared_types};
 use super::partners;
-use super::place::ENGINE_SCHEMA;
+use super::rng::{Rng, stream_of};
 
-/// What the demo waits for on a worker's standard output.
+/// The line that a worker prints to standard output once it has started.
 pub(super) const READY: &str = "ready";
-/// Where a worker finds the key that opens the secrets of endpoints.
+/// The variable holding the key that decrypts endpoint secrets.
 pub(super) const MASTER_KEY: &str = "POSTRIDER_MASTER_KEY";
 /// The variable that names a worker's connections. Here it overrides the URL.
 pub(super) const APPLICATION_NAME: &str = "PGAPPNAME";
-/// How long a worker may be silent before its jobs go to others. Short, so that one sees it.
+/// The workers' lease. Short, so that the user does not wait long for a rescue.
 pub(super) const LEASE: Duration = Duration::from_secs(3);
-/// Connections for handlers that are one statement each; they share them.
-const LANES: usize = 3;
+/// The number of connections shared by the single-statement handlers.
+const CONNECTIONS: usize = 3;
 const BILLING_LIMIT: usize = 8;
 const SEARCH_LIMIT: usize = 32;
-/// Most audits only wait for the archive, so many may do so at once.
+/// Audits mostly wait for the archive, so their concurrency limit is high.
 const AUDIT_LIMIT: usize = 400;
-/// What the engine itself needs, and one for each payment under way.
+/// Connections for the engine, plus one for each payment in progress.
 const POOL: usize = 8 + BILLING_LIMIT;
-/// How many of 100 audits find the archive busy.
+/// The percentage of audits that fail because the archive is busy.
 const BUSY_PERCENT: u64 = 5;
 
-/// The data of every event that the shop records.
+/// The payload of the shop's events.
 #[derive(Debug, Deserialize)]
 struct OrderEvent {
     order_id: i64,
     amount_cents: i64,
 }
 
-/// The data of an event of the watched table.
+/// The payload of the watched table's events.
 #[derive(Debug, Deserialize)]
 struct RowChange {
     key: RowKey,
@@ -62,15 +62,15 @@ struct RowKey {
 }
 
 /// A connection for handlers.
-struct Lane {
+struct Connection {
     client: Client,
     search_put: Statement,
     audit_insert: Statement,
 }
 
-/// What the handlers share.
+/// State shared by the handlers.
 struct Shop {
-    lanes: Vec<Lane>,
+    connections: Vec<Connection>,
     next: AtomicUsize,
     worker: String,
     seed: u64,
@@ -78,27 +78,27 @@ struct Shop {
 
 impl Shop {
     async fn open(database: &Database, worker: &str, seed: u64) -> Result<Self, Failure> {
-        let mut lanes = Vec::new();
-        for _ in 0..LANES {
+        let mut connections = Vec::new();
+        for _ in 0..CONNECTIONS {
             let client = database.connect().await?;
-            // A handler's row need not wait for the disk: its job is settled later in the log, so
-            // whenever that is on disk the row is, too.
+            // A handler need not wait for a flush: its job settles later in the WAL, so the row is
+            // durable whenever the settle is.
             client.batch_execute("set synchronous_commit = off").await?;
-            lanes.push(Lane {
+            connections.push(Connection {
                 search_put: client.prepare(include_str!("sql/search_put.sql")).await?,
                 audit_insert: client.prepare(include_str!("sql/audit_insert.sql")).await?,
                 client,
             });
         }
-        Ok(Self { lanes, next: AtomicUsize::new(0), worker: worker.to_owned(), seed })
+        Ok(Self { connections, next: AtomicUsize::new(0), worker: worker.to_owned(), seed })
     }
 
-    fn lane(&self) -> &Lane {
-        &self.lanes[self.next.fetch_add(1, Ordering::Relaxed) % self.lanes.len()]
+    fn connection(&self) -> &Connection {
+        &self.connections[self.next.fetch_add(1, Ordering::Relaxed) % self.connections.len()]
     }
 
-    fn is_cut_off(&self) -> bool {
-        self.lanes.iter().any(|lane| lane.client.is_closed())
+    fn is_closed(&self) -> bool {
+        self.connections.iter().any(|connection| connection.client.is_closed())
     }
 }
 
@@ -120,7 +120,7 @@ pub(super) async fn run(url: &str, name: &str, seed: u64) -> Result<bool, Failur
         .name(name)
         .lease(LEASE)
         .drain_limit(Duration::from_secs(5));
-    // For `--sink`. A function of the database would hold a connection, and none is called here.
+    // For `--sink`. The SQL sink is left out: it is unused and would hold a connection.
     let brokers = postrider_sinks::all().into_iter().filter(|sink| sink.kind != SinkKind::Sql);
     builder = brokers.fold(builder, EngineBuilder::sink);
     for declared in declared_types().map_err(postrider::Error::from)? {
@@ -131,22 +131,22 @@ pub(super) async fn run(url: &str, name: &str, seed: u64) -> Result<bool, Failur
     }
     let engine = subscribe(builder, &shop)?.start().await?;
     println!("{READY}");
-    let cut_off = told_to_stop(&shop).await;
+    let disconnected = wait_for_stop(&shop).await;
     engine.shutdown().await;
-    match cut_off {
+    match disconnected {
         true => Err(Failure::new("the connection to PostgreSQL was lost")),
         false => Ok(true),
     }
 }
 
-/// Waits for the end of standard input. Returns whether the database went away instead.
-async fn told_to_stop(shop: &Shop) -> bool {
+/// Waits until standard input closes (false) or a database connection is lost (true).
+async fn wait_for_stop(shop: &Shop) -> bool {
     let mut input = tokio::io::stdin();
     let mut bytes = [0_u8; 64];
     loop {
         tokio::select! {
             read = input.read(&mut bytes) => if !matches!(read, Ok(1..)) { return false },
-            () = tokio::time::sleep(Duration::from_secs(1)) => if shop.is_cut_off() { return true },
+            () = tokio::time::sleep(Duration::from_secs(1)) => if shop.is_closed() { return true },
         }
     }
 }
@@ -154,7 +154,7 @@ async fn told_to_stop(shop: &Shop) -> bool {
 /// Adds the three subscribers with their queues.
 fn subscribe(builder: EngineBuilder, shop: &Arc<Shop>) -> Result<EngineBuilder, postrider::Error> {
     let (for_search, for_billing, for_audit) = (shop.clone(), shop.clone(), shop.clone());
-    // Fails often and is forgiven soon: a person is watching.
+    // Audits fail often. Retry quickly, because the user is watching.
     let waits = [100, 300, 1000].map(Duration::from_millis);
     let patient = Policy { backoff: Backoff::list(waits)?, ..policy("audit") };
     let search = Subscription::new("search.index", [ROW_CHANGED])?.coalesce();
@@ -188,32 +188,33 @@ fn subscribe(builder: EngineBuilder, shop: &Arc<Shop>) -> Result<EngineBuilder, 
         .subscribe(audit.policy(patient), move |delivery| audit_event(for_audit.clone(), delivery)))
 }
 
-/// A queue of its own for each subscriber, and retries within seconds.
+/// Returns a policy that uses `queue` and retries within seconds.
 fn policy(queue: &str) -> Policy {
     let backoff = Backoff::Exponential { base_ms: 100, max_ms: 2_000 };
     Policy { queue: queue.into(), max_attempts: 50, backoff, ..Policy::default() }
 }
 
-/// Coalescing: the event only says that something changed; what is indexed is the current state.
+/// Indexes the order's current state. The subscription coalesces, so the event only signals a
+/// change.
 async fn index(shop: Arc<Shop>, delivery: Delivery) -> Result<(), HandlerError> {
     let change: RowChange = delivery.event.data()?;
-    let lane = shop.lane();
-    lane.client.execute(&lane.search_put, &[&change.key.id]).await?;
+    let connection = shop.connection();
+    connection.client.execute(&connection.search_put, &[&change.key.id]).await?;
     Ok(())
 }
 
-/// Sends the event to a slow archive that is busy now and then, and notes every attempt.
+/// Simulates a slow archive that is sometimes busy, and logs every attempt.
 async fn audit_event(shop: Arc<Shop>, delivery: Delivery) -> Result<(), HandlerError> {
     let what =
         format!("{} {} {}", delivery.event.subject, delivery.event.event_type, delivery.attempt);
-    let mut chance = Chance::new(shop.seed, stream_of(&what));
-    tokio::time::sleep(Duration::from_millis(50 + chance.below(100))).await;
-    let went_well = !chance.percent(BUSY_PERCENT);
-    let lane = shop.lane();
+    let mut rng = Rng::new(shop.seed, stream_of(&what));
+    tokio::time::sleep(Duration::from_millis(50 + rng.below(100))).await;
+    let succeeded = !rng.percent(BUSY_PERCENT);
+    let connection = shop.connection();
     let row: [&(dyn tokio_postgres::types::ToSql + Sync); 4] =
-        [&delivery.event.id, &delivery.attempt, &went_well, &shop.worker];
-    lane.client.execute(&lane.audit_insert, &row).await?;
-    match went_well {
+        [&delivery.event.id, &delivery.attempt, &succeeded, &shop.worker];
+    connection.client.execute(&connection.audit_insert, &row).await?;
+    match succeeded {
         true => Ok(()),
         false => Err("the archive is busy".into()),
     }

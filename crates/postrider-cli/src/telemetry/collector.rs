@@ -1,8 +1,7 @@
 //! Posts spans to the collector.
 //!
-//! It blocks, which suits the thread that sends spans: no runtime is there. How it fails: with what
-//! the connection or TLS says; the exporter tries again within the same time. Proxies of the
-//! environment are used.
+//! The client is blocking, because the export thread has no async runtime. It honours the proxy
+//! environment variables. The exporter retries connection and TLS errors within its timeout.
 
 use std::sync::Arc;
 
@@ -15,10 +14,10 @@ use ureq::unversioned::transport::{ConnectProxyConnector, Connector as _, TcpCon
 use super::Variables;
 use super::tls::TlsConnector;
 
-/// How much of an answer is read. It says at most which spans were refused.
-const ANSWER_BYTES_MAX: u64 = 1024 * 1024;
+/// The maximum response size. A response only reports rejected spans.
+const RESPONSE_BYTES_MAX: u64 = 1024 * 1024;
 
-/// The client.
+/// The HTTP client for the collector.
 #[derive(Debug)]
 pub(super) struct Collector(ureq::Agent);
 
@@ -36,7 +35,7 @@ impl Collector {
                 .chain(TlsConnector(Arc::new(postrider_tls::client_config(trusted))));
         let config = ureq::Agent::config_builder()
             .timeout_global(Some(variables.timeout()))
-            // The exporter judges statuses: some are worth another try.
+            // The exporter handles statuses itself, and retries some of them.
             .http_status_as_error(false);
         Ok(Self(ureq::Agent::with_parts(config.build(), connector, DefaultResolver::default())))
     }
@@ -47,12 +46,12 @@ impl HttpClient for Collector {
     async fn send_bytes(&self, request: Request<Bytes>) -> Result<Response<Bytes>, HttpError> {
         let (head, body) = request.into_parts();
         let (head, mut body) = self.0.run(Request::from_parts(head, &body[..]))?.into_parts();
-        let body = body.with_config().limit(ANSWER_BYTES_MAX).read_to_vec()?;
+        let body = body.with_config().limit(RESPONSE_BYTES_MAX).read_to_vec()?;
         Ok(Response::from_parts(head, body.into()))
     }
 }
 
-/// Refuses a malformed URL without quoting it, since it may contain a password.
+/// Rejects a malformed URL without quoting it, since it may contain a password.
 pub(super) fn check_url(url: &str) -> Result<(), &'static str> {
     // After an unescaped `/` in a password, a part of the login would be taken for the host.
     let is_valid = url.parse::<Uri>().is_ok_and(|uri| {
@@ -72,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_url_without_a_scheme_or_with_a_split_login_is_refused() {
+    fn a_url_without_a_scheme_or_with_a_split_login_is_rejected() {
         assert_eq!(check_url("https://app:secret@collector:4318/v1/traces"), Ok(()));
         for url in ["collector:4318", "http://app:x@secret/9@collector", "http://a b"] {
             assert!(check_url(url).is_err(), "{url}");

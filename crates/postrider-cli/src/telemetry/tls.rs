@@ -1,5 +1,5 @@
-//! TLS to the collector, with the same trust as for receivers and brokers. The connector that
-//! comes with ureq takes no configuration of rustls.
+//! TLS for the collector, trusting the same certificates as for receivers and brokers. ureq's
+//! built-in connector does not accept a rustls configuration.
 
 use std::io::{Read as _, Write as _};
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! Finds keys that appear twice in one JSON object, of which `jsonb` would silently keep the last.
 //!
-//! This scans the text instead of using serde, which would refuse numbers and nesting depths that
+//! This scans the text instead of using serde, which would reject numbers and nesting depths that
 //! PostgreSQL accepts. A key repeated with the same value loses nothing and passes.
 
 use std::borrow::Cow;
@@ -113,7 +113,7 @@ mod tests {
     use crate::input::from_json;
 
     #[test]
-    fn a_key_with_two_values_is_refused_at_any_depth_and_in_any_spelling() {
+    fn a_key_with_two_values_is_rejected_at_any_depth_and_in_any_spelling() {
         for (json, path) in [
             (r#"{"level":"WARNING","a":{},"level":"low"}"#, "level"),
             (r#"{"z":1,"b":[0,{"c":1},{"c":1,"c":1,"c":2}]}"#, "b[2].c"),

@@ -1,6 +1,6 @@
 //! From bytes to text: UTF-8, UTF-16 and UTF-32, with or without a byte-order mark.
 //!
-//! Every line end becomes `\n`. Code pages are refused, because the bytes do not say which one was
+//! Every line end becomes `\n`. Code pages are rejected, because the bytes do not say which one was
 //! used. Errors never quote the input, which may be a secret.
 
 use std::io::{self, Read};
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn other_bytes_are_refused_with_the_cause_and_the_position() {
+    fn other_bytes_are_rejected_with_the_cause_and_the_position() {
         for (bytes, cause, end) in [
             (&b"a\r\nZo\xeb M"[..], "code page", "(line 2, column 3)"),
             (b"caf\xc3", "cut off", "(line 1, column 4)"),
@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn endless_input_is_refused() {
+    fn endless_input_is_rejected() {
         assert_eq!(read(io::repeat(b' ')).unwrap_err().kind(), io::ErrorKind::FileTooLarge);
     }
 }

@@ -26,7 +26,7 @@ pub fn from_json<T: DeserializeOwned>(text: &str) -> Result<T, InputError> {
 /// For `#[serde(default, deserialize_with)]` on JSON data where `null` differs from no data.
 ///
 /// # Errors
-/// Those of the deserializer.
+/// Any error of the deserializer.
 pub fn keep_null<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Box<RawValue>>, D::Error> {
     Box::<RawValue>::deserialize(from).map(Some)
 }
@@ -71,9 +71,9 @@ fn field_error(path: &str, error: &serde_json::Error) -> InputError {
     InputError { problem, field, position: None }
 }
 
-/// Replaces the names of Rust's types in a message of serde.
+/// Replaces Rust type names in a serde error with JSON terms.
 fn in_json_terms(message: &str) -> String {
-    // The syntax is valid, so this is serde_json's answer to a number or null for an enum.
+    // The syntax is valid, so this is serde_json's error for a number or null for an enum.
     if message == "expected value" {
         return "expected a string".to_owned();
     }
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_value_is_refused_with_the_path_of_its_field() {
+    fn a_wrong_value_is_rejected_with_the_path_of_its_field() {
         for (json, field, message) in [
             (r#"{"kind":null}"#, Some("kind"), "kind: found null, expected a string"),
             (r#"{"delay":"5"}"#, Some("delay"), "delay: found string \"5\", expected an integer"),

@@ -1,8 +1,8 @@
 //! Splits a stream into JSON objects: one per line (NDJSON), pretty-printed, or in an array.
 //!
-//! Only the boundaries are found here; [`JsonRecord::parse`] judges the content. Nothing but white
-//! space and separators is skipped, and errors come in the order of the input. Memory is bounded by
-//! the longest line or object.
+//! This only finds boundaries; [`JsonRecord::parse`] validates the content. Only white space and
+//! separators are skipped, and errors are reported in input order. Memory is bounded by the longest
+//! line or object.
 
 use serde::de::DeserializeOwned;
 
@@ -57,7 +57,7 @@ impl JsonRecord<'_> {
     /// Parses the object.
     ///
     /// # Errors
-    /// As [`from_json`](super::from_json), with positions in the whole input.
+    /// The errors of [`from_json`](super::from_json), with positions relative to the whole input.
     pub fn parse<T: DeserializeOwned>(&self) -> Result<T, InputError> {
         json::parse(self.text, self.start)
     }
@@ -98,7 +98,7 @@ impl JsonRecords {
         self.position.line - usize::from(!is_at_end)
     }
 
-    /// The next object, or `None` if the chunks so far have no further one.
+    /// Returns the next object, or `None` if no complete object is buffered.
     ///
     /// # Errors
     /// [`InputError`] for bytes that are not text, a value that is not an object, or an array that

@@ -1,6 +1,6 @@
 //! Points in time: RFC 3339, also with the short offsets that `psql` and `date` write.
 //!
-//! A time without a zone is refused, since any guess would be wrong by hours for somebody.
+//! A time without a zone is rejected, since any guess would be wrong by hours for somebody.
 
 use serde::de::{Deserialize as _, Deserializer, Error as _};
 use time::OffsetDateTime;
@@ -43,7 +43,7 @@ fn with_offset(text: &str) -> Option<OffsetDateTime> {
 /// For `#[serde(deserialize_with)]` on a required time.
 ///
 /// # Errors
-/// As [`parse`].
+/// Fails if [`parse`] rejects the value.
 pub fn required<'de, D: Deserializer<'de>>(from: D) -> Result<OffsetDateTime, D::Error> {
     parse(&String::deserialize(from)?).map_err(D::Error::custom)
 }
@@ -51,7 +51,7 @@ pub fn required<'de, D: Deserializer<'de>>(from: D) -> Result<OffsetDateTime, D:
 /// For `#[serde(default, deserialize_with)]` on an optional time.
 ///
 /// # Errors
-/// As [`parse`].
+/// Fails if [`parse`] rejects the value.
 pub fn optional<'de, D: Deserializer<'de>>(from: D) -> Result<Option<OffsetDateTime>, D::Error> {
     Option::<String>::deserialize(from)?.as_deref().map(parse).transpose().map_err(D::Error::custom)
 }
@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn an_ambiguous_time_is_refused_with_the_correction() {
+    fn an_ambiguous_time_is_rejected_with_the_correction() {
         for (text, advice) in [
             ("2027-01-31T06:00:00", "no time zone; write 2027-01-31T06:00:00Z"),
             ("2027-01-31 06:00", "no time zone; write 2027-01-31 06:00:00Z"),

@@ -70,7 +70,7 @@ pub(super) fn check_annotation(keyword: &str, value: &Value) -> Result<(), Strin
     Err(format!("`{keyword}` is not a keyword; {guess} For an annotation write `x-{keyword}`"))
 }
 
-/// The checked keyword that differs only in case, punctuation or a slip of the finger.
+/// The checked keyword that differs only in case, punctuation or a typo.
 fn misspelled(keyword: &str) -> Option<&'static str> {
     let letters = |word: &str| word.replace(|c: char| !c.is_alphanumeric(), "").to_lowercase();
     let written = letters(keyword);
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn a_keyword_that_was_meant_as_a_check_is_refused() {
+    fn a_keyword_that_was_meant_as_a_check_is_rejected() {
         for (schema, advice) in [
             (json!({"requierd": ["a"]}), "did you mean `required`"),
             (json!({"min_length": 1}), "did you mean `minLength`"),

@@ -1,20 +1,21 @@
-//! Pieces of PostgreSQL's JSON path language.
+//! Builders for PostgreSQL JSON path expressions.
 //!
-//! How it fails: it does not. Invariant: texts from a schema get into a path only quoted.
+//! Strings from a schema are always quoted before they are put into a path.
 
 use serde_json::Value;
 
-/// A text as a path writes it, which is as JSON does.
+/// Quotes a string. JSON paths use the same syntax as JSON.
 pub(super) fn quoted(text: &str) -> String {
     Value::from(text).to_string()
 }
 
-/// True when the data at `at` break none of the predicates, and unknown when there are none.
-pub(super) fn holds(at: &str, broken: &str) -> String {
-    format!("(exists({at}) && (!({broken}) || (({broken}) is unknown)))")
+/// Builds a predicate that is true if the value at `at` has no `violation`, and unknown if the
+/// value is missing.
+pub(super) fn satisfied(at: &str, violation: &str) -> String {
+    format!("(exists({at}) && (!({violation}) || (({violation}) is unknown)))")
 }
 
-/// Some of the predicates; one that is never true when there are none.
+/// Joins predicates with OR. The result for an empty list is always false.
 pub(super) fn any(predicates: &[String]) -> String {
     match predicates {
         [] => "1 == 0".to_owned(),
@@ -23,8 +24,8 @@ pub(super) fn any(predicates: &[String]) -> String {
     }
 }
 
-/// True when the value at `at` is this one; never unknown for another.
-pub(super) fn is(at: &str, value: &Value) -> String {
+/// Builds an equality test that is false, never unknown, for a different value.
+pub(super) fn equals(at: &str, value: &Value) -> String {
     let kind = match value {
         Value::Null => "null",
         Value::Bool(_) => "boolean",
@@ -33,17 +34,19 @@ pub(super) fn is(at: &str, value: &Value) -> String {
         Value::Array(items) => {
             let mut all =
                 vec![format!("{at}.type() == \"array\" && {at}.size() == {}", items.len())];
-            all.extend(items.iter().enumerate().map(|(i, item)| is(&format!("{at}[{i}]"), item)));
+            all.extend(
+                items.iter().enumerate().map(|(i, item)| equals(&format!("{at}[{i}]"), item)),
+            );
             return format!("({})", all.join(" && "));
         }
         Value::Object(fields) => {
-            // What is false stands before what an absent field would make unknown.
+            // Test for presence first, so that a missing property gives false rather than unknown.
             let mut all = vec![format!("{at}.type() == \"object\"")];
             let known = any(&fields.keys().map(|name| key_is("@", name)).collect::<Vec<_>>());
             all.push(format!("!exists({at}.keyvalue() ? (!({known})))"));
             for (name, value) in fields {
                 let field = format!("{at}.{}", quoted(name));
-                all.push(format!("!((exists({field})) is unknown) && {}", is(&field, value)));
+                all.push(format!("!((exists({field})) is unknown) && {}", equals(&field, value)));
             }
             return format!("({})", all.join(" && "));
         }
@@ -51,12 +54,12 @@ pub(super) fn is(at: &str, value: &Value) -> String {
     format!("({at}.type() == \"{kind}\" && {at} == {value})")
 }
 
-/// True for the field of this name among those that `keyvalue()` yields.
+/// Builds a predicate that selects the `keyvalue()` entry with this name.
 pub(super) fn key_is(at: &str, name: &str) -> String {
     format!("{at}.key == {}", quoted(name))
 }
 
-/// A regular expression for texts of at least `count` characters.
+/// Builds a predicate that matches strings of at least `count` characters.
 pub(super) fn at_least(at: &str, count: u32) -> String {
     format!("{at} like_regex \"^.{{{count}}}\" flag \"s\"")
 }

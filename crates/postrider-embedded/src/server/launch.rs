@@ -1,19 +1,19 @@
-//! Brings a private server up: on which port, after whom, and until it answers.
+//! Launches a private server: picks a port, waits for any previous server, then for readiness.
 
-use super::{ASK_EVERY, PrivateServer, Running};
+use super::{POLL_INTERVAL, PrivateServer, Running};
 use crate::postmaster::{Postmaster, STOP_SOON};
 use crate::{StartError, random};
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
-/// How long an earlier server in the same directory may take to go. If its owner was killed, its
-/// watchdog is stopping it, which takes 20 s at the very most and much less as a rule.
-const PREDECESSOR_LEAVES_WITHIN: Duration = Duration::from_secs(20);
+/// How long a previous server in the same directory may take to exit. If its owner was killed, its
+/// watchdog stops it within 20 s, and usually much sooner.
+const PREDECESSOR_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// How often to look whether it went.
+/// How often to check whether the previous server has exited.
 const PREDECESSOR_PAUSE: Duration = Duration::from_millis(200);
 
-/// How many ports to try when somebody takes the chosen one before the server does.
+/// How many ports to try if another process takes the chosen one first.
 const PORT_TRIES: usize = 5;
 
 impl PrivateServer {
@@ -31,10 +31,10 @@ impl PrivateServer {
         Err(StartError::NoPort { detail: format!("port {} is taken", self.port) })
     }
 
-    /// Launches, waiting for an earlier server in the same directory to go. We hold the lock of the
-    /// directory, so the owner of that server is dead, and its watchdog is stopping it.
+    /// Launches once any previous server in the directory has exited. We hold the directory lock,
+    /// so that server's owner is dead and its watchdog is stopping it.
     async fn launch_after_predecessor(&mut self) -> Result<(), StartError> {
-        let deadline = Instant::now() + PREDECESSOR_LEAVES_WITHIN;
+        let deadline = Instant::now() + PREDECESSOR_TIMEOUT;
         loop {
             match self.launch().await {
                 Err(StartError::AlreadyRunning { .. }) if Instant::now() < deadline => {
@@ -45,7 +45,7 @@ impl PrivateServer {
         }
     }
 
-    /// Launches once and waits until the server answers.
+    /// Launches once and waits until the server is ready.
     async fn launch(&mut self) -> Result<(), StartError> {
         self.directory.rotate_log()?;
         // It forks and reads one line from the child, which takes a millisecond.
@@ -53,14 +53,14 @@ impl PrivateServer {
             Postmaster::spawn(&self.directory, &self.binaries, self.port, &self.settings)?;
         // From here on, dropping the future stops the server.
         self.running = Running(Some(postmaster));
-        let answer = self.wait_until_ready().await;
-        if answer.is_err() {
+        let ready = self.wait_until_ready().await;
+        if ready.is_err() {
             let mut failed = Running(self.running.0.take());
             let stop = tokio::task::spawn_blocking(move || failed.stop(&STOP_SOON));
-            // That it cannot be stopped is a lesser problem than the one we are about to tell.
+            // The startup error matters more than a failure to stop.
             let _ = stop.await;
         }
-        answer
+        ready
     }
 
     async fn wait_until_ready(&mut self) -> Result<(), StartError> {
@@ -69,26 +69,26 @@ impl PrivateServer {
         loop {
             let status = self.running.0.as_mut().and_then(Postmaster::ended);
             if let Some(status) = status {
-                return Err(self.why_ended(&status.to_string()));
+                return Err(self.exit_error(&status.to_string()));
             }
             let attempt = tokio_postgres::connect(&url, tokio_postgres::NoTls);
             let last = match timeout(Duration::from_secs(2), attempt).await {
                 Ok(Ok(_)) => return Ok(()),
                 Ok(Err(error)) => error.to_string(),
-                Err(_) => "it accepted a connection and said nothing".to_owned(),
+                Err(_) => "it accepted a connection but did not respond".to_owned(),
             };
             if Instant::now() >= deadline {
-                let log = self.directory.last_words();
+                let log = self.directory.log_tail();
                 return Err(StartError::NotReady { limit: self.start_timeout, last, log });
             }
-            sleep(ASK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// Reads from the log why the server ended, as far as we can do something about it.
-    fn why_ended(&self, status: &str) -> StartError {
-        let log = self.directory.last_words();
-        // The former while the earlier server runs, the latter while processes of it linger.
+    /// Classifies an early exit from the log, recognizing the causes that a retry can fix.
+    fn exit_error(&self, status: &str) -> StartError {
+        let log = self.directory.log_tail();
+        // The first appears while a previous server runs, the second while its children linger.
         let in_use = ["lock file \"postmaster.pid\" already exists", "is still in use"];
         if in_use.iter().any(|words| log.contains(words)) {
             let hint = log.lines().find_map(|line| line.split_once("HINT:  "));

@@ -1,4 +1,4 @@
-//! Servers in a directory that is kept.
+//! Servers in a persistent directory.
 
 use crate::{Scratch, connect, count};
 use postrider_embedded::{PrivateServer, StartError};
@@ -24,7 +24,7 @@ async fn a_directory_is_used_again_with_its_data_and_password() {
 }
 
 #[tokio::test]
-async fn data_of_another_major_version_are_left_alone() {
+async fn data_from_another_major_version_is_left_alone() {
     let scratch = Scratch::new("version");
     let server = PrivateServer::start(scratch.options()).await.unwrap();
     let version_file = server.data_dir().join("PG_VERSION");
@@ -33,7 +33,7 @@ async fn data_of_another_major_version_are_left_alone() {
 
     let error = PrivateServer::start(scratch.options()).await.unwrap_err();
     assert!(matches!(error, StartError::OtherVersion { .. }), "{error:?}");
-    assert!(error.to_string().contains("are of PostgreSQL 11"), "{error}");
+    assert!(error.to_string().contains("is from PostgreSQL 11"), "{error}");
     assert!(version_file.exists());
 }
 
@@ -43,12 +43,12 @@ async fn two_servers_do_not_share_a_directory() {
     let first = PrivateServer::start(scratch.options()).await.unwrap();
     let error = PrivateServer::start(scratch.options()).await.unwrap_err();
     assert!(matches!(error, StartError::AlreadyRunning { .. }), "{error:?}");
-    // The refusal must not have harmed the first.
+    // The failed start must not affect the first server.
     connect(&first.url()).await.unwrap();
 }
 
 #[tokio::test]
-async fn a_directory_with_other_things_in_it_is_refused() {
+async fn a_directory_with_other_things_in_it_is_rejected() {
     let scratch = Scratch::new("foreign");
     std::fs::create_dir(scratch.path()).unwrap();
     std::fs::write(scratch.path().join("thesis.tex"), "x").unwrap();
@@ -59,12 +59,12 @@ async fn a_directory_with_other_things_in_it_is_refused() {
 }
 
 #[tokio::test]
-async fn an_unfinished_cluster_is_made_anew() {
+async fn an_unfinished_cluster_is_recreated() {
     let scratch = Scratch::new("unfinished");
-    let making = scratch.path().join("data.new");
-    std::fs::create_dir_all(&making).unwrap();
-    std::fs::write(making.join("PG_VERSION"), "15\n").unwrap();
+    let staging = scratch.path().join("data.new");
+    std::fs::create_dir_all(&staging).unwrap();
+    std::fs::write(staging.join("PG_VERSION"), "15\n").unwrap();
     let server = PrivateServer::start(scratch.options()).await.unwrap();
     connect(&server.url()).await.unwrap();
-    assert!(!making.exists());
+    assert!(!staging.exists());
 }

@@ -31,7 +31,7 @@ async fn dropping_a_server_stops_it_and_removes_its_data() {
 }
 
 #[tokio::test]
-async fn what_was_committed_survives_a_crash_and_the_url_stays() {
+async fn committed_data_and_the_url_survive_a_crash() {
     let mut server = fast_server().await;
     let url = server.url();
     let client = connect(&url).await.unwrap();
@@ -61,7 +61,7 @@ async fn restarting_a_running_server_ends_its_sessions_and_keeps_its_data() {
 }
 
 #[tokio::test]
-async fn a_wrong_password_is_refused() {
+async fn a_wrong_password_is_rejected() {
     let server = fast_server().await;
     let url = format!("postgres://postrider:guess@127.0.0.1:{}/postgres", server.port());
     let error = connect(&url).await.unwrap_err();

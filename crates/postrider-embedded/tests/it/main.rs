@@ -1,6 +1,6 @@
-//! Private servers on the PostgreSQL of this machine.
+//! Tests of private servers, using the locally installed PostgreSQL.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests fail the test, like the tests")]
+#![expect(clippy::unwrap_used, reason = "test helpers may panic, like tests")]
 
 mod directory;
 mod lifetime;
@@ -10,7 +10,7 @@ use postrider_embedded::{PrivateServer, ServerOptions};
 use std::path::{Path, PathBuf};
 use tokio_postgres::{Client, Error, NoTls};
 
-/// A server which does not wait for the disk.
+/// Starts a server with fsync off.
 async fn fast_server() -> PrivateServer {
     PrivateServer::start(ServerOptions::fast_and_unsafe()).await.unwrap()
 }
@@ -25,7 +25,7 @@ async fn count(client: &Client, query: &str) -> i64 {
     client.query_one(query, &[]).await.unwrap().get(0)
 }
 
-/// A path for a directory that is removed at the end of the test, also of one that fails.
+/// A directory that is deleted when the test ends, even if it fails.
 struct Scratch(PathBuf);
 
 impl Scratch {

@@ -1,7 +1,7 @@
-//! The process which owns a server is killed, and the server must not stay.
+//! A server must stop when its owning process is killed.
 //!
-//! The owner is this test program itself, started once more to run only the test
-//! [`an_owner_waits_to_be_killed`], which does nothing unless it is told to.
+//! The owner is a second instance of this test binary, running only
+//! [`an_owner_waits_to_be_killed`]. That test does nothing unless [`DIRECTORY`] is set.
 
 use crate::{Scratch, connect, count};
 use nix::sys::signal::kill;

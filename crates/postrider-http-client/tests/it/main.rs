@@ -1,10 +1,10 @@
-//! The client against receivers of every kind, on the loopback.
+//! Tests the client against receivers on the loopback interface.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on may say so by panicking")]
-#![expect(unreachable_pub, reason = "nobody is outside of a program")]
+#![expect(clippy::unwrap_used, reason = "test helpers fail by panicking")]
+#![expect(unreachable_pub, reason = "a test binary exports nothing")]
 
-mod answers;
-mod names;
+mod dns;
 mod receiver;
-mod spellings;
+mod responses;
 mod tls;
+mod urls;

@@ -1,4 +1,4 @@
-//! A receiver that answers with whatever bytes a test gives it. Shared by the tests.
+//! A test receiver that responds with arbitrary bytes.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -12,18 +12,18 @@ pub struct Receiver {
     connections: Arc<AtomicUsize>,
 }
 
-/// What a receiver does after its answer.
+/// What a receiver does after its response.
 #[derive(Clone)]
 enum Then {
     Close,
-    /// Write this again and again until the other side is gone.
+    /// Write these bytes repeatedly until the client disconnects.
     Repeat(Vec<u8>),
-    /// Keep the connection open without a further word.
+    /// Keep the connection open and send nothing more.
     StaySilent,
 }
 
 impl Then {
-    async fn go_on(self, mut stream: TcpStream) {
+    async fn run(self, mut stream: TcpStream) {
         match self {
             Self::Close => {}
             Self::Repeat(more) => while stream.write_all(&more).await.is_ok() {},
@@ -33,22 +33,22 @@ impl Then {
 }
 
 impl Receiver {
-    /// Reads the head of a request, writes `answer`, and closes.
-    pub async fn answering(answer: impl Into<Vec<u8>>) -> Self {
-        Self::start(answer.into(), Then::Close).await
+    /// Reads the head of a request, writes `response`, and closes.
+    pub async fn responding(response: impl Into<Vec<u8>>) -> Self {
+        Self::start(response.into(), Then::Close).await
     }
 
-    /// As above, then writes `more` again and again until the other side is gone.
-    pub async fn repeating(answer: impl Into<Vec<u8>>, more: Vec<u8>) -> Self {
-        Self::start(answer.into(), Then::Repeat(more)).await
+    /// Writes `response`, then repeats `more` until the client disconnects.
+    pub async fn repeating(response: impl Into<Vec<u8>>, more: Vec<u8>) -> Self {
+        Self::start(response.into(), Then::Repeat(more)).await
     }
 
-    /// Writes `answer` and then nothing, until the other side is gone.
-    pub async fn silent_after(answer: impl Into<Vec<u8>>) -> Self {
-        Self::start(answer.into(), Then::StaySilent).await
+    /// Writes `response`, then stalls until the client disconnects.
+    pub async fn silent_after(response: impl Into<Vec<u8>>) -> Self {
+        Self::start(response.into(), Then::StaySilent).await
     }
 
-    async fn start(answer: Vec<u8>, then: Then) -> Self {
+    async fn start(response: Vec<u8>, then: Then) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let port = listener.local_addr().unwrap().port();
         let connections = Arc::new(AtomicUsize::new(0));
@@ -56,19 +56,19 @@ impl Receiver {
         tokio::spawn(async move {
             while let Ok((mut stream, _)) = listener.accept().await {
                 count.fetch_add(1, Ordering::Relaxed);
-                let (answer, then) = (answer.clone(), then.clone());
+                let (response, then) = (response.clone(), then.clone());
                 tokio::spawn(async move {
                     let mut head = [0; 4096];
                     let _ = stream.read(&mut head).await;
-                    let _ = stream.write_all(&answer).await;
-                    then.go_on(stream).await;
+                    let _ = stream.write_all(&response).await;
+                    then.run(stream).await;
                 });
             }
         });
         Self { port, connections }
     }
 
-    /// How often somebody connected.
+    /// The number of accepted connections.
     pub fn connections(&self) -> usize {
         self.connections.load(Ordering::Relaxed)
     }

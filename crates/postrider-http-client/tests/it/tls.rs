@@ -15,20 +15,20 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 use tokio_rustls::rustls::{ServerConfig, crypto::ring};
 
-/// Every name is here.
-struct Here;
+/// Resolves every name to the loopback address.
+struct LoopbackResolver;
 
-impl Resolve for Here {
+impl Resolve for LoopbackResolver {
     fn resolve(&self, _: String) -> Resolving {
         Box::pin(async { io::Result::Ok(vec![IpAddr::from([127, 0, 0, 1])]) })
     }
 }
 
-/// A server with a certificate of its own for `name`; returns its port and that certificate.
+/// Starts a server with a self-signed certificate for `name`. Returns the port and certificate.
 async fn server(name: &str) -> (u16, Vec<u8>) {
-    let made = rcgen::generate_simple_self_signed([name.to_owned()]).unwrap();
-    let certificate = made.cert.der().clone();
-    let key = PrivateKeyDer::try_from(made.signing_key.serialize_der()).unwrap();
+    let generated = rcgen::generate_simple_self_signed([name.to_owned()]).unwrap();
+    let certificate = generated.cert.der().clone();
+    let key = PrivateKeyDer::try_from(generated.signing_key.serialize_der()).unwrap();
     let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
         .with_safe_default_protocol_versions()
         .unwrap()
@@ -50,7 +50,7 @@ async fn server(name: &str) -> (u16, Vec<u8>) {
 
 async fn call(name: &str, port: u16, trusted: &[Vec<u8>]) -> Result<Answer, Failure> {
     let guard = Guard::default().allow("127.0.0.1").unwrap();
-    let client = Client::with(guard, Arc::new(Here), trusted);
+    let client = Client::with(guard, Arc::new(LoopbackResolver), trusted);
     let target = Target::parse(&format!("https://{name}:{port}/"), client.guard()).unwrap();
     let (headers, body) = (HeaderMap::new(), Bytes::new());
     client.send(&target, Method::POST, headers, body, Duration::from_secs(20)).await
@@ -64,15 +64,15 @@ async fn only_a_trusted_certificate_of_the_right_name_is_accepted() {
     assert_eq!(call("hooks.example.", port, &trusted).await.unwrap().status, 200);
     let unknown = call("hooks.example", port, &[]).await.unwrap_err();
     assert_eq!(unknown.kind(), FailureKind::Tls, "{unknown}");
-    let foreign = call("other.example", port, &trusted).await.unwrap_err();
-    assert_eq!(foreign.kind(), FailureKind::Tls, "{foreign}");
+    let wrong_name = call("other.example", port, &trusted).await.unwrap_err();
+    assert_eq!(wrong_name.kind(), FailureKind::Tls, "{wrong_name}");
 }
 
 #[tokio::test]
-async fn a_server_without_tls_is_no_https_server() {
-    for answer in ["HTTP/1.1 200 OK\r\n\r\n", ""] {
-        let receiver = crate::receiver::Receiver::answering(answer).await;
+async fn https_to_a_plain_http_server_is_a_tls_failure() {
+    for response in ["HTTP/1.1 200 OK\r\n\r\n", ""] {
+        let receiver = crate::receiver::Receiver::responding(response).await;
         let failure = call("hooks.example", receiver.port, &[]).await.unwrap_err();
-        assert_eq!(failure.kind(), FailureKind::Tls, "{answer:?}: {failure}");
+        assert_eq!(failure.kind(), FailureKind::Tls, "{response:?}: {failure}");
     }
 }

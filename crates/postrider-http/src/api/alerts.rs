@@ -1,6 +1,6 @@
-//! `/v1/alerts`: what a person should see to, and from when on something is an alert.
+//! `/v1/alerts`: conditions that need attention, and their thresholds.
 //!
-//! How it fails: 400 for a limit out of range.
+//! Returns 400 for a threshold that is out of range.
 
 use axum::Json;
 use postrider::admin::{Alert, AlertLimits, Page};
@@ -19,39 +19,39 @@ pub(super) fn router() -> OpenApiRouter<Web> {
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-struct Wanted {
-    /// Also those that are over.
+struct ListParams {
+    /// Include cleared alerts.
     #[serde(default)]
     cleared: bool,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     before: Option<i64>,
-    /// How many at most.
+    /// The maximum number of items.
     #[param(minimum = 1, maximum = 1000, default = 50)]
     limit: Option<i64>,
 }
 
 /// List the alerts, newest first
-#[utoipa::path(get, path = "/alerts", tag = "alerts", params(Wanted), responses(
+#[utoipa::path(get, path = "/alerts", tag = "alerts", params(ListParams), responses(
     (status = 200, description = "A page of alerts.", body = Page<Alert>),
 ))]
 async fn list(
     caller: As<Viewer>,
-    Query(Wanted { cleared, before, limit }): Query<Wanted>,
+    Query(ListParams { cleared, before, limit }): Query<ListParams>,
 ) -> Result<Json<Page<Alert>>, Problem> {
     Ok(Json(caller.admin().alert_page(cleared, before, limit.unwrap_or(50)).await?))
 }
 
-/// Show from when on something is an alert
+/// Show the alert thresholds
 #[utoipa::path(get, path = "/alerts/limits", tag = "alerts", responses(
-    (status = 200, description = "The limits in force.", body = AlertLimits),
+    (status = 200, description = "The current thresholds.", body = AlertLimits),
 ))]
 async fn limits(caller: As<Viewer>) -> Result<Json<AlertLimits>, Problem> {
     Ok(Json(caller.admin().alert_limits().await?))
 }
 
-/// Set from when on something is an alert
+/// Set the alert thresholds
 #[utoipa::path(put, path = "/alerts/limits", tag = "alerts", request_body = AlertLimits,
-    responses((status = 200, description = "The limits in force.", body = AlertLimits)))]
+    responses((status = 200, description = "The new thresholds.", body = AlertLimits)))]
 async fn set_limits(
     caller: As<Administrator>,
     Body(limits): Body<AlertLimits>,

@@ -1,6 +1,4 @@
-//! `/v1/audit`: who changed what.
-//!
-//! How it fails: as the administration does.
+//! `/v1/audit`: the audit log.
 
 use axum::Json;
 use postrider::admin::{AuditEntry, AuditFilter, Page};
@@ -15,32 +13,32 @@ pub(super) fn router() -> OpenApiRouter<Web> {
     OpenApiRouter::new().routes(routes!(list))
 }
 
-/// Which lines to list.
+/// Which entries to list.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-struct Wanted {
-    /// Who did it.
+struct ListParams {
+    /// Filter by who made the change.
     actor: Option<String>,
-    /// To what.
+    /// Filter by the changed object.
     #[param(example = "job/42")]
     target: Option<String>,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     before: Option<i64>,
-    /// How many at most.
+    /// The maximum number of items.
     #[param(minimum = 1, maximum = 1000, default = 50)]
     limit: Option<i64>,
 }
 
-/// List who changed what, newest first
-#[utoipa::path(get, path = "/audit", tag = "audit", params(Wanted), responses(
+/// List audit log entries, newest first
+#[utoipa::path(get, path = "/audit", tag = "audit", params(ListParams), responses(
     (status = 200, description = "A page of the log.", body = Page<AuditEntry>),
 ))]
 async fn list(
     caller: As<Viewer>,
-    Query(wanted): Query<Wanted>,
+    Query(params): Query<ListParams>,
 ) -> Result<Json<Page<AuditEntry>>, Problem> {
-    let Wanted { actor, target, before, limit } = wanted;
+    let ListParams { actor, target, before, limit } = params;
     let filter = AuditFilter { actor, target, before, limit: limit.unwrap_or(50) };
     Ok(Json(caller.admin().audit(&filter).await?))
 }

@@ -1,7 +1,7 @@
 //! `/v1/jobs/bulk`: one action for many jobs, with a preview.
 //!
-//! How it fails: 400 for a state that the action cannot have. Invariant: where there are more jobs
-//! than one request has time for, it says how far it came, and the next one goes on from there.
+//! Returns 400 for a state that the action does not apply to. A request that runs out of time
+//! reports its progress, and the next request continues from there.
 
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
@@ -14,30 +14,30 @@ use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::{As, Body, Operator, Problem, Stint, Viewer, Web, for_a_while, in_utc};
+use crate::{As, Body, BulkOutcome, Operator, Problem, Viewer, Web, in_utc, with_time_limit};
 
-/// How long one request counts or acts.
+/// The time limit for counting or changing jobs in one request.
 const WITHIN: Duration = Duration::from_secs(20);
 
 pub(super) fn router() -> OpenApiRouter<Web> {
     OpenApiRouter::new().routes(routes!(preview)).routes(routes!(act))
 }
 
-/// What to do with many jobs.
+/// The action to apply to the selected jobs.
 #[derive(Debug, Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum Action {
-    /// Run them now, or bring them back.
+    /// Run waiting jobs now, and retry discarded or cancelled jobs.
     Retry,
-    /// Call them off.
+    /// Cancel the jobs.
     Cancel,
-    /// Give them another time; needs `run_at`.
+    /// Reschedule the jobs; requires `run_at`.
     Move,
-    /// Forget finished ones before their retention is over.
+    /// Delete finished jobs before their retention period ends.
     Purge,
 }
 
-/// An action and the jobs that are meant. What is left out is not asked for.
+/// An action and the filters that select its jobs. An omitted filter matches every job.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Bulk {
@@ -45,19 +45,19 @@ struct Bulk {
     /// The new time, for `move`.
     #[serde(default, deserialize_with = "postrider::input::timestamp::optional")]
     run_at: Option<OffsetDateTime>,
-    /// The name of their subscription or kind.
+    /// Filter by subscription or job kind.
     subscription: Option<String>,
-    /// Where they stand; any state that the action can have when left out.
+    /// Filter by state. Defaults to every state that the action applies to.
     #[serde(default)]
     states: Vec<String>,
-    /// Their owner.
+    /// Filter by tenant.
     tenant: Option<String>,
-    /// A part of their last error, in any case.
+    /// Filter by a substring of the last error, ignoring case.
     error: Option<String>,
-    /// Only those that were made before.
+    /// Only jobs created before this time.
     #[serde(default, deserialize_with = "postrider::input::timestamp::optional")]
     created_before: Option<OffsetDateTime>,
-    /// `next` of the answer before, to go on from there.
+    /// The `next` value of the previous response.
     after: Option<String>,
 }
 
@@ -85,14 +85,14 @@ impl Bulk {
     }
 }
 
-/// How many jobs an action changed, or would.
+/// The number of jobs that an action changed or would change.
 #[derive(Debug, Serialize, ToSchema)]
 struct Changed {
-    /// The count, or how far it came within twenty seconds.
+    /// The count, which is partial if the request reached its twenty-second limit.
     jobs: i64,
-    /// Whether that is all.
+    /// Whether the count is complete.
     is_all: bool,
-    /// If not, the same request goes on with this as `after`.
+    /// If the count is partial, repeat the request with this value as `after`.
     next: Option<String>,
     /// How many selected jobs were skipped because open transactions hold them, if any. Repeat the
     /// request to change them.
@@ -100,40 +100,40 @@ struct Changed {
     left: Option<i64>,
 }
 
-impl From<Stint> for Changed {
-    fn from(Stint { jobs, next }: Stint) -> Self {
+impl From<BulkOutcome> for Changed {
+    fn from(BulkOutcome { jobs, next }: BulkOutcome) -> Self {
         Self { jobs, is_all: next.is_none(), next, left: None }
     }
 }
 
 /// Count the jobs that an action would change
 #[utoipa::path(post, path = "/jobs/bulk/preview", tag = "jobs", request_body = Bulk, responses(
-    (status = 200, description = "How many there are now.", body = Changed),
+    (status = 200, description = "The number of matching jobs.", body = Changed),
 ))]
 async fn preview(caller: As<Viewer>, Body(bulk): Body<Bulk>) -> Result<Json<Changed>, Problem> {
     caller.check_search(bulk.error.as_deref())?;
     let ((action, selection), admin) = (bulk.read()?, caller.admin());
-    let counted = for_a_while(WITHIN, |notes| {
-        admin.preview_jobs(action, &selection, move |progress| notes.take(progress))
+    let counted = with_time_limit(WITHIN, |tracker| {
+        admin.preview_jobs(action, &selection, move |progress| tracker.record(progress))
     });
     Ok(Json(counted.await?.into()))
 }
 
 /// Retry, cancel, move or purge many jobs
 ///
-/// In batches of 1,000, each a transaction, for twenty seconds at most: pass `next` of the answer
-/// as `after` until it is null. Jobs that are made after the start are not meant.
+/// Works in transactions of 1,000 jobs for up to twenty seconds. Pass the response's `next` as
+/// `after` until it is null. Jobs created after the start are not affected.
 #[utoipa::path(post, path = "/jobs/bulk", tag = "jobs", request_body = Bulk, responses(
-    (status = 200, description = "How many were changed.", body = Changed),
+    (status = 200, description = "The number of changed jobs.", body = Changed),
 ))]
 async fn act(caller: As<Operator>, Body(bulk): Body<Bulk>) -> Result<Json<Changed>, Problem> {
     let ((action, selection), admin) = (bulk.read()?, caller.admin());
     let left = AtomicI64::new(0);
     let (selection, held) = (&selection, &left);
-    let changed = for_a_while(WITHIN, |notes| async move {
+    let changed = with_time_limit(WITHIN, |tracker| async move {
         let progress = move |progress, left| {
             held.store(left, Ordering::Relaxed);
-            notes.take(progress);
+            tracker.record(progress);
         };
         let done = admin.change_jobs(action, selection, progress).await?;
         Ok(done.jobs)

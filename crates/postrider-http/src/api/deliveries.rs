@@ -1,7 +1,7 @@
-//! `/v1/deliveries`: what was sent to endpoints, what came back, and sending again.
+//! `/v1/deliveries`: webhook requests, their responses, and redelivery.
 //!
-//! How it fails: 404 for a delivery that is not there, 409 for one that cannot be sent again, or an
-//! endpoint that is disabled. Invariant: whatever is sent again keeps the id of its event.
+//! Returns 404 for an unknown delivery, and 409 if it cannot be resent or its endpoint is disabled.
+//! Invariant: a redelivery keeps the id of its event.
 
 use std::time::Duration;
 
@@ -16,9 +16,9 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::{As, Body, Given, Operator, Path, Problem, Query, Viewer, Web, in_utc};
+use crate::{As, Body, Idempotency, Operator, Path, Problem, Query, Viewer, Web, in_utc};
 
-/// How long one request goes on with sending again; the next one continues.
+/// The time limit for redelivering in one request. The next request continues from there.
 const WITHIN: Duration = Duration::from_secs(20);
 
 pub(super) fn router() -> OpenApiRouter<Web> {
@@ -34,69 +34,70 @@ pub(super) fn router() -> OpenApiRouter<Web> {
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-struct Wanted {
-    /// The id of their endpoint.
+struct ListParams {
+    /// The id of the endpoint.
     endpoint: i64,
-    /// Where they stand: `pending`, `running`, `completed`, `discarded` or `cancelled`.
+    /// Filter by state: `pending`, `running`, `completed`, `discarded` or `cancelled`.
     state: Option<String>,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     before: Option<i64>,
-    /// How many at most.
+    /// The maximum number of items.
     #[param(minimum = 1, maximum = 1000, default = 50)]
     limit: Option<i64>,
 }
 
-/// List the deliveries of an endpoint, those of the newest events first
-#[utoipa::path(get, path = "/deliveries", tag = "deliveries", params(Wanted), responses(
+/// List the deliveries of an endpoint, newest event first
+#[utoipa::path(get, path = "/deliveries", tag = "deliveries", params(ListParams), responses(
     (status = 200, description = "A page of deliveries.", body = Page<Delivered>),
 ))]
 async fn list(
     caller: As<Viewer>,
-    Query(wanted): Query<Wanted>,
+    Query(params): Query<ListParams>,
 ) -> Result<Json<Page<Delivered>>, Problem> {
     let filter = DeliveryFilter {
-        state: wanted.state.map(|word| word.parse()).transpose()?,
-        before: wanted.before,
-        limit: wanted.limit.unwrap_or(50),
+        state: params.state.map(|word| word.parse()).transpose()?,
+        before: params.before,
+        limit: params.limit.unwrap_or(50),
     };
-    let mut page = caller.endpoints().deliveries(wanted.endpoint, &filter).await?;
-    caller.sight().deliveries(&mut page.items);
+    let mut page = caller.endpoints().deliveries(params.endpoint, &filter).await?;
+    caller.visibility().deliveries(&mut page.items);
     Ok(Json(page))
 }
 
 /// Show one delivery with every attempt
 ///
-/// The report of an attempt has the headers and the signature of the request, the status, headers
-/// and body of the answer, and how long it took.
+/// Each attempt's report contains the request headers and signature, the response status, headers
+/// and body, and the duration.
 #[utoipa::path(get, path = "/deliveries/{id}", tag = "deliveries", params(("id" = i64, Path)),
-    responses((status = 200, description = "Everything about it.", body = JobDetail)))]
+    responses((status = 200, description = "The delivery.", body = JobDetail)))]
 async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobDetail>, Problem> {
-    Ok(Json(caller.sight().job(caller.endpoints().delivery(id).await?)))
+    Ok(Json(caller.visibility().job(caller.endpoints().delivery(id).await?)))
 }
 
-/// Send one delivery again
+/// Resend a delivery
 ///
-/// A waiting one now, a discarded one with new attempts, a completed one once more.
+/// A waiting delivery is sent now, a discarded one gets new attempts, and a completed one is sent
+/// again.
 #[utoipa::path(post, path = "/deliveries/{id}/redeliver", tag = "deliveries",
     params(("id" = i64, Path), ("Idempotency-Key" = Option<String>, Header,
-        description = "The same request under the same key sends nothing more, for a day.")),
-    responses((status = 200, description = "It is sent.", body = Recalled)))]
+        description = "Repeating the request with the same key within a day has no effect.")),
+    responses((status = 200, description = "The delivery is queued.", body = Recalled)))]
 async fn redeliver(
     caller: As<Operator>,
     Path(id): Path<i64>,
-    given: Given,
+    idempotency: Idempotency,
 ) -> Result<Json<Recalled>, Problem> {
-    let recalled = match caller.request_key(&given, "redelivery").await? {
+    let recalled = match caller.request_key(&idempotency, "redelivery").await? {
         Some(key) => caller.endpoints().redeliver_once(id, &key).await?,
         None => caller.endpoints().redeliver(id).await?,
     };
     let why = match recalled {
-        Recalled::NotWanted => "the endpoint is disabled or does not want this event now".into(),
+        Recalled::NotWanted => "the endpoint is disabled or no longer matches this event".into(),
         Recalled::Retried(Retried::EventGone) => {
-            format!("the event of delivery {id} is over its retention")
+            format!("the event of delivery {id} has expired")
         }
         Recalled::Retried(Retried::SubscriptionDeleted) => {
-            format!("the kind of delivery {id} is deleted")
+            format!("the job kind of delivery {id} was deleted")
         }
         Recalled::Retried(Retried::Conflict(state)) => {
             format!("delivery {id} is {}", state.as_str())
@@ -106,53 +107,53 @@ async fn redeliver(
     Err(Problem::conflict(why))
 }
 
-/// What to send an endpoint again.
+/// The events to resend to an endpoint.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Recover {
     /// The id of the endpoint.
     endpoint: i64,
-    /// Only events that were recorded since.
+    /// Only events recorded since this time.
     #[serde(deserialize_with = "postrider::input::timestamp::required")]
     since: OffsetDateTime,
-    /// Defaults to what is missing.
+    /// Defaults to the events that the endpoint missed.
     #[serde(default)]
     which: Recovered,
-    /// How many in a second at most. Defaults to as many as the endpoint takes.
+    /// The maximum number of deliveries per second. By default only the endpoint's limits apply.
     #[serde(default)]
     #[schema(maximum = 1_000_000)]
     per_second: u32,
-    /// Only count.
+    /// Count the events without sending them.
     #[serde(default)]
     dry_run: bool,
-    /// `next` of the answer before.
+    /// The `next` value of the previous response.
     #[serde(default)]
     after: i64,
 }
 
-/// Send an endpoint what it missed
+/// Resend missed events to an endpoint
 ///
-/// A long stretch takes several requests: pass `next` of the answer as `after` until it is null.
+/// A long period takes several requests: pass the response's `next` as `after` until it is null.
 #[utoipa::path(post, path = "/deliveries/redeliver", tag = "deliveries", request_body = Recover,
-    responses((status = 200, description = "How many are sent, or would be.", body = Recovering)))]
+    responses((status = 200, description = "The number of events selected.", body = Recovering)))]
 async fn recover(
     caller: As<Operator>,
-    Body(asked): Body<Recover>,
+    Body(body): Body<Recover>,
 ) -> Result<Json<Recovering>, Problem> {
     let recovery = Recovery {
-        after: asked.after,
-        per_second: asked.per_second,
-        dry_run: asked.dry_run,
+        after: body.after,
+        per_second: body.per_second,
+        dry_run: body.dry_run,
         within: Some(WITHIN),
-        ..Recovery::new(asked.which, in_utc("since", asked.since)?)
+        ..Recovery::new(body.which, in_utc("since", body.since)?)
     };
-    Ok(Json(caller.endpoints().recover(asked.endpoint, &recovery, |_| ()).await?))
+    Ok(Json(caller.endpoints().recover(body.endpoint, &recovery, |_| ()).await?))
 }
 
-/// List the endpoints that ask for the type of an event, with what they got
+/// List the endpoints subscribed to an event's type, with their deliveries
 #[utoipa::path(get, path = "/events/{event}/endpoints", tag = "deliveries",
-    params(("event" = String, Path, description = "Its id, or its seq.")),
-    responses((status = 200, description = "Newest first, 100 at most.",
+    params(("event" = String, Path, description = "The event's id or seq.")),
+    responses((status = 200, description = "Up to 100 endpoints, newest first.",
         body = Vec<EventReceiver>)))]
 async fn of_event(
     caller: As<Viewer>,

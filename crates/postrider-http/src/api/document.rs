@@ -1,7 +1,6 @@
-//! The OpenAPI document: what the code says about the operations, and what holds for all of them.
+//! Generates the OpenAPI document from the handlers, and adds the parts that all operations share.
 //!
-//! How it fails: it does not. Invariant: it depends on the code alone, so that it can be kept as a
-//! file and compared.
+//! Invariant: the document depends only on the code, so it can be checked in and compared.
 
 use serde_json::Value;
 use utoipa::OpenApi as _;
@@ -9,35 +8,36 @@ use utoipa::openapi::path::Operation;
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme};
 use utoipa::openapi::{Content, OpenApi, PathItem, Ref, RefOr, ResponseBuilder};
 
-use crate::{BasePath, Told};
+use crate::{BasePath, ProblemBody};
 
-/// What the document says about the API as a whole.
+/// The general description of the API.
 #[derive(utoipa::OpenApi)]
 #[openapi(
     info(
         title = "Postrider",
-        description = "Events, their deliveries, and the jobs that do them.\n\nLists are pages, \
-            newest first: pass `next` of one as `before` to get what follows, until it is null; a \
-            page whose filter matches little may be short or empty before that. Lists in another \
-            order say so, and take it as `after`. What is refused or fails is a `Problem`; its \
-            `type` is for programs, its `detail` and `hint` are for people.",
+        description = "Events, deliveries and jobs.\n\nLists are paginated, newest first: pass a \
+                       page's `next` as `before` to get the following page, until `next` is null. \
+                       With a selective filter, a page may be short or empty even though more \
+                       follow. Lists in another order say so, and take `after` instead. Every \
+                       error is a `Problem`: its `type` is machine-readable, and its `detail` and \
+                       `hint` are human-readable.",
         license(name = "MIT OR Apache-2.0", identifier = "MIT OR Apache-2.0")
     ),
-    components(schemas(Told))
+    components(schemas(ProblemBody))
 )]
 struct About;
 
-/// What is said before any operation.
+/// Returns the document without any operations.
 pub(super) fn about() -> OpenApi {
     About::openapi()
 }
 
-/// The document as text.
+/// Renders the document as JSON.
 pub(crate) fn text() -> String {
     let (_, mut document) = super::routes();
     let bearer = HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(
-        "A token of `postrider tokens create`. While none was ever made, the server answers its \
-         own machine without.",
+        "A token from `postrider tokens create`. Until the first token is created, requests from \
+         localhost need none.",
     ));
     let components = document.components.get_or_insert_default();
     let scheme = RefOr::T(SecurityScheme::Http(bearer.build()));
@@ -47,14 +47,14 @@ pub(crate) fn text() -> String {
     for item in document.paths.paths.values_mut() {
         operations(item).for_each(complete);
     }
-    let mut document = serde_json::to_value(&document).expect(WHOLE);
+    let mut document = serde_json::to_value(&document).expect(SERIALIZABLE);
     for name in extended(&document) {
         if let Some(schema) = document.pointer_mut(&name).and_then(Value::as_object_mut) {
             schema.remove("additionalProperties");
         }
     }
-    for_readers(&mut document);
-    let mut text = serde_json::to_string_pretty(&document).expect(WHOLE);
+    strip_rustdoc(&mut document);
+    let mut text = serde_json::to_string_pretty(&document).expect(SERIALIZABLE);
     text.push('\n');
     text
 }
@@ -67,11 +67,11 @@ pub(super) fn with_server(text: String, base: &BasePath) -> String {
     text.replacen('{', &format!("{{\n  \"servers\": [{{ \"url\": \"{base}\" }}],"), 1)
 }
 
-/// Why writing the document does not fail.
-const WHOLE: &str = "the document is made of texts and numbers";
+/// Why serializing the document cannot fail.
+const SERIALIZABLE: &str = "the document contains only strings and numbers";
 
-/// The schemas that others extend. As input they take no unknown fields, but a schema cannot say so
-/// without forbidding the fields of those that extend it.
+/// Finds the schemas that others extend. As input they reject unknown fields, but a schema cannot
+/// express that without also forbidding the fields of its extensions.
 fn extended(document: &Value) -> Vec<String> {
     let schemas = document.pointer("/components/schemas").and_then(Value::as_object);
     let parts = schemas
@@ -82,17 +82,17 @@ fn extended(document: &Value) -> Vec<String> {
     names.filter_map(|name| name.strip_prefix('#')).map(str::to_owned).collect()
 }
 
-/// Takes what only readers of the code can use out of descriptions: examples in Rust, and links.
-fn for_readers(value: &mut Value) {
+/// Removes Rust examples and rustdoc links from descriptions.
+fn strip_rustdoc(value: &mut Value) {
     match value {
         Value::Object(fields) => {
             if let Some(Value::String(text)) = fields.get_mut("description") {
                 let prose = text.split("\n\n```").next().unwrap_or_default();
                 *text = prose.replace("[`", "`").replace("`]", "`");
             }
-            fields.values_mut().for_each(for_readers);
+            fields.values_mut().for_each(strip_rustdoc);
         }
-        Value::Array(values) => values.iter_mut().for_each(for_readers),
+        Value::Array(values) => values.iter_mut().for_each(strip_rustdoc),
         _ => {}
     }
 }
@@ -102,14 +102,14 @@ fn operations(item: &mut PathItem) -> impl Iterator<Item = &mut Operation> {
     all.into_iter().flatten()
 }
 
-/// Names the operation after its resource too, and says how it fails: any may be refused for who
-/// calls, for what was sent, or for the state things are in.
+/// Prefixes the operation id with its resource and adds the error response. Any operation can be
+/// rejected because of its caller, its input or the current state.
 fn complete(operation: &mut Operation) {
     let tag = operation.tags.iter().flatten().next().cloned().unwrap_or_default();
     operation.operation_id = operation.operation_id.take().map(|id| format!("{tag}_{id}"));
     let content = Content::new(Some(Ref::from_schema_name("Problem")));
     let problem = ResponseBuilder::new()
-        .description("Why it was refused or failed.")
+        .description("The request was rejected or failed.")
         .content("application/problem+json", content);
     operation.responses.responses.insert("default".into(), RefOr::T(problem.build()));
 }
@@ -119,19 +119,22 @@ mod tests {
     use super::text;
 
     #[test]
-    fn the_document_that_is_kept_is_the_one_of_the_code() {
+    fn the_checked_in_document_matches_the_code() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/openapi.json");
-        let (made, kept) = (text(), std::fs::read_to_string(path).unwrap_or_default());
-        if made != kept && std::env::var_os("POSTRIDER_WRITE_GENERATED").is_some() {
-            std::fs::write(path, made).unwrap();
+        let (generated, stored) = (text(), std::fs::read_to_string(path).unwrap_or_default());
+        if generated != stored && std::env::var_os("POSTRIDER_WRITE_GENERATED").is_some() {
+            std::fs::write(path, generated).unwrap();
             return;
         }
-        let place = made.lines().zip(kept.lines()).position(|(made, kept)| made != kept);
+        let index = generated
+            .lines()
+            .zip(stored.lines())
+            .position(|(generated, stored)| generated != stored);
         assert!(
-            made == kept,
+            generated == stored,
             "openapi.json differs from the code, first in line {:?}: run this test with \
              POSTRIDER_WRITE_GENERATED=1 and look at the difference",
-            place.map(|line| line + 1)
+            index.map(|line| line + 1)
         );
     }
 }

@@ -1,7 +1,7 @@
-//! `/v1/endpoints`: who gets webhooks.
+//! `/v1/endpoints`: webhook endpoints.
 //!
-//! How it fails: 404 for an endpoint that is not there, 503 without a master key. Invariant: a
-//! secret is told in the answer that makes it, and never again.
+//! Returns 404 for an unknown endpoint and 503 without a master key. Invariant: a secret is
+//! returned only when it is created.
 
 mod settings;
 
@@ -18,7 +18,7 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::{As, Body, Once, Operator, Path, Problem, Query, Viewer, Web, check_tenant};
+use crate::{As, Body, IdempotentBody, Operator, Path, Problem, Query, Viewer, Web, check_tenant};
 use settings::{EndpointChange, NewEndpoint};
 
 pub(super) fn router() -> OpenApiRouter<Web> {
@@ -36,59 +36,59 @@ pub(super) fn router() -> OpenApiRouter<Web> {
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-struct Wanted {
-    /// Their owner.
+struct ListParams {
+    /// Filter by tenant.
     tenant: Option<String>,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     before: Option<i64>,
-    /// How many at most.
+    /// The maximum number of items.
     #[param(minimum = 1, maximum = 1000, default = 50)]
     limit: Option<i64>,
 }
 
 /// List the endpoints, newest first
-#[utoipa::path(get, path = "/endpoints", tag = "endpoints", params(Wanted), responses(
+#[utoipa::path(get, path = "/endpoints", tag = "endpoints", params(ListParams), responses(
     (status = 200, description = "A page of endpoints.", body = Page<Endpoint>),
 ))]
 async fn list(
     caller: As<Viewer>,
-    Query(wanted): Query<Wanted>,
+    Query(params): Query<ListParams>,
 ) -> Result<Json<Page<Endpoint>>, Problem> {
-    let endpoints = match wanted.tenant {
+    let endpoints = match params.tenant {
         Some(tenant) => caller.endpoints().of_tenant(tenant),
         None => caller.endpoints(),
     };
-    Ok(Json(endpoints.list(wanted.before, wanted.limit.unwrap_or(50)).await?))
+    Ok(Json(endpoints.list(params.before, params.limit.unwrap_or(50)).await?))
 }
 
 /// Create an endpoint
 ///
-/// It gets the events that are fanned out from then on. The answer has its secret, which is not
-/// told again.
+/// The endpoint receives events that are fanned out from now on. The response contains its secret,
+/// which is never shown again.
 #[utoipa::path(post, path = "/endpoints", tag = "endpoints", request_body = NewEndpoint,
     params(("Idempotency-Key" = Option<String>, Header,
-        description = "The same request under the same key makes nothing more, for a day.")),
+        description = "Repeating the request with the same key within a day has no effect.")),
     responses(
-        (status = 201, description = "It is there.", body = EndpointCreated),
-        (status = 200, description = "The same request made it before.", body = Endpoint),
+        (status = 201, description = "The endpoint was created.", body = EndpointCreated),
+        (status = 200, description = "An identical request already created it.", body = Endpoint),
     ))]
 async fn create(
     caller: As<Operator>,
-    Once { body: mut new, given }: Once<NewEndpoint>,
+    IdempotentBody { body: mut new, idempotency }: IdempotentBody<NewEndpoint>,
 ) -> Result<Response, Problem> {
     check_tenant(&new.tenant)?;
     let (tenant, secret) = (std::mem::take(&mut new.tenant), new.secret.take());
     let signing = new.signing;
     let endpoints = caller.endpoints();
     let (settings, secret) = (new.settings(), secret.as_deref());
-    let made = match caller.request_key(&given, "endpoint").await? {
+    let outcome = match caller.request_key(&idempotency, "endpoint").await? {
         Some(key) => endpoints.create_once(&tenant, &settings, signing, secret, &key).await?,
         None => {
             let created = endpoints.create(&tenant, &settings, signing, secret).await?;
             EndpointMade::Now(created)
         }
     };
-    Ok(match made {
+    Ok(match outcome {
         EndpointMade::Now(created) => (StatusCode::CREATED, Json(created)).into_response(),
         EndpointMade::Before(before) => Json(before).into_response(),
     })
@@ -96,18 +96,18 @@ async fn create(
 
 /// Show one endpoint
 #[utoipa::path(get, path = "/endpoints/{id}", tag = "endpoints", params(("id" = i64, Path)),
-    responses((status = 200, description = "With how it does.", body = Endpoint)))]
+    responses((status = 200, description = "The endpoint and its health.", body = Endpoint)))]
 async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Endpoint>, Problem> {
     Ok(Json(caller.endpoints().get(id).await?))
 }
 
-/// Change an endpoint
+/// Update an endpoint
 ///
-/// What waits for it goes to the new address. Headers stay with the server that they are for: give
-/// all of them anew with the address of another one, or none.
+/// Waiting deliveries go to the new URL. Headers are never carried over to a different server: when
+/// moving to one, send all headers again, or an empty object.
 #[utoipa::path(patch, path = "/endpoints/{id}", tag = "endpoints", params(("id" = i64, Path)),
     request_body = EndpointChange,
-    responses((status = 200, description = "As it is now.", body = Endpoint)))]
+    responses((status = 200, description = "The updated endpoint.", body = Endpoint)))]
 async fn update(
     caller: As<Operator>,
     Path(id): Path<i64>,
@@ -121,39 +121,39 @@ async fn update(
 
 /// Delete an endpoint and its secrets
 ///
-/// What waits for it is discarded.
+/// Its waiting deliveries are discarded.
 #[utoipa::path(delete, path = "/endpoints/{id}", tag = "endpoints", params(("id" = i64, Path)),
-    responses((status = 204, description = "It is gone.")))]
+    responses((status = 204, description = "Deleted.")))]
 async fn delete(caller: As<Operator>, Path(id): Path<i64>) -> Result<StatusCode, Problem> {
     caller.endpoints().delete(id).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Let a disabled endpoint get webhooks again
+/// Enable an endpoint
 ///
-/// What it missed is sent on request: see `/v1/deliveries/redeliver`.
+/// Missed events are not sent automatically: see `/v1/deliveries/redeliver`.
 #[utoipa::path(post, path = "/endpoints/{id}/enable", tag = "endpoints",
     params(("id" = i64, Path)),
-    responses((status = 200, description = "As it is now.", body = Endpoint)))]
+    responses((status = 200, description = "The updated endpoint.", body = Endpoint)))]
 async fn enable(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Endpoint>, Problem> {
     Ok(Json(caller.endpoints().enable(id).await?))
 }
 
-/// Why to disable an endpoint.
+/// A request to disable an endpoint.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Disable {
-    /// For people.
+    /// A human-readable reason.
     #[serde(default)]
     reason: String,
 }
 
-/// Send an endpoint nothing more
+/// Disable an endpoint
 ///
-/// What waits for it is discarded.
+/// Its waiting deliveries are discarded.
 #[utoipa::path(post, path = "/endpoints/{id}/disable", tag = "endpoints",
     params(("id" = i64, Path)), request_body = Disable,
-    responses((status = 200, description = "As it is now.", body = Endpoint)))]
+    responses((status = 200, description = "The updated endpoint.", body = Endpoint)))]
 async fn disable(
     caller: As<Operator>,
     Path(id): Path<i64>,
@@ -162,18 +162,19 @@ async fn disable(
     Ok(Json(caller.endpoints().disable(id, &reason).await?))
 }
 
-/// For how many seconds two secrets may sign: 30 days.
+/// The longest time that both secrets may be in use: 30 days.
 const OVERLAP_MAX_S: u64 = 2_592_000;
 
-/// How to change a secret.
+/// A request to rotate a secret.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Rotate {
-    /// For how many seconds both secrets sign, 30 days at most. Defaults to a day.
+    /// How long requests are signed with both secrets, in seconds, up to 30 days. Defaults to a
+    /// day.
     #[serde(default = "day")]
     #[schema(maximum = 2_592_000)]
     overlap_s: u64,
-    /// A secret that was made elsewhere. Without it one is made here.
+    /// Your own secret. One is generated if omitted.
     secret: Option<String>,
 }
 
@@ -181,17 +182,17 @@ fn day() -> u64 {
     24 * 60 * 60
 }
 
-/// A secret, which is not told again.
+/// A secret, which is shown only once.
 #[derive(Debug, Serialize, ToSchema)]
 struct NewSecret {
-    /// What the receiver verifies with: the secret, or the public key for ed25519.
+    /// The receiver's verification key: the secret, or the public key for ed25519.
     secret: String,
 }
 
-/// Give an endpoint a new secret
+/// Rotate an endpoint's secret
 #[utoipa::path(post, path = "/endpoints/{id}/rotate", tag = "endpoints",
     params(("id" = i64, Path)), request_body = Rotate,
-    responses((status = 200, description = "The new secret, this once.", body = NewSecret)))]
+    responses((status = 200, description = "The new secret, shown once.", body = NewSecret)))]
 async fn rotate(
     caller: As<Operator>,
     Path(id): Path<i64>,
@@ -205,19 +206,19 @@ async fn rotate(
     Ok(Json(NewSecret { secret }))
 }
 
-/// Send a signed test message and tell what came back
+/// Send a signed test message and return the response
 ///
-/// It is no event, and works for a disabled endpoint too.
+/// No event is recorded. This also works for a disabled endpoint.
 #[utoipa::path(post, path = "/endpoints/{id}/test", tag = "endpoints", params(("id" = i64, Path)),
-    responses((status = 200, description = "Whether the receiver took it.", body = TestSent)))]
+    responses((status = 200, description = "The result of the test.", body = TestSent)))]
 async fn test(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<TestSent>, Problem> {
     Ok(Json(caller.endpoints().test(id).await?))
 }
 
-/// Say why an endpoint did not get an event
+/// Explain why an endpoint did not receive an event
 #[utoipa::path(get, path = "/endpoints/{id}/why/{event}", tag = "endpoints",
     params(("id" = i64, Path), ("event" = Uuid, Path, description = "The id of the event.")),
-    responses((status = 200, description = "The delivery, or what stood in the way.",
+    responses((status = 200, description = "The delivery, or the reason there is none.",
         body = WhyNot)))]
 async fn why(
     caller: As<Viewer>,

@@ -1,8 +1,8 @@
-//! `/v1/events`: record, list, look at, requeue, skip.
+//! `/v1/events`: record, list, show, requeue and skip events.
 //!
-//! How it fails: 400 for what cannot be recorded, 404 for an event that is not there, 409 for an
-//! id that was recorded with other content, or for an event that is neither failing nor poisoned.
-//! Invariant: data keep their digits: they are passed on as text.
+//! Returns 400 for an invalid event, 404 for an unknown one, and 409 for an id already recorded
+//! with different content or an event that is neither failing nor poisoned. Invariant: payloads are
+//! passed on as text, so numbers keep their precision.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,14 +21,14 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::{As, Once, Operator, Path, Problem, Producer, Query, Viewer, Web, in_utc};
+use crate::{As, IdempotentBody, Operator, Path, Problem, Producer, Query, Viewer, Web, in_utc};
 
-/// What this is called in the log, where filters name it so.
+/// The log target, which log filters refer to.
 const LOG: &str = "postrider::api::events";
-/// The header by which a caller's trace goes on in the event.
+/// The header that propagates the caller's trace to the event.
 const TRACE: &str = "traceparent";
 
-/// The longest wait that may be asked for, in seconds.
+/// The longest wait that a request may specify, in seconds.
 pub(super) const WAIT_MAX_S: u64 = 30;
 
 pub(super) fn router() -> OpenApiRouter<Web> {
@@ -51,22 +51,22 @@ struct NewEventBody {
     /// What the event is about.
     #[schema(example = "order:42", max_length = 1024)]
     subject: String,
-    /// What it carries: any JSON, 256 KiB by default. Numbers keep their digits.
+    /// The payload: any JSON, up to 256 KiB by default. Numbers keep their precision.
     #[schema(value_type = Option<serde_json::Value>)]
     #[serde(default, deserialize_with = "input::keep_null")]
     data: Option<Box<RawValue>>,
     /// The ordering key. Defaults to the subject.
     key: Option<String>,
-    /// The owner.
+    /// The tenant that owns the event.
     tenant: Option<String>,
     /// Extra headers.
     headers: Option<BTreeMap<String, String>>,
-    /// An id of your own, a UUIDv7: recording the same again within a week changes nothing and
-    /// returns the same id.
+    /// Your own UUIDv7. Recording the same event again within a week has no effect and returns the
+    /// same id.
     id: Option<Uuid>,
     /// Ignored, so that an event from `tail` or from this API can be recorded again.
     seq: Option<i64>,
-    /// Ignored beside `seq` and refused without it: an event has the time of its recording.
+    /// Ignored with `seq` and rejected without it: an event's time is always when it is recorded.
     occurred_at: Option<String>,
     #[schema(ignore)]
     body: Option<String>,
@@ -112,18 +112,18 @@ impl NewEventBody {
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 struct Wait {
-    /// For how many seconds to wait until the event is fanned out.
+    /// How many seconds to wait for the event to be fanned out.
     #[param(minimum = 0, maximum = 30)]
     wait: Option<u64>,
     /// Wait until this subscription has handled it instead.
     handled_by: Option<String>,
 }
 
-/// How waiting ended, if it could be done. What was waited for is made by then: were the request
-/// refused, whoever repeats it would make another.
-pub(super) fn waited<T>(ended: Result<Awaited<T>, Error>) -> Option<Awaited<T>> {
+/// Returns the result of a wait, and only logs a failure. The event or job already exists, so
+/// failing the request would make a retrying client create a duplicate.
+pub(super) fn wait_result<T>(ended: Result<Awaited<T>, Error>) -> Option<Awaited<T>> {
     let log = |error: &Error| {
-        tracing::warn!(target: LOG, %error, "a request was answered without waiting");
+        tracing::warn!(target: LOG, %error, "waiting failed; responding without the result");
     };
     ended.inspect_err(log).ok()
 }
@@ -133,11 +133,11 @@ pub(super) fn waited<T>(ended: Result<Awaited<T>, Error>) -> Option<Awaited<T>> 
 struct Recorded {
     /// The id.
     id: Uuid,
-    /// Whether every subscription that wants it has its job, if that could be waited for.
+    /// Whether every matching subscription has its job. Present only if the request waited.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     fanned_out: Option<bool>,
-    /// How the job of the subscription ended, if that was waited for and came in time.
+    /// The final state of the `handled_by` subscription's job, if it finished in time.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     handled: Option<JobState>,
@@ -145,28 +145,29 @@ struct Recorded {
 
 /// Record an event
 ///
-/// In a transaction of its own. A program that also changes tables of the same database calls
-/// `record` in SQL, in the transaction of the change. An idempotency key is the event's `id`.
+/// Uses a separate transaction. An application that also changes tables in the same database should
+/// call `record` in SQL, inside its own transaction. An idempotency key determines the event's
+/// `id`.
 #[utoipa::path(post, path = "/events", tag = "events",
     params(Wait, ("Idempotency-Key" = Option<String>, Header,
-        description = "The same request under the same key makes nothing more, for a week.")),
+        description = "Repeating the request with the same key within a week has no effect.")),
     request_body = NewEventBody,
-    responses((status = 201, description = "It is recorded.", body = Recorded)))]
+    responses((status = 201, description = "The event was recorded.", body = Recorded)))]
 async fn record(
     caller: As<Producer>,
     State(web): State<Web>,
     headers: HeaderMap,
     Query(wait): Query<Wait>,
-    Once { body: mut new, given }: Once<NewEventBody>,
+    IdempotentBody { body: mut new, idempotency }: IdempotentBody<NewEventBody>,
 ) -> Result<(StatusCode, Json<Recorded>), Problem> {
     let seconds = wait.wait.unwrap_or(if wait.handled_by.is_some() { WAIT_MAX_S } else { 0 });
     if seconds > WAIT_MAX_S {
         return Err(Problem::invalid("wait", format!("wait: at most {WAIT_MAX_S} seconds")));
     }
-    new.id = new.id.or(caller.event_ids(&given, 1).await?.pop());
+    new.id = new.id.or(caller.event_ids(&idempotency, 1).await?.pop());
     let event = new.event(trace(&headers).as_deref())?;
-    // Only who may see subscriptions is told that there is none. To a producer it is one that does
-    // not get the event.
+    // Only callers who may list subscriptions learn that this one does not exist. To a producer, it
+    // looks like a subscription that does not match the event.
     if let Some(name) = &wait.handled_by
         && caller.may(Role::Viewer)
         && caller.admin().subscription(name).await?.is_none()
@@ -178,14 +179,14 @@ async fn record(
     let mut recorded = Recorded { id, fanned_out: None, handled: None };
     if seconds > 0 || wait.handled_by.is_some() {
         let ended = Box::pin(await_event(&web, id, wait.handled_by.as_deref(), seconds));
-        // Whoever may not come in by now is told what it made, and nothing that came of it.
+        // A caller who lost access while waiting gets the event's id but not its outcome.
         (recorded.fanned_out, recorded.handled) = caller.wait(ended).await.unwrap_or_default();
     }
     Ok((StatusCode::CREATED, Json(recorded)))
 }
 
-/// Waits for what is to come of an event. Tells whether it was fanned out, if that is known, and
-/// how the subscription has handled it.
+/// Waits for an event's outcome. Returns whether it was fanned out, if known, and the final state
+/// of the subscription's job.
 async fn await_event(
     web: &Web,
     id: Uuid,
@@ -198,31 +199,31 @@ async fn await_event(
             // There is no such subscription, so the event does not go to it.
             Err(error) if error.kind() == ErrorKind::NotFound => {}
             ended => {
-                return match waited(ended) {
+                return match wait_result(ended) {
                     Some(Awaited::Done(state)) => (Some(true), state),
                     _ => (None, None),
                 };
             }
         }
     }
-    let ended = waited(web.observer().await_fanout(&[id], timeout).await);
+    let ended = wait_result(web.observer().await_fanout(&[id], timeout).await);
     (ended.map(|ended| ended == Awaited::Done(())), None)
 }
 
 /// Record up to 10,000 events
 ///
-/// In order, all or none.
+/// The events are recorded atomically and in order.
 #[utoipa::path(post, path = "/events/batch", tag = "events",
     params(("Idempotency-Key" = Option<String>, Header,
-        description = "The same request under the same key makes nothing more, for a week.")),
+        description = "Repeating the request with the same key within a week has no effect.")),
     request_body = Vec<NewEventBody>,
     responses((status = 201, description = "Their ids, in the same order.", body = Vec<Uuid>)))]
 async fn record_many(
     caller: As<Producer>,
     headers: HeaderMap,
-    Once { body: mut new, given }: Once<Vec<NewEventBody>>,
+    IdempotentBody { body: mut new, idempotency }: IdempotentBody<Vec<NewEventBody>>,
 ) -> Result<(StatusCode, Json<Vec<Uuid>>), Problem> {
-    let ids = caller.event_ids(&given, new.len()).await?;
+    let ids = caller.event_ids(&idempotency, new.len()).await?;
     for (new, id) in new.iter_mut().zip(ids) {
         new.id = new.id.or(Some(id));
     }
@@ -232,74 +233,74 @@ async fn record_many(
     Ok((StatusCode::CREATED, Json(caller.admin().record(&events?).await?)))
 }
 
-/// The caller's trace, if it names one that can be kept.
+/// Returns the caller's trace context, if it is valid.
 fn trace(headers: &HeaderMap) -> Option<String> {
-    let given = headers.get(TRACE).and_then(|value| value.to_str().ok());
-    given.and_then(postrider::TraceContext::parse).map(|trace| trace.to_string())
+    let header = headers.get(TRACE).and_then(|value| value.to_str().ok());
+    header.and_then(postrider::TraceContext::parse).map(|trace| trace.to_string())
 }
 
 /// Which events to list.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-struct Wanted {
-    /// Their types match this glob.
+struct ListParams {
+    /// Filter by type, as a glob.
     #[param(example = "order.**")]
     r#type: Option<String>,
-    /// Their owner.
+    /// Filter by tenant.
     tenant: Option<String>,
-    /// What they are about.
+    /// Filter by subject.
     subject: Option<String>,
     /// `owed`, `failing`, `poisoned`, `fanned_out` or `skipped`.
     state: Option<String>,
-    /// Recorded then or later.
+    /// Only events recorded at or after this time.
     #[serde(default, deserialize_with = "input::timestamp::optional")]
     #[param(value_type = Option<OffsetDateTime>)]
     since: Option<OffsetDateTime>,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     before: Option<i64>,
-    /// How many at most.
+    /// The maximum number of items.
     #[param(minimum = 1, maximum = 1000, default = 50)]
     limit: Option<i64>,
 }
 
 /// List events, newest first
-#[utoipa::path(get, path = "/events", tag = "events", params(Wanted), responses(
+#[utoipa::path(get, path = "/events", tag = "events", params(ListParams), responses(
     (status = 200, description = "A page of events.", body = Page<EventSummary>),
 ))]
 async fn list(
     caller: As<Viewer>,
-    Query(wanted): Query<Wanted>,
+    Query(params): Query<ListParams>,
 ) -> Result<Json<Page<EventSummary>>, Problem> {
     let filter = EventFilter {
-        type_glob: wanted.r#type.map(postrider::Glob::parse).transpose()?,
-        tenant: wanted.tenant,
-        subject: wanted.subject,
-        state: wanted.state.map(|word| word.parse()).transpose()?,
-        since: wanted.since.map(|at| in_utc("since", at)).transpose()?,
-        before: wanted.before,
-        limit: wanted.limit.unwrap_or(50),
-        look_max: Some(super::LOOK_MAX),
+        type_glob: params.r#type.map(postrider::Glob::parse).transpose()?,
+        tenant: params.tenant,
+        subject: params.subject,
+        state: params.state.map(|word| word.parse()).transpose()?,
+        since: params.since.map(|at| in_utc("since", at)).transpose()?,
+        before: params.before,
+        limit: params.limit.unwrap_or(50),
+        look_max: Some(super::SCAN_MAX),
     };
     let mut page = caller.admin().events(&filter).await?;
-    caller.sight().events(&mut page.items);
+    caller.visibility().events(&mut page.items);
     Ok(Json(page))
 }
 
-/// Show one event with what became of it
+/// Show one event with its jobs
 #[utoipa::path(get, path = "/events/{event}", tag = "events",
-    params(("event" = String, Path, description = "Its id, or its seq.")),
-    responses((status = 200, description = "Everything about it.", body = EventDetail)))]
+    params(("event" = String, Path, description = "The event's id or seq.")),
+    responses((status = 200, description = "The event.", body = EventDetail)))]
 async fn show(caller: As<Viewer>, Path(event): Path<String>) -> Result<Json<EventDetail>, Problem> {
     let event: EventRef = event.parse()?;
     let found = caller.admin().event(event).await?.ok_or_else(|| missing(event))?;
-    Ok(Json(caller.sight().event(found)))
+    Ok(Json(caller.visibility().event(found)))
 }
 
-/// Try the fan-out of a failing or poisoned event again
+/// Retry the fan-out of a failing or poisoned event
 #[utoipa::path(post, path = "/events/{event}/requeue", tag = "events",
-    params(("event" = String, Path, description = "Its id, or its seq.")),
-    responses((status = 200, description = "It is tried again at once.", body = Requeued)))]
+    params(("event" = String, Path, description = "The event's id or seq.")),
+    responses((status = 200, description = "The fan-out is retried now.", body = Requeued)))]
 async fn requeue(
     caller: As<Operator>,
     Path(event): Path<String>,
@@ -312,10 +313,10 @@ async fn requeue(
     }
 }
 
-/// Give a failing or poisoned event up
+/// Skip a failing or poisoned event
 #[utoipa::path(post, path = "/events/{event}/skip", tag = "events",
-    params(("event" = String, Path, description = "Its id, or its seq.")),
-    responses((status = 200, description = "No subscription gets it.", body = Skipped)))]
+    params(("event" = String, Path, description = "The event's id or seq.")),
+    responses((status = 200, description = "The event will not be delivered.", body = Skipped)))]
 async fn skip(caller: As<Operator>, Path(event): Path<String>) -> Result<Json<Skipped>, Problem> {
     let event: EventRef = event.parse()?;
     match caller.admin().skip_event(event).await? {

@@ -1,6 +1,6 @@
-//! `/v1/kinds`: declare kinds of jobs. They are listed, paused and deleted as subscriptions.
+//! `/v1/kinds`: declare job kinds. They are listed, paused and deleted as subscriptions.
 //!
-//! How it fails: 409 for the name of a subscription to events.
+//! Returns 409 if an event subscription has the same name.
 
 use axum::Json;
 use postrider::admin::KindDeclared;
@@ -17,7 +17,7 @@ pub(super) fn router() -> OpenApiRouter<Web> {
     OpenApiRouter::new().routes(routes!(declare))
 }
 
-/// A kind of jobs to declare.
+/// A job kind to declare.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewKind {
@@ -27,15 +27,15 @@ struct NewKind {
     /// How its jobs are run.
     #[serde(default)]
     policy: Policy,
-    /// The version of this declaration: a lower one never overwrites.
+    /// The version of this declaration: a lower version never overwrites a higher one.
     #[schema(minimum = 1, default = 1)]
     #[serde(default = "super::types::first")]
     version: i32,
 }
 
-/// Declare a kind of jobs
+/// Declare a job kind
 #[utoipa::path(post, path = "/kinds", tag = "jobs", request_body = NewKind, responses(
-    (status = 200, description = "What that came to.", body = KindDeclared),
+    (status = 200, description = "The result.", body = KindDeclared),
 ))]
 async fn declare(
     caller: As<Operator>,

@@ -1,6 +1,4 @@
-//! `/v1/me`: who the caller is, as the server sees it.
-//!
-//! How it fails: as the extractor of callers does.
+//! `/v1/me`: the caller's identity.
 
 use axum::Json;
 use postrider::admin::Role;
@@ -18,15 +16,15 @@ pub(super) fn router() -> OpenApiRouter<Web> {
 /// The caller.
 #[derive(Debug, Serialize, ToSchema)]
 struct Me {
-    /// The name of the token; `local` while none was ever made.
+    /// The token's name, or `local` until the first token is created.
     name: String,
-    /// What it allows.
+    /// The token's role.
     role: Role,
 }
 
 /// Show who the caller is
 #[utoipa::path(get, path = "/me", tag = "tokens", responses(
-    (status = 200, description = "The holder of the token.", body = Me),
+    (status = 200, description = "The caller's name and role.", body = Me),
 ))]
 async fn me(caller: As<Viewer>) -> Json<Me> {
     Json(Me { name: caller.name().to_owned(), role: caller.role() })

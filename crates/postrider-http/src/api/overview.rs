@@ -1,6 +1,4 @@
-//! `/v1/overview`: how the instance does, at a glance.
-//!
-//! How it fails: as the administration does.
+//! `/v1/overview`: a summary of the instance's state.
 
 use axum::Json;
 use postrider::admin::Overview;
@@ -13,9 +11,9 @@ pub(super) fn router() -> OpenApiRouter<Web> {
     OpenApiRouter::new().routes(routes!(overview))
 }
 
-/// Show backlog, processes, and who holds vacuum back
+/// Show the backlog, the processes and what is blocking vacuum
 #[utoipa::path(get, path = "/overview", tag = "overview", responses(
-    (status = 200, description = "As of now.", body = Overview),
+    (status = 200, description = "The current state.", body = Overview),
 ))]
 async fn overview(caller: As<Viewer>) -> Result<Json<Overview>, Problem> {
     Ok(Json(caller.admin().overview().await?))

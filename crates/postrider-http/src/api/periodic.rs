@@ -1,7 +1,6 @@
-//! `/v1/periodic`: declare, list, look at, run, pause, resume, delete periodic jobs.
+//! `/v1/periodic`: declare, list, show, run, pause, resume and delete periodic jobs.
 //!
-//! How it fails: 400 for a schedule that cannot be read or a kind that is not declared, 404 for a
-//! name that nobody has.
+//! Returns 400 for an invalid schedule or an undeclared kind, and 404 for an unknown name.
 
 use axum::Json;
 use axum::http::StatusCode;
@@ -14,7 +13,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::After;
-use crate::{As, Body, DeclaredSchedule, Given, Operator, Path, Problem, Query, Viewer, Web};
+use crate::{As, Body, DeclaredSchedule, Idempotency, Operator, Path, Problem, Query, Viewer, Web};
 
 pub(super) fn router() -> OpenApiRouter<Web> {
     OpenApiRouter::new()
@@ -35,24 +34,24 @@ struct NewPeriodic {
     /// The kind of its jobs; it must be declared.
     #[schema(example = "report.build")]
     kind: String,
-    /// When, as a cron expression.
+    /// The schedule, as a cron expression.
     #[schema(example = "30 2 * * *", max_length = 255)]
     cron: String,
-    /// The time zone by its IANA name. Defaults to `UTC`.
+    /// The IANA time zone name. Defaults to `UTC`.
     #[schema(example = "Europe/Berlin")]
     time_zone: Option<String>,
     /// The arguments of its jobs: an object.
     #[schema(value_type = Option<Object>)]
     arguments: Option<Box<RawValue>>,
-    /// Which of two due jobs goes first. Defaults to what the kind says.
+    /// The priority of its jobs. Defaults to the kind's priority.
     priority: Option<Priority>,
-    /// What becomes of ticks that nobody was there for.
+    /// How to handle ticks that were missed while no engine was running.
     #[serde(default)]
     catch_up: CatchUp,
-    /// The most ticks that are caught up at once.
+    /// The maximum number of missed ticks to catch up on at a time.
     #[schema(minimum = 1, maximum = 1000, default = 100)]
     catch_up_max: Option<i32>,
-    /// The version of this declaration: a lower one never overwrites.
+    /// The version of this declaration: a lower version never overwrites a higher one.
     #[schema(minimum = 1, default = 1)]
     #[serde(default = "super::types::first")]
     version: i32,
@@ -68,14 +67,14 @@ async fn list(
     Query(After { after, limit }): Query<After>,
 ) -> Result<Json<PageAfter<PeriodicInfo>>, Problem> {
     let mut page = caller.admin().periodic_page(after.as_deref(), limit.unwrap_or(50)).await?;
-    let sight = caller.sight();
-    page.items = page.items.into_iter().map(|info| sight.periodic(info)).collect();
+    let visibility = caller.visibility();
+    page.items = page.items.into_iter().map(|info| visibility.periodic(info)).collect();
     Ok(Json(page))
 }
 
 /// Declare a periodic job
 #[utoipa::path(post, path = "/periodic", tag = "periodic", request_body = NewPeriodic, responses(
-    (status = 200, description = "What that came to.", body = DeclaredSchedule),
+    (status = 200, description = "The result.", body = DeclaredSchedule),
 ))]
 async fn declare(
     caller: As<Operator>,
@@ -97,18 +96,18 @@ async fn declare(
 
 /// Show one periodic job
 #[utoipa::path(get, path = "/periodic/{name}", tag = "periodic", params(("name" = String, Path)),
-    responses((status = 200, description = "Next tick, last result.", body = PeriodicInfo)))]
+    responses((status = 200, description = "The periodic job.", body = PeriodicInfo)))]
 async fn show(caller: As<Viewer>, Path(name): Path<String>) -> Result<Json<PeriodicInfo>, Problem> {
     let found = caller.admin().periodic_job(&name).await?.ok_or_else(|| missing(&name))?;
-    Ok(Json(caller.sight().periodic(found)))
+    Ok(Json(caller.visibility().periodic(found)))
 }
 
 /// Delete a periodic job
 ///
-/// The jobs that it enqueued stay.
+/// Jobs that it already enqueued are kept.
 #[utoipa::path(delete, path = "/periodic/{name}", tag = "periodic",
     params(("name" = String, Path)),
-    responses((status = 204, description = "It is gone.")))]
+    responses((status = 204, description = "Deleted.")))]
 async fn delete(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
     caller.admin().delete_periodic(&name).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -116,17 +115,17 @@ async fn delete(caller: As<Operator>, Path(name): Path<String>) -> Result<Status
 
 /// Run a periodic job now
 ///
-/// Beside its ticks, also while it is paused.
+/// Enqueues an extra job outside the schedule, even while paused.
 #[utoipa::path(post, path = "/periodic/{name}/run", tag = "periodic",
     params(("name" = String, Path), ("Idempotency-Key" = Option<String>, Header,
-        description = "The same request under the same key makes nothing more, for a day.")),
-    responses((status = 200, description = "The job that does it.", body = PeriodicRun)))]
+        description = "Repeating the request with the same key within a day has no effect.")),
+    responses((status = 200, description = "The enqueued job.", body = PeriodicRun)))]
 async fn run(
     caller: As<Operator>,
     Path(name): Path<String>,
-    given: Given,
+    idempotency: Idempotency,
 ) -> Result<Json<PeriodicRun>, Problem> {
-    let run = match caller.request_key(&given, "periodic run").await? {
+    let run = match caller.request_key(&idempotency, "periodic run").await? {
         Some(key) => caller.admin().run_periodic_once(&name, &key).await?,
         None => caller.admin().run_periodic(&name).await?,
     };
@@ -139,19 +138,19 @@ async fn run(
 
 /// Pause a periodic job
 ///
-/// Its ticks pass until it is resumed.
+/// Its ticks are skipped until it is resumed.
 #[utoipa::path(post, path = "/periodic/{name}/pause", tag = "periodic",
     params(("name" = String, Path)),
-    responses((status = 204, description = "It is paused.")))]
+    responses((status = 204, description = "Paused.")))]
 async fn pause(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
     caller.admin().pause_periodic(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Let a paused periodic job go on with its next tick
+/// Resume a periodic job from its next tick
 #[utoipa::path(post, path = "/periodic/{name}/resume", tag = "periodic",
     params(("name" = String, Path)),
-    responses((status = 204, description = "It goes on.")))]
+    responses((status = 204, description = "Resumed.")))]
 async fn resume(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
     caller.admin().resume_periodic(&name).await?;
     Ok(StatusCode::NO_CONTENT)

@@ -1,7 +1,7 @@
-//! `/v1/portal/links`: links with which tenants look after their own endpoints.
+//! `/v1/portal/links`: links that let tenants manage their own endpoints.
 //!
-//! How it fails: 400 for a lifetime out of range, 403 for whoever may not see what it shows.
-//! Invariant: a link is told in the answer that makes it, and never again.
+//! Returns 400 for a lifetime that is out of range, and 403 if payloads are redacted for the
+//! caller. Invariant: a link is returned only when it is created.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -15,21 +15,21 @@ use utoipa_axum::routes;
 
 use crate::{As, Body, Operator, PortalLink, Problem, Web};
 
-/// For how many seconds a link may be good: a minute to 7 days.
+/// The allowed lifetimes of a link, in seconds: a minute to 7 days.
 const LIFETIMES_S: RangeInclusive<u64> = 60..=604_800;
 
 pub(super) fn router() -> OpenApiRouter<Web> {
     OpenApiRouter::new().routes(routes!(create_portal_link))
 }
 
-/// A link to make.
+/// A portal link to create.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NewLink {
-    /// The tenant whose endpoints it is for; left out when there is only one.
+    /// The tenant whose endpoints the link manages. Omit it if you do not use tenants.
     #[serde(default)]
     tenant: String,
-    /// For how many seconds it is good. Defaults to a day.
+    /// How long the link is valid, in seconds. Defaults to a day.
     #[serde(default = "day")]
     #[schema(minimum = 60, maximum = 604_800)]
     lifetime_s: u64,
@@ -39,10 +39,11 @@ fn day() -> u64 {
     24 * 60 * 60
 }
 
-/// Make a link to the portal of a tenant
+/// Create a portal link for a tenant
 ///
-/// Whoever has it manages the endpoints of the tenant and sees their deliveries, and nothing else.
-/// Where parts of payloads are for admins alone, only they make links: a portal shows them.
+/// Anyone with the link can manage the tenant's endpoints and see their deliveries, but nothing
+/// else. The portal shows full payloads, so only admins can create links when redaction is
+/// configured.
 #[utoipa::path(post, path = "/portal/links", tag = "endpoints", request_body = NewLink,
     responses((status = 201, description = "The link.", body = PortalLink)))]
 async fn create_portal_link(
@@ -50,8 +51,8 @@ async fn create_portal_link(
     Body(new): Body<NewLink>,
 ) -> Result<(StatusCode, Json<PortalLink>), Problem> {
     if !LIFETIMES_S.contains(&new.lifetime_s) {
-        let (least, most) = LIFETIMES_S.into_inner();
-        let detail = format!("lifetime_s: {least} to {most} are possible");
+        let (min, max) = LIFETIMES_S.into_inner();
+        let detail = format!("lifetime_s: must be between {min} and {max}");
         return Err(Problem::invalid("lifetime_s", detail));
     }
     let lifetime = Duration::from_secs(new.lifetime_s);

@@ -1,8 +1,8 @@
-//! `/v1/subscriptions/{name}/pull`: events for clients that fetch them, and their answers.
+//! `/v1/subscriptions/{name}/pull`: consumers fetch events and report the outcomes.
 //!
-//! How it fails: 400 for a subscription whose sink is not `pull`, 404 for one that is not there. A
-//! receipt that came too late is told so, since somebody else may have the event by then.
-//! Invariant: a consumer whose token is revoked while it waits gets no event.
+//! Returns 400 if the subscription's sink is not `pull`, and 404 if it does not exist. A late
+//! receipt is reported as such, since another consumer may have the event by then. Invariant: a
+//! consumer whose token is revoked while it waits receives no events.
 
 use std::ops::RangeInclusive;
 use std::time::{Duration, Instant};
@@ -18,12 +18,12 @@ use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::caller::ASK_AGAIN_EVERY;
+use crate::caller::RECHECK_INTERVAL;
 use crate::{As, Body, Consumer, Path, Problem, Web};
 
-/// The longest wait for events, in milliseconds: shorter than a request may take.
+/// The longest wait for events, in milliseconds. It is shorter than the request timeout.
 const WAIT_MAX_MS: u64 = 30_000;
-/// For how many milliseconds events may be a client's: a second to 12 hours.
+/// The allowed lease durations, in milliseconds: a second to 12 hours.
 const LEASES_MS: RangeInclusive<u64> = 1_000..=43_200_000;
 
 pub(super) fn router() -> OpenApiRouter<Web> {
@@ -37,80 +37,83 @@ pub(super) fn router() -> OpenApiRouter<Web> {
 /// How many events to fetch, and for how long.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
-struct Wish {
-    /// The most events.
+#[schema(as = Wish)]
+struct PullOptions {
+    /// The maximum number of events.
     #[schema(minimum = 1, maximum = 500, default = 10)]
     events_max: usize,
-    /// For how many milliseconds they are this client's.
+    /// How long the events are reserved for this client, in milliseconds.
     #[schema(minimum = 1000, maximum = 43_200_000, default = 30_000)]
     lease_ms: u64,
-    /// How many milliseconds to wait when there is none.
+    /// How long to wait if no event is available, in milliseconds.
     #[schema(maximum = 30_000, default = 0)]
     wait_ms: u64,
 }
 
-impl Default for Wish {
+impl Default for PullOptions {
     fn default() -> Self {
         Self { events_max: 10, lease_ms: 30_000, wait_ms: 0 }
     }
 }
 
-/// An event that was handed out.
+/// An event leased to the client.
 #[derive(Debug, Serialize, ToSchema)]
-struct Handed {
-    /// What to answer with.
+#[schema(as = Handed)]
+struct LeasedEvent {
+    /// The handle for acknowledging or refusing the event, or extending its lease.
     receipt: String,
     /// The number of this attempt, 1 for the first.
     attempt: i32,
-    /// Whether this repeats the past: a replay or a person's redelivery.
+    /// Whether this is a replay or a manual redelivery.
     is_replay: bool,
     event: Event,
 }
 
-impl From<Pulled> for Handed {
+impl From<Pulled> for LeasedEvent {
     fn from(pulled: Pulled) -> Self {
         let Pulled { receipt, attempt, is_replay, event } = pulled;
         Self { receipt: receipt.to_string(), attempt, is_replay, event }
     }
 }
 
-/// For how long events are a client's.
+/// Validates a lease duration.
 fn lease(lease_ms: u64) -> Result<Duration, Problem> {
     if LEASES_MS.contains(&lease_ms) {
         return Ok(Duration::from_millis(lease_ms));
     }
-    let (least, most) = LEASES_MS.into_inner();
-    Err(Problem::invalid("lease_ms", format!("lease_ms: {least} to {most} are possible")))
+    let (min, max) = LEASES_MS.into_inner();
+    Err(Problem::invalid("lease_ms", format!("lease_ms: must be between {min} and {max}")))
 }
 
 /// Fetch events
 ///
-/// They are this client's for the lease; what is not acknowledged by then comes again. An answer
-/// ends with the event that brings it to 8 MiB; what does not fit stays for the next.
+/// The events are leased to this client, and redelivered unless acknowledged before the lease
+/// expires. A response ends with the event that brings it to 8 MiB; the rest wait for the next
+/// request.
 #[utoipa::path(post, path = "/subscriptions/{name}/pull", tag = "pull",
-    params(("name" = String, Path)), request_body = Wish,
-    responses((status = 200, description = "None, when none came in time.", body = Vec<Handed>)))]
+    params(("name" = String, Path)), request_body = PullOptions,
+    responses((status = 200, description = "The events, if any.", body = Vec<LeasedEvent>)))]
 async fn pull(
     State(web): State<Web>,
     caller: As<Consumer>,
     Path(name): Path<String>,
-    Body(wish): Body<Wish>,
+    Body(body): Body<PullOptions>,
 ) -> Result<Response, Problem> {
-    if wish.wait_ms > WAIT_MAX_MS {
+    if body.wait_ms > WAIT_MAX_MS {
         return Err(Problem::invalid("wait_ms", format!("wait_ms: at most {WAIT_MAX_MS}")));
     }
-    if !web.room().is_left() {
-        let detail = "too many events are on their way to clients that have not read them yet";
+    if !web.budget().has_capacity() {
+        let detail = "too many pull responses are still being read by clients";
         return Err(Problem::new(StatusCode::TOO_MANY_REQUESTS, "busy", detail)
             .hint("try again in a moment"));
     }
-    let (events_max, lease) = (wish.events_max, lease(wish.lease_ms)?);
-    let until = Instant::now() + Duration::from_millis(wish.wait_ms);
+    let (events_max, lease) = (body.events_max, lease(body.lease_ms)?);
+    let until = Instant::now() + Duration::from_millis(body.wait_ms);
     loop {
         let left = until.saturating_duration_since(Instant::now());
-        let request = PullRequest { events_max, lease, wait: left.min(ASK_AGAIN_EVERY) };
+        let request = PullRequest { events_max, lease, wait: left.min(RECHECK_INTERVAL) };
         let pulled = caller.admin().pull(&name, &request).await?;
-        if pulled.is_empty() && left > ASK_AGAIN_EVERY {
+        if pulled.is_empty() && left > RECHECK_INTERVAL {
             caller.check_again().await?;
             continue;
         }
@@ -119,67 +122,67 @@ async fn pull(
             caller.admin().return_unseen(&receipts).await?;
             return Err(problem);
         }
-        let handed: Vec<Handed> = pulled.into_iter().map(Handed::from).collect();
-        return Ok(web.room().answer(&handed).await);
+        let events: Vec<LeasedEvent> = pulled.into_iter().map(LeasedEvent::from).collect();
+        return Ok(web.budget().respond(&events).await);
     }
 }
 
-/// Receipts of events that were handed out.
+/// The receipts of fetched events.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Receipts {
-    /// 500 at most.
+    /// Up to 500 receipts.
     #[schema(max_items = 500)]
     receipts: Vec<String>,
 }
 
-/// What could not be handled.
+/// Events that the consumer failed to handle.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Refused {
-    /// 500 at most.
+    /// Up to 500 receipts.
     #[schema(max_items = 500)]
     receipts: Vec<String>,
-    /// Why, for people.
+    /// A human-readable error message.
     #[serde(default)]
     error: String,
-    /// After how many milliseconds to try again; as the subscription says when left out.
+    /// The retry delay in milliseconds. Defaults to the subscription's backoff.
     delay_ms: Option<u64>,
-    /// Whether trying again is of no use.
+    /// Whether the failure is permanent, so that the events are not retried.
     #[serde(default)]
     permanent: bool,
 }
 
-/// Who needs more time.
+/// A request to extend leases.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Extension {
-    /// 500 at most.
+    /// Up to 500 receipts.
     #[schema(max_items = 500)]
     receipts: Vec<String>,
-    /// For how many milliseconds from now.
+    /// The new lease duration, in milliseconds from now.
     #[schema(minimum = 1000, maximum = 43_200_000)]
     lease_ms: u64,
 }
 
-fn read(receipts: &[String]) -> Result<Vec<Receipt>, Problem> {
+fn parse_receipts(receipts: &[String]) -> Result<Vec<Receipt>, Problem> {
     Ok(receipts.iter().map(|text| text.parse()).collect::<Result<_, postrider::Invalid>>()?)
 }
 
-/// Acknowledge events: they are handled, and do not come again
+/// Acknowledge handled events, so that they are not redelivered
 #[utoipa::path(post, path = "/pull/acknowledge", tag = "pull", request_body = Receipts, responses(
-    (status = 200, description = "A word for each receipt.", body = Vec<Told>),
+    (status = 200, description = "The result for each receipt.", body = Vec<Told>),
 ))]
 async fn acknowledge(
     caller: As<Consumer>,
     Body(done): Body<Receipts>,
 ) -> Result<Json<Vec<Told>>, Problem> {
-    Ok(Json(caller.admin().acknowledge(&read(&done.receipts)?).await?))
+    Ok(Json(caller.admin().acknowledge(&parse_receipts(&done.receipts)?).await?))
 }
 
-/// Give events back that could not be handled
+/// Report events that could not be handled
 #[utoipa::path(post, path = "/pull/refuse", tag = "pull", request_body = Refused, responses(
-    (status = 200, description = "A word for each receipt.", body = Vec<Told>),
+    (status = 200, description = "The result for each receipt.", body = Vec<Told>),
 ))]
 async fn refuse(
     caller: As<Consumer>,
@@ -187,17 +190,17 @@ async fn refuse(
 ) -> Result<Json<Vec<Told>>, Problem> {
     let Refused { receipts, error, delay_ms, permanent } = refused;
     let refusal = Refusal { error, delay: delay_ms.map(Duration::from_millis), permanent };
-    Ok(Json(caller.admin().refuse(&read(&receipts)?, &refusal).await?))
+    Ok(Json(caller.admin().refuse(&parse_receipts(&receipts)?, &refusal).await?))
 }
 
-/// Ask for more time
+/// Extend the lease of events
 #[utoipa::path(post, path = "/pull/extend", tag = "pull", request_body = Extension, responses(
-    (status = 200, description = "A word for each receipt.", body = Vec<Told>),
+    (status = 200, description = "The result for each receipt.", body = Vec<Told>),
 ))]
 async fn extend(
     caller: As<Consumer>,
-    Body(wish): Body<Extension>,
+    Body(body): Body<Extension>,
 ) -> Result<Json<Vec<Told>>, Problem> {
-    let lease = lease(wish.lease_ms)?;
-    Ok(Json(caller.admin().extend(&read(&wish.receipts)?, lease).await?))
+    let lease = lease(body.lease_ms)?;
+    Ok(Json(caller.admin().extend(&parse_receipts(&body.receipts)?, lease).await?))
 }

@@ -1,6 +1,6 @@
-//! `/v1/subscriptions`: create, list, look at, pause, resume, delete.
+//! `/v1/subscriptions`: create, list, show, pause, resume and delete subscriptions.
 //!
-//! How it fails: 404 for a name that nobody has, 409 for one that is taken.
+//! Returns 404 for an unknown name, and 409 for a name that is taken.
 
 use axum::Json;
 use axum::http::StatusCode;
@@ -20,25 +20,25 @@ pub(super) fn router() -> OpenApiRouter<Web> {
         .routes(routes!(resume))
 }
 
-/// List the subscriptions and kinds of jobs, by name
+/// List the subscriptions and job kinds, by name
 #[utoipa::path(get, path = "/subscriptions", tag = "subscriptions", params(After), responses(
-    (status = 200, description = "A page, with what waits.", body = PageAfter<SubscriptionInfo>),
+    (status = 200, description = "A page, with backlogs.", body = PageAfter<SubscriptionInfo>),
 ))]
 async fn list(
     caller: As<Viewer>,
     Query(After { after, limit }): Query<After>,
 ) -> Result<Json<PageAfter<SubscriptionInfo>>, Problem> {
     let page = caller.admin().subscription_page(after.as_deref(), limit.unwrap_or(50)).await?;
-    let items = page.items.into_iter().map(|info| caller.sight().subscription(info)).collect();
+    let items = page.items.into_iter().map(|info| caller.visibility().subscription(info)).collect();
     Ok(Json(PageAfter { items, ..page }))
 }
 
 /// Create a subscription
 ///
-/// It gets the events that are owed now, and all later ones. Only admins make one whose sink is
-/// neither `handler` nor `pull`.
+/// The subscription receives all events that are still owed (not yet fanned out), and all later
+/// ones. Sinks other than `handler` and `pull` require the admin role.
 #[utoipa::path(post, path = "/subscriptions", tag = "subscriptions", request_body = Subscription,
-    responses((status = 201, description = "It is there.", body = SubscriptionInfo)))]
+    responses((status = 201, description = "The new subscription.", body = SubscriptionInfo)))]
 async fn create(
     caller: As<Operator>,
     Body(new): Body<Subscription>,
@@ -48,8 +48,8 @@ async fn create(
     Ok((StatusCode::CREATED, Json(caller.admin().create_subscription(&new).await?)))
 }
 
-/// Who may subscribe a sink, as in the panel: a broker gets events by a login, and a function runs
-/// with the rights of the engine.
+/// Returns the role required to subscribe a sink, matching the panel. Brokers use credentials and
+/// functions run with the engine's privileges, so both require an admin.
 fn role_for(sink: SinkKind) -> Role {
     match sink {
         SinkKind::Handler | SinkKind::Pull => Role::Operator,
@@ -60,22 +60,22 @@ fn role_for(sink: SinkKind) -> Role {
 /// Show one subscription
 #[utoipa::path(get, path = "/subscriptions/{name}", tag = "subscriptions",
     params(("name" = String, Path)),
-    responses((status = 200, description = "With what waits.", body = SubscriptionInfo)))]
+    responses((status = 200, description = "Its settings and backlog.", body = SubscriptionInfo)))]
 async fn show(
     caller: As<Viewer>,
     Path(name): Path<String>,
 ) -> Result<Json<SubscriptionInfo>, Problem> {
     let found = caller.admin().subscription(&name).await?;
-    let found = found.map(|found| Json(caller.sight().subscription(found)));
+    let found = found.map(|found| Json(caller.visibility().subscription(found)));
     found.ok_or_else(|| Problem::not_found(format!("there is no subscription `{name}`")))
 }
 
 /// Delete a subscription
 ///
-/// Its waiting jobs are cancelled; its name is free at once.
+/// Its waiting jobs are cancelled, and its name can be reused immediately.
 #[utoipa::path(delete, path = "/subscriptions/{name}", tag = "subscriptions",
     params(("name" = String, Path)),
-    responses((status = 204, description = "It is gone.")))]
+    responses((status = 204, description = "Deleted.")))]
 async fn delete(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
     caller.admin().delete_subscription(&name).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -83,19 +83,19 @@ async fn delete(caller: As<Operator>, Path(name): Path<String>) -> Result<Status
 
 /// Pause a subscription
 ///
-/// Its jobs wait; those that run go on.
+/// No new jobs start. Running jobs continue.
 #[utoipa::path(post, path = "/subscriptions/{name}/pause", tag = "subscriptions",
     params(("name" = String, Path)),
-    responses((status = 204, description = "It is paused.")))]
+    responses((status = 204, description = "Paused.")))]
 async fn pause(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
     caller.admin().pause_subscription(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Let a paused subscription go on
+/// Resume a subscription
 #[utoipa::path(post, path = "/subscriptions/{name}/resume", tag = "subscriptions",
     params(("name" = String, Path)),
-    responses((status = 204, description = "It goes on.")))]
+    responses((status = 204, description = "Resumed.")))]
 async fn resume(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
     caller.admin().resume_subscription(&name).await?;
     Ok(StatusCode::NO_CONTENT)

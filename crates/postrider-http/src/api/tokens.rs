@@ -1,7 +1,7 @@
-//! `/v1/tokens`: who may use this API and the panel.
+//! `/v1/tokens`: access tokens for the API and the panel.
 //!
-//! How it fails: 404 for a name that nobody has, 409 for one that is taken. Invariant: a token is
-//! shown once, in the answer that makes it.
+//! Returns 404 for an unknown name, and 409 for a name that is taken. Invariant: a token is
+//! returned only when it is created.
 
 use std::time::Duration;
 
@@ -24,29 +24,30 @@ pub(super) fn router() -> OpenApiRouter<Web> {
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
-struct Wanted {
-    /// `next` of the page before.
+struct ListParams {
+    /// The `next` value of the previous page.
     before: Option<i64>,
-    /// How many at most.
+    /// The maximum number of items.
     #[param(minimum = 1, maximum = 1000, default = 50)]
     limit: Option<i64>,
 }
 
-/// A token to make.
+/// A token to create.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-struct Wish {
-    /// Who or what will hold it; the audit log names it.
+#[schema(as = Wish)]
+struct CreateToken {
+    /// The name of the token's holder, as shown in the audit log.
     #[schema(min_length = 1, max_length = 128)]
     name: String,
-    /// What it may do.
+    /// The token's role.
     role: Role,
-    /// After how many days it expires.
+    /// The number of days until the token expires.
     #[schema(minimum = 1, maximum = 3650, default = 90)]
     days: Option<u32>,
 }
 
-/// A token with the text that opens the door.
+/// A new token, including its secret value.
 #[derive(Debug, Serialize, ToSchema)]
 struct Created {
     /// The token. It is not shown again.
@@ -56,26 +57,26 @@ struct Created {
 }
 
 /// List the tokens, newest first
-#[utoipa::path(get, path = "/tokens", tag = "tokens", params(Wanted), responses(
-    (status = 200, description = "Without what opens the door.", body = Page<TokenInfo>),
+#[utoipa::path(get, path = "/tokens", tag = "tokens", params(ListParams), responses(
+    (status = 200, description = "A page of tokens, without secrets.", body = Page<TokenInfo>),
 ))]
 async fn list(
     caller: As<Administrator>,
-    Query(wanted): Query<Wanted>,
+    Query(params): Query<ListParams>,
 ) -> Result<Json<Page<TokenInfo>>, Problem> {
-    Ok(Json(caller.admin().tokens(wanted.before, wanted.limit.unwrap_or(50)).await?))
+    Ok(Json(caller.admin().tokens(params.before, params.limit.unwrap_or(50)).await?))
 }
 
-/// Make a token
-#[utoipa::path(post, path = "/tokens", tag = "tokens", request_body = Wish, responses(
+/// Create a token
+#[utoipa::path(post, path = "/tokens", tag = "tokens", request_body = CreateToken, responses(
     (status = 201, description = "The token, shown once.", body = Created),
 ))]
 async fn create(
     caller: As<Administrator>,
     State(web): State<Web>,
-    Body(wish): Body<Wish>,
+    Body(body): Body<CreateToken>,
 ) -> Result<(StatusCode, Json<Created>), Problem> {
-    let Wish { name, role, days } = wish;
+    let CreateToken { name, role, days } = body;
     let token = new_token();
     let hash = web.token_hash(&token);
     let lifetime = Duration::from_secs(u64::from(days.unwrap_or(90)) * 86_400);
@@ -85,9 +86,9 @@ async fn create(
 
 /// Revoke a token
 ///
-/// It is refused at once, and whoever signed in with it is signed out.
+/// The token stops working immediately, and its panel sessions end.
 #[utoipa::path(delete, path = "/tokens/{name}", tag = "tokens", params(("name" = String, Path)),
-    responses((status = 204, description = "It is revoked.")))]
+    responses((status = 204, description = "The token was revoked.")))]
 async fn revoke(
     caller: As<Administrator>,
     Path(name): Path<String>,

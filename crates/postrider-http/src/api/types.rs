@@ -1,6 +1,4 @@
-//! `/v1/types`: the declared types of events.
-//!
-//! How it fails: as the administration does.
+//! `/v1/types`: the declared event types.
 
 use axum::Json;
 use postrider::admin::{DeclaredType, PageAfter, TypeInfo};
@@ -35,13 +33,13 @@ struct NewType {
     /// A dotted noun, then a verb.
     #[schema(example = "order.placed", max_length = 255)]
     name: String,
-    /// What such an event tells, in a sentence.
+    /// A one-sentence description of the type.
     #[serde(default)]
     description: String,
-    /// Who may have such events.
+    /// Whether events of this type may be sent to external receivers.
     #[serde(default)]
     exposure: Exposure,
-    /// The version of this declaration: a lower one never overwrites.
+    /// The version of this declaration: a lower version never overwrites a higher one.
     #[schema(minimum = 1, default = 1)]
     #[serde(default = "first")]
     version: i32,
@@ -51,15 +49,15 @@ pub(super) fn first() -> i32 {
     1
 }
 
-/// Declare types, all or none
+/// Declare types atomically
 #[utoipa::path(post, path = "/types", tag = "types", request_body = Vec<NewType>, responses(
-    (status = 200, description = "What each declaration came to.", body = Vec<DeclaredType>),
+    (status = 200, description = "The result of each declaration.", body = Vec<DeclaredType>),
 ))]
 async fn declare(
     caller: As<Operator>,
-    Body(wanted): Body<Vec<NewType>>,
+    Body(body): Body<Vec<NewType>>,
 ) -> Result<Json<Vec<DeclaredType>>, Problem> {
-    let types: Result<Vec<EventType>, _> = wanted
+    let types: Result<Vec<EventType>, _> = body
         .into_iter()
         .map(|new| {
             let declared = EventType::new(new.name)?;

@@ -1,8 +1,8 @@
-//! The form for a new endpoint and for changes.
+//! The form for creating and editing an endpoint.
 //!
-//! How it fails: what is refused comes back in the form, with the reason and all that was typed.
-//! Invariants: the values of headers are never shown; an empty field leaves them as they are, and
-//! with the server that they are for.
+//! A rejected form is shown again with the error and the entered values. Invariants: header values
+//! are never shown; an empty field keeps the existing headers, which are never sent to a different
+//! server.
 
 use std::collections::BTreeMap;
 
@@ -15,27 +15,27 @@ use postrider::{Blame, Error, Globs, Invalid, input};
 use postrider_http::{Path, Problem};
 use serde::Deserialize;
 
-use super::{Desk, Id, Keeper, act};
-use crate::{done, words};
+use super::{EndpointContext, EndpointUser, Id, actions};
+use crate::{display, flash};
 
-/// What is typed into the form.
+/// The submitted form values.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-pub(super) struct Typed {
+pub(super) struct FormValues {
     url: String,
     types: String,
     description: String,
     subjects: String,
     headers: String,
-    /// Whether there are to be none.
+    /// Set to remove all headers.
     no_headers: Option<String>,
     format: String,
     tenant: String,
     signing: String,
 }
 
-/// The kinds of bodies, with words for people.
-pub(super) fn format_words(format: BodyFormat) -> &'static str {
+/// Returns the label of a body format.
+pub(super) fn format_label(format: BodyFormat) -> &'static str {
     match format {
         BodyFormat::Standard => "type, timestamp and data",
         BodyFormat::Binary => "CloudEvents, attributes in headers",
@@ -45,7 +45,7 @@ pub(super) fn format_words(format: BodyFormat) -> &'static str {
 
 const FORMATS: [BodyFormat; 3] = [BodyFormat::Standard, BodyFormat::Binary, BodyFormat::Structured];
 
-impl Typed {
+impl FormValues {
     fn of(endpoint: &Endpoint) -> Self {
         Self {
             url: endpoint.url.clone(),
@@ -57,7 +57,7 @@ impl Typed {
         }
     }
 
-    /// Puts what was typed into the settings of an endpoint.
+    /// Applies the form values to an endpoint's settings.
     fn apply(&self, settings: &mut EndpointSettings) -> Result<(), Error> {
         self.url.trim().clone_into(&mut settings.url);
         self.description.trim().clone_into(&mut settings.description);
@@ -68,11 +68,11 @@ impl Typed {
         Ok(())
     }
 
-    /// All headers, if they are to be others.
+    /// Returns the replacement headers, or `None` to keep the existing ones.
     fn headers(&self) -> Result<Option<BTreeMap<String, String>>, Invalid> {
         match self.headers.trim() {
             "" => Ok(self.no_headers.is_some().then(BTreeMap::new)),
-            typed => headers(typed).map(Some),
+            values => headers(values).map(Some),
         }
     }
 }
@@ -81,152 +81,160 @@ fn not_empty(text: &&str) -> bool {
     !text.is_empty()
 }
 
-/// Headers, one in each line. A line without a colon is a name that nobody may have, so it is
-/// refused like any other.
+/// Parses one header per line. A line without a colon is validated as a header name.
 fn headers(text: &str) -> Result<BTreeMap<String, String>, Invalid> {
     let lines = text.lines().filter(|line| !line.trim().is_empty());
     let pairs = lines.map(|line| line.split_once(':').unwrap_or((line, "")));
     input::collect_headers(pairs.map(|(name, value)| (name.trim().into(), value.trim().into())))
 }
 
-pub(super) async fn new<K: Keeper>(keeper: K) -> Result<Html<String>, Problem> {
-    let desk = keeper.desk().await?;
-    let typed = Typed { types: "**".to_owned(), ..Typed::default() };
-    Ok(view(&desk, None, &typed, None))
+pub(super) async fn new<U: EndpointUser>(user: U) -> Result<Html<String>, Problem> {
+    let ctx = user.context().await?;
+    let values = FormValues { types: "**".to_owned(), ..FormValues::default() };
+    Ok(view(&ctx, None, &values, None))
 }
 
-pub(super) async fn create<K: Keeper>(
-    keeper: K,
-    Form(typed): Form<Typed>,
+pub(super) async fn create<U: EndpointUser>(
+    user: U,
+    Form(values): Form<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = keeper.desk().await?;
-    let signing = if typed.signing == "ed25519" { Signing::Ed25519 } else { Signing::Hmac };
+    let ctx = user.context().await?;
+    let signing = if values.signing == "ed25519" { Signing::Ed25519 } else { Signing::Hmac };
     let created = async {
         let mut settings = EndpointSettings::new("", ["**"])?;
-        typed.apply(&mut settings)?;
-        settings.headers = typed.headers()?.unwrap_or_default();
-        desk.endpoints.create(desk.tenant(&typed.tenant), &settings, signing, None).await
+        values.apply(&mut settings)?;
+        settings.headers = values.headers()?.unwrap_or_default();
+        ctx.endpoints.create(ctx.tenant(&values.tenant), &settings, signing, None).await
     };
     match created.await {
         Ok(created) => {
             let id = created.endpoint.id;
-            Ok(act::tell_secret(&desk, id, "The endpoint is there", &created.secret)
-                .into_response())
+            Ok(actions::show_secret(&ctx, id, "Endpoint created", &created.secret).into_response())
         }
-        Err(error) => again(&desk, None, &typed, error),
+        Err(error) => show_error(&ctx, None, &values, error),
     }
 }
 
-pub(super) async fn edit<K: Keeper>(
-    keeper: K,
+pub(super) async fn edit<U: EndpointUser>(
+    user: U,
     Path(Id { id }): Path<Id>,
 ) -> Result<Html<String>, Problem> {
-    let desk = keeper.desk().await?;
-    let endpoint = desk.endpoints.get(id).await?;
-    Ok(view(&desk, Some(id), &Typed::of(&endpoint), None))
+    let ctx = user.context().await?;
+    let endpoint = ctx.endpoints.get(id).await?;
+    Ok(view(&ctx, Some(id), &FormValues::of(&endpoint), None))
 }
 
-pub(super) async fn update<K: Keeper>(
-    keeper: K,
+pub(super) async fn update<U: EndpointUser>(
+    user: U,
     Path(Id { id }): Path<Id>,
-    Form(typed): Form<Typed>,
+    Form(values): Form<FormValues>,
 ) -> Result<Response, Problem> {
-    let desk = keeper.desk().await?;
-    let headers = match typed.headers() {
+    let ctx = user.context().await?;
+    let headers = match values.headers() {
         Ok(headers) => headers,
-        Err(invalid) => return again(&desk, Some(id), &typed, invalid.into()),
+        Err(invalid) => return show_error(&ctx, Some(id), &values, invalid.into()),
     };
-    let mut read = Ok(());
-    let changed = desk.endpoints.update_sealed(id, headers, |settings| {
-        let mut wanted = settings.clone();
-        read = typed.apply(&mut wanted);
-        if read.is_ok() {
-            *settings = wanted;
+    let mut parsed = Ok(());
+    let changed = ctx.endpoints.update_sealed(id, headers, |settings| {
+        let mut updated = settings.clone();
+        parsed = values.apply(&mut updated);
+        if parsed.is_ok() {
+            *settings = updated;
         }
     });
     let changed = changed.await;
-    match read.and(changed.map(|_| ())) {
-        Ok(()) => Ok(done::go(&desk.at(id, ""), "changed")),
-        Err(error) => again(&desk, Some(id), &typed, error),
+    match parsed.and(changed.map(|_| ())) {
+        Ok(()) => Ok(flash::redirect(&ctx.at(id, ""), "changed")),
+        Err(error) => show_error(&ctx, Some(id), &values, error),
     }
 }
 
-/// The form once more when its values are at fault.
-fn again(desk: &Desk, id: Option<i64>, typed: &Typed, error: Error) -> Result<Response, Problem> {
+/// Shows the form again if the error was caused by one of its fields.
+fn show_error(
+    ctx: &EndpointContext,
+    id: Option<i64>,
+    values: &FormValues,
+    error: Error,
+) -> Result<Response, Problem> {
     if error.blame() != Blame::Caller || error.field().is_none() {
         return Err(error.into());
     }
-    let why = words::sentence(&error.to_string());
-    Ok((StatusCode::BAD_REQUEST, view(desk, id, typed, Some(&why))).into_response())
+    let why = display::sentence(&error.to_string());
+    Ok((StatusCode::BAD_REQUEST, view(ctx, id, values, Some(&why))).into_response())
 }
 
-fn view(desk: &Desk, id: Option<i64>, typed: &Typed, refused: Option<&str>) -> Html<String> {
-    let title = if id.is_some() { "Change the endpoint" } else { "New endpoint" };
-    let action = id.map_or_else(|| format!("{}/new", desk.base), |id| desk.at(id, "/edit"));
+fn view(
+    ctx: &EndpointContext,
+    id: Option<i64>,
+    values: &FormValues,
+    refused: Option<&str>,
+) -> Html<String> {
+    let title = if id.is_some() { "Edit endpoint" } else { "New endpoint" };
+    let action = id.map_or_else(|| format!("{}/new", ctx.base), |id| ctx.at(id, "/edit"));
     let body = html! {
         div .top {
-            (desk.crumb(id, if id.is_some() { "change" } else { "new" }))
+            (ctx.crumb(id, if id.is_some() { "edit" } else { "new" }))
             h1 { (title) }
         }
         @if let Some(why) = refused { p .said .refused role="alert" { (why) } }
         form .paper .pad .ask method="post" action=(action) {
-            input type="hidden" name="csrf" value=(desk.proof());
-            (fields(typed, id.is_some()))
-            @if id.is_none() { (once(desk, typed)) }
+            input type="hidden" name="csrf" value=(ctx.csrf());
+            (fields(values, id.is_some()))
+            @if id.is_none() { (creation_fields(ctx, values)) }
             div {
                 button .main { (if id.is_some() { "Save" } else { "Create" }) } " "
-                a .button href=(id.map_or_else(|| desk.base.clone(), |id| desk.at(id, ""))) {
+                a .button href=(id.map_or_else(|| ctx.base.clone(), |id| ctx.at(id, ""))) {
                     "Back" }
             }
         }
     };
-    desk.page(title, &body)
+    ctx.page(title, &body)
 }
 
-/// What can be changed later.
-fn fields(typed: &Typed, is_known: bool) -> Markup {
+/// Renders the fields that can be edited later.
+fn fields(values: &FormValues, is_edit: bool) -> Markup {
     html! {
-        label { "Address"
-            input type="url" name="url" value=(typed.url) required maxlength="4096"
+        label { "URL"
+            input type="url" name="url" value=(values.url) required maxlength="4096"
                 placeholder="https://example.com/hooks";
         }
-        label { "Types, with spaces between: * is one part of a name, ** any number of them"
-            input name="types" value=(typed.types) required placeholder="order.** invoice.paid";
+        label { "Event types, separated by spaces (* matches one segment, ** any number)"
+            input name="types" value=(values.types) required placeholder="order.** invoice.paid";
         }
-        label { "What it is, for people"
-            input name="description" value=(typed.description) maxlength="1024";
+        label { "Description"
+            input name="description" value=(values.description) maxlength="1024";
         }
-        label { "Subjects, one in each line, * for any text; without one all"
-            textarea name="subjects" rows="2" { (typed.subjects) }
+        label { "Subjects, one per line (* matches any text; leave empty for all)"
+            textarea name="subjects" rows="2" { (values.subjects) }
         }
-        label { "Headers that go along, one in each line"
-            @if is_known { "; without one they stay as they are" }
+        label { "Custom headers, one per line"
+            @if is_edit { " (leave empty to keep the current ones)" }
             textarea name="headers" rows="2" placeholder="authorization: Bearer …" {}
         }
-        @if is_known { label .tick {
+        @if is_edit { label .tick {
             input type="checkbox" name="no_headers" value="yes"
-                checked[typed.no_headers.is_some()];
-            "Send none of them any more"
+                checked[values.no_headers.is_some()];
+            "Remove all custom headers"
         } }
-        label { "The body"
+        label { "Body format"
             select name="format" { @for format in FORMATS {
-                option value=(format.as_str()) selected[format.as_str() == typed.format] {
-                    (format_words(format)) }
+                option value=(format.as_str()) selected[format.as_str() == values.format] {
+                    (format_label(format)) }
             } }
         }
     }
 }
 
-/// What is said once, when it is made.
-fn once(desk: &Desk, typed: &Typed) -> Markup {
+/// Renders the fields that can be set only at creation.
+fn creation_fields(ctx: &EndpointContext, values: &FormValues) -> Markup {
     html! {
-        @if desk.sees_tenants() { label { "Tenant, when there is more than one"
-            input name="tenant" value=(typed.tenant);
+        @if ctx.sees_tenants() { label { "Tenant (optional)"
+            input name="tenant" value=(values.tenant);
         } }
         label { "Signed with"
             select name="signing" {
-                option value="hmac" { "a secret that both sides know (HMAC-SHA256)" }
-                option value="ed25519" selected[typed.signing == "ed25519"] {
+                option value="hmac" { "a shared secret (HMAC-SHA256)" }
+                option value="ed25519" selected[values.signing == "ed25519"] {
                     "a key pair (ed25519), which the official libraries cannot verify" }
             }
         }

@@ -1,22 +1,22 @@
-//! The deliveries of an endpoint, those of the newest events first.
+//! An endpoint's deliveries, newest event first.
 //!
-//! How it fails: a state that is none is refused. Invariant: the address holds the filter.
+//! An unknown state is rejected. Invariant: the filter is part of the URL.
 
 use maud::{Markup, html};
 use postrider::admin::{JobView, Page};
 use postrider::webhook::{Delivered, DeliveryFilter};
 use postrider_http::Problem;
 
-use super::Desk;
-use super::one::Asked;
-use crate::jobs::given;
-use crate::parts::{Table, address, none, pager, state, time};
-use crate::words;
+use super::EndpointContext;
+use super::detail::Params;
+use crate::display;
+use crate::jobs::non_empty;
+use crate::parts::{Table, address, empty_state, pager, state, time};
 
-/// So many are on a page.
-const LISTED: i64 = 25;
+/// The number of deliveries per page.
+const PAGE_SIZE: i64 = 25;
 
-/// The states by which they are told apart.
+/// The state tabs: query value and label.
 const STATES: [(&str, &str); 5] = [
     ("", "All"),
     ("completed", "delivered"),
@@ -25,80 +25,89 @@ const STATES: [(&str, &str); 5] = [
     ("discarded", "discarded"),
 ];
 
-pub(super) async fn read(desk: &Desk, id: i64, asked: &Asked) -> Result<Page<Delivered>, Problem> {
-    let state = given(&asked.state).map(|word| word.parse::<JobView>()).transpose()?;
-    let filter = DeliveryFilter { state, before: asked.before, limit: LISTED };
-    let mut found = desk.endpoints.deliveries(id, &filter).await?;
-    desk.sight.deliveries(&mut found.items);
+pub(super) async fn read(
+    ctx: &EndpointContext,
+    id: i64,
+    params: &Params,
+) -> Result<Page<Delivered>, Problem> {
+    let state = non_empty(&params.state).map(|word| word.parse::<JobView>()).transpose()?;
+    let filter = DeliveryFilter { state, before: params.before, limit: PAGE_SIZE };
+    let mut found = ctx.endpoints.deliveries(id, &filter).await?;
+    ctx.visibility.deliveries(&mut found.items);
     Ok(found)
 }
 
-pub(super) fn view(desk: &Desk, id: i64, asked: &Asked, found: &Page<Delivered>) -> Markup {
+pub(super) fn view(
+    ctx: &EndpointContext,
+    id: i64,
+    params: &Params,
+    found: &Page<Delivered>,
+) -> Markup {
     let at = |state: &str, before: &str| {
-        address(&desk.at(id, ""), &[("state", state), ("before", before)])
+        address(&ctx.at(id, ""), &[("state", state), ("before", before)])
     };
-    let older = found.next.map(|next| at(&asked.state, &next.to_string()));
+    let older = found.next.map(|next| at(&params.state, &next.to_string()));
     html! {
         div .head { h2 { "Deliveries" } }
         ul .tabs { @for (word, name) in STATES { li {
-            a href=(at(word, "")) aria-current=[(asked.state == word).then_some("page")] { (name) }
+            a href=(at(word, "")) aria-current=[(params.state == word).then_some("page")] { (name) }
         } } }
-        @if found.items.is_empty() { (empty(asked)) }
+        @if found.items.is_empty() { (empty(params)) }
         @else { div .paper .rows {
-            (table(desk, id, found))
-            (pager(asked.before.map(|_| at(&asked.state, "")), older, ""))
+            (table(ctx, id, found))
+            (pager(params.before.map(|_| at(&params.state, "")), older, ""))
         } }
     }
 }
 
-fn table(desk: &Desk, id: i64, found: &Page<Delivered>) -> Markup {
-    let mut table = Table::new(&["Event", "State", "Answer", "Attempt", "When"]).dense();
-    for one in &found.items {
-        let what = one.event_type.as_deref().unwrap_or("an event over its retention");
+fn table(ctx: &EndpointContext, id: i64, found: &Page<Delivered>) -> Markup {
+    let mut table = Table::new(&["Event", "State", "Response", "Attempt", "When"]).dense();
+    for item in &found.items {
+        let label = item.event_type.as_deref().unwrap_or("expired event");
         table.row([
             html! {
-                a href=(desk.at(id, &format!("/deliveries/{}", one.id))) { (what) }
-                span .sub { (words::short(one.subject.as_deref().unwrap_or_default(), 80)) }
+                a href=(ctx.at(id, &format!("/deliveries/{}", item.id))) { (label) }
+                span .sub { (display::truncate(item.subject.as_deref().unwrap_or_default(), 80)) }
             },
-            state(one.state.as_str()),
+            state(item.state.as_str()),
             html! { span {
-                @if let Some(status) = one.status { (status) }
-                @if let Some(took) = one.took_ms { " in " (words::span(took)) }
-                @if one.status.is_none() { @if let Some(error) = &one.last_error {
-                    span .bad-text { (words::short(error, 100)) }
+                @if let Some(status) = item.status { (status) }
+                @if let Some(took) = item.took_ms { " in " (display::span(took)) }
+                @if item.status.is_none() { @if let Some(error) = &item.last_error {
+                    span .bad-text { (display::truncate(error, 100)) }
                 } }
             } },
-            html! { (one.attempt) },
-            when(desk, one),
+            html! { (item.attempt) },
+            when(ctx, item),
         ]);
     }
-    table.render("Deliveries, those of the newest events first")
+    table.render("Deliveries, newest event first")
 }
 
-/// When it was finished, or when the next attempt may start.
-fn when(desk: &Desk, one: &Delivered) -> Markup {
+/// Renders when the delivery finished, or when its next attempt is due.
+fn when(ctx: &EndpointContext, item: &Delivered) -> Markup {
     html! { span {
-        @match (one.finished_at, one.due_at) {
-            (Some(finished), _) => (time(finished, desk.now())),
-            (None, Some(due)) if due > desk.now() => { "next " (time(due, desk.now())) }
-            (None, Some(_)) if one.state != JobView::Running => "waits its turn",
+        @match (item.finished_at, item.due_at) {
+            (Some(finished), _) => (time(finished, ctx.now())),
+            (None, Some(due)) if due > ctx.now() => { "next " (time(due, ctx.now())) }
+            (None, Some(_)) if item.state != JobView::Running => "queued",
             _ => {},
         }
     } }
 }
 
-fn empty(asked: &Asked) -> Markup {
-    match asked.state.as_str() {
-        "" if asked.before.is_none() => none(
-            "Nothing was sent yet",
-            "Each event from now on that this endpoint asks for is sent here, with every attempt, \
-             its answer and how long it took. Send a test to see whether the receiver is there.",
+fn empty(params: &Params) -> Markup {
+    match params.state.as_str() {
+        "" if params.before.is_none() => empty_state(
+            "No deliveries yet",
+            "New events that match this endpoint appear here, with each attempt's response and \
+             duration. Send a test to check that the receiver is reachable.",
             &[],
         ),
-        _ => none(
-            "No delivery here",
-            "Delivered ones are kept for 24 hours, discarded ones for \
-            7 days, unless set otherwise.",
+        _ => empty_state(
+            "No matching deliveries",
+            "By default, successful deliveries are kept for 24 hours and discarded ones for 7 \
+             days.",
             &[],
         ),
     }

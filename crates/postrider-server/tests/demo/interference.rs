@@ -1,4 +1,4 @@
-//! What others do to a demo, and what it may not do to them.
+//! How the demo handles signals, other demos and schemas that it does not own.
 
 use std::process::Stdio;
 
@@ -6,12 +6,12 @@ use postrider_testkit::{TestDatabase, wait_until};
 use tokio::process::{Child, Command};
 use tokio_postgres::Client;
 
-use crate::stage::{PATIENCE, all_gone, count, demo, end_of, ended, schemas};
+use crate::support::{TIMEOUT, all_gone, count, demo, end_of, ended, schemas};
 
-/// A demo that would run for long, when its workers are at work.
+/// Starts a long demo and waits until its workers are handling events.
 async fn running(database: &TestDatabase, client: &Client) -> Child {
     let child = demo(database, "--events 100000 --rate 50").spawn().unwrap();
-    wait_until("two workers are at work and an event is handled", PATIENCE, async || {
+    wait_until("the workers have handled an event", TIMEOUT, async || {
         if schemas(client).await < 2 {
             return Err("there are no schemas yet".into());
         }
@@ -34,7 +34,7 @@ async fn send(signal: &str, pid: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_schema_of_somebody_else_is_refused_and_left_as_it_is() {
+async fn a_conflicting_schema_is_reported_and_left_untouched() {
     for name in ["postrider_demo", "postrider_demo_shop"] {
         let database = TestDatabase::create().await;
         let client = database.client().await;
@@ -43,7 +43,7 @@ async fn a_schema_of_somebody_else_is_refused_and_left_as_it_is() {
         let ended = ended(&database, "--events 10 --json").await;
         assert_eq!(ended.code(), Some(2), "{ended:#?}");
         assert!(ended.errors.contains(&format!("the schema `{name}` exists")), "{ended:#?}");
-        assert!(ended.errors.contains("not made by the demo"), "{ended:#?}");
+        assert!(ended.errors.contains("not created by the demo"), "{ended:#?}");
         assert_eq!(count(&client, &format!("select count(*) from {name}.t")).await, 1);
         assert_eq!(schemas(&client).await, 1);
         database.drop().await;
@@ -68,7 +68,7 @@ async fn a_second_demo_in_the_same_database_is_refused_and_an_interrupt_cleans_u
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn workers_end_when_the_demo_is_killed_and_the_next_demo_takes_its_schemas_over() {
+async fn workers_exit_when_the_demo_is_killed_and_the_next_demo_replaces_its_schemas() {
     let database = TestDatabase::create().await;
     let client = database.client().await;
     let mut child = running(&database, &client).await;
@@ -77,19 +77,19 @@ async fn workers_end_when_the_demo_is_killed_and_the_next_demo_takes_its_schemas
     assert_eq!(schemas(&client).await, 2);
     let next = ended(&database, "--events 20 --json").await;
     assert_eq!(next.code(), Some(0), "{next:#?}");
-    assert!(next.errors.contains("Removing what an earlier run"), "{next:#?}");
+    assert!(next.errors.contains("Removing the schemas left by"), "{next:#?}");
     assert_eq!(next.json()["recorded"], 20);
     assert_eq!(schemas(&client).await, 0);
     database.drop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_worker_that_somebody_else_kills_is_reported_and_replaced() {
+async fn an_externally_killed_worker_is_reported_and_replaced() {
     let database = TestDatabase::create().await;
     let client = database.client().await;
     let mut child = running(&database, &client).await;
     let mut errors = child.stderr.take().unwrap();
-    let told = tokio::spawn(async move {
+    let reader = tokio::spawn(async move {
         let mut text = String::new();
         let mut bytes = [0_u8; 4096];
         while !text.contains("Worker 1 is back") {
@@ -100,14 +100,15 @@ async fn a_worker_that_somebody_else_kills_is_reported_and_replaced() {
                 && !text.contains("ended unexpectedly")
                 && let Some((pid, _)) = rest.split_once(')')
             {
-                // Once more would do no harm: the process is gone.
+                // Repeating the kill is harmless: the process is already gone.
                 let _ =
                     Command::new("kill").args(["-KILL", pid]).stderr(Stdio::null()).status().await;
             }
         }
         text
     });
-    let text = tokio::time::timeout(PATIENCE, told).await.expect("it is replaced in time").unwrap();
+    let text =
+        tokio::time::timeout(TIMEOUT, reader).await.expect("it is replaced in time").unwrap();
     assert!(text.contains("ended unexpectedly (signal 9)"), "{text}");
     send("-TERM", &child.id().unwrap().to_string()).await;
     child.wait().await.unwrap();
@@ -116,7 +117,7 @@ async fn a_worker_that_somebody_else_kills_is_reported_and_replaced() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_database_that_does_not_answer_and_a_url_that_is_none_have_exit_codes_of_their_own() {
+async fn an_unreachable_database_and_an_invalid_url_have_distinct_exit_codes() {
     for (url, code) in [("postgres://u@127.0.0.1:1/d", 3), ("postgres://", 2), ("nonsense", 2)] {
         let program = env!("CARGO_BIN_EXE_postrider");
         let output = Command::new(program)

@@ -1,8 +1,8 @@
-//! The demo as its visitors run it: the real binary, real worker processes, a database of its own.
+//! End-to-end demo tests, with the real binary, real workers and a database per test.
 
-#![expect(clippy::unwrap_used, reason = "helpers of tests fail the test, like the tests")]
+#![expect(clippy::unwrap_used, reason = "test helpers fail the test by panicking")]
 
 mod interference;
 mod run;
-mod stage;
+mod support;
 mod verdict;

@@ -1,12 +1,12 @@
-//! Whole runs.
+//! Complete demo runs.
 
 use postrider_testkit::TestDatabase;
 use serde_json::json;
 
-use crate::stage::{all_gone, count, ended, schemas};
+use crate::support::{all_gone, count, ended, schemas};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn chaos_kills_workers_with_jobs_running_and_nothing_is_lost_invented_or_doubled() {
+async fn chaos_interrupts_jobs_and_nothing_is_lost_invented_or_duplicated() {
     let database = TestDatabase::create().await;
     let client = database.client().await;
     client
@@ -51,7 +51,7 @@ async fn chaos_kills_workers_with_jobs_running_and_nothing_is_lost_invented_or_d
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn without_json_the_verdict_is_a_text_for_people() {
+async fn without_json_the_verdict_is_plain_text() {
     let database = TestDatabase::create().await;
     let ended = ended(&database, "--events 1 --producers 1").await;
     assert_eq!(ended.code(), Some(0), "{ended:#?}");
@@ -61,7 +61,7 @@ async fn without_json_the_verdict_is_a_text_for_people() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn out_of_time_it_says_what_is_missing_and_still_cleans_up() {
+async fn a_timeout_reports_the_unfinished_work_and_cleans_up() {
     let database = TestDatabase::create().await;
     let client = database.client().await;
     let ended = ended(&database, "--events 100000 --rate 50 --give-up-after 1 --json").await;

@@ -5,10 +5,10 @@ use crate::program::Program;
 #[tokio::test]
 async fn types_are_declared_listed_and_versioned() {
     let program = Program::migrated().await;
-    program.ok(&["types", "list"]).await.says("no type is declared yet");
+    program.ok(&["types", "list"]).await.says("no types declared yet");
     let declare = ["types", "declare", "order.placed", "--description", "An order was placed."];
     program.ok(&declare).await.says("declared order.placed (internal)");
-    program.ok(&declare).await.says("declared like this already");
+    program.ok(&declare).await.says("is unchanged");
     let newer = ["types", "declare", "order.placed", "--external", "--version", "3", "--json"];
     let declared = program.ok(&newer).await.json();
     assert_eq!(
@@ -18,13 +18,13 @@ async fn types_are_declared_listed_and_versioned() {
     assert_eq!(declared[0]["description"], "An order was placed.");
     // Repeating the command withdraws nothing; that has a flag of its own.
     let again = ["types", "declare", "order.placed", "--version", "3"];
-    program.ok(&again).await.says("declared like this already");
+    program.ok(&again).await.says("is unchanged");
     let internal = [&again[..], &["--internal"]].concat();
     program.ok(&internal).await.says("declared order.placed (internal)");
     program.ok(&[&again[..], &["--external"]].concat()).await.says("(external)");
     program.run(&[&internal[..], &["--external"]].concat()).await.code(2);
     let ended = program.run(&["types", "declare", "order.placed", "--version", "2"]).await.code(1);
-    ended.complains("stands at version 3").complains("--version 3");
+    ended.complains("is at version 3").complains("--version 3");
     program.ok(&["types", "list"]).await.says("TYPE").says("external  3");
     let listed = program.ok(&["types", "list", "--json"]).await.json();
     assert_eq!((&listed[0]["name"], &listed[0]["version"]), (&"order.placed".into(), &3.into()));
@@ -36,7 +36,7 @@ async fn subscriptions_are_created_listed_paused_resumed_and_deleted() {
     program.ok(&["types", "declare", "order.placed", "order.paid"]).await;
     let create = ["subscriptions", "create", "mail", "--type", "order.*"];
     program.ok(&create).await.says("created mail: order.paid, order.placed");
-    program.run(&create).await.code(1).complains("there is a subscription `mail` already");
+    program.run(&create).await.code(1).complains("subscription `mail` already exists");
     let ended = program.run(&["subscriptions", "create", "x", "--type", "oder.*"]).await.code(1);
     ended.complains("the glob `oder.*` matches no declared type").complains("types declare");
     let filter = ["subscriptions", "create", "x", "--type", "**", "--filter", "$.data >"];
@@ -44,7 +44,7 @@ async fn subscriptions_are_created_listed_paused_resumed_and_deleted() {
         .run(&filter)
         .await
         .code(2)
-        .complains("is no JSON path")
+        .complains("is not a valid JSON path")
         .complains("$.data.amount > 100");
     program.ok(&["subscriptions", "pause", "mail"]).await.says("paused mail");
     program.ok(&["subscriptions", "list"]).await.says("mail  paused  0");
@@ -57,19 +57,19 @@ async fn subscriptions_are_created_listed_paused_resumed_and_deleted() {
     assert_eq!(deleted["result"], "deleted");
     for verb in ["pause", "resume", "delete"] {
         let ended = program.run(&["subscriptions", verb, "mail"]).await.code(1);
-        ended.complains("error: there is no subscription `mail`");
+        ended.complains("error: subscription `mail` does not exist");
     }
 }
 
 #[tokio::test]
-async fn an_empty_list_says_whether_anything_was_asked_for() {
+async fn an_empty_list_says_whether_a_filter_was_applied() {
     let program = Program::migrated().await;
-    program.ok(&["events", "list"]).await.says("no event yet");
-    program.ok(&["events", "list", "--since", "1h"]).await.says("no event matches");
-    program.ok(&["jobs", "list"]).await.says("no job yet");
-    program.ok(&["jobs", "list", "--queue", "q"]).await.says("no job matches");
+    program.ok(&["events", "list"]).await.says("no events yet");
+    program.ok(&["events", "list", "--since", "1h"]).await.says("no matching events");
+    program.ok(&["jobs", "list"]).await.says("no jobs yet");
+    program.ok(&["jobs", "list", "--queue", "q"]).await.says("no matching jobs");
     let ended = program.run(&["jobs", "list", "--subscription", "nope"]).await.code(1);
-    ended.complains("error: there is no subscription `nope`");
+    ended.complains("error: subscription `nope` does not exist");
 }
 
 /// Three events: fanned out to `mail`, poisoned, owed.
@@ -136,7 +136,7 @@ async fn an_event_shows_which_subscription_got_which_job() {
     program.ok(&["events", "show", "1"]).await.says("SUBSCRIPTION").says("acme");
     let poisoned = program.ok(&["events", "show", "2", "--json"]).await.json();
     assert_eq!(poisoned["failure"]["attempts"], 5);
-    program.run(&["events", "show", "99"]).await.code(1).complains("there is no event 99");
+    program.run(&["events", "show", "99"]).await.code(1).complains("event 99 does not exist");
     program.run(&["events", "show", "x"]).await.code(2).complains("neither an id nor a seq");
 }
 
@@ -146,12 +146,12 @@ async fn a_poisoned_event_is_requeued_and_then_fanned_out_or_skipped_for_good() 
     let refused = program.run(&["events", "requeue", "1", "--json"]).await.code(1);
     assert_eq!(refused.json()["state"], "fanned_out");
     program.run(&["events", "skip", "3"]).await.code(1).complains("it is owed");
-    program.run(&["events", "requeue", "99"]).await.code(1).complains("there is no event 99");
+    program.run(&["events", "requeue", "99"]).await.code(1).complains("event 99 does not exist");
     let done = program.ok(&["events", "requeue", "2", "--json"]).await.json();
     assert_eq!(done["result"], "requeued");
     program.ok(&["events", "list", "--state", "failing"]).await.says("o:2");
     program.ok(&["events", "skip", "2"]).await.says("skipped event 2");
-    program.run(&["events", "skip", "2"]).await.code(1).complains("skipped already");
+    program.run(&["events", "skip", "2"]).await.code(1).complains("already skipped");
     program.ok(&["events", "list", "--state", "skipped"]).await.says("o:2");
 }
 
@@ -165,17 +165,17 @@ async fn jobs_are_listed_cancelled_and_retried() {
     );
     assert_eq!(jobs["items"][0]["subject"], "o:1");
     program.ok(&["jobs", "show", "1"]).await.says("order.placed about o:1").says("0/20");
-    program.ok(&["jobs", "retry", "1"]).await.says("due already");
+    program.ok(&["jobs", "retry", "1"]).await.says("already due");
     program.ok(&["jobs", "cancel", "1"]).await.says("cancelled job 1");
-    program.run(&["jobs", "cancel", "1"]).await.code(1).complains("cancelled already");
+    program.run(&["jobs", "cancel", "1"]).await.code(1).complains("already cancelled");
     program
         .ok(&["jobs", "list", "--state", "cancelled", "--subscription", "mail"])
         .await
         .says("o:1");
     let revived = program.ok(&["jobs", "retry", "1", "--json"]).await.json();
     assert_eq!(revived["result"], "revived");
-    program.ok(&["jobs", "list", "--state", "cancelled"]).await.says("no job matches");
+    program.ok(&["jobs", "list", "--state", "cancelled"]).await.says("no matching jobs");
     for (verb, code) in [("show", 1), ("retry", 1), ("cancel", 1)] {
-        program.run(&["jobs", verb, "99"]).await.code(code).complains("there is no job 99");
+        program.run(&["jobs", verb, "99"]).await.code(code).complains("job 99 does not exist");
     }
 }

@@ -1,4 +1,4 @@
-//! Alerts, in each place where people and programs look for them.
+//! Alerts in the command line, the API and the panel.
 
 use postrider_testkit::wait_until;
 use serde_json::Value;
@@ -12,7 +12,7 @@ const POISONED: &str = "
       values (1, now(), '', 'k', now(), 'boom')";
 
 #[tokio::test]
-async fn what_is_wrong_is_told_alike_by_the_command_line_the_api_and_the_panel() {
+async fn the_command_line_the_api_and_the_panel_report_the_same_alerts() {
     let served = Served::start().await;
     served.program.client.batch_execute(POISONED).await.unwrap();
     let alert = wait_until("the alert is raised", PATIENCE, async || {

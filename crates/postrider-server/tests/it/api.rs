@@ -1,4 +1,4 @@
-//! The HTTP API: what it takes, what it tells, and who may do what.
+//! The HTTP API: requests, responses and authorization.
 
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
@@ -22,7 +22,7 @@ async fn operations(served: &Served) -> Vec<(Method, String, bool)> {
 }
 
 #[tokio::test]
-async fn whoever_may_only_look_can_change_nothing_and_a_producer_sees_nothing() {
+async fn a_viewer_can_change_nothing_and_a_producer_sees_nothing() {
     let served = Served::start().await;
     let (viewer, producer) =
         (served.token("eve", "viewer").await, served.token("shop", "producer").await);
@@ -89,7 +89,7 @@ async fn an_event_keeps_its_digits_and_its_trace_and_its_fan_out_can_be_awaited(
 }
 
 #[tokio::test]
-async fn lists_are_pages_in_a_row_and_many_jobs_are_counted_before_they_are_cancelled() {
+async fn lists_are_paginated_and_bulk_cancels_are_counted_first() {
     let served = Served::start().await;
     let kind = served.post("/v1/kinds", "", &json!({ "name": "report" })).await;
     assert_eq!(told(kind).await.1["result"], "declared");
@@ -123,7 +123,7 @@ async fn lists_are_pages_in_a_row_and_many_jobs_are_counted_before_they_are_canc
 }
 
 #[tokio::test]
-async fn a_request_under_the_same_key_makes_nothing_more_and_another_one_is_refused() {
+async fn an_idempotency_key_deduplicates_a_repeat_and_rejects_a_different_request() {
     let served = Served::start().await;
     served.post("/v1/kinds", "", &json!({ "name": "report" })).await;
     served.post("/v1/types", "", &json!([{ "name": "order.placed" }])).await;
@@ -175,7 +175,7 @@ async fn an_event_that_nobody_is_there_to_handle_is_refused_before_it_is_recorde
 }
 
 #[tokio::test]
-async fn what_is_refused_says_what_was_wrong_where_and_what_to_do() {
+async fn an_error_says_what_was_wrong_where_and_what_to_do() {
     let served = Served::start().await;
     let undeclared = json!({ "type": "order.placed", "subject": "o:1" });
     let (status, problem) = told(served.post("/v1/events", "", &undeclared).await).await;
@@ -184,7 +184,7 @@ async fn what_is_refused_says_what_was_wrong_where_and_what_to_do() {
     assert!(problem["detail"].as_str().unwrap().contains("order.placed"), "{problem}");
     for (path, words) in [
         ("/v1/jobs?limit=0", "limit"),
-        ("/v1/jobs?state=lost", "none of pending"),
+        ("/v1/jobs?state=lost", "not one of pending"),
         ("/v1/jobs?colour=red", "colour"),
         ("/v1/events?type=a..b", "glob"),
         ("/v1/jobs/one", "one"),

@@ -1,8 +1,8 @@
-//! A headless Chromium, driven through chromedriver with the few commands of WebDriver that the
-//! tests need; a library for it would bring thirty crates.
+//! Headless Chromium, driven through chromedriver with the few WebDriver commands that the tests
+//! need. A library would add thirty crates.
 //!
-//! Where there is none, the tests that need it say so and pass; in `cargo xtask ci` they fail.
-//! `cargo xtask setup` installs both.
+//! Without a browser these tests pass with a notice, but fail under `cargo xtask ci`.
+//! `cargo xtask setup` installs both programs.
 
 use std::path::PathBuf;
 use std::process::Stdio;

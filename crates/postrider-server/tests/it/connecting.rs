@@ -235,7 +235,7 @@ async fn a_default_client_certificate_for_another_server_is_omitted_and_tls_stay
 }
 
 #[tokio::test]
-async fn a_url_in_the_wrong_place_is_not_repeated() {
+async fn a_misplaced_url_is_not_echoed() {
     let url = "postgres://app:Geheim@db.test/shop";
     for arguments in [
         &[url][..],

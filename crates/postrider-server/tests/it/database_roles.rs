@@ -1,4 +1,4 @@
-//! `postrider roles`: each kind of role is made, logs in, can do its work and nothing beyond it.
+//! `postrider roles`: each kind of role is created, can log in, and can do only its own work.
 
 use tokio_postgres::{Client, NoTls};
 
@@ -15,7 +15,7 @@ impl<'a> Made<'a> {
     /// Has `postrider roles` make it, and gives it a password.
     async fn new(program: &'a Program, kind: &str) -> Self {
         let name = format!("{kind}_{}", program.db.name());
-        program.ok(&["roles", kind, &name, "--make"]).await.says("has what it needs");
+        program.ok(&["roles", kind, &name, "--make"]).await.says("granted privileges to");
         let password = format!("alter role {name} password 'secret'");
         program.client.batch_execute(&password).await.unwrap();
         let url = program.db.url();
@@ -77,7 +77,7 @@ async fn a_producer_records_and_enqueues_and_sees_nothing() {
 }
 
 #[tokio::test]
-async fn a_consumer_marks_what_it_applied_and_records_nothing() {
+async fn a_consumer_can_use_the_inbox_but_cannot_record() {
     let program = Program::migrated().await;
     let consumer = Made::new(&program, "consumer").await;
     let client = consumer.client().await;

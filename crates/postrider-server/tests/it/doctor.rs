@@ -1,4 +1,4 @@
-//! `postrider doctor`: each finding with the fault that it is about.
+//! `postrider doctor`: each finding, triggered by the fault it describes.
 
 use std::time::Duration;
 
@@ -68,7 +68,7 @@ async fn a_schema_of_another_version_is_a_problem_and_says_which() {
 }
 
 #[tokio::test]
-async fn a_healthy_instance_is_well() {
+async fn a_healthy_instance_passes() {
     let program = Program::migrated().await;
     let serve = program.start(&["serve"]);
     serve.wait_for("ready").await;
@@ -112,7 +112,7 @@ async fn a_healthy_instance_is_well() {
 }
 
 #[tokio::test]
-async fn what_is_wrong_with_the_work_is_found() {
+async fn processing_problems_are_found() {
     let program = Program::migrated().await;
     program.ok(&["types", "declare", "order.placed"]).await;
     program.ok(&["record", "order.placed", "o:1"]).await;
@@ -143,7 +143,7 @@ async fn what_is_wrong_with_the_work_is_found() {
     for (check, level, words) in [
         ("backlog", "problem", "the oldest for 60 min"),
         ("poisoned", "problem", "events list --state poisoned"),
-        ("processes", "warning", "no process runs an engine"),
+        ("processes", "warning", "no engine is running"),
         ("dead processes", "problem", "dead"),
         ("lost processes", "warning", "gone:7, 10 min ago"),
         ("subscriptions", "warning", "mail: order.*"),
@@ -178,11 +178,11 @@ async fn a_late_process_beside_a_live_one_is_a_warning_and_then_a_problem() {
         values (gen_random_uuid(), 'live', '0', true, now(), now() + interval '1 hour'),
           (gen_random_uuid(), 'late', '0', true, now(), now() - interval '5 seconds')";
     program.client.batch_execute(sessions).await.unwrap();
-    expect(&examine(&program).await, "dead processes", "warning", &["late", "look again"]);
+    expect(&examine(&program).await, "dead processes", "warning", &["late", "check again"]);
     let later = "update postrider.session set expires_at = now() - interval '2 minutes'
         where name = 'late'";
     program.client.batch_execute(later).await.unwrap();
-    expect(&examine(&program).await, "dead processes", "problem", &["late", "see their logs"]);
+    expect(&examine(&program).await, "dead processes", "problem", &["late", "engine logs"]);
 }
 
 #[tokio::test]
@@ -200,7 +200,7 @@ async fn a_wrong_clock_is_a_warning_with_its_direction() {
 }
 
 #[tokio::test]
-async fn a_role_without_rights_is_told_what_to_grant() {
+async fn missing_privileges_are_reported_with_the_grants_to_run() {
     let program = Program::migrated().await;
     let role = format!("r_{}", program.db.name());
     let make = format!("create role {role} login password 'secret'");
@@ -252,7 +252,7 @@ async fn a_table_that_is_not_vacuumed_is_found_with_its_dead_rows() {
     postrider_testkit::wait_until("statistics know of it", Duration::from_secs(30), async || {
         let report = examine(&program).await;
         let (level, words) = told(&report, "autovacuum");
-        let found = words.contains("does not come to owed: 120000 dead rows, vacuumed never");
+        let found = words.contains("overdue for owed: 120000 dead rows, last vacuum: never");
         (level == "warning" && found).then_some(()).ok_or(words)
     })
     .await;
@@ -260,7 +260,7 @@ async fn a_table_that_is_not_vacuumed_is_found_with_its_dead_rows() {
     let off = "alter table postrider.job set (autovacuum_enabled = false)";
     program.client.batch_execute(off).await.unwrap();
     let report = program.run(&["doctor", "--json"]).await.code(1).json();
-    let words = ["off for job", "alter table \"postrider\".job reset (autovacuum_enabled)"];
+    let words = ["disabled for job", "alter table \"postrider\".job reset (autovacuum_enabled)"];
     let said = told(&report, "autovacuum").1;
     assert!(words.iter().all(|word| said.contains(word)), "{said}");
 }
@@ -284,7 +284,7 @@ async fn partitions_that_run_out_are_found() {
 }
 
 #[tokio::test]
-async fn who_holds_vacuum_back_is_named_with_what_ends_it() {
+async fn a_vacuum_blocker_is_named_with_the_way_to_end_it() {
     let server = TestServer::own().await;
     let url = format!("{}?application_name=reporting", server.url());
     let (holder, connection) = tokio_postgres::connect(&url, tokio_postgres::NoTls).await.unwrap();
@@ -416,7 +416,7 @@ async fn a_pooler_is_named_by_its_mode_with_what_that_means() {
     for (mode, level, words, wake_up) in [
         ("transaction", "warning", "--poll-only", "warning"),
         ("statement", "problem", "pool_mode to transaction", "warning"),
-        ("session", "ok", "keeps sessions", "ok"),
+        ("session", "ok", "preserves sessions", "ok"),
     ] {
         let pooler = Pooler::start(&program.db.url(), mode).await;
         let report = examine_at(&pooler.url, &[]).await.json();

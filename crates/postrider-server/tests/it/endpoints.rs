@@ -37,7 +37,7 @@ pub(crate) async fn deliveries(served: &Served, id: &Value, state: &str, count: 
 }
 
 #[tokio::test]
-async fn an_endpoint_is_made_changed_tested_and_deleted_and_its_secrets_are_told_once() {
+async fn an_endpoint_is_created_updated_tested_and_deleted_and_its_secrets_are_shown_once() {
     let served = Served::start().await;
     let (_receiver, url) = receiver(&served, &[]).await;
     let new = json!({ "url": url, "types": ["order.**"], "tenant": "acme", "filter": "$.data" });

@@ -1,4 +1,4 @@
-//! The HTTP server: who is let in, what is noted, and how it stops.
+//! The HTTP server: authentication, audit logging and shutdown.
 
 use nix::sys::signal::Signal;
 use postrider_testkit::{TestServer, wait_until};
@@ -101,7 +101,7 @@ async fn without_a_token_only_this_machine_under_its_own_name_is_answered() {
 }
 
 #[tokio::test]
-async fn another_web_site_can_change_nothing_in_the_name_of_who_looks_at_it() {
+async fn cross_site_requests_change_nothing() {
     let served = Served::start().await;
     let url = format!("{}/v1/types", served.url);
     let post = || served.client.post(&url).json(&json!([{ "name": "order.placed" }]));
@@ -119,7 +119,7 @@ async fn another_web_site_can_change_nothing_in_the_name_of_who_looks_at_it() {
 }
 
 #[tokio::test]
-async fn a_change_is_noted_with_who_made_it_and_how_and_a_look_is_not() {
+async fn changes_are_audited_with_actor_and_channel_and_reads_are_not() {
     let served = Served::start().await;
     let token = served.token("bob", "operator").await;
     let types = json!([{ "name": "order.placed", "description": "An order was placed." }]);
@@ -136,7 +136,7 @@ async fn a_change_is_noted_with_who_made_it_and_how_and_a_look_is_not() {
 }
 
 #[tokio::test]
-async fn a_token_named_like_this_machine_can_sign_out_and_is_told_apart_in_the_log() {
+async fn a_token_named_like_this_machine_can_sign_out_and_is_distinct_in_the_log() {
     let served = Served::start().await;
     let declare = async |name: &str, token: &str| {
         let declared = served.post("/v1/types", token, &json!([{ "name": name }])).await;
@@ -197,7 +197,7 @@ pub(crate) fn proof_in(page: &str) -> String {
 }
 
 #[tokio::test]
-async fn whoever_guesses_tokens_has_to_wait_and_nobody_else_at_the_same_address() {
+async fn token_guessing_is_throttled_without_affecting_others_at_the_address() {
     let served = Served::start().await;
     let token = served.token("dave", "viewer").await;
     for _ in 0..10 {
@@ -214,7 +214,7 @@ async fn whoever_guesses_tokens_has_to_wait_and_nobody_else_at_the_same_address(
 }
 
 #[tokio::test]
-async fn whoever_guesses_on_takes_one_connection_at_most_and_holds_up_no_token_that_is_known() {
+async fn continued_guessing_uses_at_most_one_connection_and_blocks_no_known_token() {
     let served = Served::start().await;
     let token = served.token("dave", "viewer").await;
     assert_eq!(served.get("/v1/me", &token).await.status(), StatusCode::OK);
@@ -253,7 +253,7 @@ async fn every_answer_forbids_frames_scripts_of_others_and_caches() {
 }
 
 #[tokio::test]
-async fn it_is_ready_while_the_database_answers_and_lives_all_along() {
+async fn readiness_follows_the_database_and_liveness_does_not() {
     let served = Served::start().await;
     assert_eq!(served.get("/health/ready", "").await.status(), StatusCode::OK);
     let name = served.program.db.name();
@@ -284,7 +284,7 @@ async fn it_is_ready_while_the_database_answers_and_lives_all_along() {
 }
 
 #[tokio::test]
-async fn it_stops_in_order_and_an_address_that_is_taken_is_told_at_once() {
+async fn the_server_stops_gracefully_and_reports_a_taken_address_immediately() {
     let mut served = Served::start().await;
     let taken = served.url.strip_prefix("http://").unwrap().to_owned();
     let second = served.program.run(&["serve", "--listen", &taken]).await;

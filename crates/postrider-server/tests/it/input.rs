@@ -50,7 +50,10 @@ async fn a_failed_import_of_an_array_says_how_many_items_to_skip() {
     let events = ["a", "a", "a", "b"].map(|name| json!({"type": name, "subject": "s"}));
     let ended =
         program.feed(&["record", "--ndjson", "--batch", "2"], &json!(events).to_string()).await;
-    ended.code(1).complains("line 1, item 4: type: b").complains("the first 2 events are recorded");
+    ended
+        .code(1)
+        .complains("line 1, item 4: type: b")
+        .complains("the first 2 events were recorded");
     assert_eq!(program.count("select count(*) from postrider.event").await, 2);
 }
 

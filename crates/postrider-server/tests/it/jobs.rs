@@ -20,22 +20,22 @@ async fn complete(program: &Program, id: i64) {
 #[tokio::test]
 async fn kinds_are_declared_and_jobs_of_them_enqueued() {
     let program = Program::migrated().await;
-    program.ok(&["jobs", "kinds"]).await.says("no kind is declared yet");
+    program.ok(&["jobs", "kinds"]).await.says("no job kinds declared yet");
     let enqueue = ["jobs", "enqueue", "mail.receipt", "--arguments", "{\"order\": 1}"];
     let ended = program.run(&enqueue).await.code(1);
     ended.complains("kind: mail.receipt is not declared").complains("jobs declare");
     let declare = ["jobs", "declare", "mail.receipt", "--max-attempts", "5", "--version", "2"];
     program.ok(&declare).await.says("declared mail.receipt");
-    program.ok(&declare).await.says("declared like this already");
+    program.ok(&declare).await.says("is unchanged");
     let older = program.run(&declare[..5]).await.code(1);
-    older.complains("stands at version 2");
+    older.complains("is already at version 2");
     program.ok(&enqueue).await.says("enqueued job 1");
     let unique = [&enqueue[..], &["--unique-by", "order", "--delay", "1h"]].concat();
     program.ok(&unique).await.says("enqueued job");
-    program.ok(&unique).await.says("is there already and stands for it");
+    program.ok(&unique).await.says("not enqueued: duplicate of job");
     program.ok(&["jobs", "kinds"]).await.says("mail.receipt  active  2");
     program.ok(&["jobs", "show", "1"]).await.says("{\"order\": 1}").says("0/5");
-    program.ok(&["subscriptions", "list"]).await.says("a kind of jobs, which are enqueued");
+    program.ok(&["subscriptions", "list"]).await.says("a job kind (receives enqueued jobs");
     program
         .run(&[&enqueue[..4], &["{"]].concat())
         .await
@@ -45,7 +45,7 @@ async fn kinds_are_declared_and_jobs_of_them_enqueued() {
 }
 
 #[tokio::test]
-async fn a_job_has_its_time_and_others_stand_for_it_as_the_options_say() {
+async fn options_control_a_jobs_due_time_and_uniqueness() {
     let program = Program::migrated().await;
     program.ok(&["jobs", "declare", "mail"]).await;
     let enqueue = ["jobs", "enqueue", "mail", "--arguments", "{\"doc\": 1}"];
@@ -56,13 +56,13 @@ async fn a_job_has_its_time_and_others_stand_for_it_as_the_options_say() {
     let unique = with(&["--unique-by", "doc", "--unique-for", "1h", "--unique-state", "cancelled"]);
     program.ok(&unique).await.says("enqueued job 2");
     program.ok(&["jobs", "cancel", "2"]).await;
-    program.ok(&unique).await.says("job 2 is there already and stands for it");
+    program.ok(&unique).await.says("duplicate of job 2");
     program.run(&with(&["--unique-state", "running"])).await.code(2).complains("--unique-by");
     let odd = with(&["--unique-by", "doc", "--unique-state", "lost"]);
-    program.run(&odd).await.code(2).complains("`lost` is none of pending");
+    program.run(&odd).await.code(2).complains("`lost` is not one of pending");
     let debounce = ["--unique-by", "*", "--debounce", "1h", "--debounce-max", "2h"];
     program.ok(&with(&debounce)).await.says("enqueued job");
-    program.ok(&with(&debounce)).await.says("waits already and has these arguments now");
+    program.ok(&with(&debounce)).await.says("already waiting; replaced its arguments");
     program.run(&with(&debounce[..4])).await.code(2).complains("--debounce-max");
 }
 
@@ -84,7 +84,7 @@ async fn many_jobs_are_enqueued_from_ndjson_and_a_bad_line_is_named() {
     ] {
         let input = format!("{}\n{bad}\n", line(100));
         let ended = program.feed(&enqueue, &input).await.code(1);
-        ended.complains("error: line 2: ").complains(words).complains("nothing is enqueued");
+        ended.complains("error: line 2: ").complains(words).complains("nothing was enqueued");
     }
     assert_eq!(program.count("select count(*) from postrider.job").await, 25);
     program.run(&["jobs", "enqueue", "mail", "--ndjson"]).await.code(2);
@@ -95,11 +95,11 @@ async fn the_end_of_a_job_can_be_waited_for() {
     let program = Program::migrated().await;
     program.ok(&["jobs", "declare", "report"]).await;
     let late = program.run(&["jobs", "enqueue", "report", "--wait", "0"]).await.code(1);
-    late.complains("job 1 has not ended within 0 s").complains("postrider jobs show 1");
+    late.complains("job 1 did not finish within 0 s").complains("postrider jobs show 1");
     let mut waits = program.start(&["jobs", "enqueue", "report", "--wait", "60"]);
     program.wait_for_count("it is there", "select count(*) from postrider.job", 2).await;
     complete(&program, 2).await;
-    waits.wait_for("job 2 is completed: {\"pages\": 7}").await;
+    waits.wait_for("job 2 completed: {\"pages\": 7}").await;
     assert_eq!(waits.exit_code().await, 0);
 }
 
@@ -110,12 +110,12 @@ async fn a_job_whose_end_cannot_be_waited_for_is_named_all_the_same() {
     let mut waits = program.start(&["jobs", "enqueue", "report", "--wait", "60"]);
     program.wait_for_count("it is there", "select count(*) from postrider.job", 1).await;
     program.client.batch_execute("delete from postrider.job").await.unwrap();
-    waits.wait_for("job 1 is enqueued, but nobody knows how it ended: there is no job 1").await;
+    waits.wait_for("job 1 was enqueued, but its result is unknown: there is no job 1").await;
     assert_eq!(waits.exit_code().await, 1);
 }
 
 #[tokio::test]
-async fn over_http_a_job_is_told_of_when_as_many_callers_wait_already_as_may() {
+async fn over_http_a_job_is_still_returned_when_the_waiter_limit_is_reached() {
     let served = Served::start().await;
     served.post("/v1/kinds", "", &json!({ "name": "report" })).await;
     // One more than may wait: whoever has no place is answered first.
@@ -166,7 +166,7 @@ async fn many_jobs_are_acted_on_after_a_preview() {
     let fill = "select postrider.enqueue('mail', delay => '1 h') from generate_series(1, 30)";
     program.client.batch_execute(fill).await.unwrap();
     let all = program.run(&["jobs", "bulk", "cancel"]).await.code(2);
-    all.complains("nothing says which jobs are meant");
+    all.complains("no filter was given");
     let cancel = ["jobs", "bulk", "cancel", "--kind", "mail"];
     let preview = [&cancel[..], &["--dry-run"]].concat();
     program.ok(&preview).await.says("cancel would change 30 jobs");
@@ -175,23 +175,23 @@ async fn many_jobs_are_acted_on_after_a_preview() {
     program.ok(&cancel).await.says("cancel: 30 jobs");
     program.ok(&["jobs", "bulk", "retry", "--all"]).await.says("retry: 30 jobs");
     let odd = ["jobs", "bulk", "purge", "--state", "running"];
-    program.run(&odd).await.code(2).complains("it can be done to: completed");
+    program.run(&odd).await.code(2).complains("it applies to: completed");
 }
 
 #[tokio::test]
 async fn periodic_jobs_are_declared_shown_paused_run_and_deleted() {
     let program = Program::migrated().await;
-    program.ok(&["periodic", "list"]).await.says("there is no periodic job yet");
+    program.ok(&["periodic", "list"]).await.says("no periodic jobs yet");
     let declare = ["periodic", "declare", "nightly", "report", "30 2 * * *"];
     program.run(&declare).await.code(1).complains("kind: report is not declared");
     program.ok(&["jobs", "declare", "report"]).await;
     program.ok(&declare).await.says("declared nightly");
-    program.ok(&declare).await.says("declared like this already");
+    program.ok(&declare).await.says("is unchanged");
     for (option, value) in [("--time-zone", "Mars"), ("--catch-up", "twice")] {
         program.run(&[&declare[..], &[option, value]].concat()).await.code(2).complains(value);
     }
     let odd = ["periodic", "declare", "x", "report", "61 * * * *"];
-    program.run(&odd).await.code(2).complains("is no cron expression");
+    program.run(&odd).await.code(2).complains("is not a cron expression");
     program.ok(&["periodic", "list"]).await.says("30 2 * * *").says("02:30:00Z");
     program.ok(&["periodic", "pause", "nightly"]).await.says("paused nightly");
     program.ok(&["periodic", "run", "nightly"]).await.says("enqueued job 1");
@@ -201,12 +201,12 @@ async fn periodic_jobs_are_declared_shown_paused_run_and_deleted() {
     program.ok(&["periodic", "delete", "nightly"]).await.says("deleted nightly");
     for verb in ["show", "pause", "resume", "run", "delete"] {
         let ended = program.run(&["periodic", verb, "nightly"]).await.code(1);
-        ended.complains("there is no periodic job `nightly`");
+        ended.complains("periodic job `nightly` does not exist");
     }
 }
 
 #[tokio::test]
-async fn nobody_enqueues_declares_or_follows_what_is_postriders_own() {
+async fn reserved_names_cannot_be_enqueued_declared_or_tailed() {
     let served = Served::start().await;
     let new = json!({ "url": "https://example.com/", "types": ["**"] });
     assert_eq!(served.post("/v1/endpoints", "", &new).await.status(), StatusCode::CREATED);

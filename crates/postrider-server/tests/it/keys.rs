@@ -12,8 +12,8 @@ async fn keys_are_paused_listed_released_and_limited() {
     program.ok(&["types", "declare", "order.placed"]).await;
     let create = ["subscriptions", "create", "ledger", "--type", "order.*", "--in-order", "park"];
     program.ok(&create).await;
-    program.ok(&["subscriptions", "list"]).await.says("ledger: each key in order");
-    program.ok(&["keys", "list"]).await.says("no key is held");
+    program.ok(&["subscriptions", "list"]).await.says("ledger: ordered per key");
+    program.ok(&["keys", "list"]).await.says("no held keys");
     program
         .ok(&["keys", "pause", "ledger", "order:7", "--reason", "is mended"])
         .await
@@ -30,7 +30,7 @@ async fn keys_are_paused_listed_released_and_limited() {
     let fair = ["subscriptions", "create", "fair", "--type", "order.*", "--lanes", "tenant"];
     program.ok(&[&fair[..], &["--running", "5", "--rate", "100/1s"]].concat()).await;
     let listed = program.ok(&["subscriptions", "list"]).await;
-    listed.says("fair: at most 5 jobs at once for each tenant; at most 100 started within 1s");
+    listed.says("fair: concurrency limit 5 per tenant; rate limit 100 per 1s");
     let limit = ["keys", "limit", "fair", "--tenant", "acme", "--running", "20"];
     program.ok(&limit).await.says("limited fair acme");
     program.run(&[&create[..], &["--lanes", "key"]].concat()).await.code(2);
@@ -55,11 +55,11 @@ async fn held_keys_go_on_by_hand_with_the_delivery_that_failed_or_without_it() {
     assert_eq!(tail.exit_code().await, 0);
     browser.open("/keys").await;
     browser.press("Retry order:7").await;
-    assert!(browser.text(".said").await.contains("goes on"));
+    assert!(browser.text(".said").await.contains("released"));
     let pending = "select count(*) from postrider.job where state = 'pending'";
     assert_eq!(program.count(pending).await, 1);
-    browser.press("Go on without it order:8").await;
-    assert!(browser.text("#keys").await.contains("No key is held"));
+    browser.press("Skip order:8").await;
+    assert!(browser.text("#keys").await.contains("No held keys"));
     assert_eq!((program.count(held).await, program.count(pending).await), (0, 1));
     let given_up = "select count(*) from postrider.job_history where state = 'discarded'";
     assert_eq!(program.count(given_up).await, 1);
@@ -69,7 +69,7 @@ async fn held_keys_go_on_by_hand_with_the_delivery_that_failed_or_without_it() {
 #[tokio::test]
 async fn queues_are_limited_paused_resumed_and_drained() {
     let program = Program::migrated().await;
-    program.ok(&["queues", "list"]).await.says("no subscription names a queue yet");
+    program.ok(&["queues", "list"]).await.says("no subscription uses a queue yet");
     program.ok(&["queues", "limit", "reports", "--running", "4"]).await.says("limited reports");
     program.ok(&["queues", "pause", "reports"]).await.says("paused reports");
     program.ok(&["queues", "list"]).await.says("reports  paused  4");
@@ -80,5 +80,5 @@ async fn queues_are_limited_paused_resumed_and_drained() {
     program.ok(&["jobs", "declare", "k", "--queue", "reports"]).await;
     program.ok(&["jobs", "enqueue", "k"]).await;
     let left = program.run(&["queues", "drain", "reports", "--timeout", "1ms"]).await.code(1);
-    left.says("0 events and 1 jobs are left");
+    left.says("0 events and 1 job are left");
 }

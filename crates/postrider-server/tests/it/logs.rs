@@ -1,4 +1,4 @@
-//! Logs for machines.
+//! Structured JSON logs.
 
 use reqwest::StatusCode;
 use serde_json::{Value, json};

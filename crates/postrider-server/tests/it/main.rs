@@ -1,11 +1,11 @@
-//! The real binary against real PostgreSQL: what a user types, sees, and gets as exit code.
+//! End-to-end tests of the binary against PostgreSQL: commands, output and exit codes.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on may say so by panicking")]
 
 mod administration;
 mod alerts;
-mod answers;
 mod api;
+mod api_conformance;
 mod base_path;
 mod browser;
 mod concurrent_starts;
@@ -13,15 +13,15 @@ mod connecting;
 mod database_roles;
 mod doctor;
 mod endpoints;
-mod fails;
+mod exit_codes;
 mod http;
+mod idempotency;
 mod input;
 mod jobs;
 mod keys;
 mod logs;
 mod migrate;
-mod odd_texts;
-mod pages;
+mod pagination;
 mod panel;
 mod panel_endpoints;
 mod panel_sinks;
@@ -31,7 +31,6 @@ mod program;
 mod pull;
 mod record;
 mod redaction;
-mod repeated;
 mod roles;
 mod serve;
 mod sql;
@@ -39,6 +38,7 @@ mod standards;
 mod tail;
 mod telemetry;
 mod trust;
+mod untrusted_text;
 mod up;
 mod verify;
 mod watch;

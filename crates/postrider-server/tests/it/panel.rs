@@ -1,5 +1,4 @@
-//! The panel in a real browser: each button does what it says, pages follow what happens, and
-//! nobody is shut out.
+//! The panel in a real browser: buttons, live updates and accessibility.
 
 use postrider_testkit::wait_until;
 
@@ -90,20 +89,20 @@ const BUTTONS: &[(&str, &str, &str, &str)] = &[
     (
         "/jobs/5",
         "Cancel",
-        "never runs",
+        "will not run",
         "select count(*) from postrider.job_history where id = 5 and state = 'cancelled'",
     ),
     (
         "/events/3",
         "Requeue",
-        "tried again",
+        "requeued",
         "select 1 - count(*) from postrider.fanout_failure
          where seq = 3 and poisoned_at is not null",
     ),
     (
         "/events/4",
         "Skip",
-        "given up",
+        "skipped",
         "select count(*) from postrider.fanout where seq = 4 and skipped",
     ),
     (
@@ -115,26 +114,26 @@ const BUTTONS: &[(&str, &str, &str, &str)] = &[
     (
         "/periodic",
         "Pause nightly",
-        "paused",
+        "Paused",
         "select count(*) from postrider.periodic where paused_at is not null",
     ),
     (
         "/periodic",
         "Resume nightly",
-        "goes on",
+        "Resumed",
         "select count(*) from postrider.periodic where paused_at is null",
     ),
     (
         "/subscriptions/mail",
         "Pause",
-        "paused",
+        "Paused",
         "select count(*) from postrider.subscription
          where name = 'mail' and paused_at is not null",
     ),
     (
         "/subscriptions/mail",
         "Resume",
-        "goes on",
+        "Resumed",
         "select count(*) from postrider.subscription where name = 'mail' and paused_at is null",
     ),
 ];
@@ -158,9 +157,9 @@ const ALL: &[(&str, &str, &str, &str, &str)] = &[
     ),
     (
         "/jobs?state=cancelled",
-        "Forget",
+        "Delete",
         "5 jobs",
-        "5 jobs were forgotten",
+        "5 jobs were deleted",
         "select count(*) from postrider.job_history where state = 'cancelled'",
     ),
 ];
@@ -189,8 +188,8 @@ async fn every_button_does_what_it_says() {
     }
     browser.open("/alerts").await;
     browser.fill("owed_max", "7").await;
-    browser.press("Set limits").await;
-    assert!(browser.text(".said").await.contains("hold from now on"));
+    browser.press("Save thresholds").await;
+    assert!(browser.text(".said").await.contains("thresholds were saved"));
     let set = "select count(*) from postrider.setting where alert_owed_max = 7";
     assert_eq!(served.program.count(set).await, 1);
     let noted = "select count(*) from postrider.audit where via = 'panel' and actor = 'local'";
@@ -233,7 +232,7 @@ async fn a_page_follows_what_happens_and_can_be_used_with_the_keyboard_alone() {
     .await;
     browser.open("/periodic").await;
     // The first stop leads past the places to the content.
-    assert_eq!(browser.tab().await, "Skip to the content");
+    assert_eq!(browser.tab().await, "Skip to content");
     browser.enter().await;
     let mut stops = Vec::new();
     while stops.last().is_none_or(|stop| stop != "Run now nightly") {
@@ -282,7 +281,7 @@ async fn all_other_pages_are_accessible_and_fit_every_screen() {
 }
 
 #[tokio::test]
-async fn pages_without_content_shut_nobody_out_and_a_payload_is_no_markup() {
+async fn empty_pages_are_accessible_and_payloads_are_escaped() {
     let served = Served::start().await;
     let Some(browser) = Browser::start(&served.url).await else { return };
     let mut found = Vec::new();
@@ -298,7 +297,7 @@ async fn pages_without_content_shut_nobody_out_and_a_payload_is_no_markup() {
 }
 
 #[tokio::test]
-async fn who_may_only_look_sees_no_button() {
+async fn a_viewer_sees_no_buttons() {
     let served = Served::start().await;
     served.program.client.batch_execute(FILL).await.unwrap();
     let token = served.token("viewer", "viewer").await;
@@ -309,7 +308,7 @@ async fn who_may_only_look_sees_no_button() {
 }
 
 #[tokio::test]
-async fn what_nobody_would_run_has_no_button_to_run_it() {
+async fn a_job_that_no_worker_would_run_has_no_run_button() {
     let served = Served::start().await;
     served.program.client.batch_execute(FILL).await.unwrap();
     let buttons = async || {

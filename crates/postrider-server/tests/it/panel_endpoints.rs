@@ -14,42 +14,42 @@ async fn an_endpoint_is_made_changed_tested_disabled_and_deleted_by_hand() {
     declare(&served).await;
     let count = async |sql: &str| served.program.count(sql).await;
     browser.open("/endpoints").await;
-    assert!(browser.text("#endpoints").await.contains("No endpoint yet"));
+    assert!(browser.text("#endpoints").await.contains("No endpoints yet"));
     browser.follow("New endpoint").await;
     // What is refused comes back with all that was typed.
     browser.fill("url", "http://10.1.1.1/").await;
     browser.fill("description", "the shop").await;
     browser.press("Create").await;
-    assert!(browser.text(".refused").await.contains("may not be called"));
+    assert!(browser.text(".refused").await.contains("is not allowed"));
     browser.fill("url", &url).await;
     browser.press("Create").await;
     assert!(browser.text("#secret").await.starts_with("whsec_"));
-    browser.follow("To the endpoint").await;
+    browser.follow("Go to the endpoint").await;
     let made = "select count(*) from postrider.endpoint where description = 'the shop'";
     assert_eq!(count(made).await, 1);
     browser.press("Send a test").await;
-    assert_eq!(browser.text("h1").await, "The receiver answered 200");
+    assert_eq!(browser.text("h1").await, "The receiver returned 200");
     assert!(receiver.out().iter().any(|line| line.contains("postrider.endpoint.test")));
     browser.follow("Back to the endpoint").await;
-    browser.follow("Change…").await;
+    browser.follow("Edit…").await;
     browser.fill("types", "order.* invoice.**").await;
     browser.press("Save").await;
-    assert!(browser.text(".said").await.contains("changed"));
+    assert!(browser.text(".said").await.contains("updated"));
     let changed = "select count(*) from postrider.endpoint where globs <@ '{invoice.**,order.*}'
         and cardinality(globs) = 2";
     assert_eq!(count(changed).await, 1);
-    browser.follow("New secret…").await;
-    browser.press("Make a new secret").await;
+    browser.follow("Rotate secret…").await;
+    browser.press("Rotate secret").await;
     assert!(browser.text("#secret").await.starts_with("whsec_"));
     assert_eq!(count("select count(*) from postrider.endpoint_secret").await, 2);
-    browser.follow("To the endpoint").await;
+    browser.follow("Go to the endpoint").await;
     browser.press("Disable").await;
-    assert!(browser.text(".said").await.contains("gets nothing more"));
+    assert!(browser.text(".said").await.contains("was disabled"));
     assert!(browser.text("#trouble").await.contains("by a person"));
     let disabled = "select count(*) from postrider.endpoint where disabled_at is not null";
     assert_eq!(count(disabled).await, 1);
     browser.press("Enable").await;
-    assert!(browser.text(".said").await.contains("gets webhooks again"));
+    assert!(browser.text(".said").await.contains("was enabled"));
     assert_eq!(count(disabled).await, 0);
     browser.follow("Delete…").await;
     browser.press("Delete the endpoint").await;
@@ -71,9 +71,9 @@ async fn a_failed_delivery_is_found_from_its_event_and_sent_again_by_hand() {
     served.program.ok(&["record", "order.placed", "order:1"]).await;
     deliveries(&served, id, "discarded", 1).await;
     browser.open("/events/1").await;
-    browser.follow("which endpoints got it").await;
+    browser.follow("view endpoints").await;
     browser.follow("discarded").await;
-    assert!(browser.text("#attempts").await.contains("answered 404"));
+    assert!(browser.text("#attempts").await.contains("returned 404"));
     browser.press("Send again").await;
     assert!(browser.text(".said").await.contains("due now"));
     deliveries(&served, id, "completed", 1).await;
@@ -83,7 +83,7 @@ async fn a_failed_delivery_is_found_from_its_event_and_sent_again_by_hand() {
     assert_eq!(browser.text("h1").await, "Send 0 events again");
     browser.open(&format!("/endpoints/{id}/again?which=all")).await;
     browser.press("Send 1 event").await;
-    assert_eq!(browser.text("h1").await, "1 event is sent again");
+    assert_eq!(browser.text("h1").await, "1 event will be sent again");
     deliveries(&served, id, "completed", 2).await;
     for path in ["", "/new", "/1", "/1/edit", "/1/secret", "/1/delete", "/1/again"] {
         let barriers = browser.barriers(&format!("/endpoints{path}")).await;
@@ -93,7 +93,7 @@ async fn a_failed_delivery_is_found_from_its_event_and_sent_again_by_hand() {
 }
 
 #[tokio::test]
-async fn who_may_only_look_sees_endpoints_without_their_buttons() {
+async fn a_viewer_sees_endpoints_without_their_buttons() {
     let served = Served::start().await;
     let new = json!({ "url": "https://example.com/hooks", "types": ["**"] });
     let made = served.post("/v1/endpoints", "", &new).await;
@@ -130,5 +130,5 @@ async fn a_delivery_has_a_button_to_send_it_again_while_its_event_is_there() {
     assert!(before.contains(&button), "{before}");
     served.program.client.execute("delete from postrider.event", &[]).await.unwrap();
     let after = page().await;
-    assert!(after.contains("over its retention") && !after.contains(&button), "{after}");
+    assert!(after.contains("Expired event") && !after.contains(&button), "{after}");
 }

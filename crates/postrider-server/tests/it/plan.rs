@@ -1,4 +1,4 @@
-//! `plan` and `apply`: what a file says becomes what the database has, once.
+//! `plan` and `apply` make the database match a file, idempotently.
 
 use crate::program::{Ended, Program, end};
 
@@ -55,7 +55,7 @@ async fn a_file_is_planned_applied_and_then_nothing_differs() {
     program.ok(&["types", "declare", "--file", file.path()]).await.says("applied");
     assert_eq!(program.count("select count(*) from postrider.subscription").await, 0);
     program.ok(&["apply", file.path()]).await.says("+ watches public.orders").says("applied");
-    program.ok(&["plan", file.path(), "--check"]).await.says("is as the file says");
+    program.ok(&["plan", file.path(), "--check"]).await.says("matches the file");
 
     let changed = Written::new(&program, &FILE.replace("attempts = 5", "attempts = 6"));
     program.ok(&["plan", changed.path()]).await.says("policy.max_attempts  5 -> 6");
@@ -65,7 +65,7 @@ async fn a_file_is_planned_applied_and_then_nothing_differs() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_file_that_cannot_be_is_refused_with_its_place_and_changes_nothing() {
+async fn an_invalid_file_is_rejected_with_the_error_location_and_changes_nothing() {
     let program = Program::migrated().await;
     for (text, part) in [
         ("[types.'a b']", "types.a b: type: segment"),
@@ -73,7 +73,7 @@ async fn a_file_that_cannot_be_is_refused_with_its_place_and_changes_nothing() {
         ("[subscriptions.mail]\nglobs = ['**']\npolicy = { tries = 2 }", "unknown field `tries`"),
         ("[types.a]\nversion = 0", "version 0 is below 1"),
         ("[[watches]]\ntable = 'x'\ntype = 'b'\nsubject = 'x'", "watches.x: there is no table"),
-        ("[types.a", "is refused: TOML parse error at line 1"),
+        ("[types.a", "is invalid: TOML parse error at line 1"),
     ] {
         let text = format!("{text}\n[types.b]");
         let file = Written::new(&program, &text);
@@ -120,11 +120,11 @@ async fn run(program: &Program, token: &str, arguments: &[&str]) -> Ended {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_a_file_made_and_no_longer_has_is_deleted_when_asked_and_nothing_else_is() {
+async fn only_objects_removed_from_the_file_are_deleted_and_only_on_request() {
     let program = Program::migrated().await;
     program.client.batch_execute("create table public.orders (id int primary key)").await.unwrap();
     let file = Written::new(&program, SHOP);
-    program.run(&["apply", file.path()]).await.code(2).complains("has no BILLING_TOKEN");
+    program.run(&["apply", file.path()]).await.code(2).complains("BILLING_TOKEN is unset");
     let applied =
         run(&program, "first-token", &["apply", file.path(), "--json"]).await.code(0).json();
     let secret = applied["secrets"]["billing"].as_str().unwrap();
@@ -133,7 +133,7 @@ async fn what_a_file_made_and_no_longer_has_is_deleted_when_asked_and_nothing_el
         "{applied}"
     );
     let plan = run(&program, "first-token", &["plan", file.path(), "--check"]).await;
-    plan.code(0).says("is as the file says");
+    plan.code(0).says("matches the file");
     let plan = run(&program, "second-token", &["plan", file.path()]).await.code(0);
     plan.says("headers.authorization  \"(a value)\" -> \"(another value)\"");
 
@@ -154,7 +154,7 @@ async fn what_a_file_made_and_no_longer_has_is_deleted_when_asked_and_nothing_el
     assert_eq!(program.count(everything).await, 6);
     // Another file did not make them either.
     let other = Written::named(&program, "other", "name = 'other'");
-    run(&program, "", &["apply", other.path(), "--delete"]).await.code(0).says("as the file says");
+    run(&program, "", &["apply", other.path(), "--delete"]).await.code(0).says("matches the file");
     run(&program, "", &["apply", bare.path(), "--delete"]).await.code(0).says("applied");
     assert_eq!(program.count(everything).await, 2);
     run(&program, "", &["plan", bare.path(), "--check"]).await.code(0);
@@ -165,7 +165,7 @@ async fn what_a_file_changes_is_changed_in_place() {
     let program = Program::migrated().await;
     program.client.batch_execute("create table public.orders (id int primary key)").await.unwrap();
     let file = Written::new(&program, SHOP);
-    run(&program, "first-token", &["apply", file.path()]).await.code(0).says("is not shown again");
+    run(&program, "first-token", &["apply", file.path()]).await.code(0).says("not be shown again");
     let ids = "select (select id from postrider.endpoint) * 100
         + (select id from postrider.periodic) * 10 + (select id from postrider.watch)";
     let before = program.count(ids).await;
@@ -188,7 +188,7 @@ async fn what_a_file_changes_is_changed_in_place() {
     for (from, to, says) in [
         ("types = [\"order.**\"]", "types = [\"order.**\"]\ntenant = \"a\"", "cannot be changed"),
         ("kind = \"report.build\"", "kind = \"x\"", "the kind x is not declared"),
-        ("30 3 * * *", "0 0 30 2 *", "has no tick to come"),
+        ("30 3 * * *", "0 0 30 2 *", "matches no future time"),
         ("https://example.com/v2", "http://10.0.0.1/", "endpoints.billing: url"),
     ] {
         let odd = Written::new(&program, &changed.replace(from, to));

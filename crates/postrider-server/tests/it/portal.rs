@@ -1,4 +1,4 @@
-//! The portal of tenants: what a link opens, and that it opens nothing else.
+//! The tenant portal: a link grants access to its tenant's endpoints and nothing else.
 
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use reqwest::{Method, StatusCode};
@@ -99,7 +99,7 @@ async fn a_link_opens_the_endpoints_of_its_tenant_and_nothing_of_another_by_any_
 }
 
 #[tokio::test]
-async fn headers_that_the_operator_has_sealed_go_to_no_other_server_with_a_guest_or_by_the_api() {
+async fn the_operators_encrypted_headers_cannot_be_sent_elsewhere_via_portal_or_api() {
     let served = Served::start().await;
     let (_receiver, url) = receiver(&served, &[]).await;
     let (other, away) = receiver(&served, &[]).await;
@@ -132,7 +132,7 @@ async fn headers_that_the_operator_has_sealed_go_to_no_other_server_with_a_guest
 }
 
 #[tokio::test]
-async fn a_tenant_has_fifty_endpoints_of_its_own_making_beside_those_that_were_made_for_it() {
+async fn a_tenant_can_create_fifty_endpoints_in_addition_to_the_operators() {
     let served = Served::start().await;
     let new = json!({ "url": "https://example.com/", "types": ["**"], "tenant": "acme" });
     assert_eq!(served.post("/v1/endpoints", "", &new).await.status(), StatusCode::CREATED);
@@ -146,7 +146,7 @@ async fn a_tenant_has_fifty_endpoints_of_its_own_making_beside_those_that_were_m
 }
 
 #[tokio::test]
-async fn no_stretch_of_time_is_too_long_to_be_asked_for() {
+async fn arbitrarily_long_durations_are_handled() {
     let served = Served::start().await;
     let new = json!({ "url": "https://example.com/", "types": ["**"], "tenant": "acme" });
     let (_, made) = told(served.post("/v1/endpoints", "", &new).await).await;
@@ -168,7 +168,7 @@ async fn forged(program: &Program, key: Option<&[u8]>, until: i64) -> String {
 }
 
 #[tokio::test]
-async fn a_link_ends_and_cannot_be_made_by_others_and_opens_neither_panel_nor_api() {
+async fn a_link_expires_cannot_be_forged_and_opens_neither_panel_nor_api() {
     let served = Served::start().await;
     served.token("admin", "admin").await;
     let program = &served.program;
@@ -229,7 +229,7 @@ async fn a_tenant_makes_an_endpoint_and_repeats_a_delivery_by_hand() {
     browser.open(&format!("{base}/1")).await;
     browser.follow("order.placed").await;
     browser.press("Send again").await;
-    assert!(browser.text(".said").await.contains("once more"));
+    assert!(browser.text(".said").await.contains("sent again"));
     deliveries(&served, &json!(1), "completed", 2).await;
     let mut barriers = Vec::new();
     for path in ["", "/new", "/1", "/1/edit"] {

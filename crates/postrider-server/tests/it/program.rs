@@ -1,4 +1,4 @@
-//! Runs the binary: to its end, or in the background with its lines at hand.
+//! Runs the binary to completion, or in the background while collecting its output.
 
 use std::process::Stdio;
 use std::sync::{Arc, Mutex};

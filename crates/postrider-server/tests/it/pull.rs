@@ -1,4 +1,4 @@
-//! Clients that pull over HTTP, and others that wait for an answer.
+//! Pulling over HTTP, and other long-polling requests.
 
 use reqwest::StatusCode;
 use serde_json::json;
@@ -59,7 +59,7 @@ async fn a_consumer_whose_token_is_revoked_while_it_waits_gets_no_event() {
 }
 
 #[tokio::test]
-async fn a_producer_whose_token_is_revoked_while_it_waits_is_told_only_what_it_made() {
+async fn a_producer_whose_token_is_revoked_while_waiting_sees_only_what_it_created() {
     let served = Served::start().await;
     served.program.ok(&["types", "declare", "order.placed"]).await;
     served.program.ok(&["subscriptions", "create", "mail", "--type", "order.*"]).await;
@@ -93,7 +93,7 @@ async fn a_producer_whose_token_is_revoked_while_it_waits_is_told_only_what_it_m
 }
 
 #[tokio::test]
-async fn a_producer_learns_of_a_subscription_only_what_it_made_of_its_event() {
+async fn a_producer_sees_only_a_subscriptions_outcome_for_its_own_event() {
     let served = Served::start().await;
     for name in ["order.placed", "order.paid"] {
         served.program.ok(&["types", "declare", name]).await;

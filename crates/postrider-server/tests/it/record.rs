@@ -45,7 +45,7 @@ async fn data_comes_from_standard_input_too_and_an_id_makes_repeating_harmless()
         assert_eq!(program.feed(&arguments, "[1, 2]").await.code(0).out.trim(), id);
     }
     assert_eq!(program.count("select count(*) from postrider.event").await, 1);
-    program.feed(&arguments, "[3]").await.code(1).complains("other content");
+    program.feed(&arguments, "[3]").await.code(1).complains("different content");
 }
 
 #[tokio::test]
@@ -110,7 +110,7 @@ async fn a_bad_line_is_named_and_nothing_of_its_batch_is_recorded() {
         let input = lines.join("\n");
         let ended = program.feed(&["record", "--ndjson", "--batch", "10"], &input).await.code(1);
         let ended = ended.complains("error: line 17: ").complains(words);
-        ended.complains("hint: lines 1 to 10 are recorded").complains("go on from line 11");
+        ended.complains("hint: only lines 1 to 10 were recorded").complains("resume from line 11");
         assert_eq!(program.count("select count(*) from postrider.event").await, 10, "{bad}");
     }
 }
@@ -122,7 +122,7 @@ async fn ndjson_comes_from_a_file_and_may_carry_bytes() {
     let file = std::env::temp_dir().join(format!("postrider-{}.ndjson", program.db.name()));
     std::fs::write(&file, format!("{line}\n")).unwrap();
     let path = file.to_str().unwrap();
-    program.ok(&["record", "--ndjson", path]).await.says("recorded 1 events in 1 transaction");
+    program.ok(&["record", "--ndjson", path]).await.says("recorded 1 event in 1 transaction");
     std::fs::remove_file(&file).unwrap();
     let shown = program.ok(&["events", "show", "1", "--json"]).await.json();
     assert_eq!(shown["event"]["body"], "00ff");

@@ -1,4 +1,4 @@
-//! What only admins see of payloads, and settings that change while the server runs.
+//! Payload redaction for non-admins, and reloading settings while the server runs.
 
 use axum::Router;
 use axum::routing::post;
@@ -27,7 +27,7 @@ async fn echo() -> String {
 }
 
 #[tokio::test]
-async fn no_way_round_leads_to_what_is_redacted() {
+async fn redaction_cannot_be_bypassed() {
     let served = Served::serve(Program::migrated().await, &["--redact", "$.email"]).await;
     declare(&served).await;
     let data = json!({ "email": "a@b.example" });
@@ -66,7 +66,7 @@ async fn no_way_round_leads_to_what_is_redacted() {
 }
 
 #[tokio::test]
-async fn what_is_redacted_is_seen_by_admins_alone_and_a_hangup_takes_other_rules() {
+async fn only_admins_see_redacted_values_and_sighup_reloads_the_rules() {
     let program = Program::migrated().await;
     let file = std::env::temp_dir().join(format!("postrider-{}.toml", program.db.name()));
     std::fs::write(&file, "redact = \"email\"").unwrap();
@@ -90,7 +90,7 @@ async fn what_is_redacted_is_seen_by_admins_alone_and_a_hangup_takes_other_rules
     // What cannot be changes nothing.
     std::fs::write(&file, "redact = \"a..b\"").unwrap();
     served.running.signal(Signal::SIGHUP);
-    served.running.wait_for("it stays as it was").await;
+    served.running.wait_for("configuration not reloaded").await;
     assert!(!seen("/v1/events/1", &operator).await.contains("a@b.example"));
     std::fs::write(&file, "redact = \"$.to.*.phone\"").unwrap();
     served.running.signal(Signal::SIGHUP);
@@ -104,7 +104,7 @@ async fn what_is_redacted_is_seen_by_admins_alone_and_a_hangup_takes_other_rules
 }
 
 #[tokio::test]
-async fn errors_of_handlers_are_shown_without_what_is_redacted_in_what_they_worked_on() {
+async fn handler_errors_omit_redacted_payload_values() {
     let served = Served::serve(Program::migrated().await, &["--redact", "email"]).await;
     declare(&served).await;
     let mail = ["subscriptions", "create", "mail", "--type", "order.*", "--in-order", "park"];
@@ -142,7 +142,7 @@ async fn errors_of_handlers_are_shown_without_what_is_redacted_in_what_they_work
 }
 
 #[tokio::test]
-async fn bytes_are_masked_in_the_answer_of_whoever_got_them_too() {
+async fn bytes_are_also_masked_in_the_receivers_response() {
     let served = Served::serve(Program::migrated().await, &["--redact", "email"]).await;
     declare(&served).await;
     let new = json!({ "url": echo().await, "types": ["**"], "format": "structured" });
@@ -166,7 +166,7 @@ async fn bytes_are_masked_in_the_answer_of_whoever_got_them_too() {
 }
 
 #[tokio::test]
-async fn what_the_filter_of_an_endpoint_could_not_use_is_told_to_admins_alone() {
+async fn endpoint_filter_errors_are_shown_only_to_admins() {
     let served = Served::serve(Program::migrated().await, &["--redact", "email"]).await;
     declare(&served).await;
     let filter = "$.data.email.datetime()";

@@ -1,4 +1,4 @@
-//! What each role may do: in the panel by any form that there is, and by the API alike.
+//! Each role's permissions, in every panel form and in the API.
 
 use std::collections::BTreeSet;
 
@@ -25,7 +25,7 @@ fn forms() -> Vec<String> {
 }
 
 #[tokio::test]
-async fn no_form_of_the_panel_is_taken_from_whoever_may_only_look_record_or_pull() {
+async fn no_panel_form_accepts_a_viewer_producer_or_consumer() {
     let served = Served::start().await;
     let proof = served.form_proof().await;
     let send = async |path: &str, token: &str| {

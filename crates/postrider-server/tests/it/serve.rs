@@ -7,7 +7,7 @@ use crate::program::Program;
 const FANNED: &str = "select count(*) from postrider.fanout";
 
 #[tokio::test]
-async fn it_fans_out_what_is_recorded_and_ends_in_order_at_sigterm() {
+async fn serve_fans_out_events_and_stops_gracefully_on_sigterm() {
     let program = Program::migrated().await;
     program.ok(&["types", "declare", "order.placed"]).await;
     program.ok(&["subscriptions", "create", "mail", "--type", "order.*"]).await;
@@ -24,7 +24,7 @@ async fn it_fans_out_what_is_recorded_and_ends_in_order_at_sigterm() {
 }
 
 #[tokio::test]
-async fn it_migrates_when_told_to_and_says_that_it_is_ready_in_one_line_of_json() {
+async fn serve_migrates_on_request_and_reports_readiness_in_one_json_line() {
     let program = Program::empty().await;
     let mut serve = program.start(&["serve", "--migrate", "--json", "--poll-only"]);
     serve.wait_for("ready").await;

@@ -1,4 +1,4 @@
-//! The sink `sql` under a process that is killed in the worst place.
+//! The `sql` sink when its process is killed at the worst moment.
 
 use nix::sys::signal::Signal;
 

@@ -35,7 +35,7 @@ async fn it_prints_what_another_process_records_and_goes_on_with_the_next_run() 
 }
 
 #[tokio::test]
-async fn a_command_that_fails_is_tried_again_and_its_words_are_kept() {
+async fn a_failed_command_is_retried_and_its_output_is_stored() {
     let program = with_types().await;
     let script = r#"read -r event
         test "$POSTRIDER_EVENT_ATTEMPT" -gt 1 || { echo "no mail today" >&2; exit 7; }
@@ -120,7 +120,7 @@ async fn a_subscription_is_used_as_it_is_and_not_changed_in_passing() {
     program.ok(&create).await;
     let before = program.ok(&["subscriptions", "list", "--json"]).await.json();
     let ended = program.run(&["tail", "-s", "x", "--type", "order.placed"]).await.code(1);
-    ended.complains("wants other types: order.paid");
+    ended.complains("with different types: order.paid");
     let tail = program.start(&["tail", "-s", "x", "--type", "order.paid"]);
     tail.wait_for("following").await;
     program.ok(&["record", "order.paid", "no", "--data", r#"{"n": 1}"#]).await;
@@ -165,7 +165,7 @@ async fn a_second_signal_ends_it_at_once_with_the_command_that_runs() {
 }
 
 #[tokio::test]
-async fn a_killed_tail_takes_its_commands_with_it_and_leaves_what_an_ended_one_left() {
+async fn killing_tail_kills_running_commands_but_not_the_children_of_finished_ones() {
     let program = with_types().await;
     let command = r#"case $POSTRIDER_EVENT_SUBJECT in
         first) sleep 4711 >/dev/null 2>&1 & echo "left $!" ;;

@@ -1,4 +1,4 @@
-//! Spans to a collector, and metrics.
+//! Span export and metrics.
 
 use std::sync::{Arc, Mutex};
 
@@ -66,7 +66,7 @@ async fn arrived(spans: &Mutex<Vec<Span>>, count: usize) -> Vec<Span> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_trace_goes_from_the_caller_through_delivery_and_attempt_to_whoever_is_told() {
+async fn a_trace_runs_from_the_caller_through_delivery_and_attempt_to_the_recipient() {
     let program = Program::migrated().await;
     program.ok(&["types", "declare", "order.placed"]).await;
     let (url, spans) = collector().await;

@@ -29,8 +29,8 @@ async fn verify(secret: &str, signature: &str, more: &[&str], body: &[u8]) -> En
 
 #[tokio::test]
 async fn verify_accepts_either_version_and_a_secret_from_the_environment_or_the_command_line() {
-    verify(SECRET, V1, &["--any-time"], BODY).await.code(0).says("it verifies (v1)");
-    verify(PUBLIC, V1A, &["--any-time"], BODY).await.code(0).says("it verifies (v1a)");
+    verify(SECRET, V1, &["--any-time"], BODY).await.code(0).says("is valid (v1)");
+    verify(PUBLIC, V1A, &["--any-time"], BODY).await.code(0).says("is valid (v1a)");
     let flag = ["--any-time", "--secret", SECRET, "--json"];
     let answer = verify("", V1, &flag, BODY).await.code(0).json();
     assert_eq!(answer, serde_json::json!({ "verified": true, "version": "v1" }));
@@ -40,20 +40,20 @@ async fn verify_accepts_either_version_and_a_secret_from_the_environment_or_the_
 async fn verify_says_why_not() {
     let any = &["--any-time"][..];
     verify(SECRET, V1, &[], BODY).await.code(1).complains("too old").complains("--any-time");
-    verify(SECRET, V1, any, b"{}").await.code(1).complains("another secret, or the id");
-    verify(SECRET, V1A, any, BODY).await.code(1).complains("no signature is of version v1,");
-    verify(SECRET, "v1,g0hM", any, BODY).await.code(1).complains("cut short");
+    verify(SECRET, V1, any, b"{}").await.code(1).complains("wrong secret, or the id");
+    verify(SECRET, V1A, any, BODY).await.code(1).complains("no signature has version v1,");
+    verify(SECRET, "v1,g0hM", any, BODY).await.code(1).complains("truncated");
     let body = [BODY, b"\n"].concat();
-    verify(SECRET, V1, any, &body).await.code(1).complains("no line end").complains("printf");
+    verify(SECRET, V1, any, &body).await.code(1).complains("trailing newline").complains("printf");
     let answer = verify(SECRET, V1, &["--any-time", "--json"], b"\xff\0").await.code(1).json();
     assert_eq!(answer["verified"], false);
     assert_eq!(answer["code"], "mismatch");
 }
 
 #[tokio::test]
-async fn verify_refuses_what_is_no_secret_without_repeating_it() {
+async fn verify_rejects_an_invalid_secret_without_echoing_it() {
     let slip = SECRET.replace("whsec_", "whsek_");
-    let run = verify(&slip, V1, &["--any-time"], BODY).await.code(2).complains("begins with none");
+    let run = verify(&slip, V1, &["--any-time"], BODY).await.code(2).complains("must begin with");
     assert!(!run.err.contains("MfKQ"), "{run:?}");
 }
 
@@ -61,5 +61,5 @@ async fn verify_refuses_what_is_no_secret_without_repeating_it() {
 async fn verify_reads_no_endless_body() {
     let body = vec![b' '; (16 << 20) + 1];
     verify(SECRET, V1, &["--any-time"], &body).await.code(2).complains("larger than 16 MiB");
-    verify(SECRET, V1, &["--any-time"], &body[1..]).await.code(1).complains("another secret");
+    verify(SECRET, V1, &["--any-time"], &body[1..]).await.code(1).complains("wrong secret");
 }

@@ -1,4 +1,4 @@
-//! `watch`, `unwatch` and `rewatch`, and what the doctor says of them.
+//! `watch`, `unwatch` and `rewatch`, and the related doctor findings.
 
 use crate::program::Program;
 
@@ -34,7 +34,7 @@ async fn a_table_is_watched_listed_examined_mended_and_unwatched() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_cannot_be_watched_is_a_mistake_of_the_command_with_what_to_do() {
+async fn an_unsupported_watch_is_a_usage_error_with_advice() {
     let program = Program::migrated().await;
     program.ok(&["types", "declare", "a.b"]).await;
     program

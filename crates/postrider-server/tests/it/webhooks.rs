@@ -1,4 +1,4 @@
-//! `postrider endpoints`, `deliveries` and `listen`, against each other.
+//! `postrider endpoints`, `deliveries` and `listen`, tested together.
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
@@ -53,7 +53,7 @@ impl Stage {
 }
 
 #[tokio::test]
-async fn an_endpoint_is_created_shown_changed_and_deleted_and_its_secret_is_told_once() {
+async fn an_endpoint_is_created_shown_updated_and_deleted_and_its_secret_is_printed_once() {
     let stage = Stage::new().await;
     let id = stage.id.as_str();
     assert!(stage.secret.starts_with("whsec_"));
@@ -72,7 +72,7 @@ async fn an_endpoint_is_created_shown_changed_and_deleted_and_its_secret_is_told
     stage.run(&["endpoints", "list"]).await.code(0).says("disabled").says("a holiday");
     stage.run(&["endpoints", "enable", id]).await.code(0).says("enabled endpoint");
     stage.run(&["endpoints", "rewrap", "--json"]).await.code(0).says("rewrapped");
-    stage.run(&["endpoints", "list", "--tenant", "acme"]).await.code(0).says("no endpoint yet");
+    stage.run(&["endpoints", "list", "--tenant", "acme"]).await.code(0).says("no endpoints yet");
     stage.run(&["endpoints", "delete", id]).await.code(0).says("deleted");
     for gone in ["show", "enable", "delete", "test", "rotate"] {
         stage.run(&["endpoints", gone, id]).await.code(1).complains("error: ");
@@ -82,12 +82,12 @@ async fn an_endpoint_is_created_shown_changed_and_deleted_and_its_secret_is_told
 const URL: &str = "http://127.0.0.1:8787/";
 
 #[tokio::test]
-async fn what_cannot_be_an_endpoint_is_exit_code_2_and_says_what_would_be_right() {
+async fn an_invalid_endpoint_is_exit_code_2_with_advice() {
     let stage = Stage::new().await;
     let create =
         async |more: &[&str]| stage.run(&[&["endpoints", "create"], more].concat()).await.code(2);
     create(&[URL]).await.complains("at least one --type");
-    create(&["http://10.0.0.1/", "--type", "**"]).await.complains("may not be called");
+    create(&["http://10.0.0.1/", "--type", "**"]).await.complains("is not allowed");
     create(&["example.com", "--type", "**"]).await.complains("https://example.com/hooks");
     create(&[URL, "--type", "**", "--header", "Host: x"]).await.complains("set by Postrider");
     create(&[URL, "--type", "**", "--rate", "many"]).await.complains("10/1s");
@@ -97,15 +97,15 @@ async fn what_cannot_be_an_endpoint_is_exit_code_2_and_says_what_would_be_right(
 }
 
 #[tokio::test]
-async fn listen_verifies_and_prints_and_answers_as_it_is_told() {
+async fn listen_verifies_prints_and_responds_as_configured() {
     let stage = Stage::new().await;
     let takes = stage.listen(&["--secret", &stage.secret]).await;
     assert_eq!(stage.test(0).await["status"], 200);
-    takes.wait_for("  verified  answered 200").await;
+    takes.wait_for("  verified  responded 200").await;
     takes.wait_for("postrider.endpoint.test").await;
     let id = stage.id.as_str();
     stage.run(&["endpoints", "disable", id, "--reason", "a holiday"]).await.code(0);
-    stage.run(&["endpoints", "test", id]).await.code(0).says("may be enabled now");
+    stage.run(&["endpoints", "test", id]).await.code(0).says("to enable the endpoint");
     stage.run(&["endpoints", "enable", id]).await.code(0);
 
     let _fails_once = stage.listen(&["--answer", "500", "--times", "1"]).await;
@@ -123,7 +123,7 @@ async fn listen_verifies_and_prints_and_answers_as_it_is_told() {
 
     let _gone = stage.listen(&["--answer", "410"]).await;
     let told = stage.run(&["endpoints", "test", &stage.id]).await.code(1);
-    told.complains("the receiver answered 410");
+    told.complains("the receiver returned 410");
 
     let _slow = stage.listen(&["--delay", "300ms"]).await;
     let took = stage.test(0).await["report"]["took_ms"].as_u64().unwrap();
@@ -136,11 +136,11 @@ async fn listen_refuses_what_does_not_verify_and_ends_in_order() {
     let other = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
     let mut receiver = stage.listen(&["--secret", other]).await;
     assert_eq!(stage.test(1).await["status"], 401);
-    receiver.wait_for("REFUSED: ").await;
+    receiver.wait_for("REJECTED: ").await;
     let address = receiver.wait_for("listening on").await;
     let address = address.split(['/', ';']).nth(2).unwrap().to_owned();
     let taken = stage.run(&["listen", "--address", &address]).await.code(2);
-    taken.complains("nobody can listen on").complains("hint: another port");
+    taken.complains("cannot listen on").complains("hint: try another port");
     receiver.signal(Signal::SIGINT);
     assert_eq!(receiver.exit_code().await, 0);
     stage.run(&["listen", "--secret", "whsec_"]).await.code(2).complains("secret");

@@ -1,8 +1,7 @@
-//! The client, and what it reports of each record.
+//! The Kafka producer and its delivery reports.
 //!
-//! How it fails: a record that was not acknowledged in time is reported with what the client last
-//! had to say of its brokers. Invariants: every record that was handed over is reported once;
-//! ending a client takes a moment, which no task of the runtime has to wait for.
+//! Every queued record is reported exactly once. The latest broker error is kept to explain
+//! timeouts. Closing a producer blocks, so it happens on a separate thread.
 
 use std::ops::Deref;
 use std::sync::{Mutex, PoisonError};
@@ -16,47 +15,47 @@ use tokio::sync::mpsc::UnboundedSender;
 use crate::broker_url::CHECK_LOGIN;
 use crate::certificates::with_advice;
 
-/// What became of a record, by the index of its event.
+/// An event's index in its batch, and the delivery result.
 pub(super) type Reported = (usize, Result<(), RDKafkaErrorCode>);
 
-/// Where the report of one record goes.
+/// The destination of a record's delivery report.
 pub(super) struct Report {
     pub(super) index: usize,
     pub(super) to: UnboundedSender<Reported>,
 }
 
-/// What the client tells us.
+/// Receives the client's errors and delivery reports.
 #[derive(Default)]
-pub(super) struct Ear {
-    /// The last trouble with a broker; empty since a record was taken.
-    trouble: Mutex<String>,
+pub(super) struct Callbacks {
+    /// The latest broker error. Cleared when a record is acknowledged.
+    last_error: Mutex<String>,
 }
 
-impl Ear {
-    pub(super) fn trouble(&self) -> String {
-        self.trouble.lock().unwrap_or_else(PoisonError::into_inner).clone()
+impl Callbacks {
+    pub(super) fn last_error(&self) -> String {
+        self.last_error.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    fn note(&self, trouble: &str) {
-        let mut held = self.trouble.lock().unwrap_or_else(PoisonError::into_inner);
-        trouble.clone_into(&mut held);
+    fn set_last_error(&self, last_error: &str) {
+        let mut cached = self.last_error.lock().unwrap_or_else(PoisonError::into_inner);
+        last_error.clone_into(&mut cached);
     }
 }
 
-impl ClientContext for Ear {
+impl ClientContext for Callbacks {
     fn error(&self, error: KafkaError, reason: &str) {
         match error.rdkafka_error_code() {
             // This summary follows each failure, and would hide its cause.
-            Some(RDKafkaErrorCode::AllBrokersDown) if !self.trouble().is_empty() => {}
-            Some(RDKafkaErrorCode::Authentication) => self.note(&format!(
+            Some(RDKafkaErrorCode::AllBrokersDown) if !self.last_error().is_empty() => {}
+            Some(RDKafkaErrorCode::Authentication) => self.set_last_error(&format!(
                 "Kafka refused the login ({reason}); {CHECK_LOGIN}, and `mechanism`"
             )),
-            _ => self.note(&with_advice(reason)),
+            _ => self.set_last_error(&with_advice(reason)),
         }
     }
 }
 
-impl ProducerContext for Ear {
+impl ProducerContext for Callbacks {
     type DeliveryOpaque = Box<Report>;
 
     fn delivery(&self, result: &DeliveryResult<'_>, report: Box<Report>) {
@@ -65,36 +64,36 @@ impl ProducerContext for Ear {
             Err((error, _)) => Err(error.rdkafka_error_code().unwrap_or(RDKafkaErrorCode::Fail)),
         };
         if result.is_ok() {
-            self.note("");
+            self.set_last_error("");
         }
-        // Nobody listens any more when the time of the attempt is over.
+        // The receiver is gone if the attempt has timed out.
         let _ = report.to.send((report.index, result));
     }
 }
 
 /// A client with its connections.
-pub(super) struct Line(Option<ThreadedProducer<Ear>>);
+pub(super) struct KafkaClient(Option<ThreadedProducer<Callbacks>>);
 
-impl Line {
-    /// Makes a client. It connects by itself, and again when a connection is lost.
+impl KafkaClient {
+    /// Creates a client, which connects and reconnects automatically.
     pub(super) fn open(config: &ClientConfig) -> Result<Self, KafkaError> {
-        ThreadedProducer::from_config_and_context(config, Ear::default())
-            .map(|line| Self(Some(line)))
+        ThreadedProducer::from_config_and_context(config, Callbacks::default())
+            .map(|kafka| Self(Some(kafka)))
     }
 }
 
-impl Deref for Line {
-    type Target = ThreadedProducer<Ear>;
+impl Deref for KafkaClient {
+    type Target = ThreadedProducer<Callbacks>;
 
     fn deref(&self) -> &Self::Target {
-        self.0.as_ref().expect("it is taken out in `drop` alone")
+        self.0.as_ref().expect("only `drop` takes the producer")
     }
 }
 
-impl Drop for Line {
+impl Drop for KafkaClient {
     fn drop(&mut self) {
         let producer = self.0.take();
-        // Without a thread it is ended right here.
+        // If the thread cannot be spawned, the producer is dropped here.
         let _ = std::thread::Builder::new().spawn(move || drop(producer));
     }
 }
@@ -105,9 +104,14 @@ mod tests {
 
     #[test]
     fn a_refused_login_is_not_hidden_by_the_summary_that_follows() {
-        let ear = Ear::default();
-        ear.error(KafkaError::Global(RDKafkaErrorCode::Authentication), "SASL error");
-        ear.error(KafkaError::Global(RDKafkaErrorCode::AllBrokersDown), "1/1 brokers are down");
-        assert!(ear.trouble().contains("refused the login (SASL error)"), "{}", ear.trouble());
+        let callbacks = Callbacks::default();
+        callbacks.error(KafkaError::Global(RDKafkaErrorCode::Authentication), "SASL error");
+        callbacks
+            .error(KafkaError::Global(RDKafkaErrorCode::AllBrokersDown), "1/1 brokers are down");
+        assert!(
+            callbacks.last_error().contains("refused the login (SASL error)"),
+            "{}",
+            callbacks.last_error()
+        );
     }
 }

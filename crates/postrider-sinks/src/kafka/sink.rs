@@ -1,9 +1,9 @@
-//! The sink: one client, records handed over in order, reports awaited together.
+//! The Kafka sink: queues records in order on one client and awaits their reports together.
 //!
-//! How it fails: without a broker every record is reported as late, which is an outage. After a
-//! failure, or when a batch was not waited for to its end, its client is given up: nothing is left
-//! that could be sent later, out of order, and what a broker holds against a client is forgotten.
-//! Invariant: one record that is too large costs no other more than a second try.
+//! If no broker is reachable, every record times out, which counts as an outage. After a failed or
+//! cancelled batch the client is dropped, so that no queued record is sent later out of order and
+//! the producer's state on the broker is reset. An oversized record costs the others at most one
+//! resend.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -17,42 +17,42 @@ use rdkafka::message::{Header, OwnedHeaders};
 use rdkafka::producer::{BaseRecord, Producer as _};
 use tokio::sync::mpsc;
 
-use super::records::{Line, Report};
+use super::records::{KafkaClient, Report};
 use super::{server, topic};
 
-/// How long a check waits. The client reports a refused login or certificate only after this time,
-/// so it is shorter than the ten seconds after which administration gives a check up.
+/// The timeout for a check. The client reports login and certificate errors only when it expires,
+/// so it must be shorter than the admin API's ten-second timeout.
 const CHECK_MAX: Duration = Duration::from_secs(8);
 
-/// A topic of Kafka that takes events.
+/// A sink that publishes to a Kafka topic.
 pub(super) struct Kafka {
     settings: Settings,
     topic: Template,
     envelope: Envelope,
-    line: Mutex<Option<Arc<Line>>>,
+    kafka: Mutex<Option<Arc<KafkaClient>>>,
 }
 
-/// A batch under way. Unless it ends well, its client is given up.
-struct UnderWay<'a> {
+/// Guards a batch in flight, and drops the client unless the batch succeeds.
+struct InFlight<'a> {
     sink: &'a Kafka,
-    line: Arc<Line>,
-    ends_well: bool,
+    kafka: Arc<KafkaClient>,
+    succeeded: bool,
 }
 
-/// What came of handing events to the client.
+/// The result of publishing a set of events.
 struct Published {
-    /// Whether the client is still good.
-    is_good: bool,
-    /// The events that were refused as too large, perhaps only together with others.
-    refused: Vec<usize>,
-    /// Why the brokers took events from nobody, which then have no answer yet.
+    /// Whether the client can be reused.
+    is_reusable: bool,
+    /// Events rejected as too large, possibly only because they shared a request.
+    rejected: Vec<usize>,
+    /// The cause of an outage, if any. The affected events have no outcome yet.
     outage: Option<String>,
 }
 
-impl Drop for UnderWay<'_> {
+impl Drop for InFlight<'_> {
     fn drop(&mut self) {
-        if !self.ends_well {
-            *self.sink.line.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        if !self.succeeded {
+            *self.sink.kafka.lock().unwrap_or_else(PoisonError::into_inner) = None;
         }
     }
 }
@@ -60,33 +60,38 @@ impl Drop for UnderWay<'_> {
 impl Kafka {
     pub(super) fn open(settings: &Settings) -> Result<Self, Invalid> {
         let template = Template::parse("topic", settings.text("topic"))?;
-        topic::check(&template.sample()).map_err(|wrong| Invalid::new("topic", wrong))?;
+        topic::check(&template.sample()).map_err(|problem| Invalid::new("topic", problem))?;
         server::config(settings)?;
         Ok(Self {
             settings: settings.clone(),
             topic: template,
             envelope: Envelope::of(settings)?,
-            line: Mutex::new(None),
+            kafka: Mutex::new(None),
         })
     }
 
-    /// The client, made when there is none.
-    fn line(&self) -> Result<Arc<Line>, HandlerError> {
-        let mut held = self.line.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(line) = &*held {
-            return Ok(Arc::clone(line));
+    /// Returns the client, creating it if necessary.
+    fn kafka(&self) -> Result<Arc<KafkaClient>, HandlerError> {
+        let mut cached = self.kafka.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(kafka) = &*cached {
+            return Ok(Arc::clone(kafka));
         }
-        let line = Arc::new(Line::open(&server::config(&self.settings)?)?);
-        *held = Some(Arc::clone(&line));
-        Ok(line)
+        let kafka = Arc::new(KafkaClient::open(&server::config(&self.settings)?)?);
+        *cached = Some(Arc::clone(&kafka));
+        Ok(kafka)
     }
 
-    /// Hands an event over. Returns why that cannot be, if so.
-    fn send(&self, line: &Line, outgoing: &Outgoing, report: Report) -> Result<(), Outcome> {
+    /// Queues an event on the client, or returns the outcome if it cannot be queued.
+    fn send(
+        &self,
+        kafka: &KafkaClient,
+        outgoing: &Outgoing,
+        report: Report,
+    ) -> Result<(), Outcome> {
         let event = &outgoing.event;
         let topic = self.topic.render(event, topic::ESCAPE);
         topic::check(&topic)
-            .map_err(|wrong| Outcome::Discard(format!("the topic `{topic}` {wrong}")))?;
+            .map_err(|problem| Outcome::Discard(format!("the topic `{topic}` {problem}")))?;
         let message = self.envelope.message(event, outgoing.is_replay);
         let headers = message.attributes.len() + message.headers.len() + 1;
         let mut headers = OwnedHeaders::new_with_capacity(headers)
@@ -95,36 +100,37 @@ impl Kafka {
             headers = headers.insert(Header { key: &format!("ce_{name}"), value: Some(value) });
         }
         for (name, value) in message.headers {
-            // Beside an attribute of the same name it could be taken for that.
-            let apart = if name.starts_with("ce_") { "header-" } else { "" };
-            headers = headers.insert(Header { key: &format!("{apart}{name}"), value: Some(value) });
+            // Prefix headers that could be mistaken for CloudEvents attributes.
+            let prefix = if name.starts_with("ce_") { "header-" } else { "" };
+            headers =
+                headers.insert(Header { key: &format!("{prefix}{name}"), value: Some(value) });
         }
         let record = BaseRecord::with_opaque_to(&topic, Box::new(report))
             .key(event.key.as_bytes())
             .payload(&message.body)
             .headers(headers);
-        line.send(record).map_err(|(error, _)| match error.rdkafka_error_code() {
+        kafka.send(record).map_err(|(error, _)| match error.rdkafka_error_code() {
             Some(code) if is_too_large(code) => too_large(&topic, code),
             Some(code) => Outcome::Retry(code.to_string()),
             None => Outcome::Retry(error.to_string()),
         })
     }
 
-    /// Sends the events at `indexes` and notes the answers.
+    /// Sends the events at `indexes` and records their outcomes.
     async fn publish(
         &self,
-        line: &Line,
+        kafka: &KafkaClient,
         batch: &[Outgoing],
         indexes: impl ExactSizeIterator<Item = usize>,
         answers: &Answers,
     ) -> Published {
         use RDKafkaErrorCode::{TopicAuthorizationFailed, UnknownTopic, UnknownTopicOrPartition};
         let are_several = indexes.len() > 1;
-        let mut published = Published { is_good: true, refused: Vec::new(), outage: None };
+        let mut published = Published { is_reusable: true, rejected: Vec::new(), outage: None };
         let (to, mut reported) = mpsc::unbounded_channel();
         for index in indexes {
             let report = Report { index, to: to.clone() };
-            if let Err(outcome) = self.send(line, &batch[index], report) {
+            if let Err(outcome) = self.send(kafka, &batch[index], report) {
                 answers.set(index, outcome);
             }
         }
@@ -133,22 +139,22 @@ impl Kafka {
             let topic = || self.topic.render(&batch[index].event, topic::ESCAPE);
             match result {
                 Ok(()) => answers.set(index, Outcome::Done(None)),
-                Err(code) if is_too_large(code) && are_several => published.refused.push(index),
+                Err(code) if is_too_large(code) && are_several => published.rejected.push(index),
                 Err(code) if is_too_large(code) => answers.set(index, too_large(&topic(), code)),
                 Err(UnknownTopic | UnknownTopicOrPartition) => {
-                    answers.unreachable(index, format!("there is no topic `{}`", topic()));
+                    answers.unreachable(index, format!("the topic `{}` does not exist", topic()));
                 }
                 Err(TopicAuthorizationFailed) => {
-                    published.is_good = false;
-                    let error = format!("the user may not write to the topic `{}`", topic());
+                    published.is_reusable = false;
+                    let error = format!("not authorized to write to the topic `{}`", topic());
                     answers.unreachable(index, error);
                 }
                 Err(code) => {
-                    published.is_good = false;
-                    let trouble = line.client().context().trouble();
-                    let text = match trouble.as_str() {
+                    published.is_reusable = false;
+                    let last_error = kafka.client().context().last_error();
+                    let text = match last_error.as_str() {
                         "" => code.to_string(),
-                        trouble => format!("{code}: {trouble}"),
+                        last_error => format!("{code}: {last_error}"),
                     };
                     match is_outage(code) {
                         true => published.outage = Some(text),
@@ -157,7 +163,7 @@ impl Kafka {
                 }
             }
         }
-        published.refused.sort_unstable();
+        published.rejected.sort_unstable();
         published
     }
 }
@@ -165,46 +171,47 @@ impl Kafka {
 impl Sink for Kafka {
     fn deliver<'a>(&'a self, batch: &'a [Outgoing], answers: &'a Answers) -> BoxFuture<'a, ()> {
         Box::pin(async move {
-            let line = match self.line() {
-                Ok(line) => line,
+            let kafka = match self.kafka() {
+                Ok(kafka) => kafka,
                 Err(error) => return answers.unreachable_all(error.to_string()),
             };
-            let mut under_way = UnderWay { sink: self, line, ends_well: false };
-            let line = &under_way.line;
-            let Published { mut is_good, refused, mut outage } =
-                self.publish(line, batch, 0..batch.len(), answers).await;
-            // The client sends many records in one request, and brokers refuse it as a whole.
-            for index in refused {
-                let alone = self.publish(line, batch, std::iter::once(index), answers).await;
-                is_good &= alone.is_good;
+            let mut in_flight = InFlight { sink: self, kafka, succeeded: false };
+            let kafka = &in_flight.kafka;
+            let Published { mut is_reusable, rejected, mut outage } =
+                self.publish(kafka, batch, 0..batch.len(), answers).await;
+            // Brokers reject a request as a whole, so resend its records individually.
+            for index in rejected {
+                let alone = self.publish(kafka, batch, std::iter::once(index), answers).await;
+                is_reusable &= alone.is_reusable;
                 outage = outage.or(alone.outage);
             }
             if let Some(error) = outage {
                 answers.unreachable_all(error);
             }
-            under_way.ends_well = is_good;
+            in_flight.succeeded = is_reusable;
         })
     }
 
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {
         Box::pin(async move {
-            let (line, topic) = (self.line()?, self.topic.fixed().map(str::to_owned));
-            let found = tokio::task::spawn_blocking(move || look(&line, topic.as_deref()));
+            let (kafka, topic) = (self.kafka()?, self.topic.fixed().map(str::to_owned));
+            let found =
+                tokio::task::spawn_blocking(move || describe_cluster(&kafka, topic.as_deref()));
             found.await?
         })
     }
 }
 
-/// Asks a broker for what it knows. It blocks.
-fn look(line: &Line, topic: Option<&str>) -> Result<String, HandlerError> {
-    let found = line.client().fetch_metadata(topic, CHECK_MAX).map_err(|error| {
-        HandlerError::retry(format!("{error}; {}", line.client().context().trouble()))
+/// Fetches metadata and describes the cluster and topic. Blocks the thread.
+fn describe_cluster(kafka: &KafkaClient, topic: Option<&str>) -> Result<String, HandlerError> {
+    let found = kafka.client().fetch_metadata(topic, CHECK_MAX).map_err(|error| {
+        HandlerError::retry(format!("{error}; {}", kafka.client().context().last_error()))
     })?;
     let cluster = format!("Kafka with {} brokers", found.brokers().len());
     let Some(topic) = topic else { return Ok(cluster) };
     let found = found.topics().iter().find(|found| found.name() == topic);
     let problem = match found {
-        None => Some("is not there".to_owned()),
+        None => Some("not found".to_owned()),
         Some(found) => found.error().map(|code| RDKafkaErrorCode::from(code).to_string()),
     };
     match (problem, found) {
@@ -223,7 +230,7 @@ fn is_too_large(code: RDKafkaErrorCode) -> bool {
     matches!(code, RDKafkaErrorCode::MessageSizeTooLarge | RDKafkaErrorCode::MessageBatchTooLarge)
 }
 
-/// Whether brokers are away or take nothing, whatever the record.
+/// Returns whether the error means that the brokers are unavailable for every record.
 fn is_outage(code: RDKafkaErrorCode) -> bool {
     use RDKafkaErrorCode::{
         AllBrokersDown, Authentication, BrokerNotAvailable, BrokerTransportFailure,

@@ -1,8 +1,7 @@
-//! A connection to a broker, and the acknowledgements that belong to what was sent on it.
+//! An MQTT connection that matches acknowledgements to the messages sent on it.
 //!
-//! How it fails: with the client's error, or after [`ANSWER_MAX`] of silence. Invariant: the client
-//! itself never sends again: it would do so on its next connection, so a link that has failed is
-//! dropped with it.
+//! Operations time out after [`RESPONSE_TIMEOUT`] of silence. A failed link is dropped with its
+//! client, which would otherwise resend messages after reconnecting.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -18,16 +17,16 @@ use uuid::Uuid;
 use crate::broker_url::{BrokerUrl, CHECK_LOGIN};
 use crate::certificates::{CaFile, with_advice};
 
-/// How long the broker may be silent while an acknowledgement is missing.
-const ANSWER_MAX: Duration = Duration::from_secs(10);
-/// After this long without a message a connection is made anew: nobody has listened on it.
+/// How long the broker may be silent while an acknowledgement is outstanding.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
+/// A connection that is idle this long is replaced, because it has not been polled.
 const IDLE_MAX: Duration = Duration::from_secs(30);
-/// How long the broker keeps a silent connection; longer than we use one.
+/// The keep-alive interval. Longer than any idle connection is reused.
 const KEEP_ALIVE: Duration = Duration::from_secs(90);
-/// The largest packet of the protocol.
+/// The protocol's maximum packet size.
 const PACKET_BYTES_MAX: usize = 268_435_455;
 
-/// Where the broker is, and how to be let in.
+/// The broker's address, credentials and TLS settings.
 pub(crate) struct Address {
     broker: BrokerUrl,
     uses_tls: bool,
@@ -45,7 +44,7 @@ impl Address {
     }
 
     pub(crate) fn options(&self) -> Result<MqttOptions, Invalid> {
-        // Brokers end the older of two connections with one name.
+        // Brokers close the older of two connections with the same client id.
         let name = format!("postrider-{}", Uuid::new_v4().simple());
         let port = self.broker.url.port().unwrap_or(if self.uses_tls { 8883 } else { 1883 });
         let mut options = MqttOptions::new(name, self.broker.host(), port);
@@ -61,7 +60,7 @@ impl Address {
     }
 }
 
-/// Why connecting failed, with the remedy where it is known.
+/// Describes a connection error, with a hint where there is one.
 fn describe(error: &ConnectionError) -> String {
     match error {
         ConnectionError::ConnectionRefused(
@@ -71,36 +70,36 @@ fn describe(error: &ConnectionError) -> String {
     }
 }
 
-/// A connection that was accepted.
+/// An established connection.
 pub(super) struct Link {
     client: AsyncClient,
     events: EventLoop,
     used_at: Instant,
-    /// The largest packet that the broker takes, in bytes.
+    /// The broker's maximum packet size in bytes.
     pub(super) packet_bytes_max: usize,
 }
 
 impl Link {
-    /// Connects; `capacity` is how many messages can be handed over at once.
+    /// Connects to the broker. `capacity` is the maximum number of queued messages.
     pub(super) async fn connect(address: &Address, capacity: usize) -> Result<Self, HandlerError> {
         let (client, mut events) = AsyncClient::new(address.options()?, capacity);
-        let accepted = match timeout(ANSWER_MAX, events.poll()).await {
+        let accepted = match timeout(RESPONSE_TIMEOUT, events.poll()).await {
             Ok(Ok(Event::Incoming(Packet::ConnAck(accepted)))) => accepted,
-            Ok(Ok(event)) => return Err(format!("the broker began with {event:?}").into()),
+            Ok(Ok(event)) => return Err(format!("expected CONNACK, got {event:?}").into()),
             Ok(Err(error)) => return Err(describe(&error).into()),
-            Err(_) => return Err("the broker does not answer".into()),
+            Err(_) => return Err("timed out connecting to the broker".into()),
         };
         let limit = accepted.properties.and_then(|properties| properties.max_packet_size);
         let packet_bytes_max = limit.map_or(PACKET_BYTES_MAX, |limit| limit as usize);
         Ok(Self { client, events, used_at: Instant::now(), packet_bytes_max })
     }
 
-    /// Whether it was used lately.
+    /// Returns whether the connection was used recently enough to reuse.
     pub(super) fn is_fresh(&self) -> bool {
         self.used_at.elapsed() < IDLE_MAX
     }
 
-    /// Publishes messages in their order, and tells of each acknowledgement by the index of its
+    /// Publishes messages in order and calls `acknowledged` with the index of each acknowledged
     /// message.
     pub(super) async fn publish(
         &mut self,
@@ -117,11 +116,11 @@ impl Link {
         }
         let mut waiting = HashMap::new();
         while !unsent.is_empty() || !waiting.is_empty() {
-            let Ok(event) = timeout(ANSWER_MAX, self.events.poll()).await else {
-                return Err("the broker does not acknowledge".into());
+            let Ok(event) = timeout(RESPONSE_TIMEOUT, self.events.poll()).await else {
+                return Err("timed out waiting for the broker's acknowledgement".into());
             };
             match event? {
-                // The client numbers messages in the order in which it was given them.
+                // The client assigns packet ids in the order that messages were queued.
                 Event::Outgoing(Outgoing::Publish(number)) => {
                     waiting.extend(unsent.pop_front().map(|index| (number, index)));
                 }

@@ -1,9 +1,9 @@
-//! The sink: one connection, a batch at a time.
+//! The MQTT sink: one connection, one batch at a time.
 //!
-//! How it fails: what has no acknowledgement when the connection is lost is one to try again,
-//! though the broker may have it. Without another connection that was an outage. Invariant: a
-//! connection in the middle of a batch belongs to that batch: it is lost when the engine gives the
-//! batch up, so that no acknowledgement is taken for that of another message.
+//! If the connection is lost, unacknowledged events are retried, although the broker may have
+//! received them. If reconnecting fails too, that is an outage. A batch owns the connection while
+//! it runs, so cancelling it drops the connection and a late acknowledgement cannot be matched to
+//! the wrong message.
 
 use postrider_core::cloudevents::Envelope;
 use postrider_core::{
@@ -16,7 +16,7 @@ use tokio::sync::Mutex;
 use super::link::{Address, Link};
 use super::{BATCH_MAX, topic};
 
-/// Names of attributes that a header of the event's own must not be taken for.
+/// CloudEvents attribute names. Event headers with these names get a prefix.
 const ATTRIBUTES: [&str; 11] = [
     "specversion",
     "id",
@@ -31,7 +31,7 @@ const ATTRIBUTES: [&str; 11] = [
     "datacontenttype",
 ];
 
-/// A topic of a broker that takes events.
+/// A sink that publishes to an MQTT topic.
 pub(super) struct Mqtt {
     address: Address,
     topic: Template,
@@ -43,7 +43,7 @@ pub(super) struct Mqtt {
 impl Mqtt {
     pub(super) fn open(settings: &Settings) -> Result<Self, Invalid> {
         let template = Template::parse("topic", settings.text("topic"))?;
-        topic::check(&template.sample()).map_err(|wrong| Invalid::new("topic", wrong))?;
+        topic::check(&template.sample()).map_err(|problem| Invalid::new("topic", problem))?;
         Ok(Self {
             address: Address::of(settings)?,
             topic: template,
@@ -53,18 +53,18 @@ impl Mqtt {
         })
     }
 
-    /// Takes the connection out, or makes one.
-    async fn take_link(&self, held: &mut Option<Link>) -> Result<Link, HandlerError> {
-        match held.take().filter(Link::is_fresh) {
+    /// Takes the cached connection or opens a new one.
+    async fn take_link(&self, cached: &mut Option<Link>) -> Result<Link, HandlerError> {
+        match cached.take().filter(Link::is_fresh) {
             Some(link) => Ok(link),
             None => Link::connect(&self.address, BATCH_MAX).await,
         }
     }
 
-    /// The message of an event, or why there is none.
+    /// Builds an event's message, or explains why it cannot be sent.
     fn message(&self, outgoing: &Outgoing, packet_bytes_max: usize) -> Result<Publish, String> {
         let topic = self.topic.render(&outgoing.event, topic::ESCAPE);
-        topic::check(&topic).map_err(|wrong| format!("the topic {wrong}"))?;
+        topic::check(&topic).map_err(|problem| format!("the topic {problem}"))?;
         let message = self.envelope.message(&outgoing.event, outgoing.is_replay);
         let mut user_properties: Vec<(String, String)> =
             message.attributes.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
@@ -83,22 +83,25 @@ impl Mqtt {
             ..PublishProperties::default()
         };
         let publish = Publish::new(topic, QoS::AtLeastOnce, message.body, Some(properties));
-        // It has no number yet, which takes two bytes.
+        // Add two bytes for the packet id, which is not assigned yet.
         let bytes = publish.size() + 2;
         match bytes <= packet_bytes_max {
             true => Ok(publish),
-            false => Err(format!("takes {bytes} bytes, and the broker takes {packet_bytes_max}")),
+            false => Err(format!(
+                "the message is {bytes} bytes long; the broker's limit is {packet_bytes_max}"
+            )),
         }
     }
 
-    /// Notes what an acknowledgement means for the event.
-    fn note(&self, answers: &Answers, index: usize, reason: PubAckReason) {
-        let refused = || format!("the broker refused it: {reason:?}");
+    /// Records the event's outcome for a PUBACK reason code.
+    fn record_outcome(&self, answers: &Answers, index: usize, reason: PubAckReason) {
+        let refused = || format!("the broker rejected the message: {reason:?}");
         let outcome = match reason {
             PubAckReason::Success => Outcome::Done(None),
             PubAckReason::NoMatchingSubscribers if !self.subscriber_needed => Outcome::Done(None),
             PubAckReason::NoMatchingSubscribers => {
-                let error = "the broker took it, but nobody has subscribed to the topic";
+                let error =
+                    "the broker accepted the message, but nobody has subscribed to the topic";
                 return answers.unreachable(index, error);
             }
             PubAckReason::QuotaExceeded | PubAckReason::NotAuthorized => {
@@ -116,8 +119,10 @@ impl Mqtt {
 impl Sink for Mqtt {
     fn deliver<'a>(&'a self, batch: &'a [Outgoing], answers: &'a Answers) -> BoxFuture<'a, ()> {
         Box::pin(async move {
-            let mut held = self.link.lock().await;
-            let Some(mut link) = answers.connected(self.take_link(&mut held)).await else { return };
+            let mut cached = self.link.lock().await;
+            let Some(mut link) = answers.connected(self.take_link(&mut cached)).await else {
+                return;
+            };
             let mut messages = Vec::with_capacity(batch.len());
             for (index, outgoing) in batch.iter().enumerate() {
                 match self.message(outgoing, link.packet_bytes_max) {
@@ -126,8 +131,8 @@ impl Sink for Mqtt {
                 }
             }
             let published =
-                link.publish(messages, |index, reason| self.note(answers, index, reason));
-            *held = match published.await {
+                link.publish(messages, |index, reason| self.record_outcome(answers, index, reason));
+            *cached = match published.await {
                 Ok(()) => Some(link),
                 Err(error) => {
                     let connecting = Link::connect(&self.address, BATCH_MAX);
@@ -141,7 +146,7 @@ impl Sink for Mqtt {
         Box::pin(async move {
             let link = Link::connect(&self.address, 1).await?;
             let bytes = link.packet_bytes_max;
-            Ok(format!("the broker lets us in, and takes messages of up to {bytes} bytes"))
+            Ok(format!("connected; the broker accepts messages of up to {bytes} bytes"))
         })
     }
 }

@@ -1,8 +1,7 @@
-//! Where NATS is and how to be let in, and connections to it.
+//! Connects to NATS.
 //!
-//! How it fails: [`Invalid`] for an address or credentials that are none, which never repeats them;
-//! an error of the client when there is no connection. Invariant: a login stands in the URL as in
-//! every other URL, with `%` before what has a meaning there.
+//! Credentials in the URL are percent-encoded as usual. An invalid address or credentials file
+//! returns [`Invalid`], which quotes neither.
 
 use std::time::Duration;
 
@@ -14,22 +13,22 @@ use postrider_tls::SystemStore;
 use crate::broker_url::{BrokerUrl, CHECK_LOGIN};
 use crate::certificates::{CaFile, with_advice};
 
-/// How long a stream may take to acknowledge a message, and a server to answer a question.
-const ANSWER_MAX: Duration = Duration::from_secs(10);
-/// The longest wait between attempts to connect again.
+/// The timeout for acknowledgements and other requests.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
+/// The maximum delay between reconnection attempts.
 const RECONNECT_MAX: Duration = Duration::from_secs(1);
 
-/// Who we are.
+/// How the client authenticates.
 #[derive(Debug, PartialEq, Eq)]
 enum Login {
-    Nobody,
+    Anonymous,
     Token(String),
     User(String, String),
     /// The content of a credentials file.
     Credentials(String),
 }
 
-/// The servers of one NATS.
+/// The connection settings for a NATS server or cluster.
 pub(crate) struct Server {
     addresses: Vec<ServerAddr>,
     login: Login,
@@ -41,7 +40,7 @@ impl Server {
         let (mut addresses, mut login) = (Vec::new(), None);
         for text in settings.text("url").split(',') {
             let broker = BrokerUrl::parse(text)?;
-            // All servers of a cluster know the same users.
+            // All servers in a cluster share the same users.
             login = login.or(broker.login);
             let address = ServerAddr::from_url(broker.url);
             addresses.push(address.map_err(|error| Invalid::new("url", error.to_string()))?);
@@ -50,7 +49,7 @@ impl Server {
         let login = match login {
             // The parser needs the last line break, which `$(cat FILE)` removes.
             _ if !credentials.is_empty() => Login::Credentials(format!("{credentials}\n")),
-            None => Login::Nobody,
+            None => Login::Anonymous,
             Some((token, empty) | (empty, token)) if empty.is_empty() => Login::Token(token),
             Some((user, password)) => Login::User(user, password),
         };
@@ -64,7 +63,7 @@ impl Server {
 
     fn options(&self) -> std::io::Result<ConnectOptions> {
         let options = match &self.login {
-            Login::Nobody => ConnectOptions::new(),
+            Login::Anonymous => ConnectOptions::new(),
             Login::Token(token) => ConnectOptions::with_token(token.clone()),
             Login::User(user, password) => {
                 ConnectOptions::with_user_and_password(user.clone(), password.clone())
@@ -77,7 +76,7 @@ impl Server {
         };
         Ok(options
             .name("postrider")
-            .request_timeout(Some(ANSWER_MAX))
+            .request_timeout(Some(RESPONSE_TIMEOUT))
             .reconnect_delay_callback(wait))
     }
 
@@ -95,14 +94,14 @@ impl Server {
         Ok(if is_required { options.require_tls(true) } else { options.tls_optional() })
     }
 
-    /// Makes a new connection.
+    /// Opens a new connection.
     pub(crate) async fn connect(&self) -> Result<Context, HandlerError> {
         let options = self.with_tls(self.options()?)?;
         let connected = options.connect(self.addresses.as_slice()).await;
         let client = connected.map_err(|error| match error.kind() {
             ConnectErrorKind::AuthorizationViolation | ConnectErrorKind::Authentication => {
                 let advice = match self.login {
-                    Login::Nobody | Login::User(..) => CHECK_LOGIN,
+                    Login::Anonymous | Login::User(..) => CHECK_LOGIN,
                     Login::Token(_) => "check the token in `url`",
                     Login::Credentials(_) => "check `credentials`",
                 };
@@ -115,7 +114,7 @@ impl Server {
             }
             _ => with_advice(error),
         })?;
-        Ok(ContextBuilder::new().timeout(ANSWER_MAX).build(client))
+        Ok(ContextBuilder::new().timeout(RESPONSE_TIMEOUT).build(client))
     }
 }
 
@@ -124,10 +123,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_url_says_who_we_are() {
+    fn the_login_is_read_from_the_url() {
         let user = |name: &str, password: &str| Login::User(name.to_owned(), password.to_owned());
         for (url, expected) in [
-            ("nats://a", Login::Nobody),
+            ("nats://a", Login::Anonymous),
             ("nats://:s3cret@a", Login::Token("s3cret".to_owned())),
             ("nats://app:p%40ss%2F@a", user("app", "p@ss/")),
             ("nats://a, nats://app:s3cret@b", user("app", "s3cret")),

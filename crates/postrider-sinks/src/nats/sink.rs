@@ -1,9 +1,10 @@
-//! The sink: one connection, messages sent in order, acknowledgements awaited together.
+//! The NATS sink: sends messages in order on one connection and awaits their acknowledgements
+//! together.
 //!
-//! How it fails: without a connection the events of a batch have reached nobody. What was handed to
-//! the client when a connection broke may still be sent on the next one; the stream knows it by its
-//! id. Invariants: nothing is handed to a client that has no connection, since it would keep it for
-//! later; an acknowledgement for a copy that was there before is told as such.
+//! A disconnected client would buffer messages, so it is never given any; if connecting fails, the
+//! batch is reported as unreachable. Messages already queued when a connection breaks may still be
+//! sent on the next one. The stream deduplicates them by id, and the sink reports them as
+//! duplicates.
 
 use std::time::Duration;
 
@@ -25,22 +26,21 @@ use tokio::sync::Mutex;
 use super::server::Server;
 use super::subject;
 
-/// The code of JetStream for a message over the limit of its stream.
+/// JetStream's error code for a message that exceeds the stream's size limit.
 const TOO_LARGE_FOR_STREAM: u64 = 10_054;
-/// The code of JetStream for an account whose storage is full.
+/// JetStream's error code for an account whose storage is full.
 const ACCOUNT_FULL: u64 = 10_002;
-/// The status of JetStream for what it cannot do at the moment, whatever the message.
+/// JetStream's status when it is temporarily unavailable.
 const UNAVAILABLE: usize = 503;
-/// How long the server may take to say whether a subject has a stream.
+/// The timeout for looking up a subject's stream.
 const LOOKUP_MAX: Duration = Duration::from_secs(2);
 
-/// A subject of JetStream that takes events.
+/// A sink that publishes to a JetStream subject.
 pub(super) struct Nats {
     server: Server,
     subject: Template,
     envelope: Envelope,
-    /// Whether messages have no attributes, so that the id of the event stands nowhere else than in
-    /// `Nats-Msg-Id`.
+    /// Whether messages have no attributes, so that only `Nats-Msg-Id` carries the event id.
     is_plain: bool,
     context: Mutex<Option<Context>>,
 }
@@ -48,7 +48,7 @@ pub(super) struct Nats {
 impl Nats {
     pub(super) fn open(settings: &Settings) -> Result<Self, Invalid> {
         let template = Template::parse("subject", settings.text("subject"))?;
-        subject::check(&template.sample()).map_err(|wrong| Invalid::new("subject", wrong))?;
+        subject::check(&template.sample()).map_err(|problem| Invalid::new("subject", problem))?;
         Ok(Self {
             server: Server::of(settings)?,
             subject: template,
@@ -58,28 +58,28 @@ impl Nats {
         })
     }
 
-    /// The connection, made anew when it is lost: the client reconnects too, but neither reports
-    /// why it fails nor reads `ca_file` again.
+    /// Returns the connection, replacing it if it was lost. The client reconnects too, but neither
+    /// reports why it fails nor rereads `ca_file`.
     async fn context(&self) -> Result<Context, HandlerError> {
-        let mut held = self.context.lock().await;
-        if let Some(context) = &*held
+        let mut cached = self.context.lock().await;
+        if let Some(context) = &*cached
             && context.client().connection_state() == State::Connected
         {
             return Ok(context.clone());
         }
         let context = self.server.connect().await?;
-        *held = Some(context.clone());
+        *cached = Some(context.clone());
         Ok(context)
     }
 
-    /// The subject and the message of an event, or why it has none.
+    /// Builds an event's subject and message, or explains why it cannot be sent.
     fn message(&self, outgoing: &Outgoing) -> Result<(String, PublishMessage), String> {
         let event = &outgoing.event;
         let subject = self.subject.render(event, subject::ESCAPE);
-        subject::check(&subject).map_err(|wrong| format!("the subject `{subject}` {wrong}"))?;
+        subject::check(&subject).map_err(|problem| format!("the subject `{subject}` {problem}"))?;
         let message = self.envelope.message(event, outgoing.is_replay);
         let mut headers = HeaderMap::new();
-        for (name, value) in message.headers.iter().filter(|(name, _)| !commands_stream(name)) {
+        for (name, value) in message.headers.iter().filter(|(name, _)| !is_control_header(name)) {
             headers.insert(name.as_str(), header_value(value).as_str());
         }
         for (name, value) in &message.attributes {
@@ -87,12 +87,12 @@ impl Nats {
         }
         headers.insert("content-type", message.content_type);
         if !message.attributes.is_empty() {
-            // Where CloudEvents for NATS have it.
+            // The header defined by the CloudEvents NATS binding.
             headers.insert("ce-datacontenttype", message.content_type);
         }
         let publish = PublishMessage::build().headers(headers).payload(message.body.into());
         let publish = match (outgoing.is_replay, self.is_plain) {
-            // The stream would take a replay for the same publish once more, and drop it.
+            // With an id, the stream would drop the replay as a duplicate.
             (true, _) => publish,
             (false, true) => publish.message_id(event.id.to_string()),
             (false, false) => publish.message_id(delivery_id(outgoing)),
@@ -100,27 +100,27 @@ impl Nats {
         Ok((subject, publish))
     }
 
-    /// Sends a message whose id is that of its event once more, under the id of its delivery, if
-    /// the copy that the stream `had` is that of another subscription.
-    async fn apart(
+    /// Resends a message under its delivery id if the stream deduplicated it by event id against
+    /// another subscription's copy.
+    async fn resend_on_collision(
         &self,
         context: &Context,
-        had: PublishAck,
+        ack: PublishAck,
         outgoing: &Outgoing,
     ) -> Result<PublishAck, PublishError> {
         let other = |error: String| PublishError::with_source(PublishErrorKind::Other, error);
         let (subject, message) = self.message(outgoing).map_err(other)?;
         let stored = async {
-            let stream = context.get_stream_no_info(&had.stream).await.ok()?;
-            stream.get_raw_message(had.sequence).await.ok()
+            let stream = context.get_stream_no_info(&ack.stream).await.ok()?;
+            stream.get_raw_message(ack.sequence).await.ok()
         };
         let is_ours = match stored.await {
             Some(stored) => stored.subject.as_str() == subject,
-            // We may not read there. Only what was sent before can be ours.
+            // The stream is not readable. The copy can only be ours if this is a retry.
             None => outgoing.attempt > 1,
         };
         if is_ours {
-            return Ok(had);
+            return Ok(ack);
         }
         let message = message.message_id(delivery_id(outgoing));
         context.send_publish(subject, message).await?.await
@@ -143,18 +143,18 @@ impl Sink for Nats {
                 let sent = context.send_publish(subject.clone(), message).await;
                 let context = &context;
                 waiting.push(async move {
-                    let answer = match sent {
+                    let response = match sent {
                         Ok(sent) => sent.await,
                         Err(error) => Err(error),
                     };
-                    let answer = match answer {
-                        Ok(had) if had.duplicate && self.is_plain => {
-                            self.apart(context, had, outgoing).await
+                    let response = match response {
+                        Ok(ack) if ack.duplicate && self.is_plain => {
+                            self.resend_on_collision(context, ack, outgoing).await
                         }
                         Err(error) => Err(explain_timeout(context, &subject, error).await),
-                        answer => answer,
+                        response => response,
                     };
-                    note(answers, index, &subject, answer)
+                    record_outcome(answers, index, &subject, response)
                 });
             }
             let silence = join_all(waiting).await.into_iter().flatten().next();
@@ -170,22 +170,22 @@ impl Sink for Nats {
             let server = context.client().server_info();
             let server = format!("NATS {} at {}:{}", server.version, server.host, server.port);
             let Some(subject) = self.subject.fixed() else {
-                // Which subjects there will be is not known, but that there are streams is.
+                // The subject depends on the event, so only check that some stream exists.
                 return match context.stream_names().next().await.transpose()? {
                     Some(_) => Ok(format!("{server} has streams")),
                     None => Err(format!("{server} has no stream").into()),
                 };
             };
             let stream = context.stream_by_subject(subject).await.map_err(|error| {
-                HandlerError::retry(format!("{server}: no stream takes `{subject}`: {error}"))
+                HandlerError::retry(format!("{server}: no stream covers `{subject}`: {error}"))
             })?;
-            Ok(format!("{server}: the stream `{stream}` takes `{subject}`"))
+            Ok(format!("{server}: the stream `{stream}` covers `{subject}`"))
         })
     }
 }
 
-/// The server reports a missing stream only if nobody listens on the subject. With a plain
-/// subscriber there, the publish times out instead.
+/// Checks whether a timeout was caused by a missing stream. The server reports that directly only
+/// if the subject has no subscribers; with a plain subscriber, the publish times out.
 async fn explain_timeout(context: &Context, subject: &str, error: PublishError) -> PublishError {
     if error.kind() != PublishErrorKind::TimedOut {
         return error;
@@ -198,27 +198,27 @@ async fn explain_timeout(context: &Context, subject: &str, error: PublishError) 
     }
 }
 
-/// By what a stream knows a repeated publish. Two subscriptions may lead to one stream, and each
-/// has a copy there.
+/// Returns the deduplication id. It includes the subscription, so that subscriptions sharing a
+/// stream each get a copy.
 fn delivery_id(outgoing: &Outgoing) -> String {
     format!("{}.{}", outgoing.event.id, outgoing.subscription)
 }
 
-/// Whether a stream would obey a header, such as `Nats-Rollup`, which deletes what is stored. It is
-/// left out: older servers find its name behind any prefix.
-fn commands_stream(name: &str) -> bool {
+/// Returns whether JetStream would act on a header, such as `Nats-Rollup`, which deletes stored
+/// messages. These are omitted, because older servers match them even behind a prefix.
+fn is_control_header(name: &str) -> bool {
     const PREFIX: &str = "nats-";
     name.get(..PREFIX.len()).is_some_and(|start| start.eq_ignore_ascii_case(PREFIX))
 }
 
-/// Notes what the answer to a publish means for the event. Returns why there is no answer, if so.
-fn note(
+/// Records the event's outcome for a publish result. Returns the error if no response arrived.
+fn record_outcome(
     answers: &Answers,
     index: usize,
     subject: &str,
-    answer: Result<PublishAck, PublishError>,
+    response: Result<PublishAck, PublishError>,
 ) -> Option<String> {
-    let error = match answer {
+    let error = match response {
         Ok(stored) if stored.duplicate => {
             answers.duplicate(index);
             return None;
@@ -237,7 +237,7 @@ fn note(
     match (kind, refused) {
         (PublishErrorKind::TimedOut | PublishErrorKind::BrokenPipe, _) => return Some(text),
         (PublishErrorKind::StreamNotFound, _) => {
-            answers.unreachable(index, format!("no stream takes the subject `{subject}`"));
+            answers.unreachable(index, format!("no stream covers the subject `{subject}`"));
         }
         (PublishErrorKind::MaxPayloadExceeded, _) | (_, Some((_, TOO_LARGE_FOR_STREAM))) => {
             answers.set(index, Outcome::Discard(text));

@@ -1,10 +1,8 @@
-//! What RabbitMQ says of messages: confirmed, refused, or returned because no queue wants them.
+//! Tracks whether RabbitMQ confirmed, rejected or returned each message.
 //!
-//! A channel counts its messages, and a confirm names the count. A message that was returned is
-//! confirmed too, right after its return.
-//!
-//! How it fails: when the channel ends, whatever waits hears why. Invariant: every message that was
-//! noted gets exactly one answer.
+//! A channel numbers its messages, and confirms refer to these delivery tags. An unroutable message
+//! is returned and then confirmed. Every registered message gets exactly one result; if the channel
+//! closes, all pending messages fail with the reason.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -13,54 +11,55 @@ use amqprs::channel::Channel;
 use amqprs::{Ack, BasicProperties, Cancel, CloseChannel, Nack, Return};
 use tokio::sync::oneshot;
 
-/// The code with which the server closes a channel over what was published there.
+/// The reply code for a channel that was closed because of an invalid message.
 const PRECONDITION_FAILED: u16 = 406;
-/// The code for an exchange that is not there.
+/// The reply code for an exchange that does not exist.
 const NOT_FOUND: u16 = 404;
-/// The code for an exchange to which our user may not publish.
+/// The reply code for an exchange that the user may not publish to.
 const ACCESS_REFUSED: u16 = 403;
 
-/// Taken, or why not.
-pub(super) type Answer = Result<(), Failure>;
+/// The result of publishing one message.
+pub(super) type Confirmation = Result<(), Failure>;
 
-/// Why a message was not taken.
+/// Why a message was not accepted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Failure {
-    /// It may be taken another time.
-    Passing(String),
-    /// No queue has it: none gets it, those that do cannot take it now, or we may not publish.
-    NoPlace(String),
-    /// The connection was lost before there was an answer.
+    /// A retry may succeed.
+    Transient(String),
+    /// No queue received the message: it is unroutable, the queues rejected it, or access was
+    /// denied.
+    Undeliverable(String),
+    /// The connection was lost before the confirm arrived.
     Lost(String),
-    /// The server refused a message and closed the channel over it: this one, or another.
-    OfSome(String),
+    /// The server rejected a message, not necessarily this one, and closed the channel.
+    Rejected(String),
 }
 
-/// The messages of one channel that wait for an answer.
+/// The unconfirmed messages on one channel.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Confirms(Arc<Mutex<State>>);
 
 #[derive(Debug, Default)]
 struct State {
-    /// How many messages the channel was given.
+    /// The number of messages published on the channel.
     count: u64,
-    /// By the count of the message: its id, and who waits.
-    waiting: BTreeMap<u64, (String, oneshot::Sender<Answer>)>,
-    /// Why messages were returned, by their ids.
+    /// Each pending message's id and result sender, by delivery tag.
+    waiting: BTreeMap<u64, (String, oneshot::Sender<Confirmation>)>,
+    /// The reason for each return, by message id.
     returned: HashMap<String, String>,
-    /// Why the channel ended.
+    /// Why the channel closed.
     ended: Option<Failure>,
 }
 
 impl Confirms {
-    /// Notes the next message that the channel is given.
-    pub(super) fn expect(&self, id: String) -> oneshot::Receiver<Answer> {
+    /// Registers the next message to be published on the channel.
+    pub(super) fn expect(&self, id: String) -> oneshot::Receiver<Confirmation> {
         let (answer, waits) = oneshot::channel();
         let mut state = self.state();
         state.count += 1;
         match &state.ended {
-            // Who waits may be gone, here and below; then nobody needs to know.
-            Some(why) => drop(answer.send(Err(why.clone()))),
+            // Send errors are ignored throughout: the receiver may have stopped waiting.
+            Some(reason) => drop(answer.send(Err(reason.clone()))),
             None => {
                 let count = state.count;
                 state.waiting.insert(count, (id, answer));
@@ -69,39 +68,39 @@ impl Confirms {
         waits
     }
 
-    /// Ends the wait of all messages.
-    pub(super) fn end(&self, why: Failure) {
+    /// Fails all pending and future messages.
+    pub(super) fn end(&self, reason: Failure) {
         let mut state = self.state();
         for (_, (_, answer)) in std::mem::take(&mut state.waiting) {
-            let _ = answer.send(Err(why.clone()));
+            let _ = answer.send(Err(reason.clone()));
         }
-        state.ended.get_or_insert(why);
+        state.ended.get_or_insert(reason);
     }
 
-    /// Whether the channel has ended.
+    /// Returns whether the channel has closed.
     pub(super) fn has_ended(&self) -> bool {
         self.state().ended.is_some()
     }
 
-    /// Answers one message, or all up to it.
-    fn answer(&self, count: u64, all_before: bool, taken: bool) {
+    /// Resolves one message, or all messages up to and including it.
+    fn answer(&self, count: u64, all_before: bool, accepted: bool) {
         let mut state = self.state();
         let first = if all_before { 0 } else { count };
         let counts: Vec<u64> =
             state.waiting.range(first..=count).map(|(count, _)| *count).collect();
         for count in counts {
             let Some((id, answer)) = state.waiting.remove(&count) else { continue };
-            let said = match (state.returned.remove(&id), taken) {
-                (Some(why), _) => Err(why),
+            let result = match (state.returned.remove(&id), accepted) {
+                (Some(reason), _) => Err(reason),
                 (None, true) => Ok(()),
-                (None, false) => Err("RabbitMQ could not take the message".to_owned()),
+                (None, false) => Err("RabbitMQ rejected the message (nack)".to_owned()),
             };
-            let _ = answer.send(said.map_err(Failure::NoPlace));
+            let _ = answer.send(result.map_err(Failure::Undeliverable));
         }
     }
 
-    fn returned(&self, id: &str, why: String) {
-        self.state().returned.insert(id.to_owned(), why);
+    fn returned(&self, id: &str, reason: String) {
+        self.state().returned.insert(id.to_owned(), reason);
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -109,34 +108,34 @@ impl Confirms {
     }
 }
 
-/// What it means for the messages of a channel that the server has closed it, by its code.
-fn closed(code: u16, why: String) -> Failure {
+/// Classifies a channel closure by its reply code.
+fn closed(code: u16, reason: String) -> Failure {
     match code {
-        PRECONDITION_FAILED => Failure::OfSome(why),
-        NOT_FOUND | ACCESS_REFUSED => Failure::NoPlace(why),
-        _ => Failure::Passing(why),
+        PRECONDITION_FAILED => Failure::Rejected(reason),
+        NOT_FOUND | ACCESS_REFUSED => Failure::Undeliverable(reason),
+        _ => Failure::Transient(reason),
     }
 }
 
-/// Hears what the server says on a channel. The client drops it when the connection is gone.
-pub(super) struct Ear(pub(super) Confirms);
+/// Receives a channel's callbacks. The client drops it when the connection closes.
+pub(super) struct Callbacks(pub(super) Confirms);
 
-impl Drop for Ear {
+impl Drop for Callbacks {
     fn drop(&mut self) {
-        let why = "the connection to RabbitMQ was lost before it confirmed the message";
-        self.0.end(Failure::Lost(why.to_owned()));
+        let reason = "the connection to RabbitMQ was lost before it confirmed the message";
+        self.0.end(Failure::Lost(reason.to_owned()));
     }
 }
 
 #[async_trait::async_trait]
-impl amqprs::callbacks::ChannelCallback for Ear {
+impl amqprs::callbacks::ChannelCallback for Callbacks {
     async fn close(
         &mut self,
         _: &Channel,
         close: CloseChannel,
     ) -> Result<(), amqprs::error::Error> {
-        let why = format!("RabbitMQ closed the channel: {}", close.reply_text());
-        self.0.end(closed(close.reply_code(), why));
+        let reason = format!("RabbitMQ closed the channel: {}", close.reply_text());
+        self.0.end(closed(close.reply_code(), reason));
         Ok(())
     }
 
@@ -164,8 +163,8 @@ impl amqprs::callbacks::ChannelCallback for Ear {
         _: Vec<u8>,
     ) {
         let (key, text) = (returned.routing_key(), returned.reply_text());
-        let why = format!("no queue gets messages with the routing key `{key}` ({text})");
-        self.0.returned(properties.message_id().map_or("", String::as_str), why);
+        let reason = format!("no queue is bound for the routing key `{key}` ({text})");
+        self.0.returned(properties.message_id().map_or("", String::as_str), reason);
     }
 }
 
@@ -174,35 +173,35 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_message_gets_the_answer_that_is_meant_for_it() {
+    fn confirms_and_returns_are_matched_to_their_messages() {
         let confirms = Confirms::default();
         let mut waits: Vec<_> =
             ["a", "b", "c", "d", "e"].map(|id| confirms.expect(id.to_owned())).into();
         confirms.returned("b", "no route".to_owned());
         confirms.answer(3, false, false);
         confirms.answer(2, true, true);
-        let mut said = |index: usize| waits[index].try_recv().ok();
-        assert_eq!(said(0), Some(Ok(())));
-        let no_route = Failure::NoPlace("no route".to_owned());
-        assert_eq!(said(1), Some(Err(no_route)), "confirmed, and yet returned");
-        assert!(matches!(said(2), Some(Err(_))));
-        assert_eq!(said(3), None);
-        let gone = Failure::OfSome("gone".to_owned());
+        let mut result = |index: usize| waits[index].try_recv().ok();
+        assert_eq!(result(0), Some(Ok(())));
+        let no_route = Failure::Undeliverable("no route".to_owned());
+        assert_eq!(result(1), Some(Err(no_route)), "confirmed, and yet returned");
+        assert!(matches!(result(2), Some(Err(_))));
+        assert_eq!(result(3), None);
+        let gone = Failure::Rejected("gone".to_owned());
         confirms.end(gone.clone());
-        confirms.end(Failure::Passing("later".to_owned()));
-        assert_eq!(said(3), Some(Err(gone.clone())));
-        assert_eq!(said(4), Some(Err(gone.clone())));
+        confirms.end(Failure::Transient("later".to_owned()));
+        assert_eq!(result(3), Some(Err(gone.clone())));
+        assert_eq!(result(4), Some(Err(gone.clone())));
         let late = confirms.expect("f".to_owned()).try_recv().ok();
         assert_eq!(late, Some(Err(gone)));
     }
 
     #[test]
-    fn where_there_is_no_exchange_or_no_right_to_it_no_message_has_failed() {
-        let why = || "closed".to_owned();
+    fn a_missing_or_forbidden_exchange_is_not_blamed_on_the_message() {
+        let reason = || "closed".to_owned();
         for code in [403, 404] {
-            assert_eq!(closed(code, why()), Failure::NoPlace(why()), "{code}");
+            assert_eq!(closed(code, reason()), Failure::Undeliverable(reason()), "{code}");
         }
-        assert_eq!(closed(406, why()), Failure::OfSome(why()));
-        assert_eq!(closed(541, why()), Failure::Passing(why()));
+        assert_eq!(closed(406, reason()), Failure::Rejected(reason()));
+        assert_eq!(closed(541, reason()), Failure::Transient(reason()));
     }
 }

@@ -1,10 +1,9 @@
-//! The sink: messages go out in order on one channel, confirms are awaited together.
+//! The RabbitMQ sink: publishes in order on one channel and awaits the confirms together.
 //!
-//! How it fails: without a line the events of a batch have reached nobody. A line on which a
-//! message has no confirm after ten seconds is given up, and another one tells whether the server
-//! takes messages at all. Invariants: a line is out of its place while messages are handed to it,
-//! so that one which was left in the middle is never used again; one message that the server
-//! refuses costs no other more than a second try, and changes the order of no key.
+//! If connecting fails, the batch is reported as unreachable. If a confirm takes over ten seconds,
+//! the link is dropped and a new one probes whether the server accepts messages at all. A batch
+//! owns the link while it runs, so a cancelled batch's link is never reused. A rejected message
+//! costs the others at most one resend, and per-key order is preserved.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -23,31 +22,31 @@ use postrider_core::{
 use tokio::sync::{Mutex, oneshot};
 use tokio::time::timeout;
 
-use super::confirms::{Answer, Confirms, Failure};
-use super::line::{ANSWER_MAX, Line, Server, open_channel};
+use super::confirms::{Confirmation, Confirms, Failure};
+use super::link::{Link, RESPONSE_TIMEOUT, Server, open_channel};
 
-/// The longest name that AMQP can write.
+/// AMQP's maximum name length.
 const NAME_BYTES_MAX: usize = 255;
-/// Dots separate the words by which a topic exchange finds queues, so values have none.
+/// Escapes dots, which separate the words that a topic exchange matches.
 const ESCAPE: Escape = Escape { allows: |c| c != '.' && !c.is_control(), mark: '%' };
-/// Headers by which RabbitMQ sends copies to other queues. It closes a channel over a text in them.
+/// Headers that make RabbitMQ route copies to other queues. A string value closes the channel.
 const COPY_HEADERS: [&str; 2] = ["CC", "BCC"];
-/// How long the server may take to confirm a message that finds out whether it takes any.
+/// The timeout for the probe message's confirm.
 const PROBE_MAX: Duration = Duration::from_secs(5);
 /// How many channels are open at once while messages are published one by one.
 const CHANNELS_MAX: usize = 50;
 
-/// An exchange that takes events.
+/// A sink that publishes to an exchange.
 pub(super) struct RabbitMq {
     server: Server,
     exchange: String,
     routing_key: Template,
     envelope: Envelope,
     message_bytes_max: usize,
-    line: Mutex<Option<Line>>,
+    link: Mutex<Option<Link>>,
 }
 
-/// What is published for an event.
+/// The AMQP message for an event.
 struct Message {
     id: String,
     properties: BasicProperties,
@@ -56,11 +55,15 @@ struct Message {
 }
 
 impl Message {
-    /// Hands it to a channel, unless that has ended. Returns who hears of its confirm.
-    async fn publish(self, channel: &Channel, confirms: &Confirms) -> oneshot::Receiver<Answer> {
+    /// Publishes the message unless the channel has closed. Returns a receiver for the result.
+    async fn publish(
+        self,
+        channel: &Channel,
+        confirms: &Confirms,
+    ) -> oneshot::Receiver<Confirmation> {
         let Self { id, properties, body, to } = self;
         let answer = confirms.expect(id);
-        // The server would end the connection over a message in a channel that it has closed.
+        // Publishing on a closed channel would make the server close the connection.
         if !confirms.has_ended()
             && let Err(error) = channel.basic_publish(properties, body, to).await
         {
@@ -75,7 +78,7 @@ impl RabbitMq {
         let exchange = settings.text("exchange").to_owned();
         let routing_key = Template::parse("routing_key", settings.text("routing_key"))?;
         for (name, text) in [("exchange", &exchange), ("routing_key", &routing_key.sample())] {
-            check_name(text).map_err(|wrong| Invalid::new(name, wrong))?;
+            check_name(text).map_err(|problem| Invalid::new(name, problem))?;
         }
         Ok(Self {
             server: Server::of(settings)?,
@@ -84,22 +87,22 @@ impl RabbitMq {
             envelope: Envelope::of(settings)?,
             message_bytes_max: usize::try_from(settings.number("message_bytes_max"))
                 .unwrap_or(usize::MAX),
-            line: Mutex::new(None),
+            link: Mutex::new(None),
         })
     }
 
     fn message(&self, outgoing: &Outgoing) -> Result<Message, String> {
         let event = &outgoing.event;
         let key = self.routing_key.render(event, ESCAPE);
-        check_name(&key).map_err(|wrong| format!("the routing key `{key}` {wrong}"))?;
+        check_name(&key).map_err(|problem| format!("the routing key `{key}` {problem}"))?;
         let message = self.envelope.message(event, outgoing.is_replay);
         let (size, most) = (message.body.len(), self.message_bytes_max);
         if size > most {
-            return Err(format!("the message has {size} bytes, and RabbitMQ takes {most}"));
+            return Err(format!("the message is {size} bytes long; `message_bytes_max` is {most}"));
         }
         let mut headers = FieldTable::new();
         let mut put = |name: String, value: &str| {
-            // A name that is too long for AMQP is not there in events: they have shorter ones.
+            // Event header names are always short enough for AMQP.
             if let (Ok(name), Ok(value)) = (name.try_into(), value.to_owned().try_into()) {
                 headers.insert(name, FieldValue::S(value));
             }
@@ -125,19 +128,24 @@ impl RabbitMq {
         Ok(Message { id, properties, body: message.body, to })
     }
 
-    /// The line, made anew when there is none that works.
-    async fn line(&self, held: &mut Option<Line>) -> Result<Line, HandlerError> {
-        match held.take().filter(Line::is_open) {
-            Some(line) => Ok(line),
+    /// Takes the cached link if it is still open, or reconnects.
+    async fn link(&self, cached: &mut Option<Link>) -> Result<Link, HandlerError> {
+        match cached.take().filter(Link::is_open) {
+            Some(link) => Ok(link),
             None => self.server.connect().await,
         }
     }
 
-    /// Publishes each of these events when the one before it of its key has an answer, since the
-    /// server closed the channel that they shared over one of them. Keys go side by side.
-    async fn publish_alone(&self, batch: &[Outgoing], indexes: Vec<usize>, answers: &Answers) {
-        let Some(line) = answers.connected(self.server.connect()).await else { return };
-        let connection = &line.connection;
+    /// Republishes events individually after one of them made the server close their shared
+    /// channel. Events with the same key go sequentially, and different keys concurrently.
+    async fn publish_individually(
+        &self,
+        batch: &[Outgoing],
+        indexes: Vec<usize>,
+        answers: &Answers,
+    ) {
+        let Some(link) = answers.connected(self.server.connect()).await else { return };
+        let connection = &link.connection;
         let mut by_key: HashMap<&str, Vec<usize>> = HashMap::new();
         for index in indexes {
             by_key.entry(&batch[index].event.key).or_default().push(index);
@@ -147,59 +155,62 @@ impl RabbitMq {
             let mut open = None;
             let mut is_silent = false;
             for index in of_key {
-                // Each has its own time: a key with many must not end for it.
+                // The timeout is per message, so that a key with many events can finish.
                 let answer = match is_silent {
                     true => Err(()),
-                    false => timeout(ANSWER_MAX, self.alone(connection, &mut open, &batch[index]))
-                        .await
-                        .map_err(drop),
+                    false => timeout(
+                        RESPONSE_TIMEOUT,
+                        self.publish_one(connection, &mut open, &batch[index]),
+                    )
+                    .await
+                    .map_err(drop),
                 };
                 is_silent = answer.is_err();
                 match answer {
-                    Ok(answer) => note(answers, index, answer),
-                    Err(()) => answers.set(index, Outcome::Retry(silence())),
+                    Ok(answer) => record_outcome(answers, index, answer),
+                    Err(()) => answers.set(index, Outcome::Retry(timeout_message())),
                 }
             }
         };
         stream::iter(keys).for_each_concurrent(CHANNELS_MAX, publish).await;
     }
 
-    /// Publishes an event in a channel where nothing else waits, which stays `open` for the next
-    /// one unless the server closes it.
-    async fn alone(
+    /// Publishes one event on an otherwise idle channel, which is kept in `open` for reuse unless
+    /// the server closes it.
+    async fn publish_one(
         &self,
         connection: &Connection,
         open: &mut Option<(Channel, Confirms)>,
         outgoing: &Outgoing,
-    ) -> Answer {
-        let message = self.message(outgoing).map_err(Failure::OfSome)?;
+    ) -> Confirmation {
+        let message = self.message(outgoing).map_err(Failure::Rejected)?;
         let (channel, confirms) = match open.take() {
             Some(opened) => opened,
             None => open_channel(connection)
                 .await
-                .map_err(|error| Failure::Passing(error.to_string()))?,
+                .map_err(|error| Failure::Transient(error.to_string()))?,
         };
         let answer = message.publish(&channel, &confirms).await.await;
         if !confirms.has_ended() {
             *open = Some((channel, confirms));
         }
-        heard(answer)
+        or_lost(answer)
     }
 
-    /// A new line on which the server takes messages. While it is short of memory or disk it lets
-    /// publishers in, and reads nothing from them.
-    async fn connect_anew(&self) -> Result<Line, HandlerError> {
-        let line = self.server.connect().await?;
+    /// Reconnects and verifies that the server accepts messages. When low on memory or disk, it
+    /// accepts connections but does not read from publishers.
+    async fn reconnect(&self) -> Result<Link, HandlerError> {
+        let link = self.server.connect().await?;
         let properties = BasicProperties::default();
-        // No queue has this name, so the message is dropped, and confirmed all the same.
+        // No queue has this name, so the message is dropped but still confirmed.
         let to = BasicPublishArguments::new("", "postrider/nobody");
         let probe = Message { id: String::new(), properties, body: b"probe".to_vec(), to };
-        let answer = probe.publish(&line.channel, &line.confirms).await;
+        let answer = probe.publish(&link.channel, &link.confirms).await;
         match timeout(PROBE_MAX, answer).await {
-            Ok(_) if line.is_open() => Ok(line),
-            // Who may not publish there has closed the channel over it, but it was read.
+            Ok(_) if link.is_open() => Ok(link),
+            // A permission error closed the channel, but the server did read the probe.
             Ok(_) => self.server.connect().await,
-            Err(_) => Err("RabbitMQ lets us in, but takes no messages".into()),
+            Err(_) => Err("connected, but RabbitMQ is not accepting messages".into()),
         }
     }
 }
@@ -207,8 +218,8 @@ impl RabbitMq {
 impl Sink for RabbitMq {
     fn deliver<'a>(&'a self, batch: &'a [Outgoing], answers: &'a Answers) -> BoxFuture<'a, ()> {
         Box::pin(async move {
-            let mut held = self.line.lock().await;
-            let Some(line) = answers.connected(self.line(&mut held)).await else { return };
+            let mut cached = self.link.lock().await;
+            let Some(link) = answers.connected(self.link(&mut cached)).await else { return };
             let mut waiting = Vec::with_capacity(batch.len());
             for (index, outgoing) in batch.iter().enumerate() {
                 let message = match self.message(outgoing) {
@@ -218,97 +229,104 @@ impl Sink for RabbitMq {
                         continue;
                     }
                 };
-                let answer = message.publish(&line.channel, &line.confirms).await;
+                let answer = message.publish(&link.channel, &link.confirms).await;
                 waiting.push(async move {
-                    match heard(answer.await) {
-                        Err(why @ (Failure::OfSome(_) | Failure::Lost(_))) => Some((index, why)),
+                    match or_lost(answer.await) {
+                        Err(reason @ (Failure::Rejected(_) | Failure::Lost(_))) => {
+                            Some((index, reason))
+                        }
                         answer => {
-                            note(answers, index, answer);
+                            record_outcome(answers, index, answer);
                             None
                         }
                     }
                 });
             }
-            let unanswered = timeout(ANSWER_MAX, join_all(waiting)).await;
+            let unanswered = timeout(RESPONSE_TIMEOUT, join_all(waiting)).await;
             let unanswered: Vec<(usize, Failure)> = match unanswered {
                 Ok(unanswered) => unanswered.into_iter().flatten().collect(),
                 Err(_) => {
-                    drop(line);
-                    *held = answers.lost(&silence(), self.connect_anew()).await;
+                    drop(link);
+                    *cached = answers.lost(&timeout_message(), self.reconnect()).await;
                     return;
                 }
             };
-            let lost = unanswered.iter().find_map(|(_, why)| match why {
-                Failure::Lost(why) => Some(why),
+            let lost = unanswered.iter().find_map(|(_, reason)| match reason {
+                Failure::Lost(reason) => Some(reason),
                 _ => None,
             });
-            if let Some(why) = lost {
-                drop(line);
-                *held = answers.lost(why, self.connect_anew()).await;
+            if let Some(reason) = lost {
+                drop(link);
+                *cached = answers.lost(reason, self.reconnect()).await;
             } else if unanswered.is_empty() {
-                *held = Some(line);
+                *cached = Some(link);
             } else {
-                drop(line);
+                drop(link);
                 let refused = unanswered.into_iter().map(|(index, _)| index).collect();
-                self.publish_alone(batch, refused, answers).await;
+                self.publish_individually(batch, refused, answers).await;
             }
         })
     }
 
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {
         Box::pin(async move {
-            let line = self.server.connect().await?;
-            let server = line.connection.server_properties();
-            let at = self.server.place();
+            let link = self.server.connect().await?;
+            let server = link.connection.server_properties();
+            let at = self.server.address();
             let server = format!("{} {} at {at}", server.product(), server.version());
-            let confirms = &line.confirms;
+            let confirms = &link.confirms;
             if !self.exchange.is_empty() {
                 let mut exchange = ExchangeDeclareArguments::new(&self.exchange, "topic");
-                let found = line.channel.exchange_declare(exchange.passive(true).finish()).await;
-                return told(found.is_ok(), &server, "exchange", &self.exchange);
+                let found = link.channel.exchange_declare(exchange.passive(true).finish()).await;
+                return report_existence(found.is_ok(), &server, "exchange", &self.exchange);
             }
             let Some(queue) = self.routing_key.fixed() else { return Ok(server) };
-            let mut look = QueueDeclareArguments::new(queue);
-            let found = line.channel.queue_declare(look.passive(true).finish()).await;
-            told(found.is_ok() && !confirms.has_ended(), &server, "queue", queue)
+            let mut arguments = QueueDeclareArguments::new(queue);
+            let found = link.channel.queue_declare(arguments.passive(true).finish()).await;
+            report_existence(found.is_ok() && !confirms.has_ended(), &server, "queue", queue)
         })
     }
 }
 
-/// The answer to a message; one that never comes was lost with its channel.
-fn heard(answer: Result<Answer, oneshot::error::RecvError>) -> Answer {
-    answer.unwrap_or_else(|_| Err(Failure::Lost("the channel of RabbitMQ is gone".to_owned())))
+/// Treats a dropped result sender as a lost channel.
+fn or_lost(answer: Result<Confirmation, oneshot::error::RecvError>) -> Confirmation {
+    answer.unwrap_or_else(|_| Err(Failure::Lost("the RabbitMQ channel was closed".to_owned())))
 }
 
-/// Notes what an answer means for the event that is published alone, or is not refused.
-fn note(answers: &Answers, index: usize, answer: Answer) {
+/// Records an event's outcome. Pass a rejection only if the event was published on its own.
+fn record_outcome(answers: &Answers, index: usize, answer: Confirmation) {
     match answer {
         Ok(()) => answers.set(index, Outcome::Done(None)),
-        Err(Failure::NoPlace(why)) => answers.unreachable(index, why),
-        Err(Failure::OfSome(why)) => answers.set(index, Outcome::Discard(why)),
-        Err(Failure::Passing(why) | Failure::Lost(why)) => {
-            answers.set(index, Outcome::Retry(why));
+        Err(Failure::Undeliverable(reason)) => answers.unreachable(index, reason),
+        Err(Failure::Rejected(reason)) => answers.set(index, Outcome::Discard(reason)),
+        Err(Failure::Transient(reason) | Failure::Lost(reason)) => {
+            answers.set(index, Outcome::Retry(reason));
         }
     }
 }
 
-/// What is said of messages without an answer.
-fn silence() -> String {
-    format!("no confirm within {} s", ANSWER_MAX.as_secs())
+/// Returns the error message for a confirm timeout.
+fn timeout_message() -> String {
+    format!("no confirm within {} s", RESPONSE_TIMEOUT.as_secs())
 }
 
-/// What a look for an exchange or a queue came to.
-fn told(is_there: bool, server: &str, what: &str, name: &str) -> Result<String, HandlerError> {
+/// Reports whether an exchange or queue exists.
+fn report_existence(
+    is_there: bool,
+    server: &str,
+    what: &str,
+    name: &str,
+) -> Result<String, HandlerError> {
     match is_there {
         true => Ok(format!("{server} has the {what} `{name}`")),
         false => Err(format!("{server} has no {what} `{name}`").into()),
     }
 }
 
-/// Says what is wrong with the name of an exchange or a routing key.
+/// Validates an exchange name or routing key.
 fn check_name(name: &str) -> Result<(), String> {
     match name.len() {
         0..=NAME_BYTES_MAX => Ok(()),
-        length => Err(format!("is {length} bytes long, at most {NAME_BYTES_MAX} fit")),
+        length => Err(format!("is {length} bytes long; the maximum is {NAME_BYTES_MAX}")),
     }
 }

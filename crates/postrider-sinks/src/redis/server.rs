@@ -16,8 +16,8 @@ use tokio_rustls::TlsConnector;
 use crate::broker_url::{BrokerUrl, CHECK_LOGIN};
 use crate::certificates::{CaFile, with_advice};
 
-/// How long the server may take to accept a connection, and to answer a batch.
-const ANSWER_MAX: Duration = Duration::from_secs(10);
+/// The timeout for connecting and for the response to a batch.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The address of a server, with the login and the database.
 pub(crate) struct Server {
@@ -40,7 +40,7 @@ impl Server {
         let broker = BrokerUrl::parse(settings.text("url"))?;
         let uses_tls = broker.url.scheme() == "rediss";
         if uses_tls && broker.url.fragment().is_some() {
-            let problem = "cannot turn verification off; name the certificate in `ca_file`";
+            let problem = "cannot disable certificate verification; set `ca_file` instead";
             return Err(Invalid::new("url", problem));
         }
         let info = broker.url.as_str().into_connection_info().map_err(|error| {
@@ -60,7 +60,7 @@ impl Server {
     }
 
     pub(crate) async fn connect(&self) -> Result<Connection, HandlerError> {
-        let problem = match tokio::time::timeout(ANSWER_MAX, Box::pin(self.open())).await {
+        let problem = match tokio::time::timeout(RESPONSE_TIMEOUT, Box::pin(self.open())).await {
             Ok(Ok(connection)) => return Ok(connection),
             Ok(Err(error)) => with_advice(error),
             Err(_) => "timed out".to_owned(),
@@ -69,7 +69,7 @@ impl Server {
     }
 
     async fn open(&self) -> Result<Connection, HandlerError> {
-        // All addresses at once, so that an unreachable one does not hide the others.
+        // Try all addresses concurrently, so that an unreachable one does not block the others.
         let addresses = tokio::net::lookup_host((self.host.as_str(), self.port)).await?;
         let attempts: Vec<_> = addresses.map(TcpStream::connect).map(Box::pin).collect();
         if attempts.is_empty() {
@@ -89,7 +89,7 @@ impl Server {
         &self,
         stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     ) -> Result<Connection, HandlerError> {
-        let config = AsyncConnectionConfig::new().set_response_timeout(Some(ANSWER_MAX));
+        let config = AsyncConnectionConfig::new().set_response_timeout(Some(RESPONSE_TIMEOUT));
         let opened = MultiplexedConnection::new_with_config(&self.session, stream, config).await;
         let (commands, driver) = opened.map_err(|error| describe(&error))?;
         let mut tasks = JoinSet::new();
@@ -98,7 +98,7 @@ impl Server {
     }
 }
 
-/// The text of an error, with the remedy if it is about the login.
+/// Describes an error, with a hint if the login failed.
 pub(super) fn describe(error: &RedisError) -> String {
     if error.kind() == ErrorKind::AuthenticationFailed
         || matches!(error.code(), Some("NOAUTH" | "WRONGPASS"))

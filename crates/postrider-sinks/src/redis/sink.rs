@@ -1,8 +1,8 @@
-//! The sink: one connection, and a pipeline for each batch.
+//! The Redis sink: one connection, and one pipeline per batch.
 //!
-//! How it fails: when the connection breaks, the whole batch is one to try again, and entries that
-//! were added without an answer are added once more. A server that is away, or takes entries from
-//! nobody, is an outage. Invariant: a connection that has failed is not used again.
+//! If the connection breaks, the whole batch is retried, which duplicates entries whose response
+//! was lost. A failed connection is never reused. A server that is unreachable or rejects all
+//! writes counts as an outage.
 
 use postrider_core::cloudevents::Envelope;
 use postrider_core::{
@@ -14,13 +14,13 @@ use tokio::sync::Mutex;
 use super::groups;
 use super::server::{Connection, Server, describe};
 
-/// The longest value that a server takes, unless it says otherwise: its default.
+/// The default maximum value size, used if the server does not report its own.
 const VALUE_BYTES_MAX: usize = 512 * 1024 * 1024;
-/// Values are parts of a key: what separates parts, or chooses a node of a cluster, is escaped.
+/// Escapes key separators and the braces of cluster hash tags.
 const ESCAPE: Escape =
     Escape { allows: |c| !c.is_control() && !c.is_whitespace() && !".:{}".contains(c), mark: '%' };
 
-/// A stream of Redis that takes events.
+/// A sink that appends to a Redis stream.
 pub(super) struct Redis {
     server: Server,
     stream: Template,
@@ -46,14 +46,14 @@ impl Redis {
         })
     }
 
-    /// The connection, made when there is none.
+    /// Returns the connection, opening it if necessary.
     async fn link(&self) -> Result<Link, HandlerError> {
-        let mut held = self.link.lock().await;
-        if let Some(link) = &*held {
+        let mut cached = self.link.lock().await;
+        if let Some(link) = &*cached {
             return Ok(link.clone());
         }
         let mut connection = self.server.connect().await?;
-        // A server that does not tell has the default, or refuses what is too long by itself.
+        // If CONFIG is unavailable, assume the default; the server still enforces its limit.
         let limit: RedisResult<Vec<String>> = cmd("CONFIG")
             .arg("GET")
             .arg("proto-max-bulk-len")
@@ -66,20 +66,22 @@ impl Redis {
         }
         let limit = limit.ok().and_then(|answer| answer.get(1)?.parse().ok());
         let link = Link { connection, value_bytes_max: limit.unwrap_or(VALUE_BYTES_MAX) };
-        *held = Some(link.clone());
+        *cached = Some(link.clone());
         Ok(link)
     }
 
-    async fn forget_link(&self) {
+    async fn drop_link(&self) {
         *self.link.lock().await = None;
     }
 
-    /// The command that adds an event, or why there is none.
+    /// Builds an event's XADD command, or explains why it cannot be sent.
     fn entry(&self, outgoing: &Outgoing, value_bytes_max: usize) -> Result<Cmd, String> {
         let message = self.envelope.message(&outgoing.event, outgoing.is_replay);
         if message.body.len() > value_bytes_max {
             let bytes = message.body.len();
-            return Err(format!("is {bytes} bytes long, and the server takes {value_bytes_max}"));
+            return Err(format!(
+                "the payload is {bytes} bytes long; the server's limit is {value_bytes_max}"
+            ));
         }
         let mut entry = cmd("XADD");
         entry.arg(self.stream.render(&outgoing.event, ESCAPE));
@@ -119,7 +121,7 @@ impl Sink for Redis {
             let ids = match ids {
                 Ok(ids) => ids,
                 Err(error) => {
-                    self.forget_link().await;
+                    self.drop_link().await;
                     answers.lost(&error.to_string(), self.link()).await;
                     return;
                 }
@@ -128,13 +130,13 @@ impl Sink for Redis {
             for (index, id) in sent.into_iter().zip(ids) {
                 match id {
                     Ok(_) => answers.set(index, Outcome::Done(None)),
-                    Err(error) if is_of_the_server(&error) => outage = Some(error),
+                    Err(error) if is_outage(&error) => outage = Some(error),
                     Err(error) => answers.set(index, Outcome::Retry(error.to_string())),
                 }
             }
             if let Some(error) = outage {
                 answers.unreachable_all(error.to_string());
-                self.forget_link().await;
+                self.drop_link().await;
             }
         })
     }
@@ -143,24 +145,26 @@ impl Sink for Redis {
         Box::pin(async move {
             let mut link = self.link().await?;
             let found = match self.stream.fixed() {
-                Some(stream) => groups::look(&mut link.connection.commands, stream).await,
+                Some(stream) => {
+                    groups::describe_stream(&mut link.connection.commands, stream).await
+                }
                 None => cmd("PING").query_async(&mut link.connection.commands).await,
             };
             if found.is_err() {
-                self.forget_link().await;
+                self.drop_link().await;
             }
             Ok(match self.stream.fixed() {
                 Some(_) => found?,
-                None => format!("Redis answers {}", found?),
+                None => format!("Redis responded with {}", found?),
             })
         })
     }
 }
 
-/// Whether the server takes writes from nobody, or none from us: after a failover, while it starts
-/// or runs a script, without its replicas, when its memory or disk is full, when another node has
-/// the stream, or when our user may not write.
-fn is_of_the_server(error: &RedisError) -> bool {
+/// Returns whether the server rejects all of our writes: after a failover, while loading or running
+/// a script, without enough replicas, when out of memory or disk, when another node owns the
+/// stream, or when the user lacks permission.
+fn is_outage(error: &RedisError) -> bool {
     const CODES: [&str; 12] = [
         "BUSY",
         "CLUSTERDOWN",

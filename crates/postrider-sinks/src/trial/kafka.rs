@@ -1,6 +1,4 @@
-//! A topic of Kafka with one partition.
-//!
-//! How it fails: with the client's error. Invariant: no consumer group is made.
+//! A single-partition Kafka topic, read without creating a consumer group.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -16,8 +14,8 @@ use rdkafka::{ClientConfig, Offset, TopicPartitionList};
 
 use super::{Trial, id};
 
-/// How long a broker may take to answer.
-const ANSWER_MAX: Duration = Duration::from_secs(10);
+/// The timeout for broker requests.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) struct Topic {
     url: String,
@@ -32,16 +30,16 @@ struct Reader {
 }
 
 impl Topic {
-    pub(super) async fn make(url: &str, name: &str) -> Result<Self, HandlerError> {
+    pub(super) async fn create(url: &str, name: &str) -> Result<Self, HandlerError> {
         let settings = Settings::from([("url", url), ("mechanism", "PLAIN")]);
         let mut config = server::connection_config(&settings)?;
-        // The client wants one, though it is not used.
+        // The client requires a group id, although it is unused.
         config.set("group.id", name).set("enable.partition.eof", "true");
         let admin: AdminClient<DefaultClientContext> = config.create()?;
         let topic = NewTopic::new(name, 1, TopicReplication::Fixed(1));
-        let options = AdminOptions::new().operation_timeout(Some(ANSWER_MAX));
-        for made in admin.create_topics([&topic], &options).await? {
-            made.map_err(|(_, problem)| problem.to_string())?;
+        let options = AdminOptions::new().operation_timeout(Some(RESPONSE_TIMEOUT));
+        for created in admin.create_topics([&topic], &options).await? {
+            created.map_err(|(_, problem)| problem.to_string())?;
         }
         let reader = Arc::new(Reader { config, next: Mutex::new(0) });
         Ok(Self { url: url.to_owned(), name: name.to_owned(), reader })
@@ -49,20 +47,21 @@ impl Topic {
 }
 
 impl Reader {
-    /// Reads to the end of the topic. It blocks.
+    /// Reads to the end of the topic. Blocks the thread.
     fn read(&self, topic: &str) -> Result<Vec<Uuid>, HandlerError> {
         let mut next = self.next.lock().unwrap_or_else(PoisonError::into_inner);
-        // A consumer tells of the end once, so each look has one of its own.
+        // A consumer reports the end of a partition only once, so each read uses a new one.
         let consumer: BaseConsumer = self.config.create()?;
-        let mut place = TopicPartitionList::new();
-        place.add_partition_offset(topic, 0, Offset::Offset(*next))?;
-        consumer.assign(&place)?;
+        let mut partitions = TopicPartitionList::new();
+        partitions.add_partition_offset(topic, 0, Offset::Offset(*next))?;
+        consumer.assign(&partitions)?;
         let mut ids = Vec::new();
         loop {
-            let record = match consumer.poll(ANSWER_MAX).ok_or("the broker sends no records")? {
-                Err(KafkaError::PartitionEOF(_)) => return Ok(ids),
-                record => record?,
-            };
+            let record =
+                match consumer.poll(RESPONSE_TIMEOUT).ok_or("timed out waiting for records")? {
+                    Err(KafkaError::PartitionEOF(_)) => return Ok(ids),
+                    record => record?,
+                };
             let header = record.headers().and_then(|headers| {
                 headers.iter().find(|header| header.key == "ce_id").and_then(|header| header.value)
             });

@@ -1,7 +1,5 @@
-//! A subscriber to a topic of MQTT.
-//!
-//! How it fails: a connection that is lost ends what arrives. Invariant: the subscription stands
-//! before anything can be sent.
+//! An MQTT subscriber. It subscribes before anything can be published, and stops receiving if the
+//! connection is lost.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -14,7 +12,7 @@ use rumqttc::v5::{AsyncClient, Event};
 use super::{Trial, id};
 
 /// How many messages the broker may send before they are acknowledged.
-const UNDER_WAY: u16 = 1000;
+const IN_FLIGHT_MAX: u16 = 1000;
 
 pub(super) struct Subscriber {
     url: String,
@@ -24,9 +22,9 @@ pub(super) struct Subscriber {
 }
 
 impl Subscriber {
-    pub(super) async fn make(url: &str, name: &str) -> Result<Self, HandlerError> {
+    pub(super) async fn create(url: &str, name: &str) -> Result<Self, HandlerError> {
         let mut options = Address::of(&Settings::from([("url", url)]))?.options()?;
-        options.set_receive_maximum(Some(UNDER_WAY));
+        options.set_receive_maximum(Some(IN_FLIGHT_MAX));
         let (client, mut events) = AsyncClient::new(options, 10);
         client.subscribe(format!("{name}/#"), QoS::AtLeastOnce).await?;
         while !matches!(events.poll().await?, Event::Incoming(Packet::SubAck(_))) {}

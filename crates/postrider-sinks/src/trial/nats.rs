@@ -1,7 +1,4 @@
-//! A stream of NATS JetStream.
-//!
-//! How it fails: with the server's error. Invariant: the stream is in memory, and gone with the
-//! last of its messages after an hour.
+//! An in-memory NATS JetStream stream whose messages expire after an hour.
 
 use std::time::Duration;
 
@@ -13,8 +10,8 @@ use tokio::sync::Mutex;
 
 use super::{Trial, id};
 
-/// How many messages are asked for at once.
-const ASKED: usize = 50;
+/// How many messages are fetched concurrently.
+const FETCH_CONCURRENCY: usize = 50;
 const KEPT_FOR: Duration = Duration::from_secs(3600);
 
 pub(super) struct Stream {
@@ -26,7 +23,7 @@ pub(super) struct Stream {
 }
 
 impl Stream {
-    pub(super) async fn make(url: &str, name: &str) -> Result<Self, HandlerError> {
+    pub(super) async fn create(url: &str, name: &str) -> Result<Self, HandlerError> {
         let context = Server::of(&Settings::from([("url", url)]))?.connect().await?;
         let config = stream::Config {
             name: name.to_owned(),
@@ -56,7 +53,7 @@ impl Trial for Stream {
                 let message = stream.get_raw_message(number).await?;
                 id(message.headers.get("ce-id").map(async_nats::HeaderValue::as_str))
             });
-            let ids = messages.buffered(ASKED).try_collect().await?;
+            let ids = messages.buffered(FETCH_CONCURRENCY).try_collect().await?;
             *read = last;
             Ok(ids)
         })

@@ -1,8 +1,6 @@
-//! A queue of RabbitMQ.
-//!
-//! How it fails: with the server's error. Invariant: the queue goes an hour after its last use.
+//! A RabbitMQ queue that expires an hour after its last use.
 
-use crate::rabbitmq::line::Server;
+use crate::rabbitmq::link::Server;
 use amqprs::callbacks::DefaultChannelCallback;
 use amqprs::channel::{BasicGetArguments, Channel, QueueDeclareArguments};
 use amqprs::connection::Connection;
@@ -11,7 +9,7 @@ use postrider_core::{BoxFuture, HandlerError, Settings, Uuid};
 
 use super::{Trial, id};
 
-/// How long the queue stays without a use, in milliseconds.
+/// How long the unused queue is kept, in milliseconds.
 const KEPT_MS: i32 = 3_600_000;
 
 pub(super) struct Queue {
@@ -22,14 +20,14 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    pub(super) async fn make(url: &str, name: &str) -> Result<Self, HandlerError> {
+    pub(super) async fn create(url: &str, name: &str) -> Result<Self, HandlerError> {
         let connection = Server::of(&Settings::from([("url", url)]))?.open().await?;
         let channel = connection.open_channel(None).await?;
         channel.register_callback(DefaultChannelCallback).await?;
         let mut expiry = FieldTable::new();
         expiry.insert("x-expires".try_into()?, FieldValue::I(KEPT_MS));
         let mut queue = QueueDeclareArguments::new(name);
-        // Who sends has a connection of its own, so the queue cannot belong to this one.
+        // The publisher uses a separate connection, so the queue is not exclusive.
         channel.queue_declare(queue.arguments(expiry).finish()).await?;
         Ok(Self { url: url.to_owned(), name: name.to_owned(), channel, _connection: connection })
     }
@@ -37,7 +35,7 @@ impl Queue {
 
 impl Trial for Queue {
     fn settings(&self) -> Settings {
-        // The exchange without a name leads to the queue of the routing key.
+        // The default exchange routes to the queue named by the routing key.
         let (exchange, key) = (String::new(), self.name.clone());
         Settings::from([("url", self.url.clone()), ("exchange", exchange), ("routing_key", key)])
     }

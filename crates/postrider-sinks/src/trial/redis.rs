@@ -1,6 +1,4 @@
-//! A stream of Redis.
-//!
-//! How it fails: with the server's error. Invariant: what was read is deleted.
+//! A Redis stream whose entries are deleted once they are read.
 
 use crate::redis::server::{Connection, Server};
 use postrider_core::{BoxFuture, HandlerError, Settings, Uuid};
@@ -19,7 +17,7 @@ pub(super) struct Stream {
 }
 
 impl Stream {
-    pub(super) async fn make(url: &str, name: &str) -> Result<Self, HandlerError> {
+    pub(super) async fn create(url: &str, name: &str) -> Result<Self, HandlerError> {
         let connection = Server::of(&Settings::from([("url", url)]))?.connect().await?;
         Ok(Self { url: url.to_owned(), name: name.to_owned(), connection })
     }

@@ -9,9 +9,9 @@ use postrider::{Settings, SinkKind};
 use postrider_testkit::wait_until;
 
 use crate::engine::Outbox;
-use crate::support::{PATIENCE, free_port, unique};
+use crate::support::{TIMEOUT, free_port, unique};
 
-/// Three servers on the loopback, each with a directory of its own.
+/// Three servers on the loopback interface, each with its own directory.
 struct Cluster {
     nodes: Vec<(Child, u16)>,
     directory: PathBuf,
@@ -24,16 +24,16 @@ impl Cluster {
         let all: Vec<String> =
             routes.iter().map(|port| format!("nats://127.0.0.1:{port}")).collect();
         let node = |(number, route): (usize, &u16)| {
-            let (port, place) = (free_port(), directory.join(number.to_string()));
-            std::fs::create_dir_all(&place).unwrap();
+            let (port, node_dir) = (free_port(), directory.join(number.to_string()));
+            std::fs::create_dir_all(&node_dir).unwrap();
             let configuration = format!(
                 "server_name: node{number}\nlisten: 127.0.0.1:{port}\n\
-                 jetstream: {{ store_dir: {place:?} }}\n\
+                 jetstream: {{ store_dir: {node_dir:?} }}\n\
                  cluster: {{ name: test, listen: \"127.0.0.1:{route}\", routes: {all:?} }}\n"
             );
-            std::fs::write(place.join("server.conf"), configuration).unwrap();
+            std::fs::write(node_dir.join("server.conf"), configuration).unwrap();
             let mut command = Command::new("nats-server");
-            command.arg("-c").arg(place.join("server.conf"));
+            command.arg("-c").arg(node_dir.join("server.conf"));
             let child = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn();
             (child.expect("nats-server is installed; `cargo xtask test` says how to get it"), port)
         };
@@ -46,7 +46,7 @@ impl Cluster {
         self.nodes.iter().map(url).collect::<Vec<_>>().join(",")
     }
 
-    /// Ends a node by SIGKILL.
+    /// Kills a node with SIGKILL.
     fn kill(&mut self, name: &str) {
         let number: usize = name.strip_prefix("node").unwrap().parse().unwrap();
         self.nodes[number].0.kill().unwrap();
@@ -65,9 +65,9 @@ impl Drop for Cluster {
     }
 }
 
-/// A stream with a copy on each node, once the nodes have found each other.
+/// Creates a stream replicated to every node, once the cluster has formed.
 async fn stream_of(urls: &str) -> stream::Stream {
-    wait_until("the cluster makes a stream", PATIENCE, async || {
+    wait_until("the cluster creates a stream", TIMEOUT, async || {
         let servers: Vec<&str> = urls.split(',').collect();
         let client = async_nats::connect(servers).await.map_err(|error| error.to_string())?;
         let config = stream::Config {
@@ -76,8 +76,8 @@ async fn stream_of(urls: &str) -> stream::Stream {
             num_replicas: 3,
             ..stream::Config::default()
         };
-        let made = jetstream::new(client).create_stream(config).await;
-        made.map_err(|error| error.to_string())
+        let created = jetstream::new(client).create_stream(config).await;
+        created.map_err(|error| error.to_string())
     })
     .await
 }
@@ -92,18 +92,18 @@ async fn a_cluster_that_loses_the_leader_of_a_stream_loses_no_event() {
     outbox.record(1..=200).await;
     outbox.wait_finished().await;
     let leader = stream.info().await.unwrap().cluster.clone().unwrap().leader.unwrap();
-    // Some are on their way, some are still to be recorded.
+    // Kill the leader with some events in flight and more to come.
     outbox.record(201..=300).await;
     cluster.kill(&leader);
     outbox.record(301..=400).await;
     outbox.wait_finished().await;
     engine.shutdown().await;
     assert_eq!(outbox.ended("completed").await, 400);
-    let messages = wait_until("the new leader tells", PATIENCE, async || {
+    let messages = wait_until("the new leader responds", TIMEOUT, async || {
         stream.info().await.map(|info| info.state.messages).map_err(|error| error.to_string())
     })
     .await;
-    assert_eq!(messages, 400, "each once: the stream knows a repeated publish by its id");
+    assert_eq!(messages, 400, "the stream deduplicates retries by id");
     let mut bodies = BTreeSet::new();
     for sequence in 1..=400 {
         bodies.insert(stream.get_raw_message(sequence).await.unwrap().payload);

@@ -1,17 +1,14 @@
-//! What every sink has to do, whatever its broker: one suite, run against each of them.
+//! The conformance suite, run against every broker sink.
 //!
-//! `sql` and `pull` have no broker that could be cut off, so the same demands are shown for them by
-//! tests of their own, in `sql.rs` and in `pull.rs` of `crates/postrider/tests/it`:
+//! `sql` and `pull` have no broker to disconnect. Separate tests cover the same requirements, in
+//! `sql.rs` and in `crates/postrider/tests/it/pull.rs`:
 //!
-//! | demand | `sql` | `pull` |
-//! |---|---|---|
-//! | attributes arrive | `each_event_has_its_effect_once_…` | `what_is_acknowledged_…` |
-//! | the same digits and bytes | `a_function_gets_every_digit_…` | the event itself is handed out |
-//! | one that is refused fails alone | `each_event_has_its_effect_once_…` | `what_is_refused_…` |
-//! | the other side is away | `a_connection_that_dies_…` | `what_a_client_leaves_unsaid_…` |
-//! | an outage uses up no attempt | `a_function_that_is_missing_…` | nobody is called |
-//! | the order of each key | `the_order_of_each_key_…` | `two_clients_get_the_events_…` |
-//! | settings that cannot work | `a_function_that_cannot_take_…` | it has none |
+//! - attributes, digits and bytes arrive unchanged;
+//! - a rejected event does not affect the others;
+//! - a lost connection or client loses no event;
+//! - per-key order is preserved;
+//! - an outage uses no attempt, and invalid settings are rejected (`sql` only: `pull` calls
+//!   nothing and has no settings).
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -21,23 +18,22 @@ use postrider_core::{Payload, SettingKind, Settings, SinkType};
 use postrider_testkit::{Proxy, wait_until};
 
 use crate::engine::Outbox;
-use crate::support::{PATIENCE, deliver, numbered, outgoing};
+use crate::support::{TIMEOUT, deliver, numbered, outgoing};
 
-/// A message as it arrived.
+/// A message as received from the broker.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Received {
-    /// Headers or properties by name. Attributes of CloudEvents are without the prefix of the
-    /// broker.
+    /// Headers or properties by name. CloudEvents attributes have their prefix removed.
     pub(crate) headers: BTreeMap<String, String>,
     pub(crate) content_type: String,
     pub(crate) body: Vec<u8>,
 }
 
-/// One broker with a destination of its own.
+/// A test fixture: a broker with a dedicated destination.
 pub(crate) trait Rig {
-    /// Makes a destination that nobody else has.
+    /// Creates a uniquely named destination.
     async fn new() -> Self;
-    /// The same, and a line to it that can be cut.
+    /// Creates a destination and a fault-injecting proxy to its broker.
     async fn behind_proxy() -> (Self, Proxy)
     where
         Self: Sized,
@@ -47,13 +43,13 @@ pub(crate) trait Rig {
         (rig, proxy)
     }
     fn sink(&self) -> SinkType;
-    /// Where the broker listens, as `host:port`.
+    /// Returns the broker's `host:port`.
     fn address(&self) -> String;
-    /// Settings that lead to the destination by way of an address.
+    /// Returns sink settings that reach the destination through `address`.
     fn settings(&self, address: &str) -> Settings;
-    /// Everything that arrived so far, in its order.
+    /// Returns all messages received so far, in order.
     async fn received(&self) -> Vec<Received>;
-    /// More bytes than the broker or the destination takes in one message.
+    /// A payload size that exceeds the limit of the broker or destination.
     const TOO_MANY_BYTES: usize;
 }
 
@@ -66,13 +62,13 @@ macro_rules! conformance {
             $crate::conformance::conformance!($rig:
                 events_arrive_in_order_with_their_attributes,
                 the_same_digits_arrive_in_every_format,
-                bytes_arrive_as_they_are,
-                one_event_that_is_too_large_fails_alone_and_for_good,
-                a_broker_that_is_away_is_an_attempt_that_failed_and_needs_no_restart,
-                a_broker_that_never_answers_ends_no_attempt_well_and_needs_no_restart,
+                bytes_arrive_unchanged,
+                only_the_oversized_event_is_discarded,
+                an_unreachable_broker_is_retried_until_it_recovers,
+                a_silent_broker_is_retried_until_it_recovers,
                 an_outage_uses_up_no_attempt_whether_the_broker_refuses_or_is_silent,
-                the_order_of_each_key_holds_with_three_relays_and_a_line_that_breaks,
-                settings_that_cannot_work_are_refused_and_opening_connects_to_nothing);
+                per_key_order_survives_three_relays_and_disconnects,
+                invalid_settings_are_rejected_and_opening_does_not_connect);
         }
     };
     ($rig:ty: $($name:ident),+) => {
@@ -84,9 +80,9 @@ macro_rules! conformance {
 }
 pub(crate) use conformance;
 
-/// Waits for as many messages.
+/// Waits for at least `count` messages.
 async fn arrived<R: Rig>(rig: &R, count: usize) -> Vec<Received> {
-    wait_until("all messages arrived", PATIENCE, async || {
+    wait_until("all messages arrived", TIMEOUT, async || {
         let received = rig.received().await;
         if received.len() >= count {
             Ok(received)
@@ -126,8 +122,7 @@ pub(crate) async fn events_arrive_in_order_with_their_attributes<R: Rig>() {
     assert!(!sink.check().await.unwrap().is_empty());
 }
 
-/// What a client library reads as a double must not become another
-/// number.
+/// Numbers must not lose precision by being parsed as doubles.
 pub(crate) async fn the_same_digits_arrive_in_every_format<R: Rig>() {
     let numbers = "[9007199254740993, 18446744073709551615, \
         1234567890123456789012345678901234567890, 0.1234567890123456789, 1E400]";
@@ -147,7 +142,7 @@ pub(crate) async fn the_same_digits_arrive_in_every_format<R: Rig>() {
     }
 }
 
-pub(crate) async fn bytes_arrive_as_they_are<R: Rig>() {
+pub(crate) async fn bytes_arrive_unchanged<R: Rig>() {
     let rig = R::new().await;
     let sink = rig.sink().open(&rig.settings(&rig.address())).unwrap();
     let mut picture = outgoing(1, "0");
@@ -159,7 +154,7 @@ pub(crate) async fn bytes_arrive_as_they_are<R: Rig>() {
 }
 
 /// One event that is too large does not hold up the rest.
-pub(crate) async fn one_event_that_is_too_large_fails_alone_and_for_good<R: Rig>() {
+pub(crate) async fn only_the_oversized_event_is_discarded<R: Rig>() {
     let rig = R::new().await;
     let sink = rig.sink().open(&rig.settings(&rig.address())).unwrap();
     let mut batch = numbered(21);
@@ -174,7 +169,7 @@ pub(crate) async fn one_event_that_is_too_large_fails_alone_and_for_good<R: Rig>
     assert_eq!(arrived(&rig, 20).await.len(), 20);
 }
 
-pub(crate) async fn a_broker_that_is_away_is_an_attempt_that_failed_and_needs_no_restart<R: Rig>() {
+pub(crate) async fn an_unreachable_broker_is_retried_until_it_recovers<R: Rig>() {
     let (rig, proxy) = R::behind_proxy().await;
     let sink = rig.sink().open(&rig.settings(&proxy.address().to_string())).unwrap();
     proxy.cut();
@@ -183,7 +178,7 @@ pub(crate) async fn a_broker_that_is_away_is_an_attempt_that_failed_and_needs_no
     assert!(sink.check().await.is_err());
     for _ in 0..2 {
         proxy.restore();
-        wait_until("the sink finds its broker again", PATIENCE, async || {
+        wait_until("the sink reconnects", TIMEOUT, async || {
             match deliver(&*sink, &numbered(3)).await {
                 outcomes if outcomes == ["done"; 3] => Ok(()),
                 outcomes => Err(format!("{outcomes:?}")),
@@ -191,25 +186,23 @@ pub(crate) async fn a_broker_that_is_away_is_an_attempt_that_failed_and_needs_no
         })
         .await;
         proxy.cut();
-        // The first batch may be on its way before the client sees that the line is cut.
+        // The first batch may be sent before the client notices the disconnect.
         let outcomes = deliver(&*sink, &numbered(3)).await;
         assert!(outcomes.iter().all(|outcome| outcome.starts_with("retry: ")), "{outcomes:?}");
     }
 }
 
-pub(crate) async fn a_broker_that_never_answers_ends_no_attempt_well_and_needs_no_restart<
-    R: Rig,
->() {
+pub(crate) async fn a_silent_broker_is_retried_until_it_recovers<R: Rig>() {
     let (rig, proxy) = R::behind_proxy().await;
     let sink = rig.sink().open(&rig.settings(&proxy.address().to_string())).unwrap();
     assert_eq!(deliver(&*sink, &numbered(3)).await, ["done"; 3]);
     proxy.blackhole();
     let outcomes = deliver(&*sink, &numbered(3)).await;
     assert!(outcomes.iter().all(|outcome| outcome.starts_with("retry: ")), "{outcomes:?}");
-    // What was silent is not heard any more.
+    // Close the blackholed connections, so that their data never arrives.
     proxy.cut();
     proxy.restore();
-    wait_until("the sink finds its broker again", PATIENCE, async || {
+    wait_until("the sink reconnects", TIMEOUT, async || {
         match deliver(&*sink, &numbered(3)).await {
             outcomes if outcomes == ["done"; 3] => Ok(()),
             outcomes => Err(format!("{outcomes:?}")),
@@ -224,7 +217,7 @@ pub(crate) async fn an_outage_uses_up_no_attempt_whether_the_broker_refuses_or_i
     let settings = rig.settings(&proxy.address().to_string());
     outbox.subscribe_once("out", rig.sink().kind, settings).await;
     let engine = outbox.engine().start().await.unwrap();
-    // It has a connection when the broker goes.
+    // Make sure that the sink is connected before the outage.
     outbox.record(1..=5).await;
     outbox.wait_finished().await;
     for (silence, numbers) in [(false, 6..=30), (true, 31..=50)] {
@@ -235,7 +228,7 @@ pub(crate) async fn an_outage_uses_up_no_attempt_whether_the_broker_refuses_or_i
         }
         outbox.record(numbers).await;
         outbox.wait_all_failed("").await;
-        // What was silent is not heard any more.
+        // Close the blackholed connections, so that their data never arrives.
         proxy.cut();
         proxy.restore();
         outbox.wait_finished().await;
@@ -245,8 +238,8 @@ pub(crate) async fn an_outage_uses_up_no_attempt_whether_the_broker_refuses_or_i
     assert!(arrived(&rig, 50).await.len() >= 50);
 }
 
-/// Order by key holds at the consumer of a broker.
-pub(crate) async fn the_order_of_each_key_holds_with_three_relays_and_a_line_that_breaks<R: Rig>() {
+/// The broker's consumer sees each key's events in order.
+pub(crate) async fn per_key_order_survives_three_relays_and_disconnects<R: Rig>() {
     const EVENTS: i32 = 200;
     let (rig, proxy) = R::behind_proxy().await;
     let outbox = Outbox::new().await;
@@ -277,16 +270,14 @@ pub(crate) async fn the_order_of_each_key_holds_with_three_relays_and_a_line_tha
     }
     assert_eq!(of_keys.len(), 10);
     for (key, mut sequence) in of_keys {
-        // An event whose answer was lost comes again, before the next one.
+        // An event whose acknowledgement was lost is repeated before the next one.
         assert!(sequence.is_sorted(), "{key}: {sequence:?}");
         sequence.dedup();
         assert_eq!(sequence.len(), 20, "{key}: {sequence:?}");
     }
 }
 
-pub(crate) async fn settings_that_cannot_work_are_refused_and_opening_connects_to_nothing<
-    R: Rig,
->() {
+pub(crate) async fn invalid_settings_are_rejected_and_opening_does_not_connect<R: Rig>() {
     let rig = R::new().await;
     let nobody = SocketAddr::from(([127, 0, 0, 1], 1)).to_string();
     let settings = rig.settings(&nobody);
@@ -309,7 +300,7 @@ pub(crate) async fn settings_that_cannot_work_are_refused_and_opening_connects_t
             refused(setting.name, "x://{y}");
         }
     }
-    // Certificates are asked for where the line is encrypted, by the last scheme of each sink.
+    // `ca_file` is checked when TLS is used, which is each sink's last scheme.
     let SettingKind::Url(schemes) = rig.sink().settings[0].kind else { panic!("no URL") };
     let mut secure = settings.clone();
     secure.set("url", format!("{}://{nobody}", schemes.last().unwrap()));

@@ -60,7 +60,7 @@ async fn nats_takes_a_token_over_tls_with_either_scheme() {
     })
     .await;
     for prefix in ["tls://", "nats://"] {
-        assert_connects(postrider_sinks::nats(), &server, prefix, "no stream takes").await;
+        assert_connects(postrider_sinks::nats(), &server, prefix, "no stream covers").await;
     }
 }
 
@@ -94,7 +94,7 @@ async fn mqtt_takes_a_password_over_tls() {
         command
     })
     .await;
-    assert_connects(postrider_sinks::mqtt(), &server, "mqtts://app:", "lets us in").await;
+    assert_connects(postrider_sinks::mqtt(), &server, "mqtts://app:", "the broker accepts").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

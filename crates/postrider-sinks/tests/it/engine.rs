@@ -1,5 +1,4 @@
-//! A database with events, and engines that send them: for tests of the whole way from a commit to
-//! a broker.
+//! A database and engines for end-to-end tests, from commit to broker.
 
 use std::time::Duration;
 
@@ -11,7 +10,7 @@ use postrider::{
 use postrider_testkit::{TestDatabase, wait_until};
 use tokio_postgres::Client;
 
-use crate::support::PATIENCE;
+use crate::support::TIMEOUT;
 
 fn eager(name: &str, sink: SinkKind, settings: Settings) -> Subscription {
     let backoff = Backoff::list([Duration::from_millis(100)]).unwrap();
@@ -43,39 +42,39 @@ impl Outbox {
         Self { db, client, admin }
     }
 
-    /// Creates a subscription to all events that tries again soon, and often.
+    /// Creates a subscription to all events, with many quick retries.
     pub(crate) async fn subscribe(&self, name: &str, sink: SinkKind, settings: Settings) {
         self.admin.create_subscription(&eager(name, sink, settings)).await.unwrap();
     }
 
-    /// The same, with one event of a key after the other.
+    /// Creates an ordered subscription to all events, with many quick retries.
     pub(crate) async fn subscribe_in_order(&self, name: &str, sink: SinkKind, settings: Settings) {
         let new = eager(name, sink, settings).in_order(OnFailure::Block);
         self.admin.create_subscription(&new).await.unwrap();
     }
 
-    /// Creates a subscription whose events have one attempt, so that each which is used up is lost.
+    /// Creates a subscription with a single attempt, so that any counted failure discards the job.
     pub(crate) async fn subscribe_once(&self, name: &str, sink: SinkKind, settings: Settings) {
         let mut new = eager(name, sink, settings);
         new.policy.max_attempts = 1;
         self.admin.create_subscription(&new).await.unwrap();
     }
 
-    /// An engine with every sink that looks often.
+    /// Returns an engine builder with every sink and a short poll interval.
     pub(crate) fn engine(&self) -> EngineBuilder {
         let database = Database::new(&self.db.url()).unwrap().pool_size(8);
         let builder = Engine::builder(database).poll_interval(Duration::from_millis(100));
         postrider_sinks::all().into_iter().fold(builder, EngineBuilder::sink)
     }
 
-    /// Records events in one transaction, the numbers of `range` being their data.
+    /// Records one event per number in `range` in one transaction, with the number as payload.
     pub(crate) async fn record(&self, range: std::ops::RangeInclusive<i32>) {
         let sql = "select count(postrider.record('a.b', 'order:' || n, to_jsonb(n)))
             from generate_series($1::integer, $2) n";
         self.client.execute(sql, &[range.start(), range.end()]).await.unwrap();
     }
 
-    /// Records as many events in one transaction, ten for each key in turn.
+    /// Records `count` events in one transaction, cycling through ten keys.
     pub(crate) async fn record_for_keys(&self, count: i32) {
         let sql = "select count(postrider.record('a.b', 'x', to_jsonb(n), key => 'key-' || n % 10))
             from generate_series(1, $1::integer) n";
@@ -85,7 +84,7 @@ impl Outbox {
     /// Waits until the only value of `sql` is `expected`.
     #[track_caller]
     pub(crate) fn wait_count(&self, sql: &str, expected: i64) -> impl Future<Output = ()> {
-        wait_until(sql, PATIENCE, async move || {
+        wait_until(sql, TIMEOUT, async move || {
             let found: i64 = self.client.query_one(sql, &[]).await.unwrap().get(0);
             (found == expected).then_some(()).ok_or(format!("{found}, not {expected}"))
         })
@@ -98,11 +97,11 @@ impl Outbox {
         self.wait_count(sql, 0)
     }
 
-    /// Waits until every unfinished job has failed at least once with an error like this one.
+    /// Waits until every unfinished job has failed with a message containing `error`.
     #[track_caller]
     pub(crate) fn wait_all_failed(&self, error: &str) -> impl Future<Output = ()> {
         let like = format!("%{error}%");
-        wait_until("every job has failed once", PATIENCE, async move || {
+        wait_until("every job has failed once", TIMEOUT, async move || {
             let sql = "select (select count(*) from postrider.owed) + count(*) from postrider.job j
                 where not exists (select from postrider.job_attempt a
                   where a.job_id = j.id and a.error like $1)";
@@ -111,7 +110,7 @@ impl Outbox {
         })
     }
 
-    /// How many jobs ended in a state.
+    /// Counts the jobs that finished in `state`.
     pub(crate) async fn ended(&self, state: &str) -> i64 {
         let sql = "select count(*) from postrider.job_history where state::text = $1";
         self.client.query_one(sql, &[&state]).await.unwrap().get(0)

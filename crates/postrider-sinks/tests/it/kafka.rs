@@ -1,4 +1,4 @@
-//! Apache Kafka: the suite, with a topic for each test, and what a broker may answer.
+//! Apache Kafka: the conformance suite, with a topic per test, and broker error responses.
 
 use std::process::{Child, Command, Stdio};
 
@@ -15,9 +15,11 @@ use rdkafka::types::{RDKafkaApiKey, RDKafkaRespErr};
 use rdkafka::{ClientConfig, Offset, TopicPartitionList};
 
 use crate::conformance::{Received, Rig, conformance};
-use crate::support::{PATIENCE, address, deliver, free_port, numbered, place, unique, unreached};
+use crate::support::{
+    TIMEOUT, address, broker_url, deliver, free_port, numbered, unique, unreached,
+};
 
-/// A topic that nobody else has.
+/// A uniquely named topic.
 pub(crate) struct Kafka {
     pub(crate) topic: String,
     address: String,
@@ -25,7 +27,7 @@ pub(crate) struct Kafka {
     _broker: Option<OwnBroker>,
 }
 
-/// A broker of one test.
+/// A broker dedicated to one test.
 struct OwnBroker(Child);
 
 impl OwnBroker {
@@ -49,18 +51,20 @@ impl Drop for OwnBroker {
 
 impl Kafka {
     pub(crate) async fn with_partitions(partitions: i32) -> Self {
-        let address = address(&place("POSTRIDER_TEST_KAFKA_URL"));
+        let address = address(&broker_url("POSTRIDER_TEST_KAFKA_URL"));
         let kafka = Self { topic: unique("test"), address, partitions, _broker: None };
-        kafka.make_topic().await.unwrap();
+        kafka.create_topic().await.unwrap();
         kafka
     }
 
-    async fn make_topic(&self) -> Result<(), String> {
+    async fn create_topic(&self) -> Result<(), String> {
         let admin: AdminClient<DefaultClientContext> = self.client().create().unwrap();
         let topic = NewTopic::new(&self.topic, self.partitions, TopicReplication::Fixed(1));
-        let made = admin.create_topics([&topic], &AdminOptions::new()).await;
-        let made = made.map_err(|error| error.to_string())?;
-        made.into_iter().try_for_each(|topic| topic.map(drop).map_err(|error| format!("{error:?}")))
+        let created = admin.create_topics([&topic], &AdminOptions::new()).await;
+        let created = created.map_err(|error| error.to_string())?;
+        created
+            .into_iter()
+            .try_for_each(|topic| topic.map(drop).map_err(|error| format!("{error:?}")))
     }
 
     fn client(&self) -> ClientConfig {
@@ -69,16 +73,16 @@ impl Kafka {
         config
     }
 
-    /// What is in a partition by now.
+    /// Reads a partition's current contents.
     pub(crate) fn read(&self, partition: i32) -> Vec<Received> {
         let consumer: BaseConsumer =
             self.client().set("enable.partition.eof", "true").create().unwrap();
-        let mut place = TopicPartitionList::new();
-        place.add_partition_offset(&self.topic, partition, Offset::Beginning).unwrap();
-        consumer.assign(&place).unwrap();
+        let mut partitions = TopicPartitionList::new();
+        partitions.add_partition_offset(&self.topic, partition, Offset::Beginning).unwrap();
+        consumer.assign(&partitions).unwrap();
         let mut found = Vec::new();
         loop {
-            match consumer.poll(PATIENCE).expect("records, and then the end") {
+            match consumer.poll(TIMEOUT).expect("records, and then the end") {
                 Ok(message) => found.push(received(&message)),
                 Err(KafkaError::PartitionEOF(_)) => return found,
                 Err(error) => panic!("{error}"),
@@ -94,15 +98,15 @@ impl Rig for Kafka {
         Self::with_partitions(1).await
     }
 
-    /// Clients of Kafka go where the broker tells them, so only a broker that knows of the proxy
-    /// can be behind one.
+    /// Starts a dedicated broker that advertises the proxy, because Kafka clients connect to the
+    /// advertised address.
     async fn behind_proxy() -> (Self, Proxy) {
         let port = free_port();
         let address = format!("127.0.0.1:{port}");
         let proxy = Proxy::to(address.clone()).await;
         let broker = Some(OwnBroker::start(port, &proxy.address().to_string()));
         let kafka = Self { topic: unique("test"), address, partitions: 1, _broker: broker };
-        wait_until("the broker makes a topic", PATIENCE, async || kafka.make_topic().await).await;
+        wait_until("the topic is created", TIMEOUT, async || kafka.create_topic().await).await;
         (kafka, proxy)
     }
 
@@ -140,7 +144,7 @@ fn received(message: &BorrowedMessage<'_>) -> Received {
 conformance!(Kafka);
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_header_that_is_named_like_an_attribute_does_not_stand_for_it() {
+async fn a_header_cannot_override_an_attribute() {
     let kafka = Kafka::with_partitions(1).await;
     let sink = kafka.sink().open(&kafka.settings(&kafka.address())).unwrap();
     let mut batch = numbered(1);
@@ -150,7 +154,7 @@ async fn a_header_that_is_named_like_an_attribute_does_not_stand_for_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn events_of_a_key_are_in_one_partition_in_their_order() {
+async fn events_with_the_same_key_share_a_partition_and_stay_in_order() {
     let kafka = Kafka::with_partitions(4).await;
     let sink = kafka.sink().open(&kafka.settings(&kafka.address())).unwrap();
     let mut batch = numbered(200);
@@ -171,8 +175,8 @@ async fn events_of_a_key_are_in_one_partition_in_their_order() {
     }
 }
 
-/// A cluster within this process that answers as it is told.
-fn obedient() -> (MockCluster<'static, DefaultProducerContext>, Kafka) {
+/// Starts an in-process mock cluster with scriptable responses.
+fn mock_cluster() -> (MockCluster<'static, DefaultProducerContext>, Kafka) {
     let cluster = MockCluster::new(1).unwrap();
     let (topic, address) = (unique("test"), cluster.bootstrap_servers());
     cluster.create_topic(&topic, 1, 1).unwrap();
@@ -184,8 +188,8 @@ fn bodies(records: &[Received]) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_the_client_sends_again_is_stored_once_and_in_order() {
-    let (cluster, kafka) = obedient();
+async fn client_retries_are_stored_once_and_in_order() {
+    let (cluster, kafka) = mock_cluster();
     let troubles = [
         RDKafkaRespErr::RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION,
         RDKafkaRespErr::RD_KAFKA_RESP_ERR_NOT_ENOUGH_REPLICAS,
@@ -199,11 +203,11 @@ async fn what_the_client_sends_again_is_stored_once_and_in_order() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn records_that_are_refused_together_are_tried_alone() {
-    let (cluster, kafka) = obedient();
+async fn records_rejected_together_are_resent_individually() {
+    let (cluster, kafka) = mock_cluster();
     let sink = kafka.sink().open(&kafka.settings(&kafka.address())).unwrap();
     let too_large = RDKafkaRespErr::RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE;
-    // One request for all, and the second of those that follow.
+    // Reject the batch request, then the second individual resend.
     cluster.request_errors(
         RDKafkaApiKey::Produce,
         &[too_large, RDKafkaRespErr::RD_KAFKA_RESP_ERR_NO_ERROR, too_large],
@@ -215,8 +219,8 @@ async fn records_that_are_refused_together_are_tried_alone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_topic_to_which_we_may_not_write_uses_up_no_attempt() {
-    let (cluster, kafka) = obedient();
+async fn a_forbidden_topic_uses_no_attempt() {
+    let (cluster, kafka) = mock_cluster();
     let sink = kafka.sink().open(&kafka.settings(&kafka.address())).unwrap();
     let refused = RDKafkaRespErr::RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED;
     cluster.request_errors(RDKafkaApiKey::Produce, &[refused]);
@@ -225,7 +229,7 @@ async fn a_topic_to_which_we_may_not_write_uses_up_no_attempt() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn certificates_that_are_gone_use_up_no_attempt() {
+async fn a_deleted_ca_file_uses_no_attempt() {
     let file = std::env::temp_dir().join(unique("certificates"));
     let certificate = rcgen::generate_simple_self_signed(["a".to_owned()]).unwrap().cert.pem();
     std::fs::write(&file, certificate).unwrap();

@@ -1,9 +1,8 @@
-//! Sinks against real brokers: one suite for all of them, and what is particular to each.
+//! Tests the sinks against real brokers: a shared conformance suite plus broker-specific cases.
 //!
-//! `cargo xtask test` starts the brokers. A test that needs one which is not there fails and says
-//! so.
+//! `cargo xtask test` starts the brokers. A test whose broker is missing fails with an explanation.
 
-#![expect(clippy::unwrap_used, reason = "a test that cannot go on may say so by panicking")]
+#![expect(clippy::unwrap_used, reason = "test helpers fail the test by panicking")]
 
 mod cluster;
 mod conformance;

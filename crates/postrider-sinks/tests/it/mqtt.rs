@@ -8,9 +8,9 @@ use rumqttc::v5::mqttbytes::v5::{Packet, Publish};
 use rumqttc::v5::{AsyncClient, Event, MqttOptions};
 
 use crate::conformance::{Received, Rig, conformance};
-use crate::support::{address, deliver, numbered, place, unique};
+use crate::support::{address, broker_url, deliver, numbered, unique};
 
-/// Somebody who has subscribed to `{name}/#`.
+/// A subscriber to `{name}/#`.
 pub(crate) struct Mqtt {
     pub(crate) name: String,
     address: String,
@@ -19,8 +19,8 @@ pub(crate) struct Mqtt {
 }
 
 impl Mqtt {
-    /// Subscribes at a broker. With `is_kept` the session outlives this client, and the next one of
-    /// the same name has it.
+    /// Subscribes on a broker. With `is_kept`, the session persists and the next client with the
+    /// same name resumes it.
     pub(crate) async fn on(address: String, name: String, is_kept: bool) -> Self {
         let (host, port) = address.split_once(':').unwrap();
         let mut options = MqttOptions::new(format!("{name}-listener"), host, port.parse().unwrap());
@@ -33,7 +33,7 @@ impl Mqtt {
         loop {
             match events.poll().await.unwrap() {
                 Event::Incoming(Packet::SubAck(_)) => break,
-                // What the session has kept comes first.
+                // Messages stored in the session arrive first.
                 Event::Incoming(Packet::Publish(message)) => messages.lock().unwrap().push(message),
                 _ => {}
             }
@@ -66,7 +66,7 @@ impl Rig for Mqtt {
     const TOO_MANY_BYTES: usize = 1024 * 1024;
 
     async fn new() -> Self {
-        Self::on(address(&place("POSTRIDER_TEST_MQTT_URL")), unique("test"), false).await
+        Self::on(address(&broker_url("POSTRIDER_TEST_MQTT_URL")), unique("test"), false).await
     }
 
     fn sink(&self) -> SinkType {
@@ -99,7 +99,7 @@ fn received(message: &Publish) -> Received {
 conformance!(Mqtt);
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_event_that_nobody_subscribed_to_is_tried_again_where_that_was_asked_for() {
+async fn subscriber_needed_retries_an_event_without_subscribers() {
     let mqtt = Mqtt::new().await;
     let mut settings = mqtt.settings(&mqtt.address());
     settings.set("topic", unique("nobody"));

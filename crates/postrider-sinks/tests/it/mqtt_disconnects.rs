@@ -1,19 +1,18 @@
-//! Topics that a broker closes the connection over, and a connection that is gone
-//! unnoticed.
+//! Topics that would make a broker disconnect, and half-open connections.
 
 use postrider_testkit::{Proxy, wait_until};
 
 use crate::conformance::Rig as _;
 use crate::engine::Outbox;
 use crate::mqtt::Mqtt;
-use crate::support::{PATIENCE, deliver, numbered};
+use crate::support::{TIMEOUT, deliver, numbered};
 use postrider::SinkKind;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_event_without_a_topic_ends_alone_and_odd_values_stay_in_their_level() {
+async fn an_invalid_topic_discards_only_its_event_and_values_are_escaped() {
     let mqtt = Mqtt::new().await;
     let mut settings = mqtt.settings(&mqtt.address());
-    // Fields can be as long as an event allows, and there may be many.
+    // A template can repeat a long field until the topic exceeds the limit.
     let long = "{subject}".repeat(70);
     settings.set("topic", format!("{}/{{key}}/{long}", mqtt.name));
     let sink = mqtt.sink().open(&settings).unwrap();
@@ -32,7 +31,7 @@ async fn an_event_without_a_topic_ends_alone_and_odd_values_stay_in_their_level(
             _ => assert_eq!(outcome, "done", "{index}"),
         }
     }
-    let topics = wait_until("the others arrived", PATIENCE, async || {
+    let topics = wait_until("the others arrived", TIMEOUT, async || {
         let topics = mqtt.topics();
         if topics.len() == 8 { Ok(topics) } else { Err(format!("{}", topics.len())) }
     })
@@ -47,7 +46,7 @@ async fn an_event_without_a_topic_ends_alone_and_odd_values_stay_in_their_level(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn events_of_a_connection_that_is_gone_unnoticed_arrive_after_the_next_one() {
+async fn events_sent_on_a_half_open_connection_arrive_after_reconnecting() {
     let (mqtt, outbox) = (Mqtt::new().await, Outbox::new().await);
     let proxy = Proxy::to(mqtt.address()).await;
     let settings = mqtt.settings(&proxy.address().to_string());
@@ -55,7 +54,7 @@ async fn events_of_a_connection_that_is_gone_unnoticed_arrive_after_the_next_one
     let engine = outbox.engine().start().await.unwrap();
     outbox.record(1..=1).await;
     outbox.wait_finished().await;
-    // The line falls silent without a reset, and what is sent into it is lost.
+    // The connection silently drops all data, without a reset.
     proxy.strand();
     outbox.record(2..=6).await;
     outbox.wait_all_failed("").await;

@@ -6,9 +6,9 @@ use postrider_core::{Answer, Answers, Outgoing, Settings, Sink, SinkType};
 
 use crate::conformance::{Received, Rig, conformance};
 use crate::server::{self, Server};
-use crate::support::{address, deliver, numbered, outgoing, place, unique, unreached};
+use crate::support::{address, broker_url, deliver, numbered, outgoing, unique, unreached};
 
-/// A stream of its own over the subjects `{name}.>`.
+/// A dedicated stream for the subjects `{name}.>`.
 pub(crate) struct Nats {
     pub(crate) context: jetstream::Context,
     pub(crate) name: String,
@@ -16,7 +16,7 @@ pub(crate) struct Nats {
 }
 
 impl Nats {
-    /// A stream on a server that the test may stop.
+    /// Creates a stream on the server at `url`.
     pub(crate) async fn on(url: &str) -> Self {
         let context = jetstream::new(async_nats::connect(url).await.unwrap());
         let name = unique("test");
@@ -34,7 +34,7 @@ impl Rig for Nats {
     const TOO_MANY_BYTES: usize = 1024 * 1024;
 
     async fn new() -> Self {
-        Self::on(&place("POSTRIDER_TEST_NATS_URL")).await
+        Self::on(&broker_url("POSTRIDER_TEST_NATS_URL")).await
     }
 
     fn sink(&self) -> SinkType {
@@ -86,15 +86,15 @@ async fn a_repeated_publish_is_stored_once_and_a_replay_once_more() {
     let mut batch = numbered(5);
     assert_eq!(deliver(&*sink, &batch).await, ["done"; 5]);
     assert_eq!(deliver(&*sink, &batch).await, ["done"; 5]);
-    assert_eq!(nats.received().await.len(), 5, "the stream knows them by their ids");
+    assert_eq!(nats.received().await.len(), 5, "the stream deduplicates by id");
     batch.iter_mut().for_each(|outgoing| outgoing.is_replay = true);
     assert_eq!(deliver(&*sink, &batch).await, ["done"; 5]);
     let received = nats.received().await;
-    assert_eq!(received.len(), 10, "who asks for a replay wants one");
+    assert_eq!(received.len(), 10, "replays are not deduplicated");
     assert_eq!(received[9].headers["replay"], "true");
 }
 
-/// Sends a batch once more and returns how many of its events the stream had.
+/// Sends a batch and counts the events reported as duplicates.
 async fn duplicates(sink: &dyn Sink, batch: &[Outgoing]) -> usize {
     let answers = Answers::new(batch.len());
     sink.deliver(batch, &answers).await;
@@ -103,7 +103,7 @@ async fn duplicates(sink: &dyn Sink, batch: &[Outgoing]) -> usize {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn each_subscription_has_its_copy_in_a_stream_that_they_share_and_has_it_once() {
+async fn subscriptions_sharing_a_stream_each_store_one_copy() {
     for format in ["binary", "structured", "plain"] {
         let nats = Nats::new().await;
         let subscribed = |name: &str| {
@@ -119,10 +119,10 @@ async fn each_subscription_has_its_copy_in_a_stream_that_they_share_and_has_it_o
             same.event = outgoing.event.clone();
         }
         assert_eq!(duplicates(&*first, &batch).await, 0, "{format}");
-        assert_eq!(duplicates(&*second, &same).await, 0, "{format}: another's copy is not ours");
+        assert_eq!(duplicates(&*second, &same).await, 0, "{format}: one copy per subscription");
         assert_eq!(nats.received().await.len(), 40, "{format}");
         for (sink, batch) in [(&first, &batch), (&second, &same)] {
-            assert_eq!(duplicates(&**sink, batch).await, 20, "{format}: told as what they are");
+            assert_eq!(duplicates(&**sink, batch).await, 20, "{format}: reported as duplicates");
         }
         let received = nats.received().await;
         assert_eq!(received.len(), 40, "{format}");
@@ -147,24 +147,24 @@ async fn each_subscription_has_its_copy_in_a_stream_that_they_share_and_has_it_o
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_server_that_asks_for_a_login_gets_that_of_the_url() {
+async fn the_login_in_the_url_is_sent_to_the_server() {
     let server = Server::start(server::nats_with_login).await;
     let address = server.address();
     let sink = |login: &str| {
         let url = format!("nats://{login}{address}");
         postrider_sinks::nats().open(&Settings::from([("url", url), ("subject", "a".into())]))
     };
-    let told = sink("app:p%40ss@").unwrap().check().await.unwrap_err().to_string();
-    assert!(told.contains("no stream takes"), "it was let in: {told}");
+    let error = sink("app:p%40ss@").unwrap().check().await.unwrap_err().to_string();
+    assert!(error.contains("no stream covers"), "the login should succeed: {error}");
     for login in ["", "app:pass@"] {
-        let told = sink(login).unwrap().check().await.unwrap_err().to_string();
-        assert!(told.contains("authorization violation"), "{login}: {told}");
+        let error = sink(login).unwrap().check().await.unwrap_err().to_string();
+        assert!(error.contains("authorization violation"), "{login}: {error}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_account_whose_storage_is_full_uses_up_no_attempt() {
-    let server = Server::start(server::nats_with_little_room).await;
+    let server = Server::start(server::nats_with_storage_limit).await;
     let nats = Nats::on(&format!("nats://{}", server.address())).await;
     let sink = nats.sink().open(&nats.settings(&nats.address())).unwrap();
     // One of them fits.
@@ -174,7 +174,7 @@ async fn an_account_whose_storage_is_full_uses_up_no_attempt() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_value_of_an_event_cannot_lead_to_another_subject() {
+async fn event_values_cannot_redirect_to_another_subject() {
     let nats = Nats::new().await;
     let sink = nats.sink().open(&nats.settings(&nats.address())).unwrap();
     let mut batch = numbered(1);
@@ -187,7 +187,7 @@ async fn a_value_of_an_event_cannot_lead_to_another_subject() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn headers_that_a_stream_would_obey_are_left_out() {
+async fn jetstream_control_headers_are_omitted() {
     let nats = Nats::new().await;
     let sink = nats.sink().open(&nats.settings(&nats.address())).unwrap();
     let mut batch = numbered(3);
@@ -212,7 +212,7 @@ async fn a_plain_subscriber_sees_the_content_type_and_does_not_hide_a_missing_st
     let mut settings = nats.settings(&nats.address());
     settings.set("subject", &subject);
     let outcomes = deliver(&*nats.sink().open(&settings).unwrap(), &numbered(1)).await;
-    assert_eq!(outcomes, [format!("retry: no stream takes the subject `{subject}`")]);
+    assert_eq!(outcomes, [format!("retry: no stream covers the subject `{subject}`")]);
     let headers = subscriber.next().await.unwrap().headers.unwrap();
     for name in ["ce-datacontenttype", "content-type"] {
         assert_eq!(headers.get(name).unwrap().as_str(), "application/json");

@@ -1,7 +1,6 @@
-//! A publish that was only buffered counts as done.
+//! A publish that was only buffered must not count as delivered.
 //!
-//! A server that is stopped and started again, a subject that no stream covers, and a message over
-//! the server's limit.
+//! Covers a server restart, a subject without a stream, and an oversized message.
 
 use postrider::SinkKind;
 
@@ -11,20 +10,20 @@ use crate::nats::Nats;
 use crate::server::{self, Server};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_what_a_stream_acknowledged_is_delivered() {
+async fn only_acknowledged_events_count_as_delivered() {
     let mut server = Server::start(server::nats).await;
     let nats = Nats::on(&format!("nats://{}", server.address())).await;
     let outbox = Outbox::new().await;
     outbox.subscribe("out", SinkKind::Nats, nats.settings(&nats.address())).await;
     let engine = outbox.engine().lease(std::time::Duration::from_secs(1)).start().await.unwrap();
-    // It has a connection when the server goes.
+    // Make sure that the sink is connected before the outage.
     outbox.record(1..=1).await;
     outbox.wait_finished().await;
     server.end("KILL");
     outbox.record(2..=20).await;
     outbox.wait_all_failed("").await;
     assert_eq!(outbox.ended("completed").await, 1);
-    // As killed: nothing is put back, and whatever the client has kept is gone.
+    // Simulate a kill: no jobs are released, and the client's buffer is lost.
     drop(engine);
 
     server.start_again().await;
@@ -37,7 +36,7 @@ async fn only_what_a_stream_acknowledged_is_delivered() {
     let expected: Vec<Vec<u8>> = (1..=20).map(|n: i32| n.to_string().into_bytes()).collect();
     assert_eq!(bodies, expected, "the stream has each of them once");
 
-    // A message over the server's limit ends alone, and the others need no new connection.
+    // Only the oversized message is discarded, and the others need no new connection.
     let large = "select postrider.record('a.b', 'large', to_jsonb(repeat('x', 70000)))";
     outbox.client.execute(large, &[]).await.unwrap();
     outbox.record(21..=40).await;
@@ -56,7 +55,7 @@ async fn a_subject_that_no_stream_covers_is_a_failure_until_one_does() {
     outbox.subscribe("out", SinkKind::Nats, settings).await;
     outbox.record(1..=10).await;
     let engine = outbox.engine().start().await.unwrap();
-    outbox.wait_all_failed("no stream takes the subject").await;
+    outbox.wait_all_failed("no stream covers the subject").await;
     assert_eq!(outbox.ended("completed").await, 0);
     let config = async_nats::jetstream::stream::Config {
         subjects: vec![format!("{name}.>")],

@@ -1,13 +1,13 @@
-//! The pages of the sinks: their tables of settings are written from the settings themselves.
+//! Generates and checks the settings tables in `docs/sinks`.
 
 use postrider_core::{Setting, SettingKind, SinkType};
 
-/// The table of a page.
+/// Renders a sink's settings table.
 fn table(sink: &SinkType) -> String {
     let row = |setting: &Setting| {
         let default = match setting.default {
             Some(default) => format!("`{default}`"),
-            None if setting.required => "needed".to_owned(),
+            None if setting.required => "required".to_owned(),
             None => "none".to_owned(),
         };
         let choice = match setting.kind {
@@ -28,12 +28,12 @@ fn the_page_of_each_sink_has_all_its_settings_with_their_defaults() {
         let page = std::fs::read_to_string(&path).unwrap();
         let (before, rest) = page.split_once("| setting |").unwrap();
         let (_, after) = rest.split_once("\n\n").unwrap();
-        let made = format!("{before}{}\n{after}", table(&sink));
-        if made != page && std::env::var_os("POSTRIDER_WRITE_GENERATED").is_some() {
-            std::fs::write(&path, made).unwrap();
+        let generated = format!("{before}{}\n{after}", table(&sink));
+        if generated != page && std::env::var_os("POSTRIDER_WRITE_GENERATED").is_some() {
+            std::fs::write(&path, generated).unwrap();
         } else {
             let advice = "run this test with POSTRIDER_WRITE_GENERATED=1";
-            assert_eq!(made, page, "{path} differs from the code: {advice}");
+            assert_eq!(generated, page, "{path} differs from the code: {advice}");
         }
     }
 }

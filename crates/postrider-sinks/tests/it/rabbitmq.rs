@@ -10,7 +10,7 @@ use postrider_core::{Settings, SinkType};
 use tokio::sync::Mutex;
 
 use crate::conformance::{Received, Rig, conformance};
-use crate::support::{address, deliver, numbered, place, unique};
+use crate::support::{address, broker_url, deliver, numbered, unique};
 
 /// A topic exchange with a queue of the same name that gets everything.
 pub(crate) struct RabbitMq {
@@ -22,7 +22,7 @@ pub(crate) struct RabbitMq {
     read: Mutex<Vec<Received>>,
 }
 
-/// A connection to the server at `host:port`, with a channel.
+/// Connects to the server at `host:port` and opens a channel.
 async fn connect(address: &str) -> (Connection, Channel) {
     let (host, port) = address.rsplit_once(':').unwrap();
     let arguments = OpenConnectionArguments::new(host, port.parse().unwrap(), "guest", "guest");
@@ -32,13 +32,13 @@ async fn connect(address: &str) -> (Connection, Channel) {
     (connection, channel)
 }
 
-/// Makes a queue that outlives its server.
-pub(crate) async fn make_durable_queue(address: &str, name: &str) {
+/// Creates a queue that survives a server restart.
+pub(crate) async fn create_durable_queue(address: &str, name: &str) {
     let (_connection, channel) = connect(address).await;
     channel.queue_declare(QueueDeclareArguments::durable_client_named(name)).await.unwrap();
 }
 
-/// Takes everything out of a queue and returns the bodies.
+/// Drains a queue and returns the message bodies.
 pub(crate) async fn take_all(address: &str, queue: &str) -> Vec<Vec<u8>> {
     let (_connection, channel) = connect(address).await;
     let (mut next, mut bodies) = (BasicGetArguments::new(queue), Vec::new());
@@ -50,19 +50,19 @@ pub(crate) async fn take_all(address: &str, queue: &str) -> Vec<Vec<u8>> {
 }
 
 impl RabbitMq {
-    /// An exchange without a queue.
+    /// Creates an exchange without a queue.
     pub(crate) async fn unbound() -> Self {
         Self::named(unique("test")).await
     }
 
-    /// An exchange of this name without a queue.
+    /// Creates the exchange `name` without a queue.
     pub(crate) async fn named(name: String) -> Self {
-        let address = address(&place("POSTRIDER_TEST_RABBITMQ_URL"));
+        let address = address(&broker_url("POSTRIDER_TEST_RABBITMQ_URL"));
         let (connection, channel) = connect(&address).await;
         let rig = Self { name, channel, _connection: connection, address, read: Mutex::default() };
         let mut exchange = ExchangeDeclareArguments::new(&rig.name, "topic");
         rig.channel.exchange_declare(exchange.auto_delete(true).finish()).await.unwrap();
-        // The exchange goes with its last binding, so one stays until the test ends.
+        // The exchange is deleted with its last binding, so keep one until the test ends.
         let keeper = unique("keeper");
         let mut queue = QueueDeclareArguments::new(&keeper);
         rig.channel.queue_declare(queue.exclusive(true).finish()).await.unwrap();
@@ -71,10 +71,10 @@ impl RabbitMq {
         rig
     }
 
-    /// Makes the queue, and has it get everything.
+    /// Creates the queue and binds it to every routing key.
     pub(crate) async fn bind(&self) {
         let mut queue = QueueDeclareArguments::new(&self.name);
-        // It goes with the connection of the test.
+        // An exclusive queue is deleted when the test disconnects.
         self.channel.queue_declare(queue.exclusive(true).finish()).await.unwrap();
         let binding = QueueBindArguments::new(&self.name, &self.name, "#");
         self.channel.queue_bind(binding).await.unwrap();
@@ -136,7 +136,7 @@ impl Rig for RabbitMq {
 conformance!(RabbitMq);
 
 #[tokio::test(flavor = "multi_thread")]
-async fn headers_that_rabbitmq_would_obey_are_passed_on_under_another_name() {
+async fn cc_and_bcc_headers_are_renamed() {
     let rabbitmq = RabbitMq::new().await;
     let sink = rabbitmq.sink().open(&rabbitmq.settings(&rabbitmq.address())).unwrap();
     let mut batch = numbered(3);
@@ -152,7 +152,7 @@ async fn headers_that_rabbitmq_would_obey_are_passed_on_under_another_name() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_virtual_host_that_is_not_there_is_an_attempt_that_failed() {
+async fn a_missing_virtual_host_is_retried() {
     let rabbitmq = RabbitMq::new().await;
     let mut settings = rabbitmq.settings(&rabbitmq.address());
     settings.set("url", format!("amqp://{}/{}", rabbitmq.address(), unique("nowhere")));

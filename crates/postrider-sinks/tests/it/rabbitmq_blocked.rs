@@ -1,8 +1,7 @@
-//! A publish to RabbitMQ that never returns.
+//! Publishes that RabbitMQ never confirms.
 //!
-//! A line to the server that all tests share is cut, as when the server closes the connection, and
-//! falls silent. A server of its own refuses a message, has a memory alarm, and is killed. For a
-//! virtual host that is not there see `rabbitmq.rs`.
+//! A connection to the shared server is blackholed and cut. A dedicated server rejects a message,
+//! raises a memory alarm and is killed. For a missing virtual host, see `rabbitmq.rs`.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -13,17 +12,17 @@ use postrider_testkit::Proxy;
 use crate::conformance::Rig as _;
 use crate::engine::Outbox;
 use crate::nats::Nats;
-use crate::rabbitmq::{RabbitMq, make_durable_queue, take_all};
+use crate::rabbitmq::{RabbitMq, create_durable_queue, take_all};
 use crate::restarts::ride_through;
 use crate::server::{self, Server};
 use crate::support::{deliver, numbered, outgoing};
 
-/// How many events the sink beside has taken.
+/// Counts the events that the other sink has delivered.
 const OF_OTHER: &str = "select count(*) from postrider.job_history h
     join postrider.subscription s on s.id = h.subscription_id where s.name = 'other'";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn attempts_end_others_go_on_and_nothing_needs_a_restart() {
+async fn a_silent_broker_times_out_without_blocking_other_sinks_and_recovers() {
     let (rabbitmq, nats) = (RabbitMq::new().await, Nats::new().await);
     let proxy = Proxy::to(rabbitmq.address()).await;
     let outbox = Outbox::new().await;
@@ -42,7 +41,7 @@ async fn attempts_end_others_go_on_and_nothing_needs_a_restart() {
     proxy.restore();
     outbox.wait_finished().await;
 
-    // A graceful stop does not wait for a broker that is silent for longer than it may.
+    // A graceful shutdown waits for a silent broker only up to the drain limit.
     proxy.blackhole();
     outbox.record(21..=22).await;
     outbox.wait_count("select count(*) from postrider.job where state = 'running'", 2).await;
@@ -51,7 +50,7 @@ async fn attempts_end_others_go_on_and_nothing_needs_a_restart() {
     assert!(rabbitmq.received().await.len() >= 20, "at least once");
 }
 
-/// The bodies in a queue, each once, where it came first.
+/// Drains the queue and returns the distinct bodies in order of first arrival.
 async fn bodies(server: &Server) -> Vec<Vec<u8>> {
     let (mut bodies, mut seen) = (take_all(&server.address(), "events").await, BTreeSet::new());
     bodies.retain(|body| seen.insert(body.clone()));
@@ -59,13 +58,13 @@ async fn bodies(server: &Server) -> Vec<Vec<u8>> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_refused_message_costs_no_other_and_neither_an_alarm_nor_a_kill_loses_any() {
+async fn a_rejection_an_alarm_and_a_kill_lose_no_valid_message() {
     let mut server = Server::start(server::rabbitmq).await;
-    make_durable_queue(&server.address(), "events").await;
+    create_durable_queue(&server.address(), "events").await;
     let url = format!("amqp://{}", server.address());
     let settings = Settings::from([("url", url), ("routing_key", "events".to_owned())]);
 
-    // The server closes the channel over a message that is larger than it takes.
+    // An oversized message makes the server close the channel.
     let sink = postrider_sinks::rabbitmq().open(&settings).unwrap();
     let mut batch = numbered(200);
     batch[100] = outgoing(101, &format!("\"{}\"", "x".repeat(200_000)));
@@ -76,7 +75,7 @@ async fn a_refused_message_costs_no_other_and_neither_an_alarm_nor_a_kill_loses_
     let others = (1..=200).filter(|n: &i32| *n != 101).map(|n| n.to_string().into_bytes());
     assert_eq!(bodies(&server).await, others.collect::<Vec<_>>(), "in the order of their key");
 
-    // In an alarm it reads nothing more from whoever publishes, and does not say so.
+    // During an alarm, the server silently stops reading from publishers.
     let (nats, outbox) = (Nats::new().await, Outbox::new().await);
     outbox.subscribe_once("out", SinkKind::Rabbitmq, settings.clone()).await;
     outbox.subscribe("other", SinkKind::Nats, nats.settings(&nats.address())).await;

@@ -1,4 +1,4 @@
-//! RabbitMQ confirms a message that no queue gets.
+//! RabbitMQ confirms unroutable messages, which must not count as delivered.
 
 use postrider::SinkKind;
 
@@ -7,22 +7,22 @@ use crate::engine::Outbox;
 use crate::rabbitmq::RabbitMq;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_no_queue_gets_is_not_delivered_and_arrives_once_one_is_bound() {
+async fn unroutable_events_are_retried_until_a_queue_is_bound() {
     let rabbitmq = RabbitMq::unbound().await;
     let outbox = Outbox::new().await;
     outbox.subscribe("out", SinkKind::Rabbitmq, rabbitmq.settings(&rabbitmq.address())).await;
     outbox.record(1..=10).await;
     let engine = outbox.engine().start().await.unwrap();
-    outbox.wait_all_failed("no queue gets messages with the routing key `a.b`").await;
+    outbox.wait_all_failed("no queue is bound for the routing key `a.b`").await;
     assert_eq!(outbox.ended("completed").await, 0);
     rabbitmq.bind().await;
     outbox.wait_finished().await;
     assert_eq!(rabbitmq.received().await.len(), 10);
 
-    // The queue goes while the sink has its line, and comes again.
+    // Delete and recreate the queue while the sink is connected.
     rabbitmq.delete_queue().await;
     outbox.record(11..=20).await;
-    outbox.wait_all_failed("no queue gets messages").await;
+    outbox.wait_all_failed("no queue is bound").await;
     rabbitmq.bind().await;
     outbox.wait_finished().await;
     engine.shutdown().await;
@@ -31,7 +31,7 @@ async fn what_no_queue_gets_is_not_delivered_and_arrives_once_one_is_bound() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_exchange_that_is_missing_fails_until_it_is_there() {
+async fn a_missing_exchange_is_retried_until_it_exists() {
     let rabbitmq = RabbitMq::new().await;
     let outbox = Outbox::new().await;
     let mut settings = rabbitmq.settings(&rabbitmq.address());

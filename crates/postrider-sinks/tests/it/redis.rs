@@ -6,9 +6,9 @@ use redis::{AsyncTypedCommands as _, streams::StreamRangeReply};
 
 use crate::conformance::{Received, Rig, conformance};
 use crate::server::{self, Server};
-use crate::support::{address, deliver, numbered, place, unique, unreached};
+use crate::support::{address, broker_url, deliver, numbered, unique, unreached};
 
-/// A stream that nobody else has.
+/// A uniquely named stream.
 pub(crate) struct Redis {
     pub(crate) connection: MultiplexedConnection,
     pub(crate) stream: String,
@@ -16,7 +16,7 @@ pub(crate) struct Redis {
 }
 
 impl Redis {
-    /// A stream of a server that the test may stop.
+    /// Connects to a stream on the server at `url`.
     pub(crate) async fn on(url: &str, stream: String) -> Self {
         let client = redis::Client::open(url).unwrap();
         let connection = client.get_multiplexed_async_connection().await.unwrap();
@@ -28,7 +28,7 @@ impl Rig for Redis {
     const TOO_MANY_BYTES: usize = 1024 * 1024;
 
     async fn new() -> Self {
-        Self::on(&place("POSTRIDER_TEST_REDIS_URL"), unique("test")).await
+        Self::on(&broker_url("POSTRIDER_TEST_REDIS_URL"), unique("test")).await
     }
 
     fn sink(&self) -> SinkType {
@@ -66,7 +66,7 @@ fn received(entry: &redis::streams::StreamId) -> Received {
 conformance!(Redis);
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_value_of_an_event_cannot_lead_to_another_stream() {
+async fn event_values_cannot_redirect_to_another_stream() {
     let redis = Redis::new().await;
     let mut settings = redis.settings(&redis.address());
     settings.set("stream", format!("{}.{{tenant}}.{{type}}", redis.stream));
@@ -79,7 +79,7 @@ async fn a_value_of_an_event_cannot_lead_to_another_stream() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_entry_that_the_server_refuses_is_one_to_try_again_and_others_are_added() {
+async fn a_rejected_entry_is_retried_and_the_others_are_added() {
     let redis = Redis::new().await;
     let mut settings = redis.settings(&redis.address());
     settings.set("stream", format!("{}.{{tenant}}", redis.stream));
@@ -96,7 +96,7 @@ async fn an_entry_that_the_server_refuses_is_one_to_try_again_and_others_are_add
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_server_where_we_may_add_nothing_uses_up_no_attempt() {
+async fn a_missing_xadd_permission_uses_no_attempt() {
     let server = Server::start(server::redis).await;
     let redis = Redis::on(&format!("redis://{}", server.address()), unique("test")).await;
     let sink = redis.sink().open(&redis.settings(&redis.address())).unwrap();

@@ -1,5 +1,4 @@
-//! Brokers that end while events are on their way to them, and come again with what they have on
-//! disk: here those that keep nothing unless told to.
+//! Restarts brokers while events are in flight. Covers the brokers whose persistence is opt-in.
 
 use std::collections::BTreeSet;
 
@@ -11,18 +10,18 @@ use crate::engine::Outbox;
 use crate::mqtt::Mqtt;
 use crate::redis::Redis;
 use crate::server::{self, Server};
-use crate::support::{PATIENCE, unique};
+use crate::support::{TIMEOUT, unique};
 
 /// How many events [`ride_through`] records.
 const EVENTS: usize = 300;
 
-/// Records events, numbered from 1, while a server ends by a signal and comes again. None may be
-/// lost, though the subscription gives each a single attempt.
+/// Records events, numbered from 1, while the server is stopped by `signal` and restarted. None may
+/// be lost, although each has only one attempt.
 pub(crate) async fn ride_through(outbox: &Outbox, server: &mut Server, signal: &str) {
     let engine = outbox.engine().start().await.unwrap();
     outbox.record(1..=100).await;
     outbox.wait_finished().await;
-    // Some are on their way, some are still to be recorded.
+    // Stop the server with some events in flight and more to come.
     outbox.record(101..=200).await;
     server.end(signal);
     outbox.record(201..=300).await;
@@ -33,13 +32,13 @@ pub(crate) async fn ride_through(outbox: &Outbox, server: &mut Server, signal: &
     assert_eq!(outbox.ended("completed").await, 300);
 }
 
-/// How many of the events arrived, at least once.
+/// Counts the distinct events received.
 fn count(received: &[Received]) -> usize {
     received.iter().map(|message| &message.body).collect::<BTreeSet<_>>().len()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn redis_that_is_killed_has_every_event_that_it_acknowledged() {
+async fn redis_keeps_acknowledged_events_after_a_kill() {
     let mut server = Server::start(server::redis).await;
     let url = format!("redis://{}", server.address());
     let redis = Redis::on(&url, unique("test")).await;
@@ -50,10 +49,10 @@ async fn redis_that_is_killed_has_every_event_that_it_acknowledged() {
     assert_eq!(count(&again.received().await), EVENTS);
 }
 
-/// Mosquitto writes its sessions down when it is told to end: one that is killed has lost what came
-/// since it last did, see `docs/sinks/mqtt.md`.
+/// Mosquitto saves its sessions on a graceful shutdown. A kill loses everything since the last
+/// save; see `docs/sinks/mqtt.md`.
 #[tokio::test(flavor = "multi_thread")]
-async fn mosquitto_that_is_started_anew_has_every_event_for_who_was_away() {
+async fn mosquitto_keeps_events_for_an_offline_subscriber_after_a_restart() {
     let mut server = Server::start(server::mosquitto).await;
     let (address, name) = (server.address(), unique("test"));
     let mqtt = Mqtt::on(address.clone(), name.clone(), true).await;
@@ -63,7 +62,7 @@ async fn mosquitto_that_is_started_anew_has_every_event_for_who_was_away() {
     outbox.subscribe_once("out", SinkKind::Mqtt, settings).await;
     ride_through(&outbox, &mut server, "TERM").await;
     let mqtt = Mqtt::on(address, name, true).await;
-    wait_until("all events arrived", PATIENCE, async || {
+    wait_until("all events arrived", TIMEOUT, async || {
         let found = count(&mqtt.received().await);
         (found == EVENTS).then_some(()).ok_or(format!("{found} of {EVENTS}"))
     })

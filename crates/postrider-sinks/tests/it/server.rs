@@ -1,7 +1,6 @@
-//! Brokers of one test alone, which it may end and start again on what they have on disk.
+//! Dedicated brokers that a test can stop and restart on the same data directory.
 //!
-//! How it fails: by panics that name the program. Invariant: whatever a broker starts is in its
-//! process group, and ends with it.
+//! A broker's child processes share its process group and are stopped with it.
 
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
@@ -12,70 +11,69 @@ use postrider_testkit::wait_until;
 
 use crate::support::{free_port, unique};
 
-/// How long a broker may take until it answers: the slowest needs some ten seconds of a busy
-/// machine.
+/// The startup timeout. The slowest broker takes about ten seconds on a busy machine.
 const STARTS_WITHIN: Duration = Duration::from_secs(90);
 
-/// The command of a broker that keeps its data in a directory and listens on a port.
-type Made = fn(&Path, u16) -> Command;
+/// Builds a broker's command from its data directory and port.
+type BuildCommand = fn(&Path, u16) -> Command;
 
-/// A broker of this test alone.
+/// A broker dedicated to one test.
 pub(crate) struct Server {
-    made: Made,
+    build: BuildCommand,
     child: Child,
     directory: PathBuf,
     port: u16,
 }
 
 impl Server {
-    /// Starts one, and waits until it answers.
-    pub(crate) async fn start(made: Made) -> Self {
+    /// Starts a broker and waits until it accepts connections.
+    pub(crate) async fn start(build: BuildCommand) -> Self {
         let directory = std::env::temp_dir().join(unique("server"));
         std::fs::create_dir_all(&directory).unwrap();
         let port = free_port();
-        let server = Self { made, child: run(made, &directory, port), directory, port };
+        let server = Self { build, child: run(build, &directory, port), directory, port };
         server.wait().await;
         server
     }
 
     async fn wait(&self) {
-        wait_until("the server answers", STARTS_WITHIN, async || {
+        wait_until("the server accepts connections", STARTS_WITHIN, async || {
             let connected = std::net::TcpStream::connect(("127.0.0.1", self.port));
             connected.map(drop).map_err(|error| error.to_string())
         })
         .await;
     }
 
-    /// Ends it and all that it started, by a signal such as `KILL`.
+    /// Stops the broker and its children with a signal such as `KILL`.
     pub(crate) fn end(&mut self, signal: &str) {
         let (signal, group) = (format!("-{signal}"), format!("-{}", self.child.id()));
-        // It fails when nobody is left.
+        // This fails if the processes have already exited.
         let _ = Command::new("kill").args([&signal, "--", &group]).stderr(Stdio::null()).status();
         self.child.wait().unwrap();
     }
 
-    /// Starts it on the same directory and port.
+    /// Restarts the broker with the same directory and port.
     pub(crate) async fn start_again(&mut self) {
-        self.child = run(self.made, &self.directory, self.port);
+        self.child = run(self.build, &self.directory, self.port);
         self.wait().await;
     }
 
-    /// Where it listens, as `host:port`.
+    /// Returns the broker's `host:port`.
     pub(crate) fn address(&self) -> String {
         format!("127.0.0.1:{}", self.port)
     }
 
-    /// The path of a file in its directory.
+    /// Returns the path of a file in the broker's directory.
     pub(crate) fn file(&self, name: &str) -> String {
         self.directory.join(name).display().to_string()
     }
 
-    /// Has RabbitMQ do what its own program for that can ask for.
+    /// Runs `rabbitmqctl` against this broker.
     pub(crate) fn control(&self, words: &[&str]) {
-        let mut command = Command::new(program_of_rabbitmq("rabbitmqctl"));
-        surround(&mut command, &self.directory, self.port);
-        let asked = command.args(["-n", &node(self.port)]).args(words).output().unwrap();
-        assert!(asked.status.success(), "{words:?}: {asked:?}");
+        let mut command = Command::new(rabbitmq_binary("rabbitmqctl"));
+        set_rabbitmq_env(&mut command, &self.directory, self.port);
+        let output = command.args(["-n", &node(self.port)]).args(words).output().unwrap();
+        assert!(output.status.success(), "{words:?}: {output:?}");
     }
 }
 
@@ -86,8 +84,8 @@ impl Drop for Server {
     }
 }
 
-fn run(made: Made, directory: &Path, port: u16) -> Child {
-    let mut command = made(directory, port);
+fn run(build: BuildCommand, directory: &Path, port: u16) -> Child {
+    let mut command = build(directory, port);
     command.current_dir(directory).process_group(0);
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     let child = command.spawn();
@@ -96,18 +94,18 @@ fn run(made: Made, directory: &Path, port: u16) -> Child {
     })
 }
 
-/// NATS that takes 64 KiB in one message.
+/// Configures NATS with a message size limit of 64 KiB.
 pub(crate) fn nats(directory: &Path, port: u16) -> Command {
     nats_with(directory, port, "")
 }
 
-/// The same for one user alone.
+/// Configures NATS to require a login.
 pub(crate) fn nats_with_login(directory: &Path, port: u16) -> Command {
     nats_with(directory, port, "authorization { user: app, password: \"p@ss\" }\n")
 }
 
-/// The same for an account that may store 100,000 bytes.
-pub(crate) fn nats_with_little_room(directory: &Path, port: u16) -> Command {
+/// Configures NATS with an account limited to 100,000 bytes of storage.
+pub(crate) fn nats_with_storage_limit(directory: &Path, port: u16) -> Command {
     let account = "jetstream: { max_store: 100000 }, users: [ { user: app, password: app } ]";
     let more = format!("accounts: {{ APP: {{ {account} }} }}\nno_auth_user: app\n");
     nats_with(directory, port, &more)
@@ -124,7 +122,7 @@ pub(crate) fn nats_with(directory: &Path, port: u16, more: &str) -> Command {
     command
 }
 
-/// Redis that has each entry on disk before it answers.
+/// Configures Redis to fsync each entry before responding.
 pub(crate) fn redis(_: &Path, port: u16) -> Command {
     let mut command = Command::new("redis-server");
     command.args(["--bind", "127.0.0.1", "--port", &port.to_string(), "--save", ""]);
@@ -132,9 +130,9 @@ pub(crate) fn redis(_: &Path, port: u16) -> Command {
     command
 }
 
-/// Mosquitto that keeps sessions, and writes them down when it is told to end.
+/// Configures Mosquitto to save its sessions on shutdown.
 pub(crate) fn mosquitto(directory: &Path, port: u16) -> Command {
-    // As another user, whom it would become, it could not write here.
+    // Without `user root`, Mosquitto would switch to a user that cannot write here.
     let configuration = format!(
         "listener {port} 127.0.0.1\nallow_anonymous true\nuser root\nmax_queued_messages 0\n\
          persistence true\npersistence_location {}/\n",
@@ -146,19 +144,19 @@ pub(crate) fn mosquitto(directory: &Path, port: u16) -> Command {
     command
 }
 
-/// RabbitMQ that takes 100,000 bytes in one message.
+/// Configures RabbitMQ with a message size limit of 100,000 bytes.
 pub(crate) fn rabbitmq(directory: &Path, port: u16) -> Command {
     std::fs::write(directory.join("rabbitmq.conf"), "max_message_size = 100000\n").unwrap();
     std::fs::write(directory.join("plugins"), "[].").unwrap();
     let mut command = Command::new("sh");
-    // Its name server would leave the group if it had to start one.
-    command.args(["-c", "epmd & exec \"$0\""]).arg(program_of_rabbitmq("rabbitmq-server"));
-    surround(&mut command, directory, port);
+    // If RabbitMQ started epmd itself, epmd would leave the process group.
+    command.args(["-c", "epmd & exec \"$0\""]).arg(rabbitmq_binary("rabbitmq-server"));
+    set_rabbitmq_env(&mut command, directory, port);
     command
 }
 
-/// Debian's scripts in `PATH` want to be another user.
-fn program_of_rabbitmq(name: &str) -> PathBuf {
+/// Locates a RabbitMQ binary, avoiding Debian's wrappers in `PATH`, which switch users.
+fn rabbitmq_binary(name: &str) -> PathBuf {
     let own = Path::new("/usr/lib/rabbitmq/bin").join(name);
     if own.is_file() { own } else { name.into() }
 }
@@ -167,8 +165,8 @@ fn node(port: u16) -> String {
     format!("test-{port}@localhost")
 }
 
-/// The environment by which RabbitMQ and its tools find each other and nobody else.
-fn surround(command: &mut Command, directory: &Path, port: u16) {
+/// Sets the environment that isolates this RabbitMQ node and its tools from other nodes.
+fn set_rabbitmq_env(command: &mut Command, directory: &Path, port: u16) {
     let kept_port = |name: &str| {
         let file = directory.join(name);
         std::fs::read_to_string(&file).unwrap_or_else(|_| {

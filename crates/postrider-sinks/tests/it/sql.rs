@@ -1,11 +1,11 @@
-//! Functions of the database: the effect of each and the end of its delivery are one.
+//! The SQL sink: a function's effects commit atomically with its delivery.
 
 use postrider::admin::Admin;
 use postrider::{Database, ErrorKind, Schema, Settings, SinkKind, Subscription};
 
 use crate::engine::Outbox;
 
-/// Writes an event down, and raises for a number that a table names, as often as that says.
+/// Stores each event, but raises an exception on the first two attempts for the number 7.
 const FUNCTION: &str = "
     create schema app;
     create table app.ledger (n integer, event jsonb, at bigint generated always as identity);
@@ -36,7 +36,7 @@ async fn ledger(outbox: &Outbox) -> Vec<i32> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn each_event_has_its_effect_once_and_what_fails_leaves_nothing() {
+async fn each_event_takes_effect_once_and_failures_roll_back() {
     let outbox = outbox().await;
     outbox.subscribe("out", SinkKind::Sql, to("app.enter")).await;
     assert!(outbox.admin.check_sink("out").await.unwrap().contains("app.enter"));
@@ -112,7 +112,7 @@ async fn a_connection_that_dies_between_effect_and_settle_leaves_neither() {
     outbox.client.batch_execute("select pg_advisory_lock(7)").await.unwrap();
     outbox.record(1..=3).await;
     let engine = outbox.engine().start().await.unwrap();
-    // The entry is written, and the function is still to return.
+    // The row is written, but the function has not returned yet.
     let inside = "select count(*) from pg_locks where locktype = 'advisory' and not granted
         and database = (select oid from pg_database where datname = current_database())";
     outbox.wait_count(inside, 1).await;
@@ -145,7 +145,7 @@ async fn a_function_that_is_missing_for_a_while_uses_up_no_attempt() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_function_that_cannot_take_events_is_refused_when_the_subscription_is_made() {
+async fn an_unsuitable_function_is_rejected_when_the_subscription_is_created() {
     let outbox = outbox().await;
     let others = "
         create function app.other(event text) returns void language sql as '';
@@ -153,13 +153,13 @@ async fn a_function_that_cannot_take_events_is_refused_when_the_subscription_is_
         create procedure app.work(event jsonb) language sql as ''";
     outbox.client.batch_execute(others).await.unwrap();
     for (function, says) in [
-        ("enter", "needs its schema"),
+        ("enter", "must be schema-qualified"),
         ("app.missing", "there is no function app.missing(jsonb)"),
         ("app.other", "there is no function"),
-        ("app.many", "no plain function"),
-        ("app.work", "no plain function"),
-        ("app.x(y", "no name of a function"),
-        ("app.enter(jsonb), app.enter", "no name of a function"),
+        ("app.many", "not a plain function"),
+        ("app.work", "not a plain function"),
+        ("app.x(y", "not a valid function name"),
+        ("app.enter(jsonb), app.enter", "not a valid function name"),
     ] {
         let new = Subscription::new("out", ["a.b"]).unwrap().sink(SinkKind::Sql, to(function));
         let refused = outbox.admin.create_subscription(&new).await.expect_err(function);
@@ -169,7 +169,7 @@ async fn a_function_that_cannot_take_events_is_refused_when_the_subscription_is_
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_function_that_the_role_may_not_call_is_refused_with_the_grant() {
+async fn a_forbidden_function_is_rejected_with_a_grant_hint() {
     let outbox = outbox().await;
     let role = format!("clerk_{}", outbox.db.name());
     let grants = format!(

@@ -1,45 +1,45 @@
-//! What tests of sinks share: events, the places of brokers, and the outcomes of a batch.
+//! Shared helpers for test events, broker addresses and batch outcomes.
 
 use std::time::Duration;
 
 use postrider_core::{Answer, Answers, Event, Outcome, Outgoing, Payload, Sink, Uuid};
 
-/// How long a test waits for what should come within moments on a busy machine.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+/// The timeout for waits, generous enough for a busy machine.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Where a broker is, by the variable that `cargo xtask test` sets.
-pub(crate) fn place(variable: &str) -> String {
+/// Reads a broker's URL from a variable set by `cargo xtask test`.
+pub(crate) fn broker_url(variable: &str) -> String {
     match std::env::var(variable) {
         Ok(url) if !url.is_empty() => url,
         _ => panic!(
-            "{variable} is not set, so the broker is missing; run the tests by `cargo xtask test`, \
-             which starts it or says how to get it"
+            "{variable} is not set; run the tests with `cargo xtask test`, which starts the broker \
+             or explains how to install it"
         ),
     }
 }
 
-/// `host:port` of a URL without a path.
+/// Extracts `host:port` from a URL without a path.
 pub(crate) fn address(url: &str) -> String {
     let (_, rest) = url.split_once("://").unwrap();
     rest.rsplit_once('@').map_or(rest, |(_, address)| address).to_owned()
 }
 
-/// A name that no other test has.
+/// Returns a unique name.
 pub(crate) fn unique(prefix: &str) -> String {
     format!("{prefix}-{}", Uuid::new_v4().simple())
 }
 
-/// A port that nobody uses at the moment.
+/// Returns a currently unused port.
 pub(crate) fn free_port() -> u16 {
     std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
 }
 
-/// An event on its way, the `n`th of its tenant, with this JSON text as its data.
+/// Builds the `n`th outgoing event, with `data` as its JSON payload.
 pub(crate) fn outgoing(n: i64, data: &str) -> Outgoing {
     // The inbox reads the age of an event from its id.
     let now_ms = u64::try_from(time::OffsetDateTime::now_utc().unix_timestamp() * 1000).unwrap();
-    let chance = Uuid::new_v4().into_bytes();
-    let id = uuid::Builder::from_unix_timestamp_millis(now_ms, chance[6..].try_into().unwrap());
+    let random = Uuid::new_v4().into_bytes();
+    let id = uuid::Builder::from_unix_timestamp_millis(now_ms, random[6..].try_into().unwrap());
     let event = Event {
         id: id.into_uuid(),
         seq: n,
@@ -54,17 +54,17 @@ pub(crate) fn outgoing(n: i64, data: &str) -> Outgoing {
     Outgoing { event, subscription: "out".into(), attempt: 1, is_replay: false }
 }
 
-/// As many events with a number as their data.
+/// Builds `count` events, each with its number as payload.
 pub(crate) fn numbered(count: i64) -> Vec<Outgoing> {
     (1..=count).map(|n| outgoing(n, &n.to_string())).collect()
 }
 
-/// Delivers a batch and returns a word for each event: `done`, or `retry: …`, `discard: …`.
+/// Delivers a batch and returns each outcome as `done`, `retry: …` or `discard: …`.
 pub(crate) async fn deliver(sink: &dyn Sink, batch: &[Outgoing]) -> Vec<String> {
     let answers = Answers::new(batch.len());
-    tokio::time::timeout(PATIENCE, sink.deliver(batch, &answers))
+    tokio::time::timeout(TIMEOUT, sink.deliver(batch, &answers))
         .await
-        .expect("a sink answers, or says that it got no answer");
+        .expect("the sink finishes or times out by itself");
     let word = |outcome| match outcome {
         Some(Outcome::Done(_)) => "done".to_owned(),
         Some(Outcome::Retry(error)) => format!("retry: {error}"),
@@ -74,12 +74,12 @@ pub(crate) async fn deliver(sink: &dyn Sink, batch: &[Outgoing]) -> Vec<String> 
     answers.take().into_iter().map(word).collect()
 }
 
-/// Delivers a batch and returns how many of its events reached nobody, which uses up no attempt.
+/// Delivers a batch and counts the events reported as unreachable, which uses no attempt.
 pub(crate) async fn unreached(sink: &dyn Sink, batch: &[Outgoing]) -> usize {
     let answers = Answers::new(batch.len());
-    tokio::time::timeout(PATIENCE, sink.deliver(batch, &answers)).await.expect("a sink answers");
+    tokio::time::timeout(TIMEOUT, sink.deliver(batch, &answers)).await.expect("the sink returns");
     let answers = answers.take_answers();
-    // Where one is another, the test fails and shows them.
+    // Shown if the test fails.
     println!("{answers:?}");
     answers.into_iter().filter(|answer| matches!(answer, Some(Answer::Unreachable { .. }))).count()
 }

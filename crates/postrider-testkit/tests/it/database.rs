@@ -5,7 +5,7 @@ use postrider_testkit::{TestDatabase, TestServer};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 #[tokio::test]
-async fn each_test_has_a_database_of_its_own() {
+async fn each_test_gets_a_separate_database() {
     let (one, two) = tokio::join!(TestDatabase::create(), TestDatabase::create());
     assert_ne!(one.name(), two.name());
     let client = one.client().await;
@@ -23,7 +23,7 @@ async fn a_dropped_database_is_gone_even_with_an_open_session() {
     assert!(tokio_postgres::connect(&url, tokio_postgres::NoTls).await.is_err());
 }
 
-/// A key that no earlier run has used on a server that lives on.
+/// Returns a key that no earlier run has used, even on a long-lived server.
 fn new_key(name: &str) -> String {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap();
     format!("{name} {} {}", std::process::id(), now.as_nanos())
@@ -68,7 +68,7 @@ async fn a_preparation_that_failed_is_tried_again() {
 }
 
 #[tokio::test]
-async fn a_server_of_ones_own_can_crash_without_harm_to_others() {
+async fn crashing_a_dedicated_server_does_not_affect_the_shared_one() {
     let mut own = TestServer::own().await;
     assert_ne!(own.url(), TestServer::shared().await);
     own.kill_hard().await;

@@ -1,5 +1,5 @@
 //! The testkit on a real PostgreSQL server.
-#![expect(clippy::unwrap_used, reason = "helpers of tests fail the test, like the tests")]
+#![expect(clippy::unwrap_used, reason = "test helpers fail by panicking")]
 
 mod database;
 mod pooler;
@@ -7,7 +7,7 @@ mod proxy;
 
 use tokio_postgres::Client;
 
-/// The answer to a query for one text.
+/// Runs a query that returns a single string.
 async fn text(client: &Client, query: &str) -> String {
     client.query_one(query, &[]).await.unwrap().get(0)
 }

@@ -1,2 +1,2 @@
--- Calls a function of the user's. $1 the event, a JSON text.
+-- Calls a user-defined function. $1 the event as JSON text.
 select {function}($1::jsonb)::text

@@ -1,2 +1,2 @@
--- $1 key, $2 tenant; texts. Returns the key when its lock is had.
+-- $1 key, $2 tenant; both text. Returns the key once it is locked.
 select {schema}.lock_key($1, $2)

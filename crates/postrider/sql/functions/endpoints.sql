@@ -1,4 +1,4 @@
--- `notice`: records an event of Postrider's own, which `record` refuses to others.
+-- `notice`: records an event of a reserved type, which `record` would reject.
 create or replace function {schema}.notice(type text, subject text, tenant text, data jsonb) returns void
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
@@ -8,7 +8,7 @@ begin
   -- The transaction id first, the sequence second, as in `record`.
   seq := case when pg_current_xact_id() is not null then nextval('{schema_in_literal}.event_seq') end;
   insert into {schema}.event as e (seq, occurred_at, id, tenant, type, subject, key, data)
-    -- An id that tells its time, as `record` makes them.
+    -- A UUIDv7, as in `record`.
     values (seq, occurred_at, encode(set_bit(set_bit(
         overlay(uuid_send(gen_random_uuid()) placing
           substring(int8send(floor(extract(epoch from occurred_at) * 1000)::bigint) from 3)

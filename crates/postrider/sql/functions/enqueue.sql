@@ -1,14 +1,14 @@
 -- `enqueue`: writes a job in the caller's transaction.
 --
--- `enqueue` and `enqueue_many` are definer functions; what they call is granted to nobody.
+-- `enqueue` and `enqueue_many` are SECURITY DEFINER; their helpers are granted to no role.
 
--- Whether a subscription or kind is Postrider's own, so that nobody else makes its jobs.
+-- Returns whether a subscription or job kind is reserved, so that only Postrider creates its jobs.
 create or replace function {schema}.is_own(name text) returns boolean
   language sql immutable as $$
   select $1 in ('webhook.alert', 'webhook.delivery', 'webhook.fanout')
 $$;
 
--- The declared kinds that are most like one that is not, as for types.
+-- Suggests declared job kinds similar to an undeclared one; see `nearest_types`.
 create or replace function {schema}.nearest_kinds(wanted text) returns text
   language sql stable as $$
   with kind as (
@@ -21,7 +21,7 @@ create or replace function {schema}.nearest_kinds(wanted text) returns text
     union (select k.name from kind k where right(k.name, 6) = right(wanted, 6) limit 100)))
 $$;
 
--- Refuses a kind that nobody declared, or that is Postrider's own.
+-- Rejects a job kind that is undeclared or reserved.
 create or replace function {schema}.refuse_kind(kind text, batch_position integer) returns void
   language plpgsql as $$
 declare
@@ -29,35 +29,35 @@ declare
 begin
   perform {schema}.check_text('kind', kind, 128, batch_position);
   if {schema}.is_own(kind) then
-    perform {schema}.refuse('PR002', 'kind', format('kind: %s is Postrider''s own', kind),
-      'Its jobs are made for events and alerts; declare a kind of another name.', batch_position);
+    perform {schema}.refuse('PR002', 'kind', format('kind: %s is reserved for Postrider''s own use', kind),
+      'Postrider creates these jobs itself; declare a job kind with another name.', batch_position);
   end if;
   if exists (select from {schema}.subscription s where s.name = $1 and s.deleted_at is null) then
     perform {schema}.refuse('PR007', 'kind', format('kind: %s is a subscription to events', $1),
-      'Jobs of a subscription are made by the relay; declare a kind of another name.',
+      'The relay creates the jobs of a subscription; declare a job kind with another name.',
       batch_position);
   end if;
   nearest := {schema}.nearest_kinds(kind);
   perform {schema}.refuse('PR007', 'kind', format('kind: %s is not declared', kind),
-    case when nearest is not null then 'Declared and alike: ' || nearest || '.'
-         else 'Kinds are declared by the programs that handle them, and by `postrider jobs declare`.'
+    case when nearest is not null then 'Similar declared kinds: ' || nearest || '.'
+         else 'Declare the job kind in the program that handles it, or with `postrider jobs declare`.'
     end, batch_position);
 end
 $$;
 
--- Refuses a time span that is negative or longer than a year.
+-- Rejects an interval that is negative or longer than a year.
 create or replace function {schema}.check_span(
   field text, span interval, batch_position integer) returns void
   language plpgsql as $$
 begin
   if span < interval '0' or span > interval '366 days' then
-    perform {schema}.refuse('PR002', field, format('%s: %s is out of range, 0 to a year', field, span),
+    perform {schema}.refuse('PR002', field, format('%s: %s is out of range (0 to 1 year)', field, span),
       null, batch_position);
   end if;
 end
 $$;
 
--- The hash under which a job is unique: over kind, tenant and the chosen arguments.
+-- Computes a job's unique key: a hash of its kind, tenant and chosen arguments.
 create or replace function {schema}.unique_hash(
   kind_id integer, tenant text, arguments jsonb, unique_by text[], batch_position integer)
   returns bytea language plpgsql as $$
@@ -66,7 +66,7 @@ declare
   odd text;
 begin
   if array_position(unique_by, null) is not null or cardinality(unique_by) > 20 then
-    perform {schema}.refuse('PR002', 'unique_by', 'unique_by: at most 20 names of arguments are possible',
+    perform {schema}.refuse('PR002', 'unique_by', 'unique_by: at most 20 argument names are allowed',
       null, batch_position);
   end if;
   if unique_by = '{*}' then
@@ -77,7 +77,7 @@ begin
     if odd is not null then
       perform {schema}.refuse('PR002', 'unique_by',
         format('unique_by: the arguments have no %s', to_json(odd)),
-        'Name arguments of the top level; {*} stands for all, {} for none: one of the kind.',
+        'List top-level arguments. Use {*} for all of them, or {} for one job per kind.',
         batch_position);
     end if;
     select coalesce(jsonb_object_agg(n, arguments -> n), '{}') into chosen
@@ -88,13 +88,13 @@ begin
 end
 $$;
 
--- Takes the unique key for a new job. Returns the job that stands for it already, or null when the key
--- is the new job's. `states` are those in which a job stands; a job that waits is locked, so that it
--- runs after this transaction and sees what it did. `will_change` tells that the caller then updates it:
--- two that had locked it in share mode before would wait for each other.
+-- Claims the unique key for a new job. Returns the existing job that it duplicates, or null if the
+-- new job got the key. Only jobs in `states` count as duplicates. A pending duplicate is locked, so
+-- that it runs after this transaction and sees its changes. Set `will_change` if the caller will
+-- update that job: two callers upgrading a share lock would deadlock.
 --
--- A job that runs may lose the key to a new one and wait again after a failed attempt: so the key keeps the
--- unfinished jobs that had it before, and they stand like its own.
+-- A running job may lose the key to a new job, then fail and become pending again. The key
+-- therefore lists its earlier unfinished jobs, which count as duplicates too.
 create or replace function {schema}.claim_unique_key(
   hash bytea, new_job bigint, states text[], unique_for interval, at timestamptz, will_change boolean)
   returns bigint language plpgsql as $$
@@ -103,7 +103,7 @@ declare
   standing bigint;
   found_state text;
   was_locked boolean;
-  -- Until when a finished job stands, whatever becomes of its history.
+  -- A finished job counts as a duplicate until this time, even if its history is deleted.
   lasts_until timestamptz := case when $3 && '{completed,discarded,cancelled}' then $5 + $4 end;
 begin
   loop
@@ -114,7 +114,7 @@ begin
       return null;
     end if;
     select u.* into holder from {schema}.unique_key u where u.hash = $1;
-    -- It may have been forgotten between the two statements: then the key is free again.
+    -- The key may have been deleted between the two statements, in which case it is free again.
     continue when not found;
     if $4 is null or holder.enqueued_at > $5 - $4 then
       if not 'running' = any(states) then
@@ -128,10 +128,10 @@ begin
       select coalesce(
           (select j.state::text from {schema}.job j where j.id = holder.job_id),
           (select h.state::text from {schema}.job_history h where h.id = holder.job_id limit 1),
-          -- Its history is forgotten, and what did not complete is noted then.
+          -- Retention deleted the history, and recorded any final state other than completed.
           holder.ended_as::text, case when holder.kept_until > $5 then 'completed' end)
         into found_state;
-      -- It was put back after we looked for it: look again, and lock it.
+      -- The job became pending after the attempt to lock it: try again.
       continue when found_state = 'pending' and not was_locked;
       if found_state = any(states) then
         return holder.job_id;
@@ -156,8 +156,8 @@ begin
 end
 $$;
 
--- The first of some unfinished jobs that stands for a new one, locked as in `claim_unique_key`. Jobs that were
--- enqueued before `since` do not stand, unless it is null.
+-- Returns the first of the unfinished `jobs` that counts as a duplicate, locked as in
+-- `claim_unique_key`. If `since` is not null, jobs enqueued before it do not count.
 create or replace function {schema}.standing_earlier(
   jobs bigint[], states text[], since timestamptz, will_change boolean)
   returns bigint language plpgsql as $$
@@ -184,9 +184,9 @@ begin
 end
 $$;
 
--- The contract: writes a job of a declared kind, returns its id and what happened: `inserted`,
--- `exists` (the job that is there stands for this one too) or `replaced` (it has these arguments now).
--- `batch_position` is for `enqueue_many` alone.
+-- Public API: enqueues a job of a declared kind. Returns its id and the result: `inserted`,
+-- `exists` (a matching unique job exists) or `replaced` (that job now has these arguments).
+-- `batch_position` is only for `enqueue_many`.
 create or replace function {schema}.enqueue(
   kind text, arguments jsonb default '{}', run_at timestamptz default null,
   delay interval default null, priority text default null, max_attempts integer default null,
@@ -210,7 +210,7 @@ begin
   end if;
   if $2 is null then
     perform {schema}.refuse('PR002', 'arguments', 'arguments: are missing',
-      'A job without arguments has {}.', $14);
+      'Pass {} for a job without arguments.', $14);
   elsif not {schema}.is_short($2) then
     perform {schema}.check_json('arguments', $2, $14);
   end if;
@@ -221,7 +221,7 @@ begin
     perform {schema}.check_text('key', $8, 1024, $14);
   end if;
   if num_nonnulls($3, $4, $12) > 1 then
-    perform {schema}.refuse('PR002', 'run_at', 'run_at: only one of run_at, delay and debounce is possible',
+    perform {schema}.refuse('PR002', 'run_at', 'run_at: only one of run_at, delay and debounce is allowed',
       null, $14);
   end if;
   perform {schema}.check_span('delay', $4, $14);
@@ -234,19 +234,19 @@ begin
   end if;
   if $5 is not null and $5 not in ('high', 'normal', 'low', 'bulk') then
     perform {schema}.refuse('PR002', 'priority',
-      format('priority: %s is none of high, normal, low, bulk', to_json($5)), null, $14);
+      format('priority: %s is not one of high, normal, low, bulk', to_json($5)), null, $14);
   end if;
   if $6 not between 1 and 1000 then
-    perform {schema}.refuse('PR002', 'max_attempts', 'max_attempts: is out of range, 1 to 1000', null, $14);
+    perform {schema}.refuse('PR002', 'max_attempts', 'max_attempts: must be between 1 and 1000', null, $14);
   end if;
   if $9 is null and num_nonnulls($11, $12, $13) > 0 or $12 is null and $13 is not null then
     perform {schema}.refuse('PR002', 'unique_by',
-      'unique_by: is missing beside unique_for or debounce, or debounce beside debounce_max', null, $14);
+      'unique_by: is required with unique_for or debounce; debounce_max requires debounce', null, $14);
   end if;
   if $9 is not null and ($10 is null or array_position($10, null) is not null or not $10 <@
       '{pending,running,completed,discarded,cancelled}'::text[] or cardinality($10) = 0) then
     perform {schema}.refuse('PR002', 'unique_states',
-      'unique_states: are some of pending, running, completed, discarded, cancelled', null, $14);
+      'unique_states: must be one or more of pending, running, completed, discarded, cancelled', null, $14);
   end if;
 
   enqueue.job_id := nextval('{schema_in_literal}.job_id_seq');
@@ -261,7 +261,7 @@ begin
     if $12 is null then
       return;
     end if;
-    -- Debounced: the latest arguments, and a new wait, though not beyond the longest one, if there is one.
+    -- Debounce: take the latest arguments and restart the delay, up to `debounce_max` if set.
     update {schema}.job j
       set arguments = $2,
         due_at = case when $13 is null then due else least(due, greatest(at, j.created_at + $13)) end
@@ -280,12 +280,12 @@ begin
     values (enqueue.job_id, due, at, found_kind.id, 'enqueue',
       coalesce(array_position('{high,normal,low,bulk}'::text[], $5)::smallint, found_kind.priority),
       $7, coalesce($6 - found_kind.max_attempts, 0), $2, $8, lane,
-      -- In order is as they were enqueued.
+      -- Ordered jobs run in the order in which they were enqueued.
       case when found_kind.lane_on_failure is not null then enqueue.job_id end);
   if lane is not null then
     insert into {schema}.lane_call (subscription_id, lane_id, due_at) values (found_kind.id, lane, due);
   end if;
-  -- The doorbell, as in `record`: silent unless a relay sleeps. What is due later is found by looking.
+  -- As in `record`, notify only if a relay is asleep. Jobs due later are found by polling.
   if due <= at and current_setting('postrider.wake', true) is distinct from 'off'
      and not pg_try_advisory_xact_lock_shared({bell_key})
      and pg_notification_queue_usage() < 0.5 then
@@ -294,11 +294,11 @@ begin
 end
 $$;
 
--- Of earlier versions, with other parameters. Here and not in a migration, since what calls it is replaced
+-- An obsolete signature. Dropped here rather than in a migration, so that its callers are replaced
 -- in the same transaction.
 drop function if exists {schema}.claim_unique_key(bytea, bigint, text[], interval, timestamptz);
 
--- Refuses an element of a batch whose fields could not be taken as they are.
+-- Rejects a batch element with unknown fields or fields of the wrong type.
 create or replace function {schema}.check_job(job jsonb, batch_position integer) returns void
   language plpgsql as $$
 declare
@@ -306,7 +306,7 @@ declare
 begin
   if jsonb_typeof(job) <> 'object' then
     perform {schema}.refuse('PR002', 'jobs',
-      format('is a JSON %s, an object is needed', jsonb_typeof(job)), null, batch_position);
+      format('must be an object, not a JSON %s', jsonb_typeof(job)), null, batch_position);
   end if;
   select string_agg(k, ', ' order by k) into odd from jsonb_object_keys(job) k
     where k not in ('kind', 'arguments', 'run_at', 'delay', 'priority', 'max_attempts', 'tenant', 'key',
@@ -320,12 +320,12 @@ begin
       else 'string' end) limit 1;
   if odd is not null then
     perform {schema}.refuse('PR002', odd,
-      format('%s: is a JSON %s', odd, jsonb_typeof(job -> odd)), null, batch_position);
+      format('%s: must not be a JSON %s', odd, jsonb_typeof(job -> odd)), null, batch_position);
   end if;
 end
 $$;
 
--- The texts of a JSON array, or null for null.
+-- Converts a JSON array to a text array; returns null for any other value.
 create or replace function {schema}.texts_of(list jsonb) returns text[]
   language sql immutable as $$
   select case when jsonb_typeof(list) = 'array' then array(select jsonb_array_elements_text(list)) end
@@ -340,11 +340,11 @@ declare
   job jsonb;
 begin
   if jsonb_typeof(jobs) is distinct from 'array' then
-    perform {schema}.refuse('PR002', 'jobs', 'jobs: an array of objects is needed');
+    perform {schema}.refuse('PR002', 'jobs', 'jobs: must be an array of objects');
   end if;
   if jsonb_array_length(jobs) > 10000 then
     perform {schema}.refuse('PR002', 'jobs',
-      format('jobs: %s in one batch, at most 10000 fit', jsonb_array_length(jobs)));
+      format('jobs: %s in one batch; the limit is 10000', jsonb_array_length(jobs)));
   end if;
   batch_place := 0;
   for job in select value from jsonb_array_elements(jobs) loop

@@ -1,23 +1,22 @@
--- Filters of subscriptions and endpoints: whether one wants an event, and how much work that may
--- be.
+-- Subscription and endpoint filters: whether an event matches, and what the check may cost.
 --
--- The path of a filter is evaluated in one go, which no limit of time can end by itself. So what it
--- may cost is judged before, by the path and by the event.
+-- A statement cannot put a timeout on its own JSON path evaluation, so the cost is estimated
+-- beforehand from the path and the event.
 
--- How much a filter does again and again. `lists` is 1 when it goes through each list once, and 2
--- when it compares each item of one with each of another. `levels` is how many `.**` it has within
--- each other. Conditions beside each other add nothing.
+-- Estimates a filter's complexity. `lists` is 1 if it scans each array once, 2 if it compares every
+-- item of one array with every item of another, and so on. `levels` is the nesting depth of `.**`.
+-- Sibling conditions do not add up.
 create or replace function {schema}.filter_work(
   filter jsonpath, out lists integer, out levels integer) language plpgsql immutable as $$
 declare
   sign text;
-  -- For what is within each open parenthesis: the condition at hand, and the largest before it.
+  -- For each open parenthesis: the cost of the current condition, and the maximum so far.
   lists_here integer[] := '{0}';
   lists_most integer[] := '{0}';
   levels_here integer[] := '{0}';
   levels_most integer[] := '{0}';
-  -- Whether the condition at hand has an item of the list before it (`@`). The first costs nothing:
-  -- all items together are as many as the list has.
+  -- Whether the current condition already refers to the current item (`@`). The first reference is
+  -- free, because it amounts to one pass over the array.
   has_item boolean[] := '{false}';
   is_filter boolean[] := '{false}';
   depth integer := 1;
@@ -60,8 +59,8 @@ begin
 end
 $$;
 
--- Whether a filter might hold up a fan-out for about a second: that is ten million comparisons, or
--- half as many steps from level to level. Few filters come this far.
+-- Returns whether a filter might delay a fan-out by about a second: ten million comparisons, or
+-- five million steps between nesting levels. Few filters reach this check.
 create or replace function {schema}.filter_takes_long(filter jsonpath, event jsonb) returns boolean
   language plpgsql stable as $$
 declare
@@ -75,7 +74,7 @@ begin
   elsif work.lists = 1 or (items / work.lists) ^ work.lists <= 10000000 then
     return false;
   elsif path !~ '@|\.\*|keyvalue' then
-    -- Fields and items from the top: what they have can be counted.
+    -- The path uses only fields and indexes from the root, so their items can be counted.
     select count(*) into items
       from (select distinct m[1] as part
         from regexp_matches(path, '(\$(?:\."(?:[^"\\]|\\.)*"|\[[0-9*]+\])*)', 'g') m) p
@@ -88,8 +87,8 @@ begin
 end
 $$;
 
--- Whether a filter has a regular expression that looks around (`(?=`) or back (`\1`): PostgreSQL may
--- try such a one again from each place of a text, and in each way.
+-- Returns whether a filter has a regular expression with lookaround (`(?=`) or a backreference
+-- (`\1`). PostgreSQL may backtrack over those from every position in a string.
 create or replace function {schema}.filter_looks_around(filter jsonpath) returns boolean
   language sql immutable as $$
   select exists (
@@ -98,12 +97,13 @@ create or replace function {schema}.filter_looks_around(filter jsonpath) returns
     where p.pattern ~ '\(\?<?[=!]' or replace(p.pattern, '\\', '') ~ '\\[1-9]')
 $$;
 
--- Null when the subscription wants the event, 'no' when not, else why the filter failed. The first
--- value of the path over the event decides: false, null or nothing means no. An error in the path
--- must not fail the fan-out, so it comes back as text. Only filtered subscriptions pay for the
--- subtransaction, and only what may repeat much work is looked at before it runs.
--- Without an event it says why no new subscription may have this filter, if so.
--- A definer function, so that an engine needs no grant on what it calls.
+-- Returns null if the event matches, 'no' if it does not, or else the reason the filter failed. The
+-- path's first result decides: false, null or no result means no. Errors are returned as text
+-- because they must not fail the fan-out. Only filtered subscriptions pay for the subtransaction,
+-- and only potentially expensive filters get a cost estimate.
+--
+-- With a null event, returns the reason, if any, to reject this filter for a new subscription.
+-- SECURITY DEFINER, so that an engine needs no grants on the helpers.
 create or replace function {schema}.filter_verdict(filter jsonpath, event jsonb) returns text
   language plpgsql stable security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
@@ -112,19 +112,19 @@ declare
 begin
   if event is null then
     return case when ({schema}.filter_work(filter)).levels > 1 then
-      'it goes through all levels (`.**`) of what it found on all levels, which takes too long'
+      'it nests recursive wildcards (`.**`), which takes too long'
       when ({schema}.filter_work(filter)).lists > 3 then
       'it compares the items of more than three lists with each other, which takes too long'
       when {schema}.filter_looks_around(filter) then
-      'its `like_regex` looks around (`(?=`) or back (`\1`), which takes too long' end;
+      'its `like_regex` uses lookaround (`(?=`) or a backreference (`\1`), which takes too long' end;
   elsif (filter::text like '%.**%.**%' or filter::text ~ '\?\(.*\$.*\?\(.*\$.*\?\(.*\$'
       or pg_column_size(event) > 2500 and filter::text ~ '\?\(.*\$'
       or pg_column_size(event) > 25000 and filter::text ~ '[=<>+*/%-] [$@(]')
     and {schema}.filter_takes_long(filter, event) then
-    return 'filter: it would take too long, since it goes through this event again and again';
+    return 'filter: it would take too long, because it scans this event repeatedly';
   elsif pg_column_size(event) > 500 and filter::text like '% like_regex %'
     and {schema}.filter_looks_around(filter) then
-    return 'filter: its `like_regex` would take too long, since it looks around or back';
+    return 'filter: its `like_regex` would take too long, due to lookaround or a backreference';
   end if;
   first := jsonb_path_query_first_tz(event, filter);
   return case when first is null or first in ('false', 'null') then 'no' end;

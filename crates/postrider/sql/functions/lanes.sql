@@ -1,6 +1,6 @@
--- The lane of a job: a number made of its subscription and of what its lanes are by, or null without
--- lanes. Nobody need look it up, so a job can be put into a lane that is not there yet. Two keys with
--- one number in 2^64 would share a lane, which keeps every promise.
+-- Returns a job's lane id, derived from its subscription and `lane_by` value, or null without
+-- lanes. No lookup is needed, so a job can join a lane that does not exist yet. Keys whose hashes
+-- collide (1 in 2^64) share a lane, which breaks no guarantee.
 create or replace function {schema}.lane_of(
   subscription_id integer, lane_by text, tenant text, key text) returns bigint
   language sql immutable as $$
@@ -10,10 +10,10 @@ create or replace function {schema}.lane_of(
     when 'subscription' then subscription_id end
 $$;
 
--- Takes a lock on a key until the transaction ends, and returns the key. For writers of a key that do not
--- serialise on a row of their own: `record(..., key => lock_key('account:7'))` draws the event's place after
--- the lock, so the events of the key are in the order of their commits. Whoever locks several keys does
--- so in one order, or two such transactions wait for each other until the server ends one.
+-- Locks a key until the transaction ends, and returns the key. For writers that do not already
+-- serialise on a row: `record(..., key => lock_key('account:7'))` numbers the event after taking
+-- the lock, so the key's events are in commit order. Lock multiple keys in a consistent order to
+-- avoid deadlocks.
 create or replace function {schema}.lock_key(key text, tenant text default '') returns text
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 begin

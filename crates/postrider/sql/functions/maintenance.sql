@@ -1,9 +1,9 @@
--- Partitions: made ahead, also where rows fell into the net meanwhile. Definer functions, so that
--- the role of the engine needs neither ownership nor the right to create anything. Whoever writes
--- waits 50 ms at most for a lock that is not had, and for a few thousand rows that move.
+-- Creates partitions in advance, and for rows that have landed in the default partition (`net` in
+-- identifiers). SECURITY DEFINER, so that the engine's role needs neither ownership nor CREATE.
+-- Writers are delayed by at most a 50 ms lock wait plus the move of a few thousand rows.
 
--- Makes a table for one day of `parent`, apart from it. Where a publication is for all tables,
--- PostgreSQL deletes from those alone whose rows have an identity.
+-- Creates an unattached table for one day of `parent`. It needs a replica identity, or a
+-- publication FOR ALL TABLES would make deletes fail.
 create or replace function {schema}.make_day(parent text, column_name text, name text, day date)
   returns void language plpgsql as $$
 begin
@@ -18,8 +18,8 @@ begin
 end
 $$;
 
--- Makes such a table the partition of its day. Its CHECK says what PostgreSQL would read all rows
--- for; then it goes, since each insert would pay for it.
+-- Attaches a table from `make_day` as a partition. Its CHECK spares PostgreSQL a validation scan,
+-- and is then dropped because every insert would pay for it.
 create or replace function {schema}.attach_day(parent text, name text, day date)
   returns void language plpgsql as $$
 begin
@@ -30,11 +30,10 @@ begin
 end
 $$;
 
--- Makes the daily partition of `parent` that holds `day`, unless it exists. Attaching needs no lock
--- that stops writers of other partitions. Rows that fell into the net meanwhile move into it; only
--- then readers must wait too: a statement that was planned before the partition was there would
--- look for the moved rows in the net alone, and find them in neither. Where more than 5,000 rows
--- would move the day stays in the net.
+-- Creates the partition of `parent` for `day`, unless it exists. Attaching does not block writers
+-- of other partitions. The day's rows move out of the default partition, and only then are readers
+-- blocked too: a statement planned earlier would search only the default partition and miss them. A
+-- day with more than 5,000 such rows stays in the default partition.
 create or replace function {schema}.make_partition(parent text, column_name text, day date)
   returns boolean language plpgsql security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set lock_timeout = '50ms' as $$
@@ -55,7 +54,7 @@ begin
     return false;
   end if;
   perform {schema}.make_day(parent, column_name, child, day);
-  -- Of two processes one waits here, before either holds what the other needs.
+  -- A second process waits here, before the two could deadlock.
   execute format('lock table %s in share update exclusive mode', net);
   if rows_found > 0 then
     execute format('lock table only %s.%I in access exclusive mode', {schema_literal}, parent);
@@ -66,14 +65,14 @@ begin
     net, in_range, {schema_literal}, child);
   get diagnostics rows_moved = row_count;
   if rows_moved > 0 and rows_found = 0 then
-    raise lock_not_available using message = 'rows fell into the net meanwhile: come again';
+    raise lock_not_available using message = 'new rows arrived in the default partition; retry';
   end if;
   perform {schema}.attach_day(parent, child, day);
   return true;
 end
 $$;
 
--- The daily partitions of `parent` and the day each holds, oldest first.
+-- Lists the daily partitions of `parent` with their days, oldest first.
 create or replace function {schema}.partitions_of(parent text)
   returns table (name text, day date) language sql stable
   set search_path = pg_catalog, pg_temp as $$
@@ -84,7 +83,7 @@ create or replace function {schema}.partitions_of(parent text)
   order by 2
 $$;
 
--- The days of events that are copied out of the net and are no partitions yet.
+-- Lists the daily event tables that were copied from the default partition but not yet attached.
 create or replace function {schema}.days_apart() returns table (name text, day date)
   language sql stable as $$
   select c.relname::text, to_date(right(c.relname, 8), 'YYYYMMDD') from pg_class c
@@ -93,8 +92,7 @@ create or replace function {schema}.days_apart() returns table (name text, day d
   order by 2
 $$;
 
--- Copies the events of the net whose number is above `after` and up to `up_to` into the tables of
--- their days.
+-- Copies events with `after` < seq <= `up_to` from the default partition into their daily tables.
 create or replace function {schema}.copy_net(after bigint, up_to bigint) returns void
   language plpgsql as $$
 declare
@@ -116,11 +114,11 @@ begin
 end
 $$;
 
--- Empties the net of events when nobody made partitions for days: in pieces that hold up nobody,
--- since events do not change and so are copied first, 20,000 with each call. At last the copies
--- take the place of the net, under a lock that waits 50 ms and lasts for the few events that came
--- since. Returns whether there is more to do; not when another process does it, or when a
--- transaction that began before is open for longer than 20 seconds.
+-- Empties the default event partition after days without maintenance. Events never change, so they
+-- are first copied without blocking, 20,000 per call. The copies then replace the default partition
+-- under a lock that is awaited for 50 ms and held only to copy the latest few events. Returns
+-- whether there is more to do: false if another process is doing this, or if an earlier transaction
+-- stays open for over 20 seconds.
 create or replace function {schema}.empty_net() returns boolean
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set lock_timeout = '50ms' as $$
@@ -137,8 +135,8 @@ begin
        hashtextextended({schema_literal} || '.event_default', 11)) then
     return false;
   end if;
-  -- An event is numbered after its transaction: when those of this moment have ended, no event up
-  -- to this number is still to come.
+  -- An event gets its seq after its transaction id. Once the current transactions have ended, no
+  -- further event up to this seq can appear.
   select s.last_value into settled from {schema}.event_seq s;
   horizon := pg_snapshot_xmax(pg_current_snapshot());
   for n in 1..200 loop
@@ -170,7 +168,7 @@ begin
     execute format('select $1 + count(*) from %s.%I', {schema_literal}, part.name)
       into copies using copies;
   end loop;
-  -- Somebody who dropped one of the tables would lose its events: then all are copied anew.
+  -- If one of the copies was dropped, its events would be lost, so start over.
   if (select count(*) from {schema}.event_default e where e.seq <= copied_to) > copies then
     for part in select * from {schema}.days_apart() loop
       execute format('drop table %s.%I', {schema_literal}, part.name);
@@ -198,10 +196,10 @@ begin
 end
 $$;
 
--- Makes the partitions of today and of `days_ahead` days for every partitioned table; returns how
--- many it made. A lock that is not had at once is left for the next time; a partition that another
--- process makes meanwhile is there. Where thousands of events fell into the net it makes the others
--- first, and then empties the net, a piece with each call: until it returns 0 there is more to do.
+-- Creates partitions of every partitioned table for today and the next `days_ahead` days, and
+-- returns how many it created. Skips those that are locked or created concurrently. If the default
+-- partition holds thousands of events, creates the other tables' partitions first and then moves
+-- one batch of events per call. Call it until it returns 0.
 create or replace function {schema}.make_partitions(at timestamptz, days_ahead integer)
   returns integer language plpgsql security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
@@ -213,21 +211,21 @@ declare
     limit 5001) fell);
   part record;
 begin
-  -- Another process that makes them is waited for a moment, before either holds a lock of a table.
+  -- Wait briefly for a concurrent call, before taking any table lock.
   for n in 1..20 loop
     exit when pg_try_advisory_xact_lock(hashtextextended({schema_literal} || ' partitions', 11));
     perform pg_sleep(0.1);
   end loop;
   for part in
     select p.parent, p.column_name, d.day
-    -- Those that business transactions write come last: their locks are held until this ends.
+    -- Tables that applications write come last, because locks are held until commit.
     from (values (1, 'job_attempt', 'finished_at'), (2, 'job_discarded', 'finished_at'),
       (3, 'job_completed', 'finished_at'), (4, 'fanout', 'occurred_at'), (5, 'inbox', 'day'),
       (6, 'event', 'occurred_at')) p(place, parent, column_name)
     cross join lateral (
       select at::date + n as day from generate_series(0, days_ahead) n
       union
-      -- Days that were emptied out of the net: what becomes of their events goes with them.
+      -- Days recovered from the default partition need a matching `fanout` partition.
       select e.day from {schema}.partitions_of('event') e
       where p.parent = 'fanout' and e.day < at::date) d
     where p.parent <> 'event' or not net_is_full

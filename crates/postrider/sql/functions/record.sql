@@ -1,10 +1,10 @@
--- `record`: writes an event and the mark that it is owed, in the caller's transaction.
+-- `record`: writes an event and marks it as owed (awaiting fan-out), in the caller's transaction.
 --
--- Who may call it fixes the search_path: `record` and `record_many` are definer functions. What they
--- call is granted to nobody and runs under theirs, so it does not pay for setting it again.
+-- The entry points `record` and `record_many` are SECURITY DEFINER and set the search_path. Their
+-- helpers are granted to no role and inherit it, which saves the cost of setting it again.
 
--- The three of `names` that are most like a text that was not found: those that share most pairs of
--- letters with it, so that two that changed places cost little.
+-- Returns up to three `names` most similar to `wanted`. Similarity counts shared letter pairs, so
+-- it tolerates transposed letters.
 create or replace function {schema}.most_alike(wanted text, names text[]) returns text
   language sql stable as $$
   select string_agg(near.name, ', ' order by near.shared desc, near.name)
@@ -24,8 +24,8 @@ create or replace function {schema}.most_alike(wanted text, names text[]) return
   ) near
 $$;
 
--- The declared types that are most like one that is not. Of thousands it compares those that stand
--- beside it in the order of names, and some that end alike.
+-- Suggests declared types similar to an undeclared one. There may be thousands, so only
+-- alphabetical neighbours and some names with the same ending are compared.
 create or replace function {schema}.nearest_types(wanted text) returns text
   language sql stable as $$
   select {schema}.most_alike(wanted, array(
@@ -36,15 +36,15 @@ create or replace function {schema}.nearest_types(wanted text) returns text
     (select t.type from {schema}.event_type t where right(t.type, 6) = right(wanted, 6) limit 100)))
 $$;
 
--- Raises an error of Postrider's own: PR001 undeclared type, PR002 invalid input, PR003 too large,
--- PR004 id taken, PR005 stale lease, PR006 broken invariant, PR007 undeclared kind, PR008 types that
--- the relay must declare first, PR009 forgotten by the inbox. The code is repeated as the name of a
--- constraint, because diesel passes that on and no SQLSTATE.
+-- Raises a Postrider error: PR001 undeclared type, PR002 invalid input, PR003 too large, PR004 id
+-- taken, PR005 stale lease, PR006 broken invariant, PR007 undeclared kind, PR008 types that the
+-- relay must declare first, PR009 older than the inbox retention. The code is repeated as the
+-- constraint name, because Diesel exposes that but not the SQLSTATE.
 create or replace function {schema}.refuse(
   code text, field text, problem text, hint text default null, batch_position integer default null)
   returns void language plpgsql as $$
 begin
-  -- The places of jobs are counted below zero.
+  -- Negative positions refer to jobs, positive ones to events.
   problem := coalesce(case when batch_position < 0 then 'job ' || -batch_position
     when batch_position > 0 then 'event ' || batch_position end || ' of the batch: ', '') || problem;
   if hint is null then
@@ -55,7 +55,7 @@ begin
 end
 $$;
 
--- Refuses headers that are no object of texts, too many, or reserved.
+-- Rejects headers that are not an object of strings, are too large, or use reserved names.
 create or replace function {schema}.check_headers(headers jsonb, batch_position integer) returns void
   language plpgsql as $$
 declare
@@ -63,20 +63,19 @@ declare
 begin
   if jsonb_typeof(headers) <> 'object' then
     perform {schema}.refuse('PR002', 'headers',
-      format('headers: is a JSON %s, an object of texts is needed', jsonb_typeof(headers)),
+      format('headers: must be an object of strings, not a JSON %s', jsonb_typeof(headers)),
       null, batch_position);
   end if;
-  -- No text takes more than twice as much when it is stored: far over the limit nothing is looked
-  -- at.
+  -- Stored strings take at most twice their text size, so reject early what is far over the limit.
   if pg_column_size(headers) > 20000 then
     perform {schema}.refuse('PR002', 'headers',
-      format('headers: take over %s bytes together, at most 8192 fit', pg_column_size(headers) / 2),
+      format('headers: take over %s bytes in total; the limit is 8192', pg_column_size(headers) / 2),
       null, batch_position);
   end if;
   for header in select h.key as name, h.value from jsonb_each(headers) h loop
     if header.name !~ '^[A-Za-z0-9!#$%&''*+.^_`|~-]{1,128}$' then
       perform {schema}.refuse('PR002', 'headers',
-        format('headers: %s is no header name', to_json(header.name)), null, batch_position);
+        format('headers: %s is not a valid header name', to_json(header.name)), null, batch_position);
     end if;
     if lower(header.name) = 'content-type' or lower(header.name) ~ '^(postrider-|webhook-|ce-)' then
       perform {schema}.refuse('PR002', 'headers', format('headers: %s is reserved', header.name),
@@ -86,27 +85,27 @@ begin
     if jsonb_typeof(header.value) <> 'string'
        or (header.value #>> '{}') ~ '[\u0001-\u001f\u007f-\u009f]' then
       perform {schema}.refuse('PR002', 'headers',
-        format('headers: the value of %s is no text without control characters', header.name),
+        format('headers: the value of %s must be a string without control characters', header.name),
         null, batch_position);
     end if;
   end loop;
-  -- Only texts are left, so this is about as long as what came in.
+  -- All values are strings, so the text is about as long as the input.
   if octet_length(headers::text) > 8192 then
     perform {schema}.refuse('PR002', 'headers',
-      format('headers: take %s bytes together, at most 8192 fit', octet_length(headers::text)),
+      format('headers: take %s bytes in total; the limit is 8192', octet_length(headers::text)),
       null, batch_position);
   end if;
 end
 $$;
 
--- Whether a text may name something: neither empty, nor over `bytes_max`, nor with a control character.
--- The planner puts it in its caller's place.
+-- Returns whether a text is a valid name: not empty, within `bytes_max`, and free of control
+-- characters. The planner inlines this function.
 create or replace function {schema}.is_name(value text, bytes_max integer) returns boolean
   language sql immutable as $$
   select $1 ~ '^[^\u0001-\u001f\u007f-\u009f]+$' and octet_length($1) <= $2
 $$;
 
--- Refuses a text that `is_name` does not hold for, with words for what is wrong.
+-- Rejects a text that fails `is_name`, and says why.
 create or replace function {schema}.check_text(
   field text, value text, bytes_max integer, batch_position integer) returns void
   language plpgsql as $$
@@ -115,34 +114,34 @@ begin
     perform {schema}.refuse('PR002', field, field || ': is empty', null, batch_position);
   elsif octet_length(value) > bytes_max then
     perform {schema}.refuse('PR002', field,
-      format('%s: is %s bytes long, at most %s fit', field, octet_length(value), bytes_max),
+      format('%s: is %s bytes long; the limit is %s', field, octet_length(value), bytes_max),
       null, batch_position);
   elsif value ~ '[\u0001-\u001f\u007f-\u009f]' then
     perform {schema}.refuse('PR002', field,
-      field || ': holds a control character (line break, tab or such)', null, batch_position);
+      field || ': contains a control character, such as a line break or tab', null, batch_position);
   end if;
 end
 $$;
 
--- Refuses a payload of bytes without a media type, or one that comes beside JSON.
+-- Rejects a binary payload that lacks a media type or is combined with JSON data.
 create or replace function {schema}.check_bytes(
   data jsonb, body bytea, content_type text, batch_position integer) returns void
   language plpgsql as $$
 begin
   if $2 is null then
-    perform {schema}.refuse('PR002', 'body', 'body: is missing beside content_type', null, $4);
+    perform {schema}.refuse('PR002', 'body', 'body: is required with content_type', null, $4);
   elsif $1 is distinct from '{}' then
     perform {schema}.refuse('PR002', 'data', 'data: an event has data or a body, not both', null, $4);
   end if;
   perform {schema}.check_text('content_type', $3, 255, $4);
   if $3 !~ '^[^/]+/[^/]+$' then
     perform {schema}.refuse('PR002', 'content_type',
-      format('content_type: %s is no media type such as image/png', to_json($3)), null, $4);
+      format('content_type: %s is not a media type such as image/png', to_json($3)), null, $4);
   end if;
 end
 $$;
 
--- Refuses a type that may not be recorded; only called when it is reserved or not declared.
+-- Rejects a type that may not be recorded; only called when it is reserved or not declared.
 create or replace function {schema}.check_undeclared(
   type text, batch_position integer) returns void
   language plpgsql as $$
@@ -152,29 +151,29 @@ begin
   perform {schema}.check_text('type', check_undeclared.type, 255, batch_position);
   if check_undeclared.type !~ '^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$' then
     perform {schema}.refuse('PR002', 'type',
-      format('type: %s is no dotted name of letters, digits, _ and -', to_json(check_undeclared.type)),
+      format('type: %s is not a dotted name of letters, digits, _ and -', to_json(check_undeclared.type)),
       null, batch_position);
   end if;
   if check_undeclared.type ~ '^postrider(\.|$)' then
     perform {schema}.refuse('PR002', 'type',
-      format('type: %s is reserved: postrider. names are Postrider''s own', check_undeclared.type),
+      format('type: %s is reserved: only Postrider uses the prefix postrider.', check_undeclared.type),
       null, batch_position);
   end if;
   if not (select s.undeclared_types from {schema}.setting s) then
     nearest := {schema}.nearest_types(check_undeclared.type);
     perform {schema}.refuse('PR001', 'type',
       format('type: %s is not declared', check_undeclared.type),
-      case when nearest is not null then 'Declared and alike: ' || nearest || '.'
+      case when nearest is not null then 'Similar declared types: ' || nearest || '.'
            when exists (select from {schema}.event_type)
-             then 'No declared type is alike: see `postrider types list`.'
+             then 'No declared type is similar: see `postrider types list`.'
            else 'No type is declared yet: see `postrider types declare`.' end,
       batch_position);
   end if;
 end
 $$;
 
--- Whether every value that a schema measures is within its limits: the characters of a text, the fields
--- of an object, the items of a list that are there before.
+-- Returns whether the data meets a schema's limits on string length, property count and duplicate
+-- array items.
 create or replace function {schema}.texts_fit(data jsonb, texts jsonb) returns boolean
   language sql immutable as $$
   select not exists (
@@ -188,8 +187,8 @@ create or replace function {schema}.texts_fit(data jsonb, texts jsonb) returns b
         not between (t -> 'length' ->> 0)::integer and (t -> 'length' ->> 1)::integer)
 $$;
 
--- Whether data pass what a schema was compiled to. Not SQL, so that an event whose type has no schema does
--- not pay for it: the planner would put that in its caller's place.
+-- Returns whether the data satisfies a compiled schema. Written in PL/pgSQL to prevent inlining,
+-- which would slow down types without a schema too.
 create or replace function {schema}.data_fit(data jsonb, broken jsonpath, texts jsonb) returns boolean
   language plpgsql immutable as $$
 begin
@@ -200,9 +199,10 @@ begin
 end
 $$;
 
--- Refuses an event that was not inserted: its type is not declared, or its data break the schema. Where
--- that is only worth a warning it returns. It always is for a watched table, whose position is 0: a write
--- must not fail for its event. Only in a trigger, so that no other caller passes by a schema in this way.
+-- Rejects an event that was not inserted because its type is undeclared or its data violates the
+-- schema. Returns normally if only a warning is due. Schema violations from a watched table
+-- (position 0) always just warn, because the write must not fail. That exemption applies only
+-- inside a trigger, so that other callers cannot use it to bypass a schema.
 create or replace function {schema}.check_unfit(type text, data jsonb, batch_position integer) returns void
   language plpgsql as $$
 declare
@@ -221,7 +221,7 @@ begin
       else jsonb_path_match($2, ('strict ' || (r ->> 'path'))::jsonpath, '{}', true) end
     limit 1;
   if problem is null then
-    -- Nothing is wrong with it: the relay has declared the type since the event was to be inserted.
+    -- The event is valid: the relay declared the type after the insert was attempted.
     return;
   end if;
   if declared.schema_check = 'enforce' and ($3 is distinct from 0 or pg_trigger_depth() = 0) then
@@ -232,8 +232,8 @@ begin
 end
 $$;
 
--- Remembers an id that the caller chose. Returns whether the event is new; the same id with other
--- content is refused.
+-- Stores a caller-chosen id and returns whether the event is new. Rejects a known id with different
+-- content.
 create or replace function {schema}.claim_record_key(
   id uuid, hash bytea, seq bigint, occurred_at timestamptz, batch_position integer) returns boolean
   language plpgsql as $$
@@ -249,18 +249,18 @@ begin
     end if;
     select k.content_hash into known from {schema}.record_key k where k.id = $1;
     exit when found;
-    -- It was forgotten between the two statements, so the id is free again.
+    -- The row was deleted between the two statements, so the id is free again.
   end loop;
   if known = $2 then
     return false;
   end if;
-  perform {schema}.refuse('PR004', 'id', format('id: %s was recorded before with other content', $1),
-    'An id stands for one event; use a new id for a new event.', batch_position);
+  perform {schema}.refuse('PR004', 'id', format('id: %s was already recorded with different content', $1),
+    'An id identifies one event; use a new id for a new event.', batch_position);
 end
 $$;
 
--- Refuses a UUIDv7 of the caller's whose own time is not about now. Inboxes go by that time: they would
--- take the event for one that they have forgotten. Within the window a repeated record has an old id.
+-- Rejects a caller-chosen UUIDv7 whose timestamp is not recent, because inboxes rely on it and
+-- would treat the event as expired. Ids within the idempotency window are accepted, for retries.
 create or replace function {schema}.check_id_time(id uuid, batch_position integer) returns void
   language plpgsql as $$
 declare
@@ -273,22 +273,22 @@ begin
   if made_at < clock_timestamp() - (select s.idempotency_window from {schema}.setting s)
      or made_at > clock_timestamp() + interval '1 day' then
     perform {schema}.refuse('PR002', 'id',
-      format('id: %s is a UUIDv7 of %s', $1, to_char(made_at at time zone 'UTC', 'YYYY-MM-DD')),
-      'Consumers tell by it how old an event is. Use a new one, or a UUID of another version.', $2);
+      format('id: %s is a UUIDv7 dated %s', $1, to_char(made_at at time zone 'UTC', 'YYYY-MM-DD')),
+      'Consumers read the age of an event from its id. Use a new UUIDv7, or a UUID of another version.', $2);
   end if;
 end
 $$;
 
--- The id of an event that occurs at a time: a UUIDv7, whose first twelve digits are milliseconds (the first
--- of them 0 until the year 2527), then the version. The planner puts it in its caller's place.
+-- Generates a UUIDv7 for `occurred_at`: twelve hex digits of milliseconds (the first is 0 until the
+-- year 2527), then the version. The planner inlines this function.
 create or replace function {schema}.event_id(occurred_at timestamptz) returns uuid
   language sql volatile as $$
   select ('0' || to_hex(floor(date_part('epoch', occurred_at) * 1000)::bigint) || '7'
     || substr(gen_random_uuid()::text, 16))::uuid
 $$;
 
--- Looks at each part of an event and refuses what may not be recorded, naming it. Returns its `data`. Texts
--- are looked at here first: to call a function costs more than most of them are long.
+-- Validates every field of an event and returns its `data`. Strings are checked inline first,
+-- because a function call costs more than checking most of them.
 create or replace function {schema}.checked_data(
   type text, subject text, data jsonb, key text, tenant text, headers jsonb, body bytea,
   content_type text, batch_position integer) returns jsonb
@@ -312,7 +312,7 @@ begin
   elsif not {schema}.is_short($3) then
     perform {schema}.check_json('data', $3, $9);
   end if;
-  -- A trace alone, as most headers are.
+  -- Skip the full check in the common case of a lone traceparent header.
   if pg_column_size($6) > 100 or $6::text ~ '^{"traceparent": "[0-9a-f-]{55}"}$' is false then
     perform {schema}.check_headers($6, $9);
   end if;
@@ -320,13 +320,13 @@ begin
 end
 $$;
 
--- Of an earlier version. Here and not in a migration, since what calls it is replaced in the same
--- transaction.
+-- Obsolete functions. Dropped here rather than in a migration, so that their callers are replaced
+-- in the same transaction.
 drop function if exists {schema}.check_event(text, text, jsonb, text, text, jsonb, bytea, text, integer);
 drop function if exists {schema}.check_size(integer, integer);
 
--- The contract: writes the event and its mark, returns the event's id. JSON goes into `data`; anything
--- else into `body` with its `content_type`. `batch_position` is for `record_many` and watched tables alone.
+-- Public API: records an event and returns its id. Pass JSON in `data`, or anything else in `body`
+-- with a `content_type`. `batch_position` is only for `record_many` and watched tables.
 create or replace function {schema}.record(
   type text, subject text, data jsonb default '{}', key text default null, tenant text default '',
   headers jsonb default null, id uuid default null, body bytea default null,
@@ -337,8 +337,8 @@ declare
   seq bigint;
   occurred_at timestamptz;
 begin
-  -- What most events are passes in one expression: each further one costs every event. The limit of
-  -- `data` is never set below 1024 bytes.
+  -- Typical events pass in one expression; each extra one would slow down every event. The limit on
+  -- `data` is never below 1024 bytes.
   if ($4 is null and $5 = '' and $6 is null and $8 is null and $9 is null
       and {schema}.is_name($2, 1024) and not starts_with($1, 'postrider.')
       and {schema}.is_short($3)) is not true then
@@ -346,12 +346,12 @@ begin
     headers := nullif($6, '{}');
   end if;
 
-  -- The transaction id first, the sequence second: the relay's floor relies on this order.
+  -- The transaction id first, the sequence second: the relay's watermark relies on this order.
   seq := case when pg_current_xact_id() is not null then nextval('{schema_in_literal}.event_seq') end;
   occurred_at := clock_timestamp();
   if $7 is null then
     event_id := {schema}.event_id(occurred_at);
-  -- The trace is no part of the content: whoever repeats a request does it in a span of its own.
+  -- Trace headers are not hashed, because a retried request has a new span.
   elsif {schema}.claim_record_key($7,
       sha256(convert_to(jsonb_build_array($1, $2, $3, encode($8, 'base64'), $9, coalesce($4, $2), $5,
         nullif($6 - '{traceparent,tracestate}'::text[], '{}'))::text, 'UTF8')),
@@ -361,7 +361,7 @@ begin
     return $7;
   end if;
 
-  -- The type is looked up in the statement that needs it: one of its own costs more than the index.
+  -- Look up the type within the insert: a separate statement costs more than the lookup itself.
   insert into {schema}.event as e
       (seq, occurred_at, id, tenant, type, subject, key, data, body, content_type, headers)
     select seq, occurred_at, event_id, $5, t.type, $2, coalesce($4, $2), $3, $8, $9, $6
@@ -375,9 +375,9 @@ begin
   end if;
   insert into {schema}.owed as o (seq, occurred_at) values (seq, occurred_at);
 
-  -- The doorbell. Every writer takes the bell's lock in share mode; that fails only while a relay
-  -- sleeps or is about to, and only then a notification is sent. A notification queue that is half
-  -- full is left alone: the relay's sweep finds the event.
+  -- Every writer tries to share the wake lock. That fails only while a relay is asleep or about to
+  -- sleep, and only then is a notification sent. If the notification queue is half full, none is
+  -- sent and the relay finds the event by polling.
   if not pg_try_advisory_xact_lock_shared({bell_key}) then
     if current_setting('postrider.wake', true) is distinct from 'off'
        and pg_notification_queue_usage() < 0.5 then
@@ -388,7 +388,7 @@ begin
 end
 $$;
 
--- Refuses an element of a batch whose fields could not be taken as they are.
+-- Rejects a batch element with unknown or malformed fields.
 create or replace function {schema}.check_element(event jsonb, batch_position integer) returns void
   language plpgsql as $$
 declare
@@ -396,7 +396,7 @@ declare
 begin
   if jsonb_typeof(event) <> 'object' then
     perform {schema}.refuse('PR002', 'events',
-      format('is a JSON %s, an object is needed', jsonb_typeof(event)), null, batch_position);
+      format('must be an object, not a JSON %s', jsonb_typeof(event)), null, batch_position);
   end if;
   select string_agg(k, ', ' order by k) into odd from jsonb_object_keys(event) k
     where k not in ('type', 'subject', 'data', 'body', 'content_type', 'key', 'tenant', 'headers', 'id');
@@ -407,18 +407,18 @@ begin
     where f.key not in ('data', 'headers') and jsonb_typeof(f.value) not in ('string', 'null') limit 1;
   if odd is not null then
     perform {schema}.refuse('PR002', odd,
-      format('%s: is a JSON %s, a text is needed', odd, jsonb_typeof(event -> odd)), null, batch_position);
+      format('%s: must be a string, not a JSON %s', odd, jsonb_typeof(event -> odd)), null, batch_position);
   end if;
   if event ->> 'id' !~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' then
-    perform {schema}.refuse('PR002', 'id', format('id: %s is no UUID', event -> 'id'), null, batch_position);
+    perform {schema}.refuse('PR002', 'id', format('id: %s is not a UUID', event -> 'id'), null, batch_position);
   end if;
   if event ->> 'body' ~* '[^0-9a-f]' or length(event ->> 'body') % 2 = 1 then
-    perform {schema}.refuse('PR002', 'body', 'body: is not in base 16', null, batch_position);
+    perform {schema}.refuse('PR002', 'body', 'body: is not valid hex', null, batch_position);
   end if;
 end
 $$;
 
--- Records an array of objects with the fields of `record` (or `body` in base 16 and `content_type`
+-- Records an array of objects with the fields of `record` (or `body` in hex and `content_type`
 -- instead of `data`), in order; returns the ids in the same order. All or none.
 create or replace function {schema}.record_many(events jsonb) returns uuid[]
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
@@ -428,11 +428,11 @@ declare
   place integer := 0;
 begin
   if jsonb_typeof(events) is distinct from 'array' then
-    perform {schema}.refuse('PR002', 'events', 'events: an array of objects is needed');
+    perform {schema}.refuse('PR002', 'events', 'events: must be an array of objects');
   end if;
   if jsonb_array_length(events) > 10000 then
     perform {schema}.refuse('PR002', 'events',
-      format('events: %s in one batch, at most 10000 fit', jsonb_array_length(events)));
+      format('events: %s in one batch; the limit is 10000', jsonb_array_length(events)));
   end if;
   for event in select value from jsonb_array_elements(events) loop
     place := place + 1;

@@ -1,6 +1,6 @@
--- Takes the routing lock in share mode for the rest of the transaction, and says whether the statement that calls
--- this saw the newest version of the routing. It did not when a change is under way, or was committed after the
--- statement began; nor can that be told where a transaction sees the same all along.
+-- Shares the routing lock for the rest of the transaction, and returns whether the calling
+-- statement saw the latest routing version. Returns false if a change is in progress or committed
+-- after the statement began, and above READ COMMITTED, where a change cannot be detected.
 create or replace function {schema}.share_routing(seen bigint) returns boolean
   language plpgsql as $$
 begin
@@ -8,7 +8,7 @@ begin
      or current_setting('transaction_isolation') <> 'read committed' then
     return false;
   end if;
-  -- A statement of its own sees what was committed by now.
+  -- A separate statement takes a fresh snapshot.
   return seen = (select r.version from {schema}.routing r);
 end
 $$;

@@ -1,8 +1,8 @@
--- Retention: days that are over go whole, without what is still needed. Definer functions, as those
--- that make partitions; they use no temporary tables, which their owner may not be allowed to make.
+-- Retention: drops expired days whole, keeping the rows that are still needed. The entry points are
+-- SECURITY DEFINER. They use no temporary tables, which their owner may not be allowed to create.
 
--- The events of a day that must outlive it: owed, failing, poisoned, with an unfinished job, or
--- with one that a person can send again.
+-- Lists the pinned events, which must outlive their partition: owed, failing or poisoned events,
+-- and those with a job that is unfinished or can be retried.
 create or replace function {schema}.pinned_events(lower_bound timestamptz, upper_bound timestamptz)
   returns table (seq bigint, occurred_at timestamptz) language sql stable
   set search_path = pg_catalog, pg_temp as $$
@@ -20,15 +20,15 @@ create or replace function {schema}.pinned_events(lower_bound timestamptz, upper
     where h.event_occurred_at >= lower_bound and h.event_occurred_at < upper_bound
 $$;
 
--- The partition of `parent` that holds a day, as SQL names it; null when there is none.
+-- Returns the qualified name of the partition of `parent` for a day, or null if there is none.
 create or replace function {schema}.partition_of(parent text, day date) returns text
   language sql stable as $$
   select format('%s.%I', {schema_literal}, p.name)
   from {schema}.partitions_of(parent) p where p.day = $2
 $$;
 
--- Copies what is pinned of a day into tables beside it, 20,000 events with each call, and keeps
--- nobody waiting. Returns whether that was all.
+-- Copies a day's pinned events into side tables without blocking, 20,000 per call. Returns whether
+-- the copy is complete.
 create or replace function {schema}.copy_pinned(day date) returns boolean
   language plpgsql as $$
 declare
@@ -57,8 +57,8 @@ begin
 end
 $$;
 
--- Puts what was copied, and the events numbered `late`, in the place of a day's partition of
--- `parent`: as the partition of that day when there is much of it, else into the default partition.
+-- Replaces a day's partition of `parent` with the copied rows plus the events in `late`. They form
+-- the day's new partition if `is_much`, and otherwise go into the default partition.
 create or replace function {schema}.replace_day(
   parent text, day date, late bigint[], is_much boolean)
   returns void language plpgsql as $$
@@ -87,13 +87,12 @@ begin
 end
 $$;
 
--- Drops one day of events with what became of them, but for what is pinned. Fan-outs wait
--- meanwhile, so no job can appear for the day; writers wait only for what happens after the tables
--- are locked, and this waits 50 ms at most for them. Up to 2,000 pinned events, and never more than
--- `pinned_max`, move into the default partitions. More are copied first and take the place of the
--- day, unless they are half of it. Answers 'dropped', 'pinned' (the day stays for now), 'more'
--- (call again at once), 'busy' (a lock was not had: come again), or 'gone' (somebody else was
--- faster).
+-- Drops one day of events and their fan-out records, except pinned events. Fan-outs wait meanwhile,
+-- so no job can appear for the day. Writers wait only once the tables are locked, and that lock is
+-- awaited for at most 50 ms. Up to 2,000 pinned events (at most `pinned_max`) move to the default
+-- partitions. If there are more, a copy of them replaces the partition, unless they make up half of
+-- it or more. Returns 'dropped', 'pinned' (the day stays for now), 'more' (call again now), 'busy'
+-- (a lock was unavailable; retry later) or 'gone' (already dropped).
 create or replace function {schema}.drop_event_day(day date, pinned_max integer)
   returns table (result text, pinned bigint) language plpgsql security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set lock_timeout = '50ms' as $$
@@ -109,7 +108,7 @@ declare
   held bigint;
   last_job bigint;
 begin
-  -- One at a time: what the one before dropped is gone for the next.
+  -- One caller at a time, so that each sees what the previous one dropped.
   if not pg_try_advisory_xact_lock(hashtextextended(copy, 11)) then
     return query select 'busy', 0::bigint;
     return;
@@ -119,12 +118,12 @@ begin
     return query select 'gone', 0::bigint;
     return;
   end if;
-  -- Who makes jobs for old events shares the routing lock and numbers them under it. So once it was
-  -- free, jobs up to this number are there to be seen, and those that come later have a greater one.
+  -- Jobs for old events get their ids under the shared routing lock. Once it is acquired here, all
+  -- such jobs up to this id are visible, and later ones get greater ids.
   begin
     perform pg_advisory_xact_lock({routing_key});
     select s.last_value into last_job from {schema}.job_id_seq s;
-    -- To let go of the lock.
+    -- Roll back the subtransaction to release the lock.
     raise no_data_found;
   exception
     when no_data_found then null;
@@ -132,7 +131,7 @@ begin
       return query select 'busy', 0::bigint;
       return;
   end;
-  -- A look before any lock is kept: a day that cannot go costs nobody anything.
+  -- Count without holding the lock, so that a day that must stay delays no other session.
   select count(*) into held from {schema}.pinned_events(lower_bound, upper_bound);
   is_much := held > least(pinned_max, 2000);
   if is_much then
@@ -149,12 +148,12 @@ begin
   end if;
   if to_regclass(copy) is not null then
     not_copied := format('where not exists (select from %s c where c.seq = p.seq)', copy);
-    -- What was copied before may be needed no longer, but it is there.
+    -- An earlier copy may contain rows that are no longer pinned; they count too.
     execute format('select count(*) > 2000 from (select from %s limit 2001) c', copy) into is_much;
   end if;
   begin
     perform pg_advisory_xact_lock({routing_key});
-    -- What was owed, failing or discarded at the look was copied, and nothing old becomes so.
+    -- Owed, failing and discarded work was copied above; only newer jobs can pin more old events.
     execute format('select array(select p.seq from (
           select distinct j.event_seq as seq from (
             select id, event_seq, event_occurred_at from %1$s.job where id > $3
@@ -162,10 +161,10 @@ begin
             select id, event_seq, event_occurred_at from %1$s.job_discarded where id > $3) j
           where j.event_occurred_at >= $1 and j.event_occurred_at < $2) p %2$s)',
       {schema_literal}, not_copied) into late using lower_bound, upper_bound, last_job;
-    -- The parents alone: every writer holds them.
+    -- Locking the parent tables is enough, because every writer locks them.
     lock table only {schema}.event, only {schema}.fanout in access exclusive mode;
     if events is not null then
-      -- What was still being recorded at the look is committed now, or was rolled back.
+      -- Events that were still being recorded during the copy are now committed or rolled back.
       execute format('select $3 || array(select p.seq from (
             select o.seq, o.occurred_at from %1$s.owed o, (select min(seq), max(seq) from %2$s) e
             where o.seq between e.min and e.max
@@ -177,7 +176,7 @@ begin
         into late using lower_bound, upper_bound, late;
     end if;
     if cardinality(late) > 2000 then
-      raise lock_not_available using message = 'thousands were pinned meanwhile: come again';
+      raise lock_not_available using message = 'over 2000 events were pinned during the copy; retry';
     end if;
     perform {schema}.replace_day('event', day, late, is_much);
     perform {schema}.replace_day('fanout', day, late, is_much);
@@ -189,22 +188,22 @@ begin
 end
 $$;
 
--- Drops one day of a history table; writers are waited for 50 ms at most. What fell into the net
--- before the end of that day goes too, 10,000 rows with each call. Answers 'dropped', also when
--- somebody else was faster, or 'busy'.
+-- Drops one day of a history table, waiting at most 50 ms for writers. Also deletes rows up to the
+-- end of that day from the default partition, 10,000 per call. Returns 'dropped' (even if the day
+-- was already dropped) or 'busy'.
 create or replace function {schema}.drop_history_day(parent text, day date) returns text
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set lock_timeout = '50ms' as $$
 begin
   if parent not in ('job_completed', 'job_discarded', 'job_attempt') then
-    perform {schema}.refuse('PR002', 'parent', format('parent: %s has no history', parent));
+    perform {schema}.refuse('PR002', 'parent', format('parent: %s is not a history table', parent));
   end if;
-  -- One at a time: a table that goes while somebody else drops it is an error of the catalog.
+  -- One caller at a time, because concurrent drops of a table cause a catalog error.
   if not pg_try_advisory_xact_lock(hashtextextended({schema_literal} || parent || day, 11)) then
     return 'busy';
   end if;
   if parent = 'job_discarded' then
-    -- A unique key may last for longer than the history of its job, and goes by how that ended.
+    -- A unique key may outlive its job's history, and still needs the job's final state.
     update {schema}.unique_key u set ended_as = h.state from {schema}.job_discarded h
       where h.id = u.job_id and u.kept_until is not null and h.finished_at < (day + 1)::timestamptz;
   end if;

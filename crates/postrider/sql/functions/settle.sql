@@ -6,7 +6,7 @@ begin
   if $3 is not null and not {schema}.is_short($3) and ({schema}.json_size($3)).is_expanded then
     perform {schema}.refuse('PR003', 'output',
       'output: the exponents of its numbers make it too long',
-      'Numbers are kept with all their digits, and 1e5000 has 5001: write such numbers as texts.');
+      'Numbers are written out in full, so 1e5000 has 5001 digits. Send such numbers as strings.');
   end if;
   with gone as (
     delete from {schema}.job j where j.id = $1 and j.lease_token = $2 returning j.*)

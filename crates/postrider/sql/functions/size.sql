@@ -1,30 +1,30 @@
--- How long JSON is. The limit counts the text that PostgreSQL makes of it, with all digits of its
--- numbers; what is judged before that is whether it may be made.
+-- JSON size limits. The limit applies to PostgreSQL's text form, with numbers written out in full.
+-- Preliminary checks decide whether that text is safe to produce.
 
--- Whether JSON is so short that no limit can be near. What is stored in few bytes may still be long
--- as text, so the cheap tests come first. The planner puts it in its caller's place.
+-- Returns whether JSON is short enough to meet any limit. A small stored value may still be long as
+-- text, so the text is measured after the cheap tests. The planner inlines this function.
 create or replace function {schema}.is_short(data jsonb) returns boolean
   language sql stable as $$
   select pg_column_size($1) <= 1536 and pg_column_compression($1) is null
     and octet_length($1::text) <= 1024
 $$;
 
--- How many bytes JSON takes as text, and whether the exponents of its numbers make it over thirty
--- times as long as it is stored: `1e131000` takes 16 bytes, and 131,001 as text. To write hundreds
--- of them takes seconds, so their digits are counted where there is room for so many, and where
--- `is_short` has found much text in few bytes. Tiny ones have 16,383 digits at most, and matter
--- only where there is room for thousands.
+-- Returns the text size of JSON, and whether exponents expand it to over 32 times its stored size:
+-- `1e131000` is stored in 16 bytes but takes 131,001 as text. Printing hundreds of such numbers
+-- takes seconds, so their digits are counted instead if the value could hold that many, or if it is
+-- small but failed `is_short`. Tiny numbers have at most 16,383 digits, and matter only in values
+-- that could hold thousands of them.
 create or replace function {schema}.json_size(data jsonb, out bytes bigint, out is_expanded boolean)
   language plpgsql stable as $$
 declare
-  -- A value from a table may be compressed; what a path of no steps gives back is not.
+  -- A value from a table may be compressed; deleting an empty path decompresses it.
   stored bigint := pg_column_size(
     case when jsonb_typeof(data) in ('object', 'array') then data #- '{}' else data end);
 begin
   if stored > 65536
     or stored not between 1537 and 4096 and data @? 'strict $.** ? (@.abs() >= 1e1024)' then
-    -- In the binary form of a number the third and fourth byte say how many groups of four digits
-    -- stand before the point, less one.
+    -- In a numeric's binary form, bytes three and four hold the number of four-digit groups before
+    -- the decimal point, minus one.
     select sum(scale(n::numeric) + case when get_byte(b, 2) < 128
         then 4 * (256 * get_byte(b, 2) + get_byte(b, 3) + 1) else 1 end) into bytes
       from jsonb_path_query(data, 'strict $.** ? (@.abs() >= 1e1024 || @.abs() < 1e-1000)') n
@@ -38,7 +38,7 @@ begin
 end
 $$;
 
--- Refuses JSON over the limit.
+-- Rejects JSON that exceeds the size limit.
 create or replace function {schema}.check_json(field text, data jsonb, batch_position integer)
   returns void language plpgsql as $$
 declare
@@ -48,13 +48,13 @@ begin
   if size.is_expanded then
     perform {schema}.refuse('PR003', field,
       format('%s: the exponents of its numbers make it %s bytes long', field, size.bytes),
-      'Numbers are kept with all their digits, and 1e5000 has 5001: write such numbers as texts.',
+      'Numbers are written out in full, so 1e5000 has 5001 digits. Send such numbers as strings.',
       batch_position);
   end if;
 end
 $$;
 
--- Refuses so many bytes when they are over the limit.
+-- Rejects a size that exceeds `data_bytes_max`.
 create or replace function {schema}.check_size(field text, bytes bigint, batch_position integer)
   returns void language plpgsql as $$
 declare
@@ -63,9 +63,9 @@ begin
   select s.data_bytes_max into bytes_max from {schema}.setting s;
   if bytes > bytes_max then
     perform {schema}.refuse('PR003', field,
-      format('%s: %s %s bytes long, at most %s fit', field,
+      format('%s: %s %s bytes long; the limit is %s', field,
         case field when 'arguments' then 'are' else 'is' end, bytes, bytes_max),
-      'Put large content elsewhere and record where it is, or raise the setting data_bytes_max.',
+      'Store large content elsewhere and pass a reference, or raise the setting data_bytes_max.',
       batch_position);
   end if;
 end

@@ -1,6 +1,6 @@
--- Where processes meet: the notification channel and the advisory locks of this schema.
--- `bell`: held by a relay that sleeps; `duty`: by the relay that may sleep on the bell; `routing`:
--- shared by each fan-out, exclusive for a change of types, subscriptions or routes.
+-- Returns this schema's notification channel and advisory lock keys. `bell` is the wake lock, held
+-- by a sleeping relay. `duty` is held by the leader, the only relay that may take the wake lock.
+-- `routing` is shared by fan-outs, and exclusive for changes to types, subscriptions or routes.
 create or replace function {schema}.wake_keys(
   out channel text, out bell bigint, out duty bigint, out routing bigint)
   language sql immutable set search_path = pg_catalog, pg_temp as $$

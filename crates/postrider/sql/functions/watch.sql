@@ -3,13 +3,13 @@
 -- A trigger function is generated for each watch. It runs with the rights of Postrider's owner, so the
 -- role that writes the table needs none.
 
--- Of earlier versions, with one parameter less. Here and not in a migration, since the new ones come in the
--- same transaction.
+-- Obsolete signatures. Dropped here rather than in a migration, so that their replacements are
+-- created in the same transaction.
 drop function if exists {schema}.watch(regclass, text, text, text[], text, text, text);
 drop function if exists {schema}.watch_preview(regclass, text, text, text[], text, text, text);
 drop function if exists {schema}.watch_row(regclass, text, text, text[], text, text, text);
 
--- Refuses a column that cannot be part of a subject, key or tenant.
+-- Rejects a column that cannot be part of a subject, key or tenant.
 create or replace function {schema}.check_watch_part(relation regclass, name text, field text)
   returns void language plpgsql as $$
 declare
@@ -25,19 +25,19 @@ begin
         relation, name));
   elsif part.typcategory not in ('N', 'S', 'D', 'B', 'E', 'I') and part.type <> 'uuid' then
     perform {schema}.refuse('PR002', field,
-      format('%s: the column %s is of type %s, which names nothing', field, to_json(name), part.type),
-      'Use numbers, texts, dates, times, UUIDs, enums, addresses or booleans.');
+      format('%s: the column %s is of type %s, which is not supported here', field, to_json(name), part.type),
+      'Use numbers, text, dates, times, UUIDs, enums, addresses or booleans.');
   end if;
 end
 $$;
 
--- Refuses a template such as `order:{id}` that cannot work.
+-- Validates a template such as `order:{id}`.
 create or replace function {schema}.check_watch_template(relation regclass, template text, field text)
   returns void language plpgsql as $$
 begin
   if regexp_replace(template, '\{[^{}]+\}', '', 'g') ~ '[{}]' then
     perform {schema}.refuse('PR002', field,
-      format('%s: %s has a brace without its pair', field, to_json(template)),
+      format('%s: %s has an unmatched brace', field, to_json(template)),
       'Columns are written in braces, such as order:{id}.');
   end if;
   perform {schema}.check_watch_part(relation, p.name, field)
@@ -45,7 +45,7 @@ begin
 end
 $$;
 
--- Refuses what cannot be watched.
+-- Rejects a relation that cannot be watched.
 create or replace function {schema}.check_watched(relation regclass) returns void
   language plpgsql as $$
 declare
@@ -57,19 +57,19 @@ begin
   elsif class.relkind not in ('r', 'p') or class.relpersistence = 't' then
     perform {schema}.refuse('PR002', 'table',
       format('table: %s is a view, a temporary or a foreign table', relation),
-      'Only tables that this database keeps are watched.');
+      'Only permanent tables in this database can be watched.');
   elsif class.relnamespace in ({schema_literal}::regnamespace, 'pg_catalog'::regnamespace) then
-    perform {schema}.refuse('PR002', 'table', format('table: %s is not yours to watch', relation),
-      'Watch the tables of an application.');
+    perform {schema}.refuse('PR002', 'table', format('table: %s is an internal table', relation),
+      'Only application tables can be watched.');
   elsif {schema}.watch_key(relation) = '{}' then
     perform {schema}.refuse('PR002', 'table', format('table: %s has no primary key', relation),
-      format('An event says which row it is about; run: alter table %s add primary key (...)', relation));
+      format('Events identify rows by primary key; run: alter table %s add primary key (...)', relation));
   end if;
 end
 $$;
 
--- The triggers that run before an update and may change a column that its statement does not name: those
--- of the table, of its partitions and of tables that inherit from it.
+-- Lists the BEFORE UPDATE row triggers on a table, its partitions and its child tables. They may
+-- change columns that the statement does not name.
 create or replace function {schema}.watch_changers(relation regclass) returns text
   language sql stable as $$
   with recursive tree(id) as (
@@ -81,14 +81,14 @@ create or replace function {schema}.watch_changers(relation regclass) returns te
       || case when g.tgrelid = relation then '' else format(' on %s', g.tgrelid::regclass) end,
     ', ' order by g.tgrelid <> relation, g.tgname, g.tgrelid)
   from tree join pg_trigger g on g.tgrelid = tree.id
-  -- For each row, before, update. Partitions have copies of the triggers above them, which count where a
-  -- partition is watched alone.
+  -- 19 = ROW | BEFORE | UPDATE. A partition's clones of its parent's triggers count only if the
+  -- partition itself is watched.
   where g.tgtype & 19 = 19
     and case when g.tgparentid = 0 then not g.tgisinternal else g.tgrelid = relation end
 $$;
 
--- The columns that a watch reads, in the table's order. The update trigger depends on each, so that
--- PostgreSQL knows them by number and drops none without being told.
+-- Returns the columns that a watch reads, in table order. The update trigger depends on each, so
+-- PostgreSQL tracks them by number and requires CASCADE to drop one.
 create or replace function {schema}.watch_bound(w {schema}.watch, relation regclass) returns text[]
   language sql stable as $$
   select array_agg(a.attname::text order by a.attnum) from pg_attribute a
@@ -97,8 +97,8 @@ create or replace function {schema}.watch_bound(w {schema}.watch, relation regcl
     || {schema}.watch_parts(coalesce(w.key, '')) || {schema}.watch_parts(w.tenant))
 $$;
 
--- The statements that put a watch in force, in order. Tables that inherit have triggers of their own;
--- partitions get theirs from PostgreSQL.
+-- Returns the statements that install a watch, in order. Child tables need their own triggers;
+-- PostgreSQL clones them for partitions.
 create or replace function {schema}.watch_statements(w {schema}.watch, relation regclass) returns text[]
   language sql stable as $$
   with recursive tree(id) as (
@@ -108,8 +108,8 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
       join pg_class c on c.oid = i.inhrelid and not c.relispartition
   ), names as (
     select {schema}.watch_function(w.id) || '()' as function, r.rolname as owner,
-      -- Two schemas of Postrider may watch one table. A trigger's name has room for 63 bytes: of a long
-      -- schema's name it has the beginning and a hash.
+      -- Two Postrider schemas may watch one table. Trigger names are limited to 63 bytes, so a long
+      -- schema name is shortened to a prefix and a hash.
       format('%s_watch_%s', case when octet_length(s.nspname::text) <= 30 then s.nspname::text
         else left(s.nspname::text, 5) || '_'
           || left(encode(sha256(convert_to(s.nspname::text, 'UTF8')), 'hex'), 8) end, w.id) as trigger,
@@ -117,7 +117,7 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
       case when w.named_only then (select ' of ' || string_agg(distinct format('%I', n), ', ')
         from unnest(w.columns || {schema}.watch_key(relation)) n) else '' end as named
     from pg_namespace s
-    -- Of Postrider, not of its schema, which somebody else may have made.
+    -- Use the owner of Postrider's tables; another role may own the schema.
     join pg_class c on c.relnamespace = s.oid and c.relname = 'watch' join pg_roles r on r.oid = c.relowner
     where s.oid = {schema_literal}::regnamespace
   )
@@ -142,8 +142,8 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
   from names
 $$;
 
--- The number of the watch of a table for a type; null when there is none. The text finds one whose
--- triggers are gone, perhaps with the table.
+-- Returns the id of a table's watch for a type, or null. `name` finds a watch whose triggers or
+-- table have been dropped.
 create or replace function {schema}.watch_find(relation regclass, name text, type text) returns integer
   language sql stable as $$
   select w.id from {schema}.watch w left join lateral {schema}.watch_table(w.id) t(id) on true
@@ -154,7 +154,7 @@ create or replace function {schema}.watch_find(relation regclass, name text, typ
   order by t.id is null limit 1
 $$;
 
--- Checks what `watch` was asked for, and makes the row of it.
+-- Validates the arguments of `watch` and builds its row.
 create or replace function {schema}.watch_row(
   relation regclass, type text, subject text, columns text[], include text, key text, tenant text,
   named_only boolean)
@@ -169,20 +169,20 @@ begin
   perform {schema}.check_text('subject', $3, 1024, null);
   if $5 is null or $5 not in ('none', 'new', 'old', 'both') then
     perform {schema}.refuse('PR002', 'include',
-      format('include: %s is none of none, new, old, both', coalesce(to_json($5)::text, 'null')));
+      format('include: %s is not one of none, new, old, both', coalesce(to_json($5)::text, 'null')));
   end if;
   if $4 is null then
     select array_agg(a.attname::text order by a.attnum) into columns from pg_attribute a
-      -- A column that is computed when it is read is not in the rows that triggers see.
+      -- Triggers cannot see virtual generated columns.
       where a.attrelid = relation and a.attnum > 0 and not a.attisdropped and a.attgenerated <> 'v';
   elsif cardinality($4) = 0 then
-    perform {schema}.refuse('PR002', 'columns', 'columns: name no column',
-      'Leave them out to watch all columns.');
+    perform {schema}.refuse('PR002', 'columns', 'columns: the list is empty',
+      'Omit it to watch all columns.');
   end if;
   if $8 and {schema}.watch_changers(relation) is not null then
     perform {schema}.refuse('PR002', 'named_only',
-      format('named_only: the table %s has triggers that may change columns which no statement names: %s',
-        relation, {schema}.watch_changers(relation)), 'Leave it out, or drop them.');
+      format('named_only: the table %s has triggers that may change columns not named in an update: %s',
+        relation, {schema}.watch_changers(relation)), 'Omit named_only, or drop the triggers.');
   end if;
   perform {schema}.watch_column(relation, c.name, 'columns') from unnest(columns) c(name);
   perform {schema}.check_watch_template(relation, $3, 'subject');
@@ -205,7 +205,7 @@ begin
 end
 $$;
 
--- Puts a watch in force in place of the one of its number.
+-- Installs a watch, replacing any with the same id.
 create or replace function {schema}.watch_put(w {schema}.watch, relation regclass) returns void
   language plpgsql as $$
 declare
@@ -214,12 +214,12 @@ begin
   foreach statement in array {schema}.watch_statements(w, relation) loop
     execute statement;
   end loop;
-  -- Tables that were renamed are told by their triggers; their names may be taken by now.
+  -- Find renamed tables by their triggers and update their names, which may have been reused.
   update {schema}.watch k set schema_name = n.nspname, table_name = c.relname
     from {schema}.watch o cross join lateral {schema}.watch_table(o.id) t(id)
     join pg_class c on c.oid = t.id join pg_namespace n on n.oid = c.relnamespace
     where o.id = k.id and (k.schema_name, k.table_name) <> (n.nspname::text, c.relname::text);
-  -- The row stays, since a file may have made it.
+  -- Update the row in place, because a plan file may own it.
   insert into {schema}.watch as k overriding system value select w.* on conflict (id) do update
     set schema_name = w.schema_name, table_name = w.table_name, type = w.type, subject = w.subject,
       key = w.key, tenant = w.tenant, columns = w.columns, include = w.include,
@@ -227,15 +227,15 @@ begin
 end
 $$;
 
--- Waits before the triggers of a table are tried again, after a lock on it was not had; longer each
--- time. Whoever writes the table waits 50 ms at most for each try, however long somebody else's
--- transaction lasts. After 20 seconds it gives up and names that transaction.
+-- Backs off after a failure to lock a table for a trigger change. Each attempt delays writers by at
+-- most 50 ms, however long the blocking transaction lasts. Gives up after 20 seconds, naming that
+-- transaction.
 create or replace function {schema}.await_table(relation regclass, since timestamptz, tries integer)
   returns void language plpgsql as $$
 declare
   holder record;
 begin
-  -- An autovacuum gives way to those who have waited for `deadlock_timeout`.
+  -- Autovacuum yields only to a session that has waited for `deadlock_timeout`.
   perform set_config('lock_timeout', case when exists (
       select from pg_locks l join pg_stat_activity a on a.pid = l.pid and a.usesysid is null
       where l.granted and l.relation = $1 and l.mode = 'ShareUpdateExclusiveLock')
@@ -254,20 +254,20 @@ begin
         union all select $1 union all select '{schema_in_literal}.watch'::regclass)
     order by a.xact_start limit 1;
   raise lock_not_available using
-    message = format('the table %s is in use: no trigger could be changed within 20 s', $1),
+    message = format('the table %s is in use: its triggers could not be changed within 20 s', $1),
     detail = coalesce(case when holder.pid is not null then format(
       'Process %s (%s) has used it in a transaction%s.', holder.pid,
       concat_ws(', ', nullif(holder.application_name, ''), holder.usename),
       ' since ' || to_char(holder.xact_start, 'YYYY-MM-DD HH24:MI:SS')) end,
-      'It is used again and again.'),
+      'The table is in constant use.'),
     hint = 'Try again when the transactions that use it have ended.';
 end
 $$;
 
--- Makes each change of a table an event of `type` whose subject, key and tenant are templates over its
--- columns. A second call for a table and type replaces the first. With `named_only` an update is looked at
--- when its statement names a watched column, which costs the others nothing, and misses what a trigger
--- changes that runs before. Returns the number of the watch.
+-- Records each change to a table as an event of `type`, and returns the watch id. Subject, key and
+-- tenant are templates over the columns. A second call for the same table and type replaces the
+-- first. With `named_only`, only updates that name a watched column are examined: other updates
+-- cost nothing, but changes made by BEFORE triggers are missed.
 create or replace function {schema}.watch(
   relation regclass, type text, subject text, columns text[] default null, include text default 'none',
   key text default null, tenant text default '', named_only boolean default false) returns integer
@@ -290,7 +290,7 @@ begin
 end
 $$;
 
--- The statements that `watch` with the same arguments would run.
+-- Returns the statements that `watch` with the same arguments would run.
 create or replace function {schema}.watch_preview(
   relation regclass, type text, subject text, columns text[] default null, include text default 'none',
   key text default null, tenant text default '', named_only boolean default false) returns text[]
@@ -298,8 +298,7 @@ create or replace function {schema}.watch_preview(
   select {schema}.watch_statements({schema}.watch_row($1, $2, $3, $4, $5, $6, $7, $8), $1)
 $$;
 
--- Ends a watch by its number. Dropping the function takes the triggers along. Returns whether there was
--- one.
+-- Deletes a watch by id and returns whether it existed. Dropping the function drops the triggers.
 create or replace function {schema}.watch_end(watch_id integer) returns boolean
   language plpgsql set search_path = pg_catalog, pg_temp set client_min_messages = warning
   set lock_timeout = '50ms' as $$
@@ -318,14 +317,14 @@ begin
 end
 $$;
 
--- Ends the watch of a table for a type, also when the table is gone. Returns whether there was one. The
--- caller's search_path finds the table.
+-- Deletes a table's watch for a type, even if the table was dropped, and returns whether it
+-- existed. The table name is resolved with the caller's search_path.
 create or replace function {schema}.unwatch(relation text, type text) returns boolean
   language sql as $$
   select coalesce({schema}.watch_end({schema}.watch_find(to_regclass($1), $1, $2)), false)
 $$;
 
--- Takes the triggers off a table. Returns its watches with the numbers of the columns that they read.
+-- Drops a table's watch triggers. Returns its watches with the numbers of the columns they read.
 create or replace function {schema}.watch_take_off(relation regclass) returns jsonb
   language plpgsql set search_path = pg_catalog, pg_temp set client_min_messages = warning as $$
 declare
@@ -344,8 +343,8 @@ begin
 end
 $$;
 
--- Puts the triggers that were taken off back on, under what the columns are called now and without those
--- that are gone. Returns how many watches there are.
+-- Restores the triggers that `watch_take_off` dropped, using current column names and omitting
+-- dropped columns. Returns the number of watches.
 create or replace function {schema}.watch_put_on(relation regclass, taken jsonb) returns integer
   language plpgsql set search_path = pg_catalog, pg_temp set client_min_messages = warning as $$
 declare
@@ -372,15 +371,15 @@ begin
     end loop;
     perform {schema}.watch_put({schema}.watch_row(relation, w.type, replace(w.subject, E'\u0001', ''), w.columns,
       w.include, replace(w.key, E'\u0001', ''), replace(w.tenant, E'\u0001', ''),
-      -- What came since may change rows without a word.
+      -- A trigger added since then may change columns that an update does not name.
       w.named_only and {schema}.watch_changers(relation) is null), relation);
   end loop;
   return jsonb_array_length(taken);
 end
 $$;
 
--- Makes the triggers of a table anew; before that it runs a change of the table that the triggers are in
--- the way of, such as another type for a watched column. Returns how many watches the table has.
+-- Recreates a table's watch triggers. While they are off, runs `change`: a statement that they
+-- would block, such as changing a watched column's type. Returns the number of watches.
 create or replace function {schema}.rewatch(relation text, change text default null) returns integer
   language plpgsql set lock_timeout = '50ms' as $$
 declare
@@ -402,7 +401,7 @@ begin
 end
 $$;
 
--- Puts the text that this version writes into every trigger function. `migrate` calls it.
+-- Regenerates every trigger function for this version. Called by `migrate`.
 create or replace function {schema}.watch_renew() returns void
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 begin

@@ -1,15 +1,15 @@
--- The function behind the triggers of a watch: how it is written, and how it is written anew.
+-- Generates and regenerates the trigger function of a watch.
 --
--- It names columns, and the schema, so a rename makes its text wrong. What it reads from a row is
--- therefore read within a subtransaction that writes nothing and so costs next to nothing; when that
--- fails, `watch_anew` looks the names up, tells the event, and puts the right text into the function.
+-- The function names columns and the schema, so a rename breaks it. It therefore reads the row in a
+-- subtransaction, which writes nothing and is nearly free. If that fails, `watch_anew` looks up the
+-- current names, builds the event, and regenerates the function.
 
--- The function's name.
+-- Returns the name of a watch's trigger function.
 create or replace function {schema}.watch_function(watch_id integer) returns text
   language sql immutable as $$ select format('%s.watch_%s', {schema_literal}, watch_id) $$;
 
--- The table that a watch is on now, whatever it was called then: the root, where children inherit. Null
--- when its triggers are gone.
+-- Returns the watched table (the root of any inheritance tree), even after a rename. Returns null
+-- if the triggers are gone.
 create or replace function {schema}.watch_table(watch_id integer) returns regclass
   language sql stable as $$
   with watched as (
@@ -21,7 +21,7 @@ create or replace function {schema}.watch_table(watch_id integer) returns regcla
   order by 1 limit 1
 $$;
 
--- What each column that a watch reads is called now; without those that are gone.
+-- Maps each column that a watch reads to its current name, omitting dropped columns.
 create or replace function {schema}.watch_names(w {schema}.watch, relation regclass) returns jsonb
   language sql stable as $$
   with reads as (
@@ -42,14 +42,14 @@ create or replace function {schema}.watch_names(w {schema}.watch, relation regcl
     and case when r.number is null then a.attname = l.label else a.attnum = r.number end
 $$;
 
--- The expressions of the event that a row of `old` and `new` makes by an operation. Without `whole` they
--- leave out the values that were asked for.
+-- Returns the expressions that build the event for operation `op` from `old` and `new`. Unless
+-- `whole` is set, they omit the column values.
 create or replace function {schema}.watch_event(
   w {schema}.watch, relation regclass, names jsonb, op text, whole boolean,
   out subject text, out key text, out tenant text, out data text)
   language plpgsql stable as $$
 declare
-  -- What identifies the row is told under the names that the key's columns had when it was watched.
+  -- Primary key columns are reported under the names they had when the watch was created.
   key_labels text[] := array(
     select coalesce((select n.key from jsonb_each_text(names) n where n.value = k.name limit 1), k.name)
     from unnest({schema}.watch_key(relation)) with ordinality k(name, place) order by k.place);
@@ -92,7 +92,7 @@ begin
 end
 $$;
 
--- The branch of the trigger function for an operation.
+-- Returns the branch of the trigger function for an operation.
 create or replace function {schema}.watch_branch(
   w {schema}.watch, relation regclass, names jsonb, op text) returns text
   language plpgsql stable as $$
@@ -116,8 +116,8 @@ begin
 end
 $$;
 
--- Whether every text that a template can give is a subject, key or tenant. A column that was never null may
--- be so by now, and then it gives nothing: so there must be something outside of the braces.
+-- Returns whether a template always yields a valid subject, key or tenant. A column may later
+-- become nullable and yield an empty string, so the template must also contain literal text.
 create or replace function {schema}.watch_is_plain(template text, relation regclass, names jsonb)
   returns boolean language sql stable as $$
   select octet_length(template) < 100 and count(*) < 3
@@ -127,7 +127,7 @@ create or replace function {schema}.watch_is_plain(template text, relation regcl
   left join pg_attribute a on a.attrelid = relation and a.attname = names ->> p.name
 $$;
 
--- The body of the trigger function.
+-- Returns the body of the trigger function.
 create or replace function {schema}.watch_body(w {schema}.watch, relation regclass, names jsonb)
   returns text language plpgsql stable as $$
 declare
@@ -140,7 +140,7 @@ begin
     fits := fits || format(E'  key := %s.watch_fit(key, 1024);\n', {schema_literal});
   end if;
   if w.tenant <> '' and not {schema}.watch_is_plain(w.tenant, relation, names) then
-    -- No tenant is meant by a truncation, rather than one without a name.
+    -- A truncation has no tenant, so its empty tenant must stay empty.
     fits := fits || format(E'  if tg_op <> ''TRUNCATE'' then\n    tenant := %s.watch_fit(tenant, 255);\n'
       '  end if;\n', {schema_literal});
   end if;
@@ -183,8 +183,8 @@ end$body$, {schema_literal}, w.id, w.type, {schema}.watch_branch(w, relation, na
 end
 $$;
 
--- The statement that makes the trigger function, or replaces it. Only where the text of a value depends
--- on a setting is that set, since each costs a little with every row.
+-- Returns the statement that creates or replaces the trigger function. Output settings are fixed
+-- only if a column's text depends on them, because each adds a cost per row.
 create or replace function {schema}.watch_make(w {schema}.watch, relation regclass, names jsonb)
   returns text language sql stable as $$
   select format('create or replace function %s() returns trigger language plpgsql security definer '
@@ -197,15 +197,15 @@ create or replace function {schema}.watch_make(w {schema}.watch, relation regcla
     {schema}.watch_body(w, relation, names))
 $$;
 
--- Whether an event may not be as large as this.
+-- Returns whether the data is too large for an event.
 create or replace function {schema}.watch_is_large(data jsonb) returns boolean
   language sql stable as $$
   select z.bytes > s.data_bytes_max or z.is_expanded
   from {schema}.setting s, {schema}.json_size(data) z
 $$;
 
--- Writes the trigger function anew when its text is not what it should be by now. One transaction at a
--- time does it; nobody waits for it, and what goes wrong is left to `rewatch`.
+-- Regenerates the trigger function if it is outdated. Only one transaction does so at a time, and
+-- the others do not wait. Failures are logged and left to `rewatch`.
 create or replace function {schema}.watch_mend(w {schema}.watch, relation regclass, names jsonb)
   returns void language plpgsql as $$
 begin
@@ -215,12 +215,12 @@ begin
     execute {schema}.watch_make(w, relation, names);
   end if;
 exception when others then
-  raise log 'the watch % of % cannot be mended: %', w.id, relation, sqlerrm;
+  raise log 'the watch % of % cannot be repaired: %', w.id, relation, sqlerrm;
 end
 $$;
 
--- Tells an event by looking up what the columns are called now; without the values that were asked for
--- when these are too large or have no JSON.
+-- Builds an event using the current column names. Omits the column values if they are too large or
+-- cannot be converted to JSON.
 create or replace function {schema}.watch_anew(
   watch_id integer, op text, old record, new record,
   out subject text, out key text, out tenant text, out data jsonb) language plpgsql as $$
@@ -250,8 +250,8 @@ begin
 end
 $$;
 
--- Records an event for a trigger that no longer finds Postrider under its name. It is bound to what it
--- uses, not to names, so it works between a rename of the schema and the next `postrider migrate`.
+-- Records an event for a trigger that can no longer find Postrider's schema by name. The body is
+-- bound by OID, so it works between a schema rename and the next `postrider migrate`.
 create or replace function {schema}.watch_record(
   type text, subject text, data jsonb, key text, tenant text) returns void
   language sql begin atomic

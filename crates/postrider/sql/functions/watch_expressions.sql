@@ -1,15 +1,15 @@
--- Expressions over a row of a watched table, as texts.
+-- Generates SQL expressions over a row of a watched table.
 --
--- They become part of a function that has the rights of Postrider's owner, so they must never run code
--- of the table's owner. A built-in type becomes JSON by itself. Any other leaves the row by its output
--- function, with `format`, and is read again as a text: a cast or an operator that somebody made for a
--- type of theirs is never called. Rows are compared by their images for the same reason, which moreover
--- sees any change: `1.0` against `1.00`, and types that have no equality.
+-- They run with the privileges of Postrider's owner, so they must never call code written by the
+-- table's owner. Built-in types convert to JSON directly. Other types go through their output
+-- function, using `format`, so user-defined casts and operators are never called. For the same
+-- reason rows are compared by binary image, which also detects `1.0` versus `1.00` and works for
+-- types without equality.
 --
--- `names` maps what a column was called when the watch was made, which is what events say, to what it is
--- called now.
+-- `names` maps each column's name when the watch was created, which events use, to its current
+-- name.
 
--- The number of a column, or a refusal.
+-- Returns a column's number. Rejects missing and virtual columns.
 create or replace function {schema}.watch_column(relation regclass, name text, field text)
   returns smallint language plpgsql stable as $$
 declare
@@ -26,13 +26,13 @@ begin
   elsif is_virtual then
     perform {schema}.refuse('PR002', field,
       format('%s: the column %s is computed when it is read, so triggers do not see it', field, to_json(name)),
-      'Name the columns that it is computed from, or make it a stored one.');
+      'Use the columns that it is computed from, or make it a stored column.');
   end if;
   return found_number;
 end
 $$;
 
--- The columns of the primary key in its order; none when there is no key.
+-- Returns the primary key columns in key order, or an empty array if there is no primary key.
 create or replace function {schema}.watch_key(relation regclass) returns text[]
   language sql stable as $$
   select coalesce(array_agg(a.attname::text order by k.place), '{}')
@@ -42,7 +42,7 @@ create or replace function {schema}.watch_key(relation regclass) returns text[]
   where i.indrelid = relation and i.indisprimary and k.place <= i.indnkeyatts
 $$;
 
--- The type below a column's domains, and whether it or its elements are somebody's own.
+-- Returns a column's base type, resolving domains, and whether it or its elements are user-defined.
 create or replace function {schema}.watch_type(
   relation regclass, name text, out id oid, out is_own boolean, out is_array boolean)
   language sql stable as $$
@@ -53,12 +53,12 @@ create or replace function {schema}.watch_type(
     select t.oid, t.typtype, t.typbasetype, t.typelem from base b join pg_type t on t.oid = b.below
       where b.kind = 'd'
   )
-  -- Numbers below this one belong to PostgreSQL itself. Composite types may hold somebody's own.
+  -- OIDs below 16384 are built in. Composite types may contain user-defined types.
   select b.id, b.id >= 16384 or b.kind = 'c', t.typcategory = 'A'
   from base b join pg_type t on t.oid = b.id where b.kind <> 'd'
 $$;
 
--- The expression that turns a column into JSON.
+-- Returns the expression that turns a column into JSON.
 create or replace function {schema}.watch_value(relation regclass, name text, row_name text)
   returns text language sql stable as $$
   select format(case
@@ -69,7 +69,8 @@ create or replace function {schema}.watch_value(relation regclass, name text, ro
   from {schema}.watch_type(relation, name) t
 $$;
 
--- The expression of an object of columns. A call takes a hundred arguments, so it may be several.
+-- Returns the expression that builds a JSON object from columns. A call takes at most 100
+-- arguments, so several may be concatenated.
 create or replace function {schema}.watch_object(
   relation regclass, labels text[], names jsonb, row_name text) returns text
   language sql stable as $$
@@ -82,8 +83,8 @@ create or replace function {schema}.watch_object(
   ) part
 $$;
 
--- The expression of whether some of the columns differ between `old` and `new`. The function, not its
--- operator `*<>`: between two rows that is printed such that `pg_restore` reads something else.
+-- Returns the expression that tests whether any column differs between `old` and `new`. Avoids the
+-- operator `*<>`, which between two rows is dumped in a form that `pg_restore` misreads.
 create or replace function {schema}.watch_differs(columns text[]) returns text
   language sql immutable as $$
   select format('pg_catalog.record_image_ne(row(%s), row(%s))',
@@ -92,13 +93,13 @@ create or replace function {schema}.watch_differs(columns text[]) returns text
   from unnest(columns) with ordinality n(name, place)
 $$;
 
--- The columns that a template such as `order:{id}` names.
+-- Returns the columns that a template such as `order:{id}` names.
 create or replace function {schema}.watch_parts(template text) returns text[]
   language sql immutable as $$
   select array(select m[1] from regexp_matches(template, '\{([^{}]+)\}', 'g') m)
 $$;
 
--- Compiles a template for a row: `format` with its columns.
+-- Compiles a template into a `format` call over a row's columns.
 create or replace function {schema}.watch_template(template text, names jsonb, row_name text)
   returns text language sql immutable as $$
   select case when template is null then 'null::text' when parts = '{}' then format('%L::text', template)
@@ -108,8 +109,8 @@ create or replace function {schema}.watch_template(template text, names jsonb, r
   from {schema}.watch_parts(template) parts
 $$;
 
--- Shortens and marks a text that could be no subject, key or tenant for its length or its characters, so
--- that the write succeeds and different texts stay different.
+-- Turns an invalid subject, key or tenant into a cleaned prefix plus a hash, so that the write
+-- succeeds and distinct values stay distinct.
 create or replace function {schema}.watch_fit(text text, bytes_max integer) returns text
   language sql immutable as $$
   select case when $1 ~ '^[^\u0001-\u001f\u007f-\u009f]+$' and octet_length($1) <= bytes_max then $1

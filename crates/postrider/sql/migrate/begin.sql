@@ -1,5 +1,5 @@
--- The schema and the table of applied steps. A schema that is there may have been made by somebody
--- else, for a role that may make none.
+-- Creates the schema and its version tables. The schema may have been created beforehand, for a
+-- role that cannot create schemas.
 do $$
 begin
   if to_regnamespace({schema_literal}) is null then

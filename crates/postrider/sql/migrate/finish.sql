@@ -1,4 +1,4 @@
--- Functions and types are open to PUBLIC when they are made; these are not.
+-- Revokes the access that PUBLIC gets to new functions and types by default.
 do $$
 declare
   kind record;

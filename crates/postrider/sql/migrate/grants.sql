@@ -1,12 +1,12 @@
 , holder as (
-  -- Who holds what only a role of that kind needs.
+  -- Recognizes each kind of role by a privilege that only it needs.
   select k.role, a.grantee
   from (values ('engine', 'lease'), ('operator', 'access_token')) k(role, name)
   join pg_class c on c.relname = k.name and c.relnamespace = to_regnamespace({schema_literal})
   cross join aclexplode(c.relacl) a
   where a.privilege_type = 'INSERT' and a.grantee not in (0, c.relowner)
   union
-  -- Who may only record was meant to.
+  -- A role that may record but not enqueue was restricted on purpose, so it is left alone.
   select k.role, a.grantee
   from (values ('producer', 'record'), ('producer', 'enqueue'), ('consumer', 'first_time'))
     k(role, name)
@@ -16,8 +16,7 @@
   group by k.role, a.grantee
   having count(distinct k.name) = case k.role when 'producer' then 2 else 1 end
 )
--- The statements that give roles what this version needs beyond what they were granted before. No
--- row: they have it all. $1 is not looked at.
+-- Returns the statements that grant roles the privileges they lack for this version. $1 is unused.
 select distinct format('grant %s on %s to %I', n.privileges, n.object, r.rolname) as statement
 from holder h
 join pg_roles r on r.oid = h.grantee

@@ -1,6 +1,6 @@
--- Who a migration may wait for: the other transaction that has used a table of the schema, or
--- migrated it, for the longest time. No row: there is none by now. When it began only its own role
--- may know, and members of pg_read_all_stats.
+-- Finds the likely blocker of a migration: the oldest other transaction that holds the migration
+-- lock or a lock on one of the schema's tables. Returns no row if there is none. Its start time is
+-- visible only to the same role and to members of pg_read_all_stats.
 select l.pid, coalesce(nullif(concat_ws(', ', nullif(a.application_name, ''), a.usename), ''), 'autovacuum') as who,
   case when l.locktype = 'advisory' then 'the migration lock'
     else l.relation::regclass::text end as uses,
@@ -13,5 +13,5 @@ where l.granted and l.pid <> pg_backend_pid()
       where c.relnamespace = to_regnamespace({schema_literal}) and c.relkind in ('r', 'p'))
     or l.locktype = 'advisory' and l.objsubid = 1
       and (l.classid::bigint << 32) + l.objid::bigint = {migrate_key})
--- Of the tables that it uses one that it writes.
+-- Prefer to name a table that the transaction writes.
 order by a.xact_start, l.mode in ('AccessShareLock', 'RowShareLock'), l.relation limit 1

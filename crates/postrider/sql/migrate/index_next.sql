@@ -1,7 +1,6 @@
--- The next statement that brings the index `{index}` of the table `{table}` about, so that nobody
--- who writes is held up: each partition's own is built concurrently, and then put together. An
--- invalid one was left by a build that was cut off, and goes, unless somebody is building it. No
--- row: all of it is there.
+-- Returns the next statement for building `{index}` on `{table}` without blocking writers, or no
+-- row when done. Each partition's index is built concurrently and then attached. An invalid index
+-- from an interrupted build is rebuilt, unless another session is still building it.
 with recursive tree(id, name, kind, above) as (
   select c.oid, c.relname, c.relkind, null::oid
   from pg_class c where c.relnamespace = to_regnamespace({schema_literal}) and c.relname = '{table}'
@@ -27,7 +26,7 @@ with recursive tree(id, name, kind, above) as (
   left join named up on up.id = t.above
   left join pg_class above on above.relname = up.index_name
     and above.relnamespace = to_regnamespace({schema_literal})
-  -- A partition that was made since has one under a name that PostgreSQL gave it.
+  -- A partition created in the meantime has an index with a name chosen by PostgreSQL.
   left join lateral (
     select x.*, k.relname from pg_index x join pg_class k on k.oid = x.indexrelid
     where x.indrelid = t.id and (k.relname = t.index_name
@@ -43,7 +42,7 @@ with recursive tree(id, name, kind, above) as (
     format('create index if not exists %I on only %s {definition_in_format}', f.index_name, f.place), f.id
   from found f where f.kind = 'p' and f.index_id is null
   union all
-  -- Over an empty table it takes a moment, and need not wait for all transactions to end.
+  -- On an empty table a plain build is instant, and need not wait for all transactions to end.
   select 3, case when e.is_empty then 'transaction' else 'alone' end,
     format('create index %s%I on %s {definition_in_format}',
       case when e.is_empty then 'if not exists ' else 'concurrently ' end, f.index_name, f.place), f.id

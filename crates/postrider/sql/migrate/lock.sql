@@ -1,5 +1,5 @@
--- One migration at a time for each schema. Whoever writes waits for it as long as for a lock at
--- most. An autovacuum gives way to those who have waited for `deadlock_timeout`.
+-- One migration at a time per schema. The lock timeout bounds how long writers queue behind it.
+-- Autovacuum yields only to a session that has waited for `deadlock_timeout`.
 set local lock_timeout = '100ms';
 select pg_advisory_xact_lock({migrate_key});
 select set_config('lock_timeout', (s.setting::integer + 200)::text, true) from pg_settings s

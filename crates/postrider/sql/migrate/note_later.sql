@@ -1,2 +1,2 @@
--- Notes a step where released programs do not look for one.
+-- Records a migration where the first release does not look for it.
 update {schema}.function_set set schema_version = {version};

@@ -1,2 +1,2 @@
--- The partitions of today and the days ahead, for who records before an engine runs.
+-- Creates partitions for today and the coming days, for events recorded before an engine runs.
 select {schema}.make_partitions(clock_timestamp(), {days_ahead});

@@ -1,12 +1,12 @@
--- Brings a schema of Postrider up to version {last}, whatever version it has. Each
--- statement stands by itself: they may run in one transaction or in several, and again.
+-- Migrates a Postrider schema of any version up to version {last}. The statements are
+-- self-contained and idempotent, and may run in one transaction or several.
 do {quote}
 begin
   perform pg_advisory_xact_lock({migrate_key});
   execute {text};
   if (select v.version from ({version_query}) v) > {last} then
-    raise exception using hint = 'Use the text of the newer program.', message = format(
-      'the schema %s is at version %s, this text ends at {last}', {schema_literal},
+    raise exception using hint = 'Use the script from the newer program.', message = format(
+      'the schema %s is at version %s, but this script ends at {last}', {schema_literal},
       (select v.version from ({version_query}) v));
   end if;
 end

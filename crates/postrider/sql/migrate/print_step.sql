@@ -3,8 +3,7 @@
 do {quote}
 declare
   lock_timeout text := current_setting('lock_timeout');
-  -- Whoever runs all of this in one transaction holds the locks of what came before: no waiting
-  -- then.
+  -- If the script runs in one transaction, earlier statements still hold locks, so do not retry.
   tries integer := case when pg_current_xact_id_if_assigned() is null then 100 else 1 end;
 begin
   for n in 1..tries loop

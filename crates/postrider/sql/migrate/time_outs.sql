@@ -1,4 +1,4 @@
--- Lifts the time-outs of the session. Returns the statement that puts them back.
+-- Disables the session's timeouts. Returns the statement that restores them.
 with before as materialized (
   select s.name, current_setting(s.name) as value from pg_settings s
   where s.name in ('statement_timeout', 'lock_timeout', 'transaction_timeout')

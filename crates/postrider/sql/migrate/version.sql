@@ -1,5 +1,5 @@
--- The last step that was applied and the revision of the functions: none of them when the schema
--- was renamed since, because their texts hold its name. A schema of before has no columns for that.
+-- Returns the last applied migration and the function revision. The revision is 0 after a schema
+-- rename, because the functions contain the name. `to_jsonb` reads columns that older schemas lack.
 select greatest(0, (select max(m.version) from {schema}.migration m),
     (select (to_jsonb(f) ->> 'schema_version')::integer from {schema}.function_set f)) as version,
   coalesce((select f.revision from {schema}.function_set f

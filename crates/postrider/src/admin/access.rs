@@ -1,8 +1,7 @@
 //! Tokens for the HTTP API and the panel, and the sessions of people who signed in with one.
 //!
-//! How it fails: [`ErrorKind::Conflict`] for a name that is taken, [`ErrorKind::NotFound`] for one
-//! that nobody has. Invariants: what opens a door is known here by its keyed hash alone; a token
-//! expires; a session ends with its token at the latest.
+//! Tokens and sessions are stored only as keyed hashes. Every token expires, and a session never
+//! outlives its token.
 
 use std::time::Duration;
 
@@ -13,8 +12,8 @@ use crate::model::access::{Holder, NewToken, TokenInfo};
 use crate::model::page::{Page, check_limit};
 use crate::{Error, ErrorKind};
 
-/// What the audit log calls a token named `local`, since `local` alone is whoever acts at the
-/// machine of the server while there is no token.
+/// The audit log's name for a token named `local`. Plain `local` means an unauthenticated user on
+/// the server's machine, before any token exists.
 pub const TOKEN_LOCAL: &str = "local (token)";
 
 /// The shortest and the longest lifetime of a token.
@@ -22,11 +21,11 @@ const LIFETIMES: (Duration, Duration) =
     (Duration::from_secs(60), Duration::from_secs(3_650 * 86_400));
 
 impl Admin {
-    /// The key under which tokens and sessions are hashed; it belongs to the schema.
+    /// Returns the schema's key for hashing tokens and sessions.
     ///
     /// # Errors
-    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`]; [`ErrorKind::Configuration`] with
-    /// the grants to run for a role that may not serve.
+    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`]; [`ErrorKind::Configuration`], listing
+    /// the required grants, when the database role lacks operator privileges.
     pub async fn access_key(&self) -> Result<Vec<u8>, Error> {
         let found = self.store.access_key().await;
         if found.as_ref().is_err_and(|error| error.kind() == ErrorKind::Configuration) {
@@ -35,7 +34,7 @@ impl Admin {
         found
     }
 
-    /// Whether no token was ever made: then nobody can be told apart.
+    /// Returns whether no token was ever created, in which case callers cannot be identified.
     ///
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
@@ -43,33 +42,32 @@ impl Admin {
         self.store.access_is_open().await
     }
 
-    /// Makes a token.
+    /// Creates a token.
     ///
     /// # Errors
-    /// [`ErrorKind::Conflict`] when one of its name is in force; [`ErrorKind::Invalid`] for a name
-    /// or lifetime out of range.
+    /// [`ErrorKind::Conflict`] when an active token has the same name; [`ErrorKind::Invalid`] for a
+    /// name or lifetime out of range.
     pub async fn create_token(&self, new: &NewToken) -> Result<TokenInfo, Error> {
         if !(1..=128).contains(&new.name.len()) || new.name.chars().any(char::is_control) {
             let message = "name: must have 1 to 128 bytes and no control characters";
             return Err(Error::new(ErrorKind::Invalid, message).with_field("name"));
         }
         if new.name == TOKEN_LOCAL {
-            let message = format!("name: the audit log calls the token `local` {TOKEN_LOCAL}");
+            let message = format!("name: `{TOKEN_LOCAL}` is reserved for the audit log");
             return Err(Error::new(ErrorKind::Invalid, message).with_field("name"));
         }
         if !(LIFETIMES.0..=LIFETIMES.1).contains(&new.lifetime) {
-            let message = "lifetime: must be a minute to ten years";
+            let message = "lifetime: must be between one minute and ten years";
             return Err(Error::new(ErrorKind::Invalid, message).with_field("lifetime"));
         }
-        let made = self.store.acting("token.create", &new.name).insert_token(new).await?;
-        made.ok_or_else(|| {
-            let message = format!("a token `{}` is in force", new.name);
-            Error::new(ErrorKind::Conflict, message).with_hint("revoke it, or take another name")
+        let created = self.store.acting("token.create", &new.name).insert_token(new).await?;
+        created.ok_or_else(|| {
+            let message = format!("an active token named `{}` already exists", new.name);
+            Error::new(ErrorKind::Conflict, message).with_hint("revoke it, or choose another name")
         })
     }
 
-    /// A page of tokens, newest first, `limit` at most; `before` is [`Page::next`] of the page
-    /// before.
+    /// Returns up to `limit` tokens, newest first; `before` is [`Page::next`] of the previous page.
     ///
     /// # Errors
     /// [`ErrorKind::Invalid`] for a limit out of range.
@@ -79,19 +77,19 @@ impl Admin {
         Ok(Page::new(items, limit, |token| i64::from(token.id)))
     }
 
-    /// Revokes the token of a name, and ends its sessions.
+    /// Revokes the named token and ends its sessions.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when none of this name is in force.
+    /// [`ErrorKind::NotFound`] when no active token has this name.
     pub async fn revoke_token(&self, name: &str) -> Result<(), Error> {
         if self.store.acting("token.revoke", name).revoke_token(name).await? {
             return Ok(());
         }
-        Err(Error::new(ErrorKind::NotFound, format!("there is no token `{name}` in force"))
+        Err(Error::new(ErrorKind::NotFound, format!("there is no active token `{name}`"))
             .with_hint("see: postrider tokens list"))
     }
 
-    /// Who holds the token of this hash, if it is in force.
+    /// Returns the holder of the token with this hash, if the token is active.
     ///
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
@@ -99,7 +97,7 @@ impl Admin {
         self.store.find_token(hash).await
     }
 
-    /// Who opened the session of this hash, if it is in force.
+    /// Returns the holder of the session with this hash, if the session is active.
     ///
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
@@ -107,8 +105,8 @@ impl Admin {
         self.store.find_session(hash).await
     }
 
-    /// Opens a session for the holder of a token. Returns when it ends, or `None` when the token is
-    /// not in force any more.
+    /// Opens a session for the holder of a token. Returns its expiry time, or `None` when the token
+    /// is no longer active.
     ///
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
@@ -123,7 +121,7 @@ impl Admin {
         store.sign_in(hash, holder.token_id, lifetime_s).await
     }
 
-    /// Ends a session; one that is over already stays so.
+    /// Ends a session. Does nothing if it has already ended.
     ///
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].

@@ -1,8 +1,7 @@
-//! Alerts: what a person should see to, raised and cleared by the maintenance of running engines.
+//! Alerts: conditions that need an operator, raised and cleared by engine maintenance.
 //!
-//! How it fails: with the database's error; a limit out of range is refused. Invariants: one alert
-//! stands for each cause and what it is about, however many processes look; it is cleared once it
-//! was not found for a minute.
+//! There is one active alert per cause and subject, however many processes check. An alert is
+//! cleared once its condition has been absent for a minute.
 
 use super::Admin;
 use crate::Error;
@@ -10,8 +9,8 @@ use crate::model::alert::{Alert, AlertLimits};
 use crate::model::page::{PAGE_MAX, Page, check_limit};
 
 impl Admin {
-    /// The alerts that stand, the grave ones first, then the newest; after them those that were
-    /// cleared within a month, if `cleared` asks for them. 1,000 at most.
+    /// Returns up to 1,000 alerts: the active ones by severity, then newest first. With `cleared`,
+    /// they are followed by the alerts cleared within the last month.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -19,8 +18,8 @@ impl Admin {
         self.store.alerts(cleared, PAGE_MAX).await
     }
 
-    /// A page of the alerts that stand, or of those too that were cleared within a month, newest
-    /// first; `before` is [`Page::next`] of the page before.
+    /// Returns a page of active alerts, newest first. `cleared` adds the alerts cleared within the
+    /// last month; `before` is [`Page::next`] of the previous page.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Invalid`] for a limit out of range.
@@ -35,7 +34,7 @@ impl Admin {
         Ok(Page::new(items, limit, |alert| alert.id))
     }
 
-    /// From when on something is an alert.
+    /// Returns the alert thresholds.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -43,7 +42,7 @@ impl Admin {
         self.store.alert_limits().await
     }
 
-    /// Sets from when on something is an alert, for every process.
+    /// Sets the alert thresholds for all processes.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Invalid`] for a value out of range.

@@ -1,7 +1,6 @@
-//! Files that are applied: what they made, so that they may delete it again.
+//! Tracks the objects that each plan file created, so that a later apply can delete them.
 //!
-//! How it fails: [`ErrorKind::Invalid`](crate::ErrorKind::Invalid) for a name that breaks its
-//! rules. Invariant: what a file did not make, or what somebody made anew, is never listed.
+//! Objects that were created or re-created by other means are never listed.
 
 use postrider_core::check_name;
 
@@ -10,21 +9,21 @@ use crate::Error;
 use crate::model::applied::Applied;
 
 impl Admin {
-    /// What the file of this name made and what still stands, by section and name.
+    /// Returns the existing objects that the named file created, sorted by section and name.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`](crate::ErrorKind::Invalid) for a name that breaks the rules.
+    /// [`ErrorKind::Invalid`](crate::ErrorKind::Invalid) for an invalid name.
     pub async fn applied(&self, file: &str) -> Result<Vec<Applied>, Error> {
         check_name("name", file)?;
         self.store.applied(file).await
     }
 
-    /// Notes that the file of this name made something. Endpoints are noted as they are created.
+    /// Records that the named file created an object. Endpoints are recorded on creation.
     ///
     /// # Errors
     /// [`ErrorKind::Database`](crate::ErrorKind::Database) or
     /// [`ErrorKind::Unreachable`](crate::ErrorKind::Unreachable).
-    pub async fn note_applied(&self, file: &str, made: &Applied) -> Result<(), Error> {
-        self.store.note_applied(file, made).await
+    pub async fn note_applied(&self, file: &str, created: &Applied) -> Result<(), Error> {
+        self.store.note_applied(file, created).await
     }
 }

@@ -1,7 +1,6 @@
-//! The audit log: who changed what, by which way.
+//! The audit log: who changed what, and through which interface.
 //!
-//! How it fails: [`ErrorKind::Invalid`](crate::ErrorKind::Invalid) for a limit out of range.
-//! Invariant: a change that is made through [`Admin::on_behalf_of`] commits together with its line.
+//! A change made through [`Admin::on_behalf_of`] commits together with its audit entry.
 
 use super::Admin;
 use crate::Error;
@@ -9,14 +8,14 @@ use crate::model::audit::{AuditEntry, AuditFilter, Via};
 use crate::model::page::{Page, check_limit};
 
 impl Admin {
-    /// The same handle for reading alone: whatever would change something fails in the database.
+    /// Returns a read-only handle: the database rejects any write made through it.
     #[must_use]
     pub fn read_only(&self) -> Self {
         Self { store: self.store.read_only(), ..self.clone() }
     }
 
-    /// The same handle on behalf of somebody: each change is noted in the audit log, in the
-    /// transaction that makes it. Names over 255 bytes are cut.
+    /// Returns a handle that logs each change under `actor`, in the same transaction as the change.
+    /// Names over 255 bytes are truncated.
     #[must_use]
     pub fn on_behalf_of(&self, actor: &str, via: Via) -> Self {
         let name = &actor[..actor.floor_char_boundary(255)];
@@ -24,8 +23,7 @@ impl Admin {
         Self { store: self.store.on_behalf_of(name, via.as_str()), ..self.clone() }
     }
 
-    /// Notes something that changes nothing in the database and yet should be on record, if changes
-    /// are noted.
+    /// Logs an action that changes nothing in the database, if this handle writes the audit log.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -33,7 +31,7 @@ impl Admin {
         self.store.acting(action, target).mark_change().await
     }
 
-    /// A page of the audit log, newest first.
+    /// Returns a page of the audit log, newest first.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Invalid`] for a limit out of range.

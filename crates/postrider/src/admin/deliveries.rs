@@ -1,7 +1,7 @@
-//! Deliveries to endpoints: what was sent, what came back, and sending again.
+//! Webhook deliveries: their requests and responses, and redelivery.
 //!
-//! How it fails: [`ErrorKind::NotFound`] for a delivery that is not there or belongs to another
-//! tenant. Invariant: an event that is sent again keeps its id, so that a receiver knows it.
+//! Another tenant's delivery is reported as [`ErrorKind::NotFound`]. A redelivered event keeps its
+//! id, so that the receiver can deduplicate it.
 
 use std::time::Duration;
 
@@ -17,11 +17,11 @@ use crate::model::request_key::RequestKey;
 use crate::store::Redelivery;
 use crate::{Error, ErrorKind};
 
-/// So many endpoints are told of one event.
+/// The maximum number of endpoints listed for one event.
 const RECEIVERS_MAX: i64 = 100;
 
 impl Endpoints {
-    /// The deliveries of an endpoint, those of the newest events first.
+    /// Returns a page of an endpoint's deliveries, newest event first.
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] when there is no such endpoint; [`ErrorKind::Invalid`] for a limit
@@ -36,47 +36,47 @@ impl Endpoints {
         Ok(page(self.admin.store.deliveries(&endpoint, filter).await?, filter.limit))
     }
 
-    /// Everything about one delivery: each attempt with what was sent and what came back.
+    /// Returns the details of a delivery, with the request and response of each attempt.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when there is none.
+    /// [`ErrorKind::NotFound`] when the delivery does not exist.
     pub async fn delivery(&self, job: i64) -> Result<JobDetail, Error> {
         self.owner(job).await?;
-        let mut detail = self.admin.job(job).await?.ok_or_else(|| no_delivery(job))?;
-        // What a handler calls its output is the report of the attempt that completed the job.
+        let mut detail = self.admin.job(job).await?.ok_or_else(|| not_found(job))?;
+        // The report of the successful attempt is stored as the job's output.
         if let Some(last) = detail.attempts.last_mut().filter(|last| last.outcome == "completed") {
             last.report = detail.output.take();
         }
         Ok(detail)
     }
 
-    /// Sends one delivery again: a waiting one now, a discarded one with new attempts, a completed
-    /// one once more.
+    /// Redelivers a webhook: a waiting delivery runs now, a discarded one gets new attempts, and a
+    /// completed one is sent again.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when there is none.
+    /// [`ErrorKind::NotFound`] when the delivery does not exist.
     pub async fn redeliver(&self, job: i64) -> Result<Recalled, Error> {
         self.recall(job, None).await
     }
 
-    /// Sends one delivery again as [`Endpoints::redeliver`] does, once for all requests under a
-    /// key: a repetition within a day gets the answer of the first.
+    /// Redelivers like [`Endpoints::redeliver`], with an idempotency key: repeating the request
+    /// within a day returns the first result.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when there is none; [`ErrorKind::Conflict`] when the key was used
-    /// for another request.
+    /// [`ErrorKind::NotFound`] when the delivery does not exist; [`ErrorKind::Conflict`] when the
+    /// key was used for another request.
     pub async fn redeliver_once(&self, job: i64, key: &RequestKey) -> Result<Recalled, Error> {
         self.recall(job, Some(key)).await
     }
 
     async fn recall(&self, job: i64, key: Option<&RequestKey>) -> Result<Recalled, Error> {
-        let again = once_more(self.owner(job).await?);
+        let redelivery = single_redelivery(self.owner(job).await?);
         let store = self.admin.store.acting("delivery.redeliver", format_args!("job/{job}"));
-        store.recall(job, &again, key).await
+        store.recall(job, &redelivery, key).await
     }
 
-    /// The endpoints that ask for the type of an event, newest first, with what they got; 100 at
-    /// most.
+    /// Returns up to 100 endpoints that subscribe to an event's type, newest first, each with its
+    /// latest delivery of the event.
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] when there is no such event.
@@ -90,19 +90,19 @@ impl Endpoints {
             Some((seq, event)) => {
                 store.deliveries_of_event(seq, event.occurred_at, RECEIVERS_MAX).await
             }
-            None => Err(Error::new(ErrorKind::NotFound, format!("there is no event {event}"))),
+            None => Err(Error::new(ErrorKind::NotFound, format!("event {event} does not exist"))),
         }
     }
 
-    /// Why an endpoint did not get an event, or the delivery when it did.
+    /// Explains why an endpoint did not receive an event, or returns the delivery if there is one.
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] when there is no such endpoint, or no such event any more.
     pub async fn why_not(&self, endpoint: i64, event: Uuid) -> Result<WhyNot, Error> {
         self.get(endpoint).await?;
         let Some(row) = self.admin.store.delivery_why(endpoint, event).await? else {
-            return Err(Error::new(ErrorKind::NotFound, format!("there is no event {event}"))
-                .with_hint("it may be over its retention"));
+            return Err(Error::new(ErrorKind::NotFound, format!("event {event} does not exist"))
+                .with_hint("it may have been deleted after its retention period"));
         };
         if let Some(job_id) = row.try_get::<_, Option<i64>>("job_id")? {
             return Ok(WhyNot::ThereIsOne { job_id, state: row.try_get("state")? });
@@ -132,20 +132,20 @@ impl Endpoints {
         })
     }
 
-    /// The endpoint and the event of a delivery that this handle may see.
+    /// Returns the endpoint and event of a delivery, if it is visible to this handle.
     async fn owner(&self, job: i64) -> Result<(i64, i64, OffsetDateTime), Error> {
         let found = self.admin.store.delivery_owner(job).await?;
         match found {
             Some((endpoint, tenant, event, at)) if self.may_see(&tenant) => {
                 Ok((endpoint, event, at))
             }
-            _ => Err(no_delivery(job)),
+            _ => Err(not_found(job)),
         }
     }
 }
 
-/// One event for one endpoint, whatever it got.
-fn once_more((endpoint, event, since): (i64, i64, OffsetDateTime)) -> Redelivery<'static> {
+/// Builds the redelivery of one event to one endpoint, regardless of earlier deliveries.
+fn single_redelivery((endpoint, event, since): (i64, i64, OffsetDateTime)) -> Redelivery<'static> {
     Redelivery {
         endpoint,
         since,
@@ -156,7 +156,7 @@ fn once_more((endpoint, event, since): (i64, i64, OffsetDateTime)) -> Redelivery
     }
 }
 
-/// A page that ends between two events: the next begins below the last one.
+/// Builds a page that ends at an event boundary, because the cursor identifies an event.
 fn page(mut items: Vec<Delivered>, limit: i64) -> Page<Delivered> {
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
     let Some(over) = items.get(limit).map(|delivered| delivered.event_seq) else {
@@ -164,13 +164,13 @@ fn page(mut items: Vec<Delivered>, limit: i64) -> Page<Delivered> {
     };
     items.truncate(limit);
     let whole = items.iter().take_while(|delivered| delivered.event_seq != over).count();
-    // One event with more deliveries than a page holds is shown as far as it fits.
+    // If a single event has more deliveries than fit on a page, the rest are omitted.
     items.truncate(if whole > 0 { whole } else { limit });
     let next = items.last().map(|delivered| delivered.event_seq);
     Page { items, next }
 }
 
-fn no_delivery(job: i64) -> Error {
-    Error::new(ErrorKind::NotFound, format!("there is no delivery {job}"))
+fn not_found(job: i64) -> Error {
+    Error::new(ErrorKind::NotFound, format!("delivery {job} does not exist"))
         .with_hint("see: postrider deliveries list ENDPOINT")
 }

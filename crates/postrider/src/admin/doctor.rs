@@ -1,11 +1,10 @@
-//! The doctor: looks at everything that keeps Postrider from doing well and says what to do.
+//! The doctor: diagnoses the database and the schema, and suggests fixes.
 //!
-//! How it fails: only when the database cannot be reached; everything else is a [`Finding`].
-//! Invariants: a look changes nothing, reads a bounded amount of rows, and says for whatever is not
-//! as it should be what to do about it.
+//! It fails only when the database is unreachable; everything else is a [`Finding`]. Checks change
+//! nothing and read a bounded number of rows. Every warning or problem comes with advice.
 
 mod backlog;
-mod line;
+mod connection;
 mod server;
 mod upkeep;
 mod watches;
@@ -24,30 +23,30 @@ use crate::migrate::{self, Status};
 use crate::store::Store;
 use crate::{Database, Error, Schema};
 
-/// How a finding is to be taken.
+/// The severity of a finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Level {
-    /// As it should be.
+    /// Healthy.
     Ok,
-    /// It works, and somebody should look at it.
+    /// Working, but needs attention.
     Warning,
     /// Something does not work.
     Problem,
 }
 
-/// One thing that was looked at.
+/// The result of one check.
 #[derive(Debug, Clone, Serialize)]
 pub struct Finding {
-    /// What was looked at, in a word or two; several findings may share it.
+    /// The short name of the check; several findings may share it.
     pub check: &'static str,
-    /// How it is to be taken.
+    /// The severity.
     pub level: Level,
     /// What was found, in one sentence.
     pub found: String,
-    /// What to do, in one sentence, unless all is well.
+    /// The suggested fix, in one sentence; `None` when the check passed.
     pub advice: Option<String>,
-    /// The numbers behind it by name, units last, for programs.
+    /// Machine-readable measurements. A name ends in its unit, if it has one.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub numbers: BTreeMap<&'static str, Value>,
 }
@@ -72,19 +71,19 @@ impl Finding {
     }
 }
 
-/// Everything that was looked at.
+/// The results of all checks.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
-    /// The worst level of all.
+    /// The highest severity among the findings.
     pub level: Level,
-    /// The findings, in the order of looking.
+    /// The findings, in the order the checks ran.
     pub findings: Vec<Finding>,
 }
 
-/// From when on something is worth a word.
+/// The doctor's warning thresholds.
 #[derive(Debug, Clone, Copy)]
 pub struct Limits {
-    /// How long a snapshot may be held open; zero names every holder. Defaults to 5 minutes.
+    /// How long a snapshot may be held open; zero reports every holder. Defaults to 5 minutes.
     pub held: Duration,
 }
 
@@ -94,7 +93,7 @@ impl Default for Limits {
     }
 }
 
-/// Looks at the database and at the schema, whatever state it is in.
+/// Checks the database and the schema, even if the schema is missing or outdated.
 ///
 /// ```no_run
 /// # async fn example() -> Result<(), postrider::Error> {
@@ -111,15 +110,14 @@ impl Default for Limits {
 /// ```
 ///
 /// # Errors
-/// [`crate::ErrorKind::Unreachable`] or [`crate::ErrorKind::Configuration`] when there is nothing
-/// to look at.
+/// [`crate::ErrorKind::Unreachable`] or [`crate::ErrorKind::Configuration`] when connecting fails.
 pub async fn examine(
     database: &Database,
     schema: &Schema,
     limits: Limits,
 ) -> Result<Report, Error> {
-    let findings = match look(database, schema, limits).await {
-        // That is what there is to say: nobody can look any further.
+    let findings = match run_checks(database, schema, limits).await {
+        // No other check can run without a connection.
         Err(error) if error.sqlstate() == Some(TOO_MANY_CONNECTIONS) => {
             vec![server::no_connection(&error)]
         }
@@ -129,7 +127,11 @@ pub async fn examine(
     Ok(Report { level, findings })
 }
 
-async fn look(database: &Database, schema: &Schema, limits: Limits) -> Result<Vec<Finding>, Error> {
+async fn run_checks(
+    database: &Database,
+    schema: &Schema,
+    limits: Limits,
+) -> Result<Vec<Finding>, Error> {
     let name = database.application_name();
     let database = database.clone().with_purpose("doctor").pool_size(1).full_wait(Duration::ZERO);
     let client = database.connect().await?;
@@ -139,44 +141,46 @@ async fn look(database: &Database, schema: &Schema, limits: Limits) -> Result<Ve
         Pooling::Statement => store.bare_statements(),
         _ => store.unnamed_statements(),
     };
-    // Asked once before, so that what it takes to connect is not taken for a difference of clocks.
+    // Warm up the pool, so that connection time does not distort the clock comparison.
     store.server_info().await?;
     let before = OffsetDateTime::now_utc();
-    let look = store.server_info().await?;
+    let info = store.server_info().await?;
     let after = OffsetDateTime::now_utc();
     let connections = store.connections(&name).await?;
     let mut findings = vec![
-        Finding::ok("connection", format!("PostgreSQL {} at {}", look.version, database.place())),
-        server::server(&look),
-        server::clock(&look, before, after),
+        Finding::ok("connection", format!("PostgreSQL {} at {}", info.version, database.place())),
+        server::server(&info),
+        server::clock(&info, before, after),
         server::connections(&connections),
-        line::pooler(pooling, &look, database.port()),
-        line::wake_up(&database, &store, pooling).await,
-        server::notifications(look.notification_queue_usage),
+        connection::pooler(pooling, &info, database.port()),
+        connection::wake_up(&database, &store, pooling).await,
+        server::notifications(info.notification_queue_usage),
     ];
-    findings.extend(server::limits(&connections, &look.role));
+    findings.extend(server::limits(&connections, &info.role));
     findings.extend(server::horizon(&store.horizon_holders().await?, limits.held));
-    findings.push(server::sight(&look));
+    findings.push(server::visibility(&info));
     let (lacking, to_serve) = (store.lacking("engine").await?, store.lacking("operator").await?);
-    let inside = async {
+    let schema_checks = async {
         let status = migrate::status(&client, schema).await?;
         let mut findings = vec![schema_finding(status, schema)];
         if !matches!(status, Status::Missing) {
-            findings.push(upkeep::privileges(&lacking, &to_serve, &look.role));
+            findings.push(upkeep::privileges(&lacking, &to_serve, &info.role));
             findings.push(server::locks(&store.locks(&name).await?));
         }
         if matches!(status, Status::Current | Status::Ahead { .. }) {
-            findings.extend(inside(&Admin { store: store.clone(), sinks: Arc::default() }).await?);
+            findings.extend(
+                check_tables(&Admin { store: store.clone(), sinks: Arc::default() }).await?,
+            );
         }
         Ok::<_, Error>(findings)
     };
-    match inside.await {
+    match schema_checks.await {
         Ok(more) => findings.extend(more),
-        // What it may not see is no reason to keep quiet about the rest.
+        // Report the other findings even if the role cannot read the tables.
         Err(error) if error.sqlstate() == Some(INSUFFICIENT_PRIVILEGE) => {
-            findings.push(upkeep::privileges(&lacking, &to_serve, &look.role));
-            let advice = "ask as a role that may read the tables";
-            findings.push(Finding::problem("inside", format!("not looked at: {error}"), advice));
+            findings.push(upkeep::privileges(&lacking, &to_serve, &info.role));
+            let advice = "connect as a role that can read the tables";
+            findings.push(Finding::problem("inside", format!("not checked: {error}"), advice));
         }
         Err(error) => return Err(error),
     }
@@ -186,8 +190,8 @@ async fn look(database: &Database, schema: &Schema, limits: Limits) -> Result<Ve
 /// The SQLSTATE of a missing grant.
 const INSUFFICIENT_PRIVILEGE: &str = "42501";
 
-/// What can be seen inside a schema that is there.
-async fn inside(admin: &Admin) -> Result<Vec<Finding>, Error> {
+/// Runs the checks that need an installed schema.
+async fn check_tables(admin: &Admin) -> Result<Vec<Finding>, Error> {
     let owed = admin.store.backlog().await?;
     let sessions = admin.store.sessions().await?;
     let subscriptions = admin.subscriptions().await?;
@@ -208,12 +212,12 @@ async fn inside(admin: &Admin) -> Result<Vec<Finding>, Error> {
     ];
     findings.extend(upkeep::autovacuum(&vacuumed, &admin.store.schema));
     findings.push(upkeep::partitions(&tables, &admin.store.schema));
-    findings.push(upkeep::net(&tables));
+    findings.push(upkeep::default_partitions(&tables));
     findings.extend(watches::watches(admin.watches().await)?);
     Ok(findings)
 }
 
-fn repair(schema: &Schema) -> String {
+fn migrate_advice(schema: &Schema) -> String {
     format!("run: {}", schema.migrate_command())
 }
 
@@ -225,16 +229,17 @@ fn schema_finding(status: Status, schema: &Schema) -> Finding {
             return Finding::ok("schema", found).number("version", needed);
         }
         Status::Missing => {
-            let found = format!("there is no Postrider in `{name}`");
-            return Finding::problem("schema", found, repair(schema)).number("needed", needed);
+            let found = format!("Postrider is not installed in `{name}`");
+            return Finding::problem("schema", found, migrate_advice(schema))
+                .number("needed", needed);
         }
         Status::Behind { version } if version == needed => {
             let found = format!("the functions of `{name}` are older than this program");
-            Finding::problem("schema", found, repair(schema)).number("version", version)
+            Finding::problem("schema", found, migrate_advice(schema)).number("version", version)
         }
         Status::Behind { version } => {
             let found = format!("`{name}` is at version {version}, this program needs {needed}");
-            Finding::problem("schema", found, repair(schema)).number("version", version)
+            Finding::problem("schema", found, migrate_advice(schema)).number("version", version)
         }
         Status::Ahead { version } => {
             let found =
@@ -246,11 +251,11 @@ fn schema_finding(status: Status, schema: &Schema) -> Finding {
     finding.number("needed", needed)
 }
 
-/// So many names are told, then how many more there are.
+/// The maximum number of names listed in a finding.
 const NAMES_MAX: usize = 10;
 
-/// Names, or some of them and how many more.
-fn some(names: &[String], separator: &str) -> String {
+/// Joins the first few names, and says how many were omitted.
+fn short_list(names: &[String], separator: &str) -> String {
     let shown = names.iter().take(NAMES_MAX).cloned().collect::<Vec<_>>().join(separator);
     match names.len().saturating_sub(NAMES_MAX) {
         0 => shown,

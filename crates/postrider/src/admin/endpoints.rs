@@ -1,8 +1,7 @@
-//! Endpoints: create, look at, change, rotate, test, disable, delete.
+//! Endpoints: create, inspect, update, rotate secrets, test, disable, delete.
 //!
-//! How it fails: [`ErrorKind::NotFound`] for an endpoint that is not there or belongs to another
-//! tenant; [`ErrorKind::Invalid`] before anything is stored. Invariants: a handle for one tenant
-//! never shows or touches what is another's; a secret is told once.
+//! Settings are validated before anything is stored. A tenant's handle never reads or changes
+//! another tenant's endpoints, and reports them as [`ErrorKind::NotFound`]. A secret is shown once.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,7 +19,7 @@ use crate::store::{EndpointChange, EndpointPut, SecretPut, Store};
 use crate::webhook::{Content, Endpoint, EndpointSettings, Headers, Signing, Webhooks, refused};
 use crate::{Error, ErrorKind};
 
-/// How long two secrets sign at most.
+/// The maximum time for which requests are signed with both the old and the new secret.
 const OVERLAP_MAX: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 /// The type of the message that a test sends.
 const TEST_TYPE: &str = "postrider.endpoint.test";
@@ -34,50 +33,50 @@ pub struct Endpoints {
     of_portal_max: Option<i64>,
 }
 
-/// A new endpoint with its secret, which is never told again.
+/// A new endpoint with its secret, which is never shown again.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct EndpointCreated {
     /// The endpoint.
     #[serde(flatten)]
     pub endpoint: Endpoint,
-    /// What the receiver verifies with: the secret, or the public key for ed25519.
+    /// The receiver's verification key: the secret, or the public key for ed25519.
     pub secret: String,
 }
 
-/// What a request that may be repeated came to.
+/// The result of creating an endpoint with an idempotency key.
 #[derive(Debug, Clone)]
 pub enum EndpointMade {
-    /// It made the endpoint.
+    /// This request created the endpoint.
     Now(EndpointCreated),
-    /// The same request made it before; its secret is not told again.
+    /// An identical earlier request created the endpoint; its secret is not shown again.
     Before(Endpoint),
 }
 
-/// What an endpoint is known by to whoever makes it: a name in a file, or a request.
-struct MadeBy<'a> {
+/// How an endpoint's creator identifies it: by a name in a plan file, or by an idempotency key.
+struct Creator<'a> {
     file: Option<(&'a str, &'a str)>,
     request: Option<&'a RequestKey>,
 }
 
-/// What came back from a test.
+/// The result of sending a test message.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct TestSent {
-    /// Whether the receiver took it.
+    /// Whether the receiver accepted the message.
     pub delivered: bool,
-    /// The status code, when there was an answer.
+    /// The status code, if there was a response.
     pub status: Option<u16>,
-    /// Why there was none.
+    /// The reason there was no response.
     pub failure: Option<String>,
-    /// What was sent and what came back.
+    /// The request and the response.
     #[cfg_attr(feature = "openapi", schema(value_type = Option<serde_json::Value>))]
     pub report: Option<Box<serde_json::value::RawValue>>,
 }
 
 impl Admin {
-    /// The endpoints of all tenants. `webhooks` says how to call them and how to seal their
-    /// secrets.
+    /// Returns a handle for the endpoints of all tenants. `webhooks` provides the HTTP client and
+    /// the keys that encrypt secrets.
     #[must_use]
     pub fn endpoints(&self, webhooks: &Webhooks) -> Endpoints {
         let (admin, webhooks) = (self.clone(), webhooks.clone());
@@ -86,37 +85,37 @@ impl Admin {
 }
 
 impl Endpoints {
-    /// The same for the endpoints of one tenant alone: those of others are not there. A handle for
-    /// one tenant never becomes one for another.
+    /// Returns a handle that sees only one tenant's endpoints. A handle that is already restricted
+    /// keeps its original tenant.
     #[must_use]
     pub fn of_tenant(&self, tenant: impl Into<String>) -> Self {
         let tenant = self.tenant.clone().unwrap_or_else(|| tenant.into());
         Self { tenant: Some(tenant), ..self.clone() }
     }
 
-    /// The same for a portal: through it a tenant has no more than `most` endpoints of its own
-    /// making. Those that were made for it do not count.
+    /// Returns a handle for the portal, through which a tenant can create up to `most` endpoints.
+    /// Endpoints created outside the portal do not count.
     #[must_use]
     pub fn of_portal(&self, most: i64) -> Self {
         Self { of_portal_max: Some(most), ..self.clone() }
     }
 
-    /// The store for a change of an endpoint.
+    /// Returns a store that audits a change to an endpoint.
     fn acting(&self, action: &'static str, id: i64) -> Store {
         self.admin.store.acting(action, format_args!("endpoint/{id}"))
     }
 
-    /// Whether what belongs to a tenant is there for this handle.
+    /// Returns whether a tenant's data is visible to this handle.
     pub(super) fn may_see(&self, tenant: &str) -> bool {
         self.tenant.as_deref().is_none_or(|own| own == tenant)
     }
 
-    /// Creates an endpoint of `tenant` with a secret of its own, or with one that was made
-    /// elsewhere. It gets the events that are fanned out from then on.
+    /// Creates an endpoint for `tenant`, generating a secret unless one is given. The endpoint
+    /// receives the events that are fanned out from then on.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] for a value that breaks a rule, a URL that may not be called, or a
-    /// receiver that does not consent; [`ErrorKind::Configuration`] without a master key.
+    /// [`ErrorKind::Invalid`] for an invalid value, a blocked URL, or a receiver that does not
+    /// consent; [`ErrorKind::Configuration`] without a master key.
     pub async fn create(
         &self,
         tenant: &str,
@@ -125,17 +124,20 @@ impl Endpoints {
         secret: Option<&str>,
     ) -> Result<EndpointCreated, Error> {
         let (file, request) = (None, None);
-        match self.create_for(tenant, settings, (signing, secret), MadeBy { file, request }).await?
+        match self
+            .create_for(tenant, settings, (signing, secret), Creator { file, request })
+            .await?
         {
             EndpointMade::Now(created) => Ok(created),
-            EndpointMade::Before(_) => Err(made_before()),
+            EndpointMade::Before(_) => Err(already_existed()),
         }
     }
 
-    /// The same for an endpoint that a file calls `name`: the file finds it again by that.
+    /// Creates an endpoint from a plan file. `file` holds the name of the file and the endpoint's
+    /// name within it, by which a later apply finds the endpoint.
     ///
     /// # Errors
-    /// As [`Endpoints::create`]; [`ErrorKind::Conflict`] when the file has made it already.
+    /// See [`Endpoints::create`]; also [`ErrorKind::Conflict`] when the file already created it.
     pub async fn create_applied(
         &self,
         file: (&str, &str),
@@ -145,18 +147,20 @@ impl Endpoints {
         secret: Option<&str>,
     ) -> Result<EndpointCreated, Error> {
         let (file, request) = (Some(file), None);
-        match self.create_for(tenant, settings, (signing, secret), MadeBy { file, request }).await?
+        match self
+            .create_for(tenant, settings, (signing, secret), Creator { file, request })
+            .await?
         {
             EndpointMade::Now(created) => Ok(created),
-            EndpointMade::Before(_) => Err(made_before()),
+            EndpointMade::Before(_) => Err(already_existed()),
         }
     }
 
-    /// Creates an endpoint as [`Endpoints::create`] does, once for all requests under a key. A
-    /// repetition within a day gets the endpoint that is there, without its secret.
+    /// Creates an endpoint like [`Endpoints::create`], with an idempotency key. Repeating the
+    /// request within a day returns the existing endpoint, without its secret.
     ///
     /// # Errors
-    /// As [`Endpoints::create`], and [`ErrorKind::Conflict`] when the key was used for another
+    /// See [`Endpoints::create`]; also [`ErrorKind::Conflict`] when the key was used for another
     /// request.
     pub async fn create_once(
         &self,
@@ -167,7 +171,7 @@ impl Endpoints {
         key: &RequestKey,
     ) -> Result<EndpointMade, Error> {
         let (file, request) = (None, Some(key));
-        self.create_for(tenant, settings, (signing, secret), MadeBy { file, request }).await
+        self.create_for(tenant, settings, (signing, secret), Creator { file, request }).await
     }
 
     async fn create_for(
@@ -175,30 +179,30 @@ impl Endpoints {
         tenant: &str,
         settings: &EndpointSettings,
         (signing, secret): (Signing, Option<&str>),
-        made_by: MadeBy<'_>,
+        creator: Creator<'_>,
     ) -> Result<EndpointMade, Error> {
         if !self.may_see(tenant) {
-            return Err(refused("tenant", "is another's"));
+            return Err(refused("tenant", "must be your own tenant"));
         }
         self.webhooks.keys()?;
         let settings = self.check(settings)?;
-        let made = Made::of(signing, secret)?;
+        let new_secret = NewSecret::new(signing, secret)?;
         let consent = self.webhooks.consent(&settings.url).await?;
         let (id, secret_id) = self.admin.store.endpoint_numbers().await?;
         let store = self.admin.store.acting("endpoint.create", format_args!("endpoint/{id}"));
         store.set_up_endpoints().await?;
-        let MadeBy { file, request } = made_by;
+        let Creator { file, request } = creator;
         let (settings, of_portal_max) = (&settings, self.of_portal_max);
         let put = EndpointPut { id, tenant, settings, consent, file, request, of_portal_max };
-        let secret = made.put(secret_id, Duration::ZERO);
+        let secret = new_secret.put(secret_id, Duration::ZERO);
         if let Some(before) = store.put_endpoint(&put, &secret, &self.webhooks).await? {
             return Ok(EndpointMade::Before(self.get(before).await?));
         }
         let endpoint = self.get(id).await?;
-        Ok(EndpointMade::Now(EndpointCreated { endpoint, secret: made.told }))
+        Ok(EndpointMade::Now(EndpointCreated { endpoint, secret: new_secret.shown }))
     }
 
-    /// A page of endpoints, newest first; `before` is [`Page::next`] of the page before.
+    /// Returns a page of endpoints, newest first; `before` is [`Page::next`] of the previous page.
     ///
     /// # Errors
     /// [`ErrorKind::Invalid`] for a limit out of range.
@@ -209,21 +213,21 @@ impl Endpoints {
         Ok(Page::new(items, limit, |endpoint| endpoint.id))
     }
 
-    /// One endpoint.
+    /// Returns one endpoint.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when there is none.
+    /// [`ErrorKind::NotFound`] when the endpoint does not exist.
     pub async fn get(&self, id: i64) -> Result<Endpoint, Error> {
         let found = self.admin.store.endpoints(self.tenant.as_deref(), Some(id), None, 1).await?;
-        found.into_iter().next().ok_or_else(|| missing(id))
+        found.into_iter().next().ok_or_else(|| not_found(id))
     }
 
-    /// Changes an endpoint: `change` gets what is set, the values of headers included. What waits
-    /// for it goes to the new URL. What somebody else changes meanwhile stays, and a rate that the
-    /// receiver allows is kept to.
+    /// Updates an endpoint. `change` receives the current settings, including header values.
+    /// Waiting deliveries go to the new URL. Concurrent changes to other fields are preserved, and
+    /// the receiver's rate limit still applies.
     ///
     /// # Errors
-    /// As [`Endpoints::create`], and [`ErrorKind::NotFound`] when there is none.
+    /// See [`Endpoints::create`]; also [`ErrorKind::NotFound`] when the endpoint does not exist.
     pub async fn update(
         &self,
         id: i64,
@@ -235,13 +239,12 @@ impl Endpoints {
         self.change(id, &before, &after, Headers::Read).await
     }
 
-    /// Changes an endpoint as [`Endpoints::update`] does, for somebody who may not read the values
-    /// of its headers: `change` gets none of them, and `headers` are all of them anew, or `None` to
-    /// leave them as they are.
+    /// Updates an endpoint like [`Endpoints::update`], for a caller who may not read header values.
+    /// `change` receives no headers; `headers` replaces all of them, and `None` keeps them.
     ///
     /// # Errors
-    /// As [`Endpoints::update`], and [`ErrorKind::Invalid`] when headers would be left as they are
-    /// and the URL is that of another server: whoever has it could read them there.
+    /// See [`Endpoints::update`]; also [`ErrorKind::Invalid`] when the headers are kept but the URL
+    /// moves to another server, which would leak their values to that server's owner.
     pub async fn update_sealed(
         &self,
         id: i64,
@@ -264,7 +267,7 @@ impl Endpoints {
         headers: Headers,
     ) -> Result<Endpoint, Error> {
         let after = &self.check(after)?;
-        // Before the new server is asked whether it agrees; and again with what stands by then.
+        // Check before asking the new server for consent. The store checks again when it writes.
         headers.check(before, after, self.webhooks.client.guard())?;
         let consent = match after.url == before.url {
             true => None,
@@ -272,26 +275,26 @@ impl Endpoints {
         };
         let change = EndpointChange { id, before, after, headers, consent };
         if !self.acting("endpoint.update", id).change_endpoint(&change, &self.webhooks).await? {
-            return Err(missing(id));
+            return Err(not_found(id));
         }
         self.get(id).await
     }
 
-    /// What is set for an endpoint, the values of its headers included.
+    /// Returns an endpoint's settings, including header values.
     ///
     /// # Errors
-    /// [`ErrorKind::Configuration`] when it has headers and their master key is not there.
+    /// [`ErrorKind::Configuration`] when the master key that encrypted its headers is missing.
     pub async fn settings(&self, endpoint: &Endpoint) -> Result<EndpointSettings, Error> {
         let headers = self.admin.store.endpoint_headers(endpoint.id, &self.webhooks).await?;
         Ok(EndpointSettings::of(endpoint, headers))
     }
 
-    /// Gives an endpoint a new secret and returns it. Requests are signed with both for `overlap`,
-    /// at most 30 days, so that the receiver can change over.
+    /// Gives an endpoint a new secret and returns it. Requests are signed with both the old and the
+    /// new secret for `overlap`, at most 30 days, so that the receiver has time to switch.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when there is none; [`ErrorKind::Invalid`] for a secret that cannot
-    /// be or an overlap that is too long.
+    /// [`ErrorKind::NotFound`] when the endpoint does not exist; [`ErrorKind::Invalid`] for an
+    /// invalid secret or an overlap that is too long.
     pub async fn rotate_secret(
         &self,
         id: i64,
@@ -299,25 +302,24 @@ impl Endpoints {
         secret: Option<&str>,
     ) -> Result<String, Error> {
         if overlap > OVERLAP_MAX {
-            return Err(refused("overlap", "is over 30 days"));
+            return Err(refused("overlap", "must be at most 30 days"));
         }
         let endpoint = self.get(id).await?;
         let signing = if endpoint.public_key.is_some() { Signing::Ed25519 } else { Signing::Hmac };
-        let made = Made::of(signing, secret)?;
+        let new_secret = NewSecret::new(signing, secret)?;
         let (_, secret_id) = self.admin.store.endpoint_numbers().await?;
-        let put = made.put(secret_id, overlap);
+        let put = new_secret.put(secret_id, overlap);
         let (store, keys) = (self.acting("endpoint.rotate", id), self.webhooks.keys()?);
         if !store.rotate_secret(id, &endpoint.tenant, &put, keys).await? {
-            return Err(missing(id));
+            return Err(not_found(id));
         }
-        Ok(made.told)
+        Ok(new_secret.shown)
     }
 
-    /// Lets a disabled endpoint get webhooks again. What it missed can be sent with
-    /// [`Endpoints::recover`].
+    /// Enables a disabled endpoint. Use [`Endpoints::recover`] to send the events that it missed.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when there is none.
+    /// [`ErrorKind::NotFound`] when the endpoint does not exist.
     pub async fn enable(&self, id: i64) -> Result<Endpoint, Error> {
         self.get(id).await?;
         let kind = self.admin.store.delivery_kind().await?;
@@ -326,11 +328,11 @@ impl Endpoints {
         self.get(id).await
     }
 
-    /// Disables an endpoint: it gets nothing more, and what waits for it is discarded. Doing so
-    /// twice changes nothing.
+    /// Disables an endpoint: it receives no more webhooks, and its waiting deliveries are
+    /// discarded. Idempotent.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when there is none.
+    /// [`ErrorKind::NotFound`] when the endpoint does not exist.
     pub async fn disable(&self, id: i64, reason: &str) -> Result<Endpoint, Error> {
         self.get(id).await?;
         let reason = if reason.trim().is_empty() { "by a person" } else { reason };
@@ -340,11 +342,11 @@ impl Endpoints {
         self.get(id).await
     }
 
-    /// Deletes an endpoint with its secrets, and discards what waits for it. Its deliveries can be
-    /// looked at until their retention is over.
+    /// Deletes an endpoint and its secrets, and discards its waiting deliveries. Its delivery
+    /// history stays available until it expires.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when there is none.
+    /// [`ErrorKind::NotFound`] when the endpoint does not exist.
     pub async fn delete(&self, id: i64) -> Result<(), Error> {
         let endpoint = self.get(id).await?;
         let store = self.acting("endpoint.delete", id);
@@ -353,23 +355,23 @@ impl Endpoints {
         store.discard_deliveries(id, &endpoint.tenant, reason).await
     }
 
-    /// Sends a signed test message at once and tells what came back. It is no event, and no
-    /// delivery comes of it. Works for a disabled endpoint too.
+    /// Sends a signed test message immediately and returns the result. No event or delivery is
+    /// created. Also works for a disabled endpoint.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when there is none; [`ErrorKind::Configuration`] when its secret
-    /// cannot be opened.
+    /// [`ErrorKind::NotFound`] when the endpoint does not exist; [`ErrorKind::Configuration`] when
+    /// its secret cannot be decrypted.
     pub async fn test(&self, id: i64) -> Result<TestSent, Error> {
         self.get(id).await?;
         self.admin.note("endpoint.test", &format!("endpoint/{id}")).await?;
         let mut found = self.admin.store.endpoints_to_call(&[id], &self.webhooks).await?;
-        let endpoint = found.remove(&id).ok_or_else(|| missing(id))??;
+        let endpoint = found.remove(&id).ok_or_else(|| not_found(id))??;
         let data = serde_json::value::to_raw_value(&serde_json::json!({ "endpoint_id": id }));
         let data = data.map_err(|error| refused("data", &error.to_string()))?;
         let (test, now) = (Uuid::new_v4().simple(), OffsetDateTime::now_utc());
         let content = Content::plain(format!("test_{test}"), TEST_TYPE, now, &data);
         let sent = self.webhooks.send(&endpoint, &content).await;
-        let status = sent.called.as_ref().ok().map(|answer| answer.status);
+        let status = sent.called.as_ref().ok().map(|response| response.status);
         Ok(TestSent {
             delivered: status.is_some_and(|status| (200..300).contains(&status)),
             status,
@@ -378,16 +380,16 @@ impl Endpoints {
         })
     }
 
-    /// Seals every secret anew, those of sinks too, under the first master key, while everything
-    /// runs on. Returns how many there were; the other keys can go then.
+    /// Re-encrypts all endpoint and sink secrets with the first master key, without downtime, and
+    /// returns their number. The other keys can be removed afterwards.
     ///
     /// # Errors
-    /// [`ErrorKind::Configuration`] when a key is missing that something is sealed under: what was
-    /// wrapped before stays so.
+    /// [`ErrorKind::Configuration`] when a key needed for decryption is missing. Secrets that were
+    /// already re-encrypted keep the new key.
     pub async fn rewrap(&self) -> Result<i64, Error> {
         let keys = self.webhooks.keys()?;
         let store = self.admin.store.acting("endpoint.rewrap", "endpoints");
-        // Sinks have secrets under the same keys.
+        // Sink secrets use the same master keys.
         let mut wrapped = store.reseal_settings(keys).await?;
         loop {
             let (changed, has_more) = store.rewrap(keys).await?;
@@ -398,10 +400,10 @@ impl Endpoints {
         }
     }
 
-    /// The settings as they would be stored: with the URL as it will be called.
+    /// Validates settings and returns them as they would be stored, with the URL normalized.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] for a value that breaks a rule or a URL that may not be called.
+    /// [`ErrorKind::Invalid`] for an invalid value or a blocked URL.
     pub fn check(&self, settings: &EndpointSettings) -> Result<EndpointSettings, Error> {
         settings.check()?;
         let guard = self.webhooks.client.guard();
@@ -411,15 +413,15 @@ impl Endpoints {
     }
 }
 
-/// A secret that was just made or read.
-struct Made {
+/// A newly generated or imported secret.
+struct NewSecret {
     text: zeroize::Zeroizing<String>,
-    told: String,
+    shown: String,
     public_key: Option<String>,
 }
 
-impl Made {
-    fn of(signing: Signing, secret: Option<&str>) -> Result<Self, Error> {
+impl NewSecret {
+    fn new(signing: Signing, secret: Option<&str>) -> Result<Self, Error> {
         let refused = |problem: postrider_webhook::InvalidSecret| {
             Error::new(ErrorKind::Invalid, problem.to_string()).with_field("secret")
         };
@@ -431,11 +433,11 @@ impl Made {
         let secret = SigningSecret::parse(&text).map_err(refused)?;
         let public_key = secret.public_key();
         if public_key.is_some() != (signing == Signing::Ed25519) {
-            let message = "secret: it is of the other kind of signature";
+            let message = "secret: does not match the signature scheme";
             return Err(Error::new(ErrorKind::Invalid, message).with_field("secret"));
         }
-        let told = public_key.clone().unwrap_or_else(|| text.to_string());
-        Ok(Self { text, told, public_key })
+        let shown = public_key.clone().unwrap_or_else(|| text.to_string());
+        Ok(Self { text, shown, public_key })
     }
 
     fn put(&self, id: i64, overlap: Duration) -> SecretPut<'_> {
@@ -443,12 +445,12 @@ impl Made {
     }
 }
 
-/// Only a request that may be repeated finds an endpoint that is there.
-fn made_before() -> Error {
-    Error::new(ErrorKind::Bug, "an endpoint was there before it was made")
+/// Builds the error for finding an existing endpoint without an idempotency key, which is a bug.
+fn already_existed() -> Error {
+    Error::new(ErrorKind::Bug, "a newly created endpoint already existed")
 }
 
-fn missing(id: i64) -> Error {
-    Error::new(ErrorKind::NotFound, format!("there is no endpoint {id}"))
+fn not_found(id: i64) -> Error {
+    Error::new(ErrorKind::NotFound, format!("endpoint {id} does not exist"))
         .with_hint("see: postrider endpoints list")
 }

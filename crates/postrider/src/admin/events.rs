@@ -1,8 +1,6 @@
-//! Events: list, look at, and decide about those whose fan-out keeps failing.
+//! Events: list and inspect them, and requeue or skip the ones whose fan-out keeps failing.
 //!
-//! How it fails: [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) where a look needs an event
-//! that is not there; decisions answer with a word. Invariant: only an event that is failing or
-//! poisoned is requeued or skipped.
+//! Only a failing or poisoned event can be requeued or skipped.
 
 use super::Admin;
 use crate::Error;
@@ -10,17 +8,17 @@ use crate::model::event::{EventDetail, EventFilter, EventRef, EventSummary, Requ
 use crate::model::page::{Page, check_limit};
 
 impl Admin {
-    /// A page of events, newest first.
+    /// Returns a page of events, newest first.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Invalid`] for a limit out of range.
     pub async fn events(&self, filter: &EventFilter) -> Result<Page<EventSummary>, Error> {
         check_limit(filter.limit)?;
-        let (items, looked_to) = self.store.events(filter).await?;
-        Ok(Page::new(items, filter.limit, |event| event.seq).or_from(looked_to))
+        let (items, scanned_to) = self.store.events(filter).await?;
+        Ok(Page::new(items, filter.limit, |event| event.seq).or_from(scanned_to))
     }
 
-    /// Everything about one event, or `None` when there is no such event.
+    /// Returns the details of an event, or `None` if it does not exist.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -38,7 +36,7 @@ impl Admin {
         }))
     }
 
-    /// Puts an event whose fan-out failed back, with all its attempts.
+    /// Requeues an event whose fan-out failed, and resets its attempts.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -54,7 +52,7 @@ impl Admin {
         Ok(now.map_or(Requeued::NotFound, |found| Requeued::NotPoisoned(found.state)))
     }
 
-    /// Gives an event whose fan-out failed up: no subscription gets it.
+    /// Skips an event whose fan-out failed: no subscription receives it.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].

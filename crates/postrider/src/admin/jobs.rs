@@ -1,8 +1,7 @@
-//! Jobs: list, look at, retry, cancel.
+//! Jobs: list, inspect, retry, cancel.
 //!
-//! How it fails: decisions answer with a word, also for a job that is not there. Invariants: a job
-//! keeps its id through every retry; a retried job has all attempts of its policy again; no job
-//! appears for an event whose row is gone.
+//! Actions return an outcome, even for a job that does not exist. A retried job keeps its id and
+//! gets all the attempts of its policy again. A job whose event was deleted is never brought back.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -19,24 +18,24 @@ use crate::model::page::{Page, check_limit};
 use crate::store::FoundJob;
 use crate::{Awaited, Error, JobEnd, JobState};
 
-/// How often it is looked whether a job has ended.
-const END_LOOK: Duration = Duration::from_millis(200);
+/// How often to check whether a job has finished.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// The longest payload that a list looks into, in bytes as it is stored: a page may have many.
+/// The largest stored payload that a list loads, in bytes; one page may need many payloads.
 const PAYLOAD_BYTES_MAX: i32 = 16 * 1024;
 
 impl Admin {
-    /// A page of jobs, newest first.
+    /// Returns a page of jobs, newest first.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Invalid`] for a limit out of range.
     pub async fn jobs(&self, filter: &JobFilter) -> Result<Page<JobSummary>, Error> {
         check_limit(filter.limit)?;
-        let (items, looked_to) = self.store.jobs(filter).await?;
-        Ok(Page::new(items, filter.limit, |job| job.id).or_from(looked_to))
+        let (items, scanned_to) = self.store.jobs(filter).await?;
+        Ok(Page::new(items, filter.limit, |job| job.id).or_from(scanned_to))
     }
 
-    /// Everything about one job, or `None` when there is no such job.
+    /// Returns the details of a job, or `None` if it does not exist.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -55,8 +54,8 @@ impl Admin {
         Ok(Some(JobDetail { summary, arguments, key, tick_at, output, attempts, event }))
     }
 
-    /// The JSON that jobs work on, by job: its arguments, or the data and headers of its event.
-    /// Those are left out whose payload is no JSON, is over its retention, or is long.
+    /// Returns the JSON payloads by job id: a job's arguments, or the data and headers of its
+    /// event. Payloads that are not JSON, have expired or are too large are omitted.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -67,27 +66,27 @@ impl Admin {
         self.store.job_payloads(jobs, PAYLOAD_BYTES_MAX).await
     }
 
-    /// Waits until a job has ended, `timeout` at most, by looking five times a second. Where an
-    /// engine runs, [`crate::Observer::await_job`] hears of it sooner and asks less.
+    /// Waits up to `timeout` for a job to finish, polling five times a second. In a process with an
+    /// engine, [`crate::Observer::await_job`] is faster and needs fewer queries.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::NotFound`] when the job is not there: its transaction was not committed,
-    /// or it is over its retention.
+    /// [`crate::ErrorKind::NotFound`] when the job does not exist: its transaction has not
+    /// committed, or it has expired.
     pub async fn await_job(&self, id: i64, timeout: Duration) -> Result<Awaited<JobEnd>, Error> {
-        let until = Instant::now() + timeout;
+        let deadline = Instant::now() + timeout;
         loop {
             if let Some(end) = self.store.job_end(id).await? {
                 return Ok(Awaited::Done(end));
             }
-            if Instant::now() >= until {
+            if Instant::now() >= deadline {
                 return Ok(Awaited::TimedOut);
             }
-            tokio::time::sleep_until(until.min(Instant::now() + END_LOOK)).await;
+            tokio::time::sleep_until(deadline.min(Instant::now() + POLL_INTERVAL)).await;
         }
     }
 
-    /// Makes a waiting job due now, or brings a discarded or cancelled one back with at least one
-    /// attempt left.
+    /// Runs a waiting job now, or retries a discarded or cancelled job with at least one attempt
+    /// left.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -96,7 +95,7 @@ impl Admin {
         store.retry_job(id).await
     }
 
-    /// Calls a job off: a waiting one at once, a running one by asking its worker.
+    /// Cancels a waiting job immediately, or asks the worker of a running job to stop it.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -114,7 +113,7 @@ impl Admin {
     }
 }
 
-/// The attempt that the log of failed ones does not have: it runs, or completed the job.
+/// Builds the running or successful attempt, which is not in the log of failed attempts.
 fn last_attempt(job: &JobSummary) -> Option<JobAttempt> {
     if !matches!(job.state, JobView::Running | JobView::Completed) {
         return None;

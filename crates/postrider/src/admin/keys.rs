@@ -1,9 +1,7 @@
-//! Keys and tenants whose jobs are held: list, pause, release, and limits of their own.
+//! Keys and tenants in lanes: list the held ones, pause, release, and override limits.
 //!
-//! How it fails: [`ErrorKind::NotFound`] for a subscription that nobody has, one without lanes, or
-//! a key that is not held; [`ErrorKind::Conflict`] for what cannot be done to a key whose delivery
-//! failed for good. Invariants: what runs goes on; a failed delivery that is tried again goes
-//! before all others of its key, and a key goes on without one only if that was asked for.
+//! Running jobs are not interrupted. When a failed delivery is retried, it runs before all others
+//! of its key; it is skipped only on request.
 
 use serde::Serialize;
 use time::OffsetDateTime;
@@ -15,15 +13,15 @@ use crate::model::page::{PAGE_MAX, PageAfter, check_limit};
 use crate::store::{HeldLane, LaneName, Store};
 use crate::{Error, ErrorKind, Invalid, Rate};
 
-/// The lane of some jobs of a subscription: those of a tenant, of one of its keys, or all. What the
-/// lanes of the subscription are not by is ignored.
+/// Identifies a lane of a subscription: the jobs of a tenant, of one of its keys, or all jobs.
+/// Fields that the subscription does not group its lanes by are ignored.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct KeyRef<'a> {
-    /// The subscription or kind.
+    /// The subscription or job kind.
     pub subscription: &'a str,
-    /// The tenant; empty when there is only one.
+    /// The tenant; empty in a single-tenant setup.
     pub tenant: &'a str,
-    /// The key; empty where lanes are by tenant.
+    /// The key; empty when lanes are per tenant.
     pub key: &'a str,
 }
 
@@ -32,18 +30,18 @@ pub struct KeyRef<'a> {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum Held {
-    /// A person paused it.
+    /// An operator paused the key.
     Paused,
-    /// Its receiver fails, and is left in peace for a while.
+    /// The receiver is failing, so deliveries are suspended for a while.
     Failing,
-    /// Its first delivery failed for good and is tried again at the longest wait.
+    /// The first delivery failed permanently and keeps being retried at the longest backoff.
     Blocked,
-    /// Its first delivery failed for good and was discarded; a person decides.
+    /// The first delivery failed permanently and was discarded; an operator must release the key.
     Parked,
 }
 
 impl Held {
-    /// The word used in SQL, JSON and on the command line.
+    /// Returns the name used in SQL, JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -64,29 +62,29 @@ impl Held {
     }
 }
 
-/// A key that is held.
+/// A held key: a key whose jobs are kept waiting.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct HeldKey {
-    /// The subscription or kind.
+    /// The subscription or job kind.
     pub subscription: String,
     /// The tenant.
     pub tenant: String,
     /// The key.
     pub key: String,
-    /// Why, in a word.
+    /// Why the key is held.
     pub held: Held,
-    /// Why, as the failed delivery or the person said.
+    /// The error of the failed delivery, or the operator's reason.
     pub reason: Option<String>,
     /// The delivery that failed.
     pub job_id: Option<i64>,
-    /// Since when.
+    /// When the hold began.
     #[serde(with = "time::serde::rfc3339")]
     pub since: OffsetDateTime,
-    /// Until when; `None` until it succeeds or somebody releases it.
+    /// When the hold ends; `None` if it lasts until a delivery succeeds or the key is released.
     #[serde(with = "time::serde::rfc3339::option")]
     pub until: Option<OffsetDateTime>,
-    /// How many jobs wait.
+    /// The number of waiting jobs.
     pub waiting: Count,
 }
 
@@ -106,43 +104,43 @@ impl From<HeldLane> for HeldKey {
     }
 }
 
-/// Where a page ends: since when its last key is held, in microseconds, and the id of the lane.
-fn place(lane: &HeldLane) -> String {
+/// Builds a page cursor from the start of the hold, in microseconds, and the lane id.
+fn cursor(lane: &HeldLane) -> String {
     format!("{}.{}", lane.since.unix_timestamp_nanos() / 1_000, lane.id)
 }
 
-fn read_place(text: &str) -> Result<(OffsetDateTime, i64), Error> {
-    let read = || {
+fn parse_cursor(text: &str) -> Result<(OffsetDateTime, i64), Error> {
+    let parse = || {
         let (since, id) = text.split_once('.')?;
         let nanos = i128::from(since.parse::<i64>().ok()?) * 1_000;
         Some((OffsetDateTime::from_unix_timestamp_nanos(nanos).ok()?, id.parse().ok()?))
     };
-    read().ok_or_else(|| Invalid::new("after", "is none that a page gave").into())
+    parse().ok_or_else(|| Invalid::new("after", "is not a cursor from a previous page").into())
 }
 
-/// What becomes of the failed delivery of a key that is released.
+/// What to do with the failed delivery when its key is released.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Release {
-    /// It is tried again, before all others of its key.
+    /// Retry the delivery before all others of its key.
     Retry,
-    /// The key goes on without it; it can still be retried later.
+    /// Continue without the delivery; it can still be retried later.
     Skip,
 }
 
-/// What releasing a key came to.
+/// The result of releasing a key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct KeyReleased {
-    /// Why it was held.
+    /// Why the key was held.
     pub was: Held,
-    /// The failed delivery that is tried again.
+    /// The failed delivery that is being retried.
     pub retried: Option<i64>,
-    /// The failed delivery that was passed over.
+    /// The failed delivery that was skipped.
     pub skipped: Option<i64>,
 }
 
 impl Admin {
-    /// The keys that are held, of a subscription or of all, held longest first; 1,000 at most.
+    /// Returns up to 1,000 held keys of one or all subscriptions, oldest hold first.
     ///
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
@@ -151,10 +149,10 @@ impl Admin {
         Ok(held.into_iter().map(HeldKey::from).collect())
     }
 
-    /// A page of them; `after` is [`PageAfter::next`] of the page before.
+    /// Returns a page of held keys; `after` is [`PageAfter::next`] of the previous page.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] for a limit out of range, or an `after` that no page gave.
+    /// [`ErrorKind::Invalid`] for a limit out of range or an invalid `after` cursor.
     pub async fn held_key_page(
         &self,
         subscription: Option<&str>,
@@ -162,17 +160,17 @@ impl Admin {
         limit: i64,
     ) -> Result<PageAfter<HeldKey>, Error> {
         check_limit(limit)?;
-        let after = after.map(read_place).transpose()?;
+        let after = after.map(parse_cursor).transpose()?;
         let held = self.store.held_lanes(subscription, after, limit + 1).await?;
-        let PageAfter { items, next } = PageAfter::new(held, limit, place);
+        let PageAfter { items, next } = PageAfter::new(held, limit, cursor);
         Ok(PageAfter { items: items.into_iter().map(HeldKey::from).collect(), next })
     }
 
-    /// Pauses a key: its jobs wait until it is released, a running one finishes.
+    /// Pauses a key: running jobs finish, and the rest wait until the key is released.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when there is no such subscription or it has no lanes;
-    /// [`ErrorKind::Conflict`] when its jobs wait already, for a delivery that failed for good.
+    /// [`ErrorKind::NotFound`] when the subscription does not exist or has no lanes;
+    /// [`ErrorKind::Conflict`] when the key is already held by a delivery that failed permanently.
     pub async fn pause_key(&self, key: KeyRef<'_>, reason: &str) -> Result<(), Error> {
         let lane = self.lane(key).await?;
         let store = self.acting_on_key("key.pause", key);
@@ -181,9 +179,9 @@ impl Admin {
         }
         let held = self.store.held_lane(lane).await?;
         let was = held.as_ref().map_or("held", |held| held.was.as_str());
-        let message = format!("`{}` is {was} by a delivery that failed for good", key.key);
+        let message = format!("`{}` is {was} by a delivery that failed permanently", key.key);
         Err(Error::new(ErrorKind::Conflict, message).with_hint(
-            "the others of the key wait already; release it first, or pause the subscription",
+            "the key's other jobs are already waiting; release it first, or pause the subscription",
         ))
     }
 
@@ -192,12 +190,13 @@ impl Admin {
         self.store.acting(action, format_args!("subscription/{subscription}/{tenant}/{key}"))
     }
 
-    /// Gives a key or tenant limits of its own: how many of its jobs run at once, 1 to 1,000, and
-    /// how many start within a time. Without them its subscription says.
+    /// Overrides the concurrency limit (1 to 1,000) and the rate limit of a key or tenant. `None`
+    /// uses the subscription's limit.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] as [`Admin::pause_key`]; [`ErrorKind::Invalid`] out of range, and
-    /// for more than one job at once of a key in order.
+    /// [`ErrorKind::NotFound`] when the subscription does not exist or has no lanes;
+    /// [`ErrorKind::Invalid`] for a value out of range, or a concurrency above 1 for an ordered
+    /// key.
     pub async fn limit_key(
         &self,
         key: KeyRef<'_>,
@@ -206,12 +205,15 @@ impl Admin {
     ) -> Result<(), Error> {
         let lane = self.lane(key).await?;
         let all = self.store.subscriptions().await?;
-        let is_in_order = all.iter().any(|known| {
-            let lanes = known.declared.policy.lanes.as_ref();
-            known.id == lane.subscription_id && lanes.is_some_and(|lanes| lanes.in_order.is_some())
+        let is_ordered = all.iter().any(|stored| {
+            let lanes = stored.declared.policy.lanes.as_ref();
+            stored.id == lane.subscription_id && lanes.is_some_and(|lanes| lanes.in_order.is_some())
         });
-        if is_in_order && running_max.is_some_and(|most| most > 1) {
-            let message = format!("the jobs of a key of `{}` run one at a time", key.subscription);
+        if is_ordered && running_max.is_some_and(|max| max > 1) {
+            let message = format!(
+                "`{}` is ordered, so the jobs of a key run one at a time",
+                key.subscription
+            );
             return Err(Error::new(ErrorKind::Invalid, message).with_field("running"));
         }
         let store = self.acting_on_key("key.limit", key);
@@ -219,12 +221,12 @@ impl Admin {
         self.store.notify("changed").await
     }
 
-    /// Lets a held key go on.
+    /// Releases a held key, so that its jobs run again.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when it is not held, or there is no such subscription or it has no
-    /// lanes; [`ErrorKind::Conflict`] when the delivery that failed is to be tried again and cannot
-    /// be: then the key stays held.
+    /// [`ErrorKind::NotFound`] when the key is not held, or the subscription does not exist or has
+    /// no lanes; [`ErrorKind::Conflict`] when the failed delivery should be retried but cannot be,
+    /// in which case the key stays held.
     pub async fn release_key(
         &self,
         key: KeyRef<'_>,
@@ -238,10 +240,10 @@ impl Admin {
         };
         let failed = held.job_id;
         let store = self.acting_on_key("key.release", key);
-        // Before the key is released, so that nothing goes before it.
+        // Do this before releasing the key, so that no job overtakes the failed one.
         if let Some(job) = failed {
             match release {
-                Release::Retry => try_again(&store, job).await?,
+                Release::Retry => retry_failed(&store, job).await?,
                 Release::Skip if held.was == "blocked" => {
                     store.cancel_job(job, "cancelled by a person").await?;
                 }
@@ -257,31 +259,31 @@ impl Admin {
         })
     }
 
-    /// The lane that a key names.
+    /// Resolves a key to its lane.
     async fn lane<'a>(&self, key: KeyRef<'a>) -> Result<LaneName<'a>, Error> {
         let all = self.store.subscriptions().await?;
-        let known = all.iter().find(|known| known.declared.name == key.subscription);
+        let stored = all.iter().find(|stored| stored.declared.name == key.subscription);
         let missing = |message| Err(Error::new(ErrorKind::NotFound, message));
-        match known {
-            Some(known) if known.declared.policy.lanes.is_some() => {
-                Ok(LaneName { subscription_id: known.id, tenant: key.tenant, key: key.key })
+        match stored {
+            Some(stored) if stored.declared.policy.lanes.is_some() => {
+                Ok(LaneName { subscription_id: stored.id, tenant: key.tenant, key: key.key })
             }
             Some(_) => missing(format!("the jobs of `{}` are not in lanes", key.subscription)),
-            None => missing(format!("there is no subscription `{}`", key.subscription)),
+            None => missing(format!("subscription `{}` does not exist", key.subscription)),
         }
     }
 }
 
-/// Has the failed delivery of a key tried again.
-async fn try_again(store: &Store, job: i64) -> Result<(), Error> {
-    let why_not = match store.retry_job(job).await? {
+/// Retries the failed delivery of a key.
+async fn retry_failed(store: &Store, job: i64) -> Result<(), Error> {
+    let reason = match store.retry_job(job).await? {
         Retried::DueNow | Retried::WasDue | Retried::Revived => return Ok(()),
         Retried::Conflict(state) => format!("it is {}", state.as_str()),
-        Retried::EventGone => "its event is over its retention".to_owned(),
-        Retried::SubscriptionDeleted => "its subscription is deleted".to_owned(),
-        Retried::NotFound => "it was purged, or is over its retention".to_owned(),
+        Retried::EventGone => "its event has expired".to_owned(),
+        Retried::SubscriptionDeleted => "its subscription was deleted".to_owned(),
+        Retried::NotFound => "it was purged or has expired".to_owned(),
     };
-    let message = format!("job {job}, which failed, cannot be tried again: {why_not}");
+    let message = format!("the failed job {job} cannot be retried: {reason}");
     Err(Error::new(ErrorKind::Conflict, message)
-        .with_hint("release the key with --skip (`skip` over HTTP) to go on without it"))
+        .with_hint("release the key with --skip (`skip` over HTTP) to continue without it"))
 }

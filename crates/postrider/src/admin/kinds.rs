@@ -1,7 +1,6 @@
-//! Kinds of jobs: declare, look at. They are paused, resumed and deleted as subscriptions.
+//! Job kinds: declare and inspect. They are paused, resumed and deleted like subscriptions.
 //!
-//! How it fails: `Conflict` for the name of a subscription to events. Invariant: a lower version
-//! never overwrites.
+//! A declaration never overwrites one with a higher version.
 
 use serde::Serialize;
 
@@ -10,16 +9,16 @@ use crate::model::request_key::RequestKey;
 use crate::model::subscription::SubscriptionInfo;
 use crate::{Enqueued, Error, Kind, NewJob, Recorder, Source};
 
-/// What declaring a kind came to.
+/// The result of declaring a kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case", tag = "result", content = "stands_at")]
 pub enum KindDeclared {
-    /// It is new, or changed.
+    /// The job kind was created or updated.
     Declared,
-    /// It was declared like this.
+    /// An identical declaration already exists.
     Unchanged,
-    /// A higher version stands, which is given; nothing was changed.
+    /// The given higher version is already declared; nothing was changed.
     NewerStands(i32),
 }
 
@@ -27,11 +26,11 @@ impl Admin {
     /// Declares a kind, so that its jobs can be enqueued.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Invalid`] for a policy out of range and for a name that is Postrider's
-    /// own; [`crate::ErrorKind::Conflict`] when a subscription to events has the name.
+    /// [`crate::ErrorKind::Invalid`] for a policy out of range or a reserved name;
+    /// [`crate::ErrorKind::Conflict`] when an event subscription has the same name.
     pub async fn declare_kind<A>(&self, kind: Kind<A>) -> Result<KindDeclared, Error> {
         let declared = kind.into_subscription();
-        super::own::refuse("name", &declared.name)?;
+        super::reserved::reject("name", &declared.name)?;
         let before = self.kind(&declared.name).await?.map(|info| info.declared);
         match before {
             Some(before) if before.version > declared.version => {
@@ -46,7 +45,7 @@ impl Admin {
         Ok(KindDeclared::Declared)
     }
 
-    /// The kinds, by name.
+    /// Returns the job kinds, sorted by name.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -55,7 +54,7 @@ impl Admin {
         Ok(all.filter(|info| info.declared.source == Source::Enqueue).collect())
     }
 
-    /// The kind of this name, if there is one.
+    /// Returns the named job kind, if it exists.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -63,35 +62,35 @@ impl Admin {
         Ok(self.kinds().await?.into_iter().find(|info| info.declared.name == name))
     }
 
-    /// Enqueues a job as [`Admin::enqueue`] does, once for all requests under a key: a repetition
-    /// within a day gets the answer of the first.
+    /// Enqueues a job like [`Admin::enqueue`], with an idempotency key: repeating the request
+    /// within a day returns the first result.
     ///
     /// # Errors
-    /// As [`Recorder::enqueue`], and [`crate::ErrorKind::Conflict`] when the key was used for
+    /// See [`Recorder::enqueue`]; also [`crate::ErrorKind::Conflict`] when the key was used for
     /// another request.
     pub async fn enqueue_once(&self, job: &NewJob, key: &RequestKey) -> Result<Enqueued, Error> {
         self.store.check_may_write()?;
         self.store.enqueue_once(job, key).await
     }
 
-    /// Enqueues up to 10,000 jobs in order in a transaction of their own, all or none, and says
-    /// what became of each.
+    /// Enqueues up to 10,000 jobs atomically and in order, in a separate transaction. Returns the
+    /// outcome for each job.
     ///
     /// # Errors
-    /// As [`Recorder::enqueue_many`].
+    /// See [`Recorder::enqueue_many`].
     pub async fn enqueue_many(&self, jobs: &[NewJob]) -> Result<Vec<Enqueued>, Error> {
         self.store.check_may_write()?;
-        let mut link = self.store.connection().await?;
-        Recorder::new(&self.store.schema).enqueue_many(&mut link, jobs).await
+        let mut connection = self.store.connection().await?;
+        Recorder::new(&self.store.schema).enqueue_many(&mut connection, jobs).await
     }
 
-    /// Enqueues a job in a transaction of its own.
+    /// Enqueues a job in a separate transaction.
     ///
     /// # Errors
-    /// As [`Recorder::enqueue`].
+    /// See [`Recorder::enqueue`].
     pub async fn enqueue(&self, job: &NewJob) -> Result<Enqueued, Error> {
         self.store.check_may_write()?;
-        let mut link = self.store.connection().await?;
-        Recorder::new(&self.store.schema).enqueue(&mut link, job).await
+        let mut connection = self.store.connection().await?;
+        Recorder::new(&self.store.schema).enqueue(&mut connection, job).await
     }
 }

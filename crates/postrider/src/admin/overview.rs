@@ -1,7 +1,6 @@
-//! How the whole instance stands: the first thing that a person wants to know.
+//! A status summary of the whole instance.
 //!
-//! How it fails: the database's error. Invariant: every count has an end, so a look costs the same
-//! with millions of jobs.
+//! Every count is capped, so the overview stays cheap with millions of jobs.
 
 use serde::Serialize;
 use time::OffsetDateTime;
@@ -11,58 +10,58 @@ use crate::Error;
 use crate::model::count::Count;
 use crate::store::{Holder, SessionInfo, SessionState};
 
-/// How the whole instance stands.
+/// A status summary of the whole instance.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Overview {
-    /// When it was looked at, by the database's clock.
+    /// When the summary was taken, by the database's clock.
     #[serde(with = "time::serde::rfc3339")]
     pub at: OffsetDateTime,
-    /// Events whose fan-out is still to be done.
+    /// Owed events: recorded, but not yet fanned out.
     pub owed: Count,
-    /// How long the oldest of them has been owed, in milliseconds.
+    /// The age of the oldest owed event, in milliseconds.
     pub owed_age_ms: Option<i64>,
-    /// Events whose fan-out failed and is tried again.
+    /// Events whose fan-out failed and will be retried.
     pub failing: Count,
-    /// Events that wait for a person.
+    /// Events whose fan-out failed too often; an operator must requeue or skip them.
     pub poisoned: Count,
-    /// The processes that run an engine, and those that died or were lost lately.
+    /// The engine processes, including the ones that recently died or were lost.
     pub processes: Vec<Process>,
-    /// Who holds vacuum back, the oldest first, five at most.
+    /// Up to five holders of the vacuum horizon, oldest first.
     pub holders: Vec<VacuumHolder>,
 }
 
-/// A process that runs an engine, or did.
+/// A current or former engine process.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Process {
-    /// Its name: host and process id unless it was given one.
+    /// The name; defaults to the host and process id.
     pub name: String,
-    /// The version of Postrider in it.
+    /// The Postrider version that the process runs.
     pub version: String,
     /// Whether it fans events out.
     pub runs_relay: bool,
-    /// How it stands.
+    /// The state.
     pub state: ProcessState,
-    /// For how long it has been over, in milliseconds; `None` while it lives.
+    /// The time since the process ended, in milliseconds; `None` while it is alive.
     pub over_ms: Option<i64>,
 }
 
-/// How a process stands.
+/// The state of a process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum ProcessState {
-    /// It is renewed in time.
+    /// The process renews its lease on time.
     Alive,
-    /// It fell silent, and its jobs are being taken back.
+    /// The process stopped sending heartbeats, and its jobs are being rescued.
     Dead,
-    /// It was lost within the last hour.
+    /// The process was lost within the last hour.
     Lost,
 }
 
 impl ProcessState {
-    /// The word for people and JSON.
+    /// Returns the name used in text output and JSON.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -73,7 +72,7 @@ impl ProcessState {
     }
 }
 
-/// Who keeps finished rows from being removed.
+/// A session, transaction, slot or standby that keeps vacuum from removing dead rows.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct VacuumHolder {
@@ -81,13 +80,13 @@ pub struct VacuumHolder {
     pub kind: String,
     /// A process id or a name.
     pub name: String,
-    /// The application's name, if it gave one.
+    /// The application name, if set.
     pub application: String,
-    /// User, database and state, as far as they may be seen.
+    /// User, database and state, where visible.
     pub detail: String,
-    /// How many transactions back.
+    /// The age of the snapshot, in transactions.
     pub transactions: i64,
-    /// Since when, in milliseconds; `None` where the server does not know.
+    /// The age of the snapshot, in milliseconds; `None` if the server does not know it.
     pub held_ms: Option<i64>,
 }
 
@@ -99,20 +98,20 @@ impl From<Holder> for VacuumHolder {
 }
 
 impl From<SessionInfo> for Process {
-    fn from(look: SessionInfo) -> Self {
-        let state = match look.state {
+    fn from(session: SessionInfo) -> Self {
+        let state = match session.state {
             SessionState::Lives => ProcessState::Alive,
             SessionState::Late | SessionState::Holds => ProcessState::Dead,
             SessionState::Lost => ProcessState::Lost,
         };
-        let over_ms = (state != ProcessState::Alive).then_some(look.over_ms);
-        let SessionInfo { name, version, runs_relay, .. } = look;
+        let over_ms = (state != ProcessState::Alive).then_some(session.over_ms);
+        let SessionInfo { name, version, runs_relay, .. } = session;
         Self { name, version, runs_relay, state, over_ms }
     }
 }
 
 impl Admin {
-    /// How the whole instance stands.
+    /// Returns a status summary of the whole instance.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].

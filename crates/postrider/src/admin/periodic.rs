@@ -1,7 +1,6 @@
-//! Periodic jobs: declare, look at, pause, resume, run now, delete.
+//! Periodic jobs: declare, inspect, pause, resume, run now, delete.
 //!
-//! How it fails: [`ErrorKind::NotFound`] for a name that nobody has, [`ErrorKind::UndeclaredKind`]
-//! for a kind that is not declared. Invariant: ticks that pass while one is paused get no job.
+//! Ticks that pass while a periodic job is paused are skipped.
 
 use time::OffsetDateTime;
 
@@ -13,18 +12,18 @@ use crate::periodic::schedule::Schedule;
 use crate::store::Store;
 use crate::{Error, ErrorKind, Periodic};
 
-/// The next tick of one that can be declared.
+/// Validates a declaration and returns its next tick.
 async fn next_tick(store: &Store, new: &Periodic) -> Result<OffsetDateTime, Error> {
     new.check()?;
-    super::own::refuse("kind", &new.kind)?;
+    super::reserved::reject("kind", &new.kind)?;
     let schedule = Schedule::parse(&new.cron, &new.time_zone)?;
     schedule.next_after(store.now().await?).ok_or_else(|| {
-        let message = format!("cron: `{}` has no tick to come", new.cron);
+        let message = format!("cron: `{}` matches no future time", new.cron);
         Error::new(ErrorKind::Invalid, message).with_field("cron")
     })
 }
 
-/// Declares a periodic job of an engine, whose warnings can only go to the log.
+/// Declares a periodic job for an engine, and logs any warnings.
 pub(crate) async fn declare(store: &Store, new: &Periodic) -> Result<PeriodicDeclared, Error> {
     for warning in new.warnings() {
         tracing::warn!(periodic = new.name, "{warning}");
@@ -41,46 +40,48 @@ async fn put(store: &Store, new: &Periodic) -> Result<PeriodicDeclared, Error> {
         Some(version) if version > new.version => PeriodicDeclared::NewerStands(version),
         _ if !put.kind_is_known => {
             let message = format!("kind: {} is not declared", new.kind);
-            return Err(Error::new(ErrorKind::UndeclaredKind, message).with_field("kind").with_hint(
-                "the programs that handle a kind declare it, and so does: postrider jobs declare",
-            ));
+            return Err(Error::new(ErrorKind::UndeclaredKind, message)
+                .with_field("kind")
+                .with_hint(
+                    "start a program that handles this job kind, or run: postrider jobs declare",
+                ));
         }
         _ => PeriodicDeclared::Unchanged,
     })
 }
 
 impl Admin {
-    /// Declares a periodic job. The ticks from now on get their jobs; a schedule that did not
-    /// change keeps its next tick.
+    /// Declares a periodic job, which enqueues a job at each future tick. An unchanged schedule
+    /// keeps its next tick.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] for what cannot be read or has no tick to come,
-    /// [`ErrorKind::TooLarge`] for arguments over the limit of a job's,
-    /// [`ErrorKind::UndeclaredKind`] when its kind is not declared.
+    /// [`ErrorKind::Invalid`] for an invalid declaration or a schedule with no future tick,
+    /// [`ErrorKind::TooLarge`] for arguments over the size limit, [`ErrorKind::UndeclaredKind`]
+    /// when the job kind is not declared.
     pub async fn declare_periodic(&self, new: &Periodic) -> Result<PeriodicDeclared, Error> {
         put(&self.acting_on_periodic("periodic.declare", &new.name), new).await
     }
 
-    /// Checks a declaration without its kind, and changes nothing.
+    /// Validates a declaration without storing it or checking that its job kind exists.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] for what cannot be read or has no tick to come.
+    /// [`ErrorKind::Invalid`] for an invalid declaration or a schedule with no future tick.
     pub async fn check_periodic(&self, new: &Periodic) -> Result<(), Error> {
         next_tick(&self.store, new).await.map(|_| ())
     }
 
-    /// The next three ticks of a declaration by the database's clock, in its time zone. There are
-    /// fewer if the schedule ends. Nothing is changed.
+    /// Returns the next three ticks of a declaration by the database's clock, in its time zone.
+    /// There are fewer if the schedule ends. Nothing is changed.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] for an expression or time zone that cannot be read.
+    /// [`ErrorKind::Invalid`] for an invalid expression or time zone.
     pub async fn next_ticks(&self, periodic: &Periodic) -> Result<Vec<OffsetDateTime>, Error> {
         let schedule = Schedule::parse(&periodic.cron, &periodic.time_zone)?;
         let now = self.store.now().await?;
         Ok(schedule.upcoming(now).take(3).collect())
     }
 
-    /// The periodic jobs, by name.
+    /// Returns the periodic jobs, sorted by name.
     ///
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
@@ -88,7 +89,8 @@ impl Admin {
         self.store.periodic(None).await
     }
 
-    /// A page of the periodic jobs, by name; `after` is [`PageAfter::next`] of the page before.
+    /// Returns a page of the periodic jobs, sorted by name; `after` is [`PageAfter::next`] of the
+    /// previous page.
     ///
     /// # Errors
     /// [`ErrorKind::Invalid`] for a limit out of range.
@@ -102,7 +104,7 @@ impl Admin {
         Ok(PageAfter::new(items, limit, |info: &PeriodicInfo| info.name.clone()))
     }
 
-    /// The periodic job of this name, if there is one.
+    /// Returns the named periodic job, if it exists.
     ///
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
@@ -110,37 +112,42 @@ impl Admin {
         Ok(self.store.periodic(Some(name)).await?.pop())
     }
 
-    /// Pauses one: its ticks pass until it is resumed. Pausing twice changes nothing.
+    /// Pauses a periodic job: its ticks are skipped until it is resumed. Idempotent.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when there is none of this name.
+    /// [`ErrorKind::NotFound`] when the periodic job does not exist.
     pub async fn pause_periodic(&self, name: &str) -> Result<(), Error> {
-        found(self.acting_on_periodic("periodic.pause", name).pause_periodic(name).await?, name)
+        require_found(
+            self.acting_on_periodic("periodic.pause", name).pause_periodic(name).await?,
+            name,
+        )
     }
 
-    /// Lets a paused one go on with the next tick from now.
+    /// Resumes a periodic job from its next future tick.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when there is none of this name.
+    /// [`ErrorKind::NotFound`] when the periodic job does not exist.
     pub async fn resume_periodic(&self, name: &str) -> Result<(), Error> {
-        let Some(known) = self.periodic_job(name).await? else { return found(false, name) };
-        let next = Schedule::parse(&known.cron, &known.time_zone)?;
+        let Some(stored) = self.periodic_job(name).await? else {
+            return require_found(false, name);
+        };
+        let next = Schedule::parse(&stored.cron, &stored.time_zone)?;
         let next = next.next_after(self.store.now().await?);
         let store = self.acting_on_periodic("periodic.resume", name);
-        found(store.resume_periodic(name, next).await?, name)
+        require_found(store.resume_periodic(name, next).await?, name)
     }
 
-    /// Enqueues a job of it now, beside its ticks, also while it is paused.
+    /// Runs a periodic job now, in addition to its schedule, even if it is paused.
     ///
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
     pub async fn run_periodic(&self, name: &str) -> Result<PeriodicRun, Error> {
         let store = self.acting_on_periodic("periodic.run", name);
-        self.told_of(store.run_periodic(name).await?).await
+        self.finish_run(store.run_periodic(name).await?).await
     }
 
-    /// Enqueues a job as [`Admin::run_periodic`] does, once for all requests under a key: a
-    /// repetition within a day gets the answer of the first.
+    /// Enqueues a job like [`Admin::run_periodic`], with an idempotency key: repeating the request
+    /// within a day returns the first result.
     ///
     /// # Errors
     /// [`ErrorKind::Conflict`] when the key was used for another request.
@@ -150,11 +157,11 @@ impl Admin {
         key: &RequestKey,
     ) -> Result<PeriodicRun, Error> {
         let store = self.acting_on_periodic("periodic.run", name);
-        self.told_of(store.run_periodic_once(name, key).await?).await
+        self.finish_run(store.run_periodic_once(name, key).await?).await
     }
 
-    /// Tells the workers of a job that was enqueued by hand.
-    async fn told_of(&self, ran: Option<Option<i64>>) -> Result<PeriodicRun, Error> {
+    /// Converts the result of a manual run, and notifies the workers if a job was enqueued.
+    async fn finish_run(&self, ran: Option<Option<i64>>) -> Result<PeriodicRun, Error> {
         Ok(match ran {
             None => PeriodicRun::NotFound,
             Some(None) => PeriodicRun::KindGone,
@@ -165,12 +172,15 @@ impl Admin {
         })
     }
 
-    /// Deletes one. The jobs that it enqueued stay.
+    /// Deletes a periodic job. Jobs that it already enqueued are kept.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when there is none of this name.
+    /// [`ErrorKind::NotFound`] when the periodic job does not exist.
     pub async fn delete_periodic(&self, name: &str) -> Result<(), Error> {
-        found(self.acting_on_periodic("periodic.delete", name).delete_periodic(name).await?, name)
+        require_found(
+            self.acting_on_periodic("periodic.delete", name).delete_periodic(name).await?,
+            name,
+        )
     }
 
     fn acting_on_periodic(&self, action: &'static str, name: &str) -> Store {
@@ -178,10 +188,10 @@ impl Admin {
     }
 }
 
-fn found(found: bool, name: &str) -> Result<(), Error> {
+fn require_found(found: bool, name: &str) -> Result<(), Error> {
     if found {
         return Ok(());
     }
-    Err(Error::new(ErrorKind::NotFound, format!("there is no periodic job `{name}`"))
+    Err(Error::new(ErrorKind::NotFound, format!("periodic job `{name}` does not exist"))
         .with_hint("see: postrider periodic list"))
 }

@@ -1,15 +1,13 @@
-//! Pulling: clients that fetch the events of a subscription, and say what became of them.
+//! The server side of pull subscriptions, whose clients fetch events and report the outcome.
 //!
-//! What it is: the server's half. A pull takes events for a while; each comes with a receipt, by
-//! which the client acknowledges it, gives it back, or asks for more time. What it leaves unsaid
-//! comes again.
+//! A pull leases events. Each comes with a receipt, which the client uses to acknowledge the event,
+//! return it, or extend the lease. Events are redelivered when their lease expires. A late receipt
+//! is reported as [`Told::Stale`], because another client may have the event by then.
 //!
-//! How it fails: a receipt that is too late is told as [`Told::Stale`], since somebody else may
-//! have the event by then. Invariants: what clients may reach is decided once, where they pull
-//! (`Admin::pullable`); an answer reaches what that pull holds and nothing else, since the session
-//! in its receipt cannot be guessed. Beside that the same as for every worker: an attempt counts
-//! when it is handed out, an end is taken only under the token of its claim, and lanes keep their
-//! limits, rates and order.
+//! Access is checked once, when a client pulls (`Admin::pullable`). A receipt affects only the
+//! events of its pull, because the session id in it cannot be guessed. The rules for workers apply
+//! too: an attempt counts once it is handed out, an outcome is accepted only with the token of its
+//! claim, and lanes keep their concurrency limits, rate limits and order.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fmt;
@@ -25,27 +23,27 @@ use super::Admin;
 use crate::store::{Claimed, Ended, Found, PendingAgain, Pullable, RetryState, micros};
 use crate::{Error, ErrorKind, Event, Invalid, JobLease, OnFailure, SinkKind};
 
-/// The most events of one pull, and the most receipts of one answer.
+/// The maximum number of events per pull, and of receipts per call.
 pub const PULL_MAX: usize = 500;
-/// The shortest and the longest time for which events are handed out.
+/// The minimum and maximum lease duration.
 const LEASE_MIN: Duration = Duration::from_secs(1);
 const LEASE_MAX: Duration = Duration::from_secs(12 * 60 * 60);
-/// The longest time that a pull waits for an event: whatever is between ends a request of a minute.
+/// The maximum time that a pull waits for an event; proxies often time out after a minute.
 const WAIT_MAX: Duration = Duration::from_secs(50);
-/// How often a waiting pull looks.
-const LOOK_EVERY: Duration = Duration::from_millis(250);
-/// How often while events wait for others to end, before they can change their lanes: each look is
-/// one at many jobs.
-const LOOK_AT_LANES_EVERY: Duration = Duration::from_secs(2);
+/// How often a waiting pull polls.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// The poll interval while events must wait for running jobs before they can change lanes. It is
+/// longer because each poll scans many jobs.
+const LANE_CHANGE_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
-/// What a client asks for.
+/// The parameters of a pull.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PullRequest {
-    /// The most events to hand out, from 1 to [`PULL_MAX`]. 10 by default.
+    /// The maximum number of events to return, from 1 to [`PULL_MAX`]. 10 by default.
     pub events_max: usize,
-    /// For how long they are this client's, from 1 s to 12 h. 30 s by default.
+    /// How long the events are leased to this client, from 1 s to 12 h. 30 s by default.
     pub lease: Duration,
-    /// How long to wait when there is none, 50 s at most. Not at all by default.
+    /// How long to wait if no event is due, at most 50 s. Zero by default.
     pub wait: Duration,
 }
 
@@ -55,34 +53,34 @@ impl Default for PullRequest {
     }
 }
 
-/// An event that was handed out.
+/// An event leased to a client.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Pulled {
-    /// What to answer with.
+    /// The receipt for acknowledging or returning the event, or extending its lease.
     #[cfg_attr(feature = "openapi", schema(value_type = String))]
     pub receipt: Receipt,
     /// The number of this attempt, 1 for the first.
     pub attempt: i32,
-    /// Whether this repeats the past: a replay or a person's redelivery.
+    /// Whether this is a replay or a manual redelivery.
     pub is_replay: bool,
     /// The event.
     pub event: Event,
 }
 
-/// Names one event as it was handed out once. A text to clients, which may change it: nothing in it
-/// is believed but that somebody knows the session.
+/// Identifies one lease of one event. Clients receive it as a string and could alter it, so it
+/// proves only that the sender knows the session id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub struct Receipt {
     session: Uuid,
     lease: JobLease,
-    /// The lane of the event, for programs of earlier versions.
+    /// The event's lane, which earlier versions of Postrider need.
     lane: Option<i64>,
 }
 
 impl Receipt {
-    /// What it names.
+    /// Returns the session and lease that the receipt identifies.
     fn hold(&self) -> Hold {
         (self.session, self.lease)
     }
@@ -91,7 +89,7 @@ impl Receipt {
 /// An event that a client holds: the session of the pull, and the job with its token.
 type Hold = (Uuid, JobLease);
 
-/// The events that clients hold, by the session of the pull, with what they have left.
+/// The events that clients hold, with their retry state, grouped by pull session.
 type Held = BTreeMap<Uuid, Vec<(JobLease, RetryState)>>;
 
 impl fmt::Display for Receipt {
@@ -111,7 +109,7 @@ impl FromStr for Receipt {
     type Err = Invalid;
 
     fn from_str(text: &str) -> Result<Self, Invalid> {
-        let read = || {
+        let parse = || {
             let mut parts = text.split('.');
             let session = Uuid::try_parse(parts.next()?).ok()?;
             let (token, job_id) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
@@ -119,7 +117,7 @@ impl FromStr for Receipt {
             let lane = parts.next().map(str::parse).transpose().ok()?;
             parts.next().is_none().then_some(Self { session, lease, lane })
         };
-        read().ok_or_else(|| Invalid::new("receipt", "is none that a pull gave out"))
+        parse().ok_or_else(|| Invalid::new("receipt", "is not a receipt from a pull"))
     }
 }
 
@@ -131,34 +129,34 @@ impl TryFrom<String> for Receipt {
     }
 }
 
-/// What a client's answer came to.
+/// The result of submitting a receipt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Told {
-    /// It was taken.
+    /// The receipt was accepted.
     Taken,
-    /// It was too late: the event was given back meanwhile, or its end is known already.
+    /// The receipt came too late: the event was already returned to the queue or settled.
     Stale,
 }
 
 /// What to do with an event that a client could not handle.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Refusal {
-    /// Why, for a person to read.
+    /// A human-readable reason.
     pub error: String,
-    /// When to try again; as the subscription's policy says when it is not given.
+    /// The delay before the retry. Defaults to the subscription's backoff.
     pub delay: Option<Duration>,
-    /// Whether trying again is of no use, so that the event is discarded.
+    /// Whether to discard the event instead of retrying it.
     pub permanent: bool,
 }
 
 impl Admin {
-    /// Hands out due events of a subscription whose sink is `pull`.
+    /// Leases due events from a subscription whose sink is `pull`.
     ///
     /// # Errors
     /// [`ErrorKind::Invalid`] when a value is out of range or the subscription has another sink,
-    /// [`ErrorKind::NotFound`] when there is none of this name.
+    /// [`ErrorKind::NotFound`] when the subscription does not exist.
     pub async fn pull(&self, name: &str, request: &PullRequest) -> Result<Vec<Pulled>, Error> {
         check(request)?;
         let deadline = Instant::now() + request.wait;
@@ -168,7 +166,7 @@ impl Admin {
             if is_in_lanes {
                 let (session, claimed) =
                     self.claim(&found, name, request.events_max, request.lease).await?;
-                let pulled = self.hand_out(session, claimed).await?;
+                let pulled = self.issue_receipts(session, claimed).await?;
                 if !pulled.is_empty() {
                     return Ok(pulled);
                 }
@@ -177,24 +175,25 @@ impl Admin {
             if now >= deadline {
                 return Ok(Vec::new());
             }
-            let every = if is_in_lanes { LOOK_EVERY } else { LOOK_AT_LANES_EVERY };
-            tokio::time::sleep_until(deadline.min(now + every)).await;
+            let interval = if is_in_lanes { POLL_INTERVAL } else { LANE_CHANGE_POLL_INTERVAL };
+            tokio::time::sleep_until(deadline.min(now + interval)).await;
         }
     }
 
-    /// The subscription of this name, if clients may have its events: those whose sink is `pull`.
+    /// Returns the named subscription, after checking that its sink is `pull`.
     async fn pullable(&self, name: &str) -> Result<Pullable, Error> {
         let found = self.store.find_pullable(name).await?;
-        let found = found.ok_or_else(|| super::subscriptions::missing(name))?;
+        let found = found.ok_or_else(|| super::subscriptions::not_found(name))?;
         if found.sink == SinkKind::Pull.as_str() {
             return Ok(found);
         }
-        let message = format!("the events of `{name}` go to its sink, `{}`", found.sink);
+        let message =
+            format!("cannot pull: the events of `{name}` go to its sink, `{}`", found.sink);
         Err(Error::new(ErrorKind::Invalid, message).with_field("subscription"))
     }
 
-    /// Whether all events of a subscription are in the lanes that it gives them now. Workers see to
-    /// that too, but there may be none.
+    /// Advances a pending lane change, and returns whether all events are in their new lanes.
+    /// Workers do this too, but none may be running.
     async fn is_in_lanes(&self, found: &Pullable) -> Result<bool, Error> {
         match found.lanes_change_up_to {
             Some(up_to) => self.store.change_lanes(found.id, up_to).await,
@@ -202,23 +201,27 @@ impl Admin {
         }
     }
 
-    /// Claims what is due, if anything is.
+    /// Claims due jobs, if there are any.
     async fn claim(
         &self,
         found: &Pullable,
         name: &str,
-        most: usize,
+        limit: usize,
         lease: Duration,
     ) -> Result<(Uuid, Vec<Claimed>), Error> {
-        // What has just changed its lane was not seen there.
+        // `has_due` does not cover jobs that have just changed lanes.
         if !found.has_due && found.lanes_change_up_to.is_none() {
             return Ok((Uuid::nil(), Vec::new()));
         }
-        self.store.claim_for_pull(found, name, most, lease).await
+        self.store.claim_for_pull(found, name, limit, lease).await
     }
 
-    /// Makes receipts. A job without an event, which only a change by hand can leave, is discarded.
-    async fn hand_out(&self, session: Uuid, claimed: Vec<Claimed>) -> Result<Vec<Pulled>, Error> {
+    /// Creates receipts. Discards any job without an event, which only a manual edit can cause.
+    async fn issue_receipts(
+        &self,
+        session: Uuid,
+        claimed: Vec<Claimed>,
+    ) -> Result<Vec<Pulled>, Error> {
         let (mut pulled, mut broken) = (Vec::with_capacity(claimed.len()), Vec::new());
         let lanes: Vec<i64> = claimed.iter().filter_map(|job| Some(job.lane?.id)).collect();
         for job in claimed {
@@ -229,7 +232,7 @@ impl Admin {
                     pulled.push(Pulled { receipt, attempt, is_replay, event });
                     continue;
                 }
-                Ok(Found::Enqueued(_)) => "an enqueued job has no event to hand out".to_owned(),
+                Ok(Found::Enqueued(_)) => "an enqueued job has no event to deliver".to_owned(),
                 Err(error) => error.to_string(),
             };
             let (state, error) = ("discarded", Some(error));
@@ -248,80 +251,80 @@ impl Admin {
         Ok(pulled)
     }
 
-    /// Acknowledges events: they are handled, and do not come again. Returns a word for each
+    /// Acknowledges events as handled, so that they are not redelivered. Returns one result per
     /// receipt.
     ///
     /// # Errors
     /// [`ErrorKind::Invalid`] for more than [`PULL_MAX`] receipts; [`ErrorKind::Database`] or
     /// [`ErrorKind::Unreachable`], after which the same call may be repeated.
     pub async fn acknowledge(&self, receipts: &[Receipt]) -> Result<Vec<Told>, Error> {
-        let mut taken = HashSet::new();
+        let mut accepted = HashSet::new();
         for (session, held) in self.held(receipts).await? {
             let done: Vec<_> = held.iter().map(|(lease, _)| (*lease, None)).collect();
             let lanes = lanes_of(&held);
             let settled = self.store.settle_completed(session, &done, &[], &lanes).await?;
-            taken.extend(among(session, &held, &settled));
+            accepted.extend(settled_holds(session, &held, &settled));
         }
-        Ok(self.end(receipts, &taken).await)
+        Ok(self.end(receipts, &accepted).await)
     }
 
-    /// Gives events back that could not be handled. Returns a word for each receipt.
+    /// Reports that events could not be handled. Returns one result per receipt.
     ///
     /// # Errors
-    /// As [`Admin::acknowledge`].
+    /// See [`Admin::acknowledge`].
     pub async fn refuse(
         &self,
         receipts: &[Receipt],
         refusal: &Refusal,
     ) -> Result<Vec<Told>, Error> {
-        self.give_back(receipts, |lease, left| decide(lease, left, refusal)).await
+        self.give_back(receipts, |lease, retry| decide(lease, retry, refusal)).await
     }
 
-    /// Gives events back that nobody has looked at: they are due at once, and the attempt does not
-    /// count. Returns a word for each receipt.
+    /// Gives back unprocessed events: they are due immediately, and the attempt does not count.
+    /// Returns one result per receipt.
     ///
     /// # Errors
-    /// As [`Admin::acknowledge`].
+    /// See [`Admin::acknowledge`].
     pub async fn return_unseen(&self, receipts: &[Receipt]) -> Result<Vec<Told>, Error> {
         let unseen = |lease, _: &RetryState| {
             let (delay_us, outcome, may_be_settled) = (0, "unstarted", false);
             let (error, report, blocks) = (None, None, None);
-            let back =
+            let pending =
                 PendingAgain { lease, delay_us, outcome, error, may_be_settled, report, blocks };
-            Refused::Again(back)
+            Returned::Retry(pending)
         };
         self.give_back(receipts, unseen).await
     }
 
-    /// Ends attempts without success, each as `decide` says.
+    /// Settles unsuccessful attempts, with the outcome that `decide` chooses for each.
     async fn give_back(
         &self,
         receipts: &[Receipt],
-        decide: impl Fn(JobLease, &RetryState) -> Refused,
+        decide: impl Fn(JobLease, &RetryState) -> Returned,
     ) -> Result<Vec<Told>, Error> {
-        let mut taken = HashSet::new();
+        let mut accepted = HashSet::new();
         for (session, held) in self.held(receipts).await? {
-            let (lanes, mut back, mut ended) = (lanes_of(&held), Vec::new(), Vec::new());
-            for (lease, left) in &held {
-                match decide(*lease, left) {
-                    Refused::Again(job) => back.push(job),
-                    Refused::Ended(job) => ended.push(job),
+            let (lanes, mut pending, mut ended) = (lanes_of(&held), Vec::new(), Vec::new());
+            for (lease, retry) in &held {
+                match decide(*lease, retry) {
+                    Returned::Retry(job) => pending.push(job),
+                    Returned::Ended(job) => ended.push(job),
                 }
             }
-            let mut settled = self.store.settle_pending(session, &back, &lanes).await?;
+            let mut settled = self.store.settle_pending(session, &pending, &lanes).await?;
             settled.extend(self.store.settle_ended(session, &ended, &lanes).await?);
-            taken.extend(among(session, &held, &settled));
+            accepted.extend(settled_holds(session, &held, &settled));
         }
-        Ok(self.end(receipts, &taken).await)
+        Ok(self.end(receipts, &accepted).await)
     }
 
-    /// Asks for more time, from now on, for all that was handed out together with these events.
+    /// Extends the lease to `lease` from now, for all events pulled together with these.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] for a time out of range, and as [`Admin::acknowledge`].
+    /// [`ErrorKind::Invalid`] for a lease out of range, and the errors of [`Admin::acknowledge`].
     pub async fn extend(&self, receipts: &[Receipt], lease: Duration) -> Result<Vec<Told>, Error> {
         check(&PullRequest { lease, ..PullRequest::default() })?;
-        check_many(receipts)?;
+        check_receipt_count(receipts)?;
         let sessions: BTreeSet<Uuid> = receipts.iter().map(|receipt| receipt.session).collect();
         let mut live = HashSet::new();
         for session in sessions {
@@ -329,75 +332,75 @@ impl Admin {
                 live.insert(session);
             }
         }
-        // From now on nobody takes back what is still held.
+        // After the renewal, events that are still held can no longer be rescued.
         let held = self.held(receipts).await?;
         let of_live = held.iter().filter(|(session, _)| live.contains(*session));
         let holds = of_live
             .flat_map(|(session, held)| held.iter().map(move |(lease, _)| (*session, *lease)));
-        Ok(words(receipts, &holds.collect()))
+        Ok(results(receipts, &holds.collect()))
     }
 
-    /// Those of the events that clients still hold.
+    /// Returns the events of these receipts that clients still hold.
     async fn held(&self, receipts: &[Receipt]) -> Result<Held, Error> {
-        check_many(receipts)?;
+        check_receipt_count(receipts)?;
         let holds: Vec<Hold> = receipts.iter().map(Receipt::hold).collect();
         let mut held = Held::new();
-        for ((session, lease), left) in self.store.held_by_clients(&holds).await? {
-            held.entry(session).or_default().push((lease, left));
+        for ((session, lease), retry) in self.store.held_by_clients(&holds).await? {
+            held.entry(session).or_default().push((lease, retry));
         }
         Ok(held)
     }
 
-    /// Lets go of leases without jobs, and says which answers were taken.
-    async fn end(&self, receipts: &[Receipt], taken: &HashSet<Hold>) -> Vec<Told> {
-        let sessions: BTreeSet<Uuid> = taken.iter().map(|(session, _)| *session).collect();
-        let tokens: BTreeSet<i64> = taken.iter().map(|(_, lease)| lease.token).collect();
+    /// Releases leases that have no jobs left, and returns one result per receipt.
+    async fn end(&self, receipts: &[Receipt], accepted: &HashSet<Hold>) -> Vec<Told> {
+        let sessions: BTreeSet<Uuid> = accepted.iter().map(|(session, _)| *session).collect();
+        let tokens: BTreeSet<i64> = accepted.iter().map(|(_, lease)| lease.token).collect();
         let (sessions, tokens) = (Vec::from_iter(sessions), Vec::from_iter(tokens));
-        if !taken.is_empty()
+        if !accepted.is_empty()
             && let Err(error) = self.store.end_pulls(&sessions, &tokens).await
         {
-            // The answers are written. The rescue lets go of the rest when the lease is over.
+            // The outcomes are stored. Rescue cleans up the rest when the lease expires.
             tracing::debug!(%error, "the leases of a pull could not be released");
         }
-        words(receipts, taken)
+        results(receipts, accepted)
     }
 }
 
-/// What becomes of an event that a client gives back.
-enum Refused {
-    /// It comes again.
-    Again(PendingAgain),
-    /// It does not.
+/// The outcome for an event that a client returns.
+enum Returned {
+    /// The event will be redelivered.
+    Retry(PendingAgain),
+    /// The event is discarded.
     Ended(Ended),
 }
 
-/// Decides what becomes of an event that a client could not handle, as for every worker: where it
-/// is in order, those behind it may have to wait.
-fn decide(lease: JobLease, left: &RetryState, refusal: &Refusal) -> Refused {
+/// Decides the outcome for an event that a client could not handle, by the same rules as for a
+/// worker. In an ordered lane, later events may have to wait.
+fn decide(lease: JobLease, retry: &RetryState, refusal: &Refusal) -> Returned {
     let (error, may_be_settled, report) = (Some(storable(&refusal.error)), false, None);
-    let is_last = refusal.permanent || left.budget.left <= 0;
-    let in_order = left.lane.and_then(|lane| Some((lane.on_failure?, lane.id)));
+    let is_last = refusal.permanent || retry.budget.left <= 0;
+    let in_order = retry.lane.and_then(|lane| Some((lane.on_failure?, lane.id)));
     let lane_if = |then: OnFailure| in_order.filter(|(wanted, _)| is_last && *wanted == then);
     let blocks = lane_if(OnFailure::Block).map(|(_, lane)| lane);
     if is_last && blocks.is_none() {
         let (state, parks) = ("discarded", lane_if(OnFailure::Park).map(|(_, lane)| lane));
-        return Refused::Ended(Ended { lease, state, error, may_be_settled, report, parks });
+        return Returned::Ended(Ended { lease, state, error, may_be_settled, report, parks });
     }
-    let step = if is_last { i32::MAX } else { left.budget.step };
-    let by_policy = || left.policy.backoff.delay(step, crate::jitter::chance());
+    let step = if is_last { i32::MAX } else { retry.budget.step };
+    let by_policy = || retry.policy.backoff.delay(step, crate::jitter::chance());
     let delay_us = micros(refusal.delay.unwrap_or_else(by_policy).min(LEASE_MAX));
     let outcome = "retry";
-    let back = PendingAgain { lease, delay_us, outcome, error, may_be_settled, report, blocks };
-    Refused::Again(back)
+    let pending = PendingAgain { lease, delay_us, outcome, error, may_be_settled, report, blocks };
+    Returned::Retry(pending)
 }
 
-/// The lanes whose places are free when these events are answered for.
+/// Returns the lanes in which settling these events frees a slot.
 fn lanes_of(held: &[(JobLease, RetryState)]) -> Vec<i64> {
-    held.iter().filter_map(|(_, left)| Some(left.lane?.id)).collect()
+    held.iter().filter_map(|(_, retry)| Some(retry.lane?.id)).collect()
 }
 
-/// Those of the events whose jobs were settled.
-fn among(
+/// Returns the held events whose jobs were settled.
+fn settled_holds(
     session: Uuid,
     held: &[(JobLease, RetryState)],
     settled: &HashSet<i64>,
@@ -407,35 +410,36 @@ fn among(
     holds.map(move |lease| (session, lease))
 }
 
-/// A word for each receipt.
-fn words(receipts: &[Receipt], taken: &HashSet<Hold>) -> Vec<Told> {
-    let word = |receipt: &Receipt| match taken.contains(&receipt.hold()) {
+/// Returns one result per receipt.
+fn results(receipts: &[Receipt], accepted: &HashSet<Hold>) -> Vec<Told> {
+    let result = |receipt: &Receipt| match accepted.contains(&receipt.hold()) {
         true => Told::Taken,
         false => Told::Stale,
     };
-    receipts.iter().map(word).collect()
+    receipts.iter().map(result).collect()
 }
 
-/// Refuses too many receipts at once.
-fn check_many(receipts: &[Receipt]) -> Result<(), Error> {
+/// Rejects too many receipts in one call.
+fn check_receipt_count(receipts: &[Receipt]) -> Result<(), Error> {
     if receipts.len() <= PULL_MAX {
         return Ok(());
     }
-    let message = format!("receipts: {} at once, at most {PULL_MAX} fit", receipts.len());
+    let message =
+        format!("receipts: must be at most {PULL_MAX} per request, got {}", receipts.len());
     Err(Error::new(ErrorKind::Invalid, message).with_field("receipts"))
 }
 
-/// Refuses values out of range.
+/// Rejects values out of range.
 fn check(request: &PullRequest) -> Result<(), Error> {
     let problem = match request {
         _ if !(1..=PULL_MAX).contains(&request.events_max) => {
-            ("events_max", format!("is {}, and 1 to {PULL_MAX} are possible", request.events_max))
+            ("events_max", format!("must be between 1 and {PULL_MAX}, got {}", request.events_max))
         }
         _ if !(LEASE_MIN..=LEASE_MAX).contains(&request.lease) => {
-            ("lease", format!("is {:?}, and 1 s to 12 h are possible", request.lease))
+            ("lease", format!("must be between 1 s and 12 h, got {:?}", request.lease))
         }
         _ if request.wait > WAIT_MAX => {
-            ("wait", format!("is {:?}, and at most 50 s are possible", request.wait))
+            ("wait", format!("must be at most 50 s, got {:?}", request.wait))
         }
         _ => return Ok(()),
     };
@@ -447,7 +451,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_receipt_is_the_same_after_its_way_to_a_client() {
+    fn a_receipt_round_trips_through_text() {
         let lease = JobLease { job_id: 7, token: 42 };
         for lane in [None, Some(-9)] {
             let receipt = Receipt { session: Uuid::from_u128(1), lease, lane };

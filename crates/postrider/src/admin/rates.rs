@@ -1,8 +1,7 @@
 //! Rates over time: how much was recorded, completed and failed, from samples of totals.
 //!
-//! How it fails: the database's error. Invariant: totals only grow, so where one is below the one
-//! before, as after a crash of the server or when a day of history is dropped, the rate is unknown
-//! and not a number.
+//! Totals normally only grow. If one decreases, for example after a server crash or when a day of
+//! history is dropped, the rate for that interval is unknown.
 
 use std::time::Duration;
 
@@ -13,38 +12,38 @@ use super::Admin;
 use crate::Error;
 use crate::model::sample::Sample;
 
-/// What was done between two samples, per second, and how it stood at the end.
+/// The throughput between two samples, and the backlog at the end of that interval.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Rate {
-    /// The end of the span.
+    /// The end of the interval.
     #[serde(with = "time::serde::rfc3339")]
     pub at: OffsetDateTime,
     /// Events recorded per second.
     pub recorded_per_s: Option<f64>,
-    /// Jobs made per second, by fan-outs and by enqueues.
+    /// Jobs created per second, by fan-out or by enqueueing.
     pub enqueued_per_s: Option<f64>,
     /// Jobs completed per second.
     pub completed_per_s: Option<f64>,
     /// Attempts per second that did not complete their job.
     pub failed_per_s: Option<f64>,
-    /// Events owed at the end; an estimate when they are over 10,000.
+    /// Events waiting for fan-out at the end; an estimate above 10,000.
     pub owed: i64,
-    /// How long the oldest of them had been owed, in milliseconds.
+    /// The age of the oldest event waiting for fan-out, in milliseconds.
     pub owed_age_ms: Option<i64>,
     /// Unfinished jobs at the end, an estimate.
     pub unfinished: i64,
 }
 
-/// The rates between samples that follow each other.
+/// Computes the rates between consecutive samples.
 fn rates(samples: &[Sample]) -> Vec<Rate> {
     let pairs = samples.iter().zip(samples.iter().skip(1));
     pairs
         .map(|(before, after)| {
             let seconds = (after.at - before.at).as_seconds_f64();
             let rate = |before: i64, after: i64| {
-                let grown = u32::try_from(after.checked_sub(before)?).ok()?;
-                (seconds > 0.0).then(|| f64::from(grown) / seconds)
+                let increase = u32::try_from(after.checked_sub(before)?).ok()?;
+                (seconds > 0.0).then(|| f64::from(increase) / seconds)
             };
             Rate {
                 at: after.at,
@@ -61,8 +60,8 @@ fn rates(samples: &[Sample]) -> Vec<Rate> {
 }
 
 impl Admin {
-    /// The rates of the last `span`, a week at most, one for each `step`. Engines take the samples,
-    /// every ten seconds; those older than two hours are five minutes apart.
+    /// Returns one rate per `step` for the last `span`, at most a week. Engines take a sample every
+    /// ten seconds; samples older than two hours are five minutes apart.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -84,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rate_is_what_was_added_by_the_time_it_took() {
+    fn a_rate_is_the_increase_divided_by_the_elapsed_time() {
         let found = rates(&[sample(0, 100), sample(10, 150), sample(310, 150)]);
         let recorded: Vec<_> = found.iter().map(|rate| rate.recorded_per_s).collect();
         assert_eq!(recorded, [Some(5.0), Some(0.0)]);

@@ -1,7 +1,6 @@
-//! Sending an endpoint what it missed.
+//! Resends the events that an endpoint missed.
 //!
-//! How it fails: [`ErrorKind::Conflict`] for an endpoint that is disabled. Invariants: each batch
-//! is a transaction of its own; one that ends early says where to go on.
+//! Each batch commits separately. A recovery that stops early returns a cursor to resume from.
 
 use std::time::{Duration, Instant};
 
@@ -13,62 +12,62 @@ use crate::store::Redelivery;
 use crate::webhook::refused;
 use crate::{Error, ErrorKind};
 
-/// Most events that one statement looks at.
+/// The maximum number of events that one statement scans.
 const BATCH: i64 = 1_000;
 
-/// Which events an endpoint gets again.
+/// Which events to resend to an endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Recovered {
-    /// Those that it wants and that neither wait for it nor were delivered. What was delivered
-    /// longer ago than completed jobs are kept (24 hours unless set otherwise) counts as missing.
+    /// Matching events with no waiting or completed delivery. An event also counts as missing once
+    /// its completed job has expired (after 24 hours by default).
     #[default]
     Missing,
-    /// Those of them of which a delivery was given up.
+    /// Missing events that have a discarded delivery.
     Discarded,
-    /// All that it wants.
+    /// All matching events.
     All,
 }
 
-/// What to send an endpoint again, and how.
+/// The options for resending events to an endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Recovery {
-    /// Which events.
+    /// Which events to resend.
     pub which: Recovered,
-    /// Only those that were recorded since.
+    /// Only events recorded since this time.
     pub since: OffsetDateTime,
-    /// Go on after this event: [`Recovering::next`] of before. Defaults to 0, the beginning.
+    /// Resume after this event: the previous [`Recovering::next`]. Defaults to 0, the beginning.
     pub after: i64,
-    /// How many in a second at most, up to 1,000,000. Defaults to 0: as many as the endpoint takes.
+    /// The rate limit in events per second, up to 1,000,000. Defaults to 0: only the endpoint's
+    /// limits apply.
     pub per_second: u32,
-    /// Only count.
+    /// Count the events without sending them.
     pub dry_run: bool,
-    /// Stop between two batches after so long. Defaults to none: it goes on to the end.
+    /// Stop between batches once this much time has passed. Defaults to no limit.
     pub within: Option<Duration>,
 }
 
 impl Recovery {
-    /// Sends `which` of the events since a time again, as fast as the endpoint takes them.
+    /// Creates options that resend events recorded since `since`, as fast as the endpoint allows.
     #[must_use]
     pub fn new(which: Recovered, since: OffsetDateTime) -> Self {
         Self { which, since, after: 0, per_second: 0, dry_run: false, within: None }
     }
 }
 
-/// How far sending again has come.
+/// The progress of a recovery.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Recovering {
-    /// How many events are sent again, or would be.
+    /// How many events are being resent, or would be in a dry run.
     pub events: i64,
-    /// Where to go on; `None` when that was all.
+    /// The cursor to resume from; `None` when the recovery is complete.
     pub next: Option<i64>,
 }
 
 impl Endpoints {
-    /// Sends events again that an endpoint wants. Tells after each batch how many there were so
-    /// far.
+    /// Resends matching events to an endpoint. Reports the running total after each batch.
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] when there is no such endpoint; [`ErrorKind::Conflict`] when it is
@@ -79,7 +78,7 @@ impl Endpoints {
         recovery: &Recovery,
         mut progress: impl FnMut(i64) + Send,
     ) -> Result<Recovering, Error> {
-        let again = self.again(endpoint, recovery).await?;
+        let redelivery = self.redelivery(endpoint, recovery).await?;
         let store = match recovery.dry_run {
             true => self.admin.store.clone(),
             false => {
@@ -89,7 +88,7 @@ impl Endpoints {
         };
         let (started, mut after, mut events) = (Instant::now(), recovery.after, 0);
         let next = loop {
-            let batch = store.send_again(&again, after, BATCH, events).await?;
+            let batch = store.send_again(&redelivery, after, BATCH, events).await?;
             events += batch.meant;
             progress(events);
             match batch.last_seq {
@@ -106,8 +105,8 @@ impl Endpoints {
         Ok(Recovering { events, next })
     }
 
-    /// What the statement is told that sends again.
-    async fn again(
+    /// Validates a recovery and builds the parameters of the redelivery statement.
+    async fn redelivery(
         &self,
         endpoint: i64,
         recovery: &Recovery,
@@ -120,7 +119,7 @@ impl Endpoints {
         let apart = match recovery.per_second {
             0 => Duration::ZERO,
             per_second if per_second <= 1_000_000 => Duration::from_secs(1) / per_second,
-            _ => return Err(refused("per_second", "is over 1,000,000")),
+            _ => return Err(refused("per_second", "must be at most 1,000,000")),
         };
         let which = match recovery.which {
             Recovered::Missing => "missing",

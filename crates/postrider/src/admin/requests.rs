@@ -1,16 +1,16 @@
-//! Names of requests that may be repeated.
+//! Idempotency keys.
 //!
-//! How it fails: the database's error. Invariants: a key is known here by its hash alone; what was
-//! made under it belongs to one token, although the hash is over the token's name, as in every
-//! version: a name has one token at a time, and what is older than the token was an earlier one's.
+//! Only the hash of a key is stored. For compatibility the hash covers the token's name, but a
+//! stored result belongs to one token: a name has one token at a time, so any result older than the
+//! token belongs to a predecessor.
 
 use super::Admin;
 use crate::model::request_key::RequestKey;
 use crate::{Error, Uuid};
 
 impl Admin {
-    /// Forgets what an earlier token of the same name has made under a key, before the token of
-    /// this id uses it.
+    /// Deletes the result that an earlier token with the same name stored under an idempotency key,
+    /// so that the token `token_id` can use the key.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -18,8 +18,8 @@ impl Admin {
         self.store.free_request_key(key, token_id).await
     }
 
-    /// Which ids the events of a request have: `by_name`, which are made of the name of the token,
-    /// or `by_token` where an earlier token of that name has used the former.
+    /// Chooses the ids for a request's events: `by_name`, derived from the token's name, or
+    /// `by_token` if an earlier token with that name already used the former.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -29,7 +29,7 @@ impl Admin {
         by_token: Vec<Uuid>,
         token_id: i32,
     ) -> Result<Vec<Uuid>, Error> {
-        let go_by_token = self.store.events_go_by_token(&by_name, &by_token, token_id).await?;
-        Ok(if go_by_token { by_token } else { by_name })
+        let use_token_ids = self.store.events_go_by_token(&by_name, &by_token, token_id).await?;
+        Ok(if use_token_ids { by_token } else { by_name })
     }
 }

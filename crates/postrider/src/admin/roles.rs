@@ -1,33 +1,31 @@
-//! Roles of the database: the statements that give one what it needs, and no more.
+//! Database roles: the statements that grant each role the minimum privileges it needs.
 //!
-//! How it fails: [`crate::ErrorKind::Schema`] as long as there is nothing to grant privileges on.
-//! Invariant: what is granted is what an engine asks for when it starts, and what the doctor looks
-//! for.
+//! These are the same privileges that an engine requires at startup and that the doctor checks.
 
 use serde::Serialize;
 
 use crate::store::Store;
 use crate::{Database, Error, ErrorKind, Schema, migrate};
 
-/// What a role of the database does with Postrider.
+/// The purpose of a database role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum DatabaseRole {
     /// Records events and enqueues jobs in its own transactions.
     Producer,
-    /// Marks events that it applied in its own transactions, with `first_time`.
+    /// Marks events as processed in its own transactions, with `first_time`.
     Consumer,
     /// Runs an engine with handlers.
     Engine,
     /// Runs `postrider serve` with its panel and API, and commands.
     Operator,
-    /// Has the schema: migrates it, and watches tables.
+    /// Owns the schema: runs migrations and sets up watches.
     Owner,
 }
 
 impl DatabaseRole {
-    /// Its name in the list of privileges.
+    /// Returns the role's name in the list of privileges.
     fn as_str(self) -> &'static str {
         match self {
             Self::Producer => "producer",
@@ -39,8 +37,8 @@ impl DatabaseRole {
     }
 }
 
-/// The statements that make `name` a role of this kind, beginning with the role itself where there
-/// is none of this name. With `make` they are run too, all or none.
+/// Returns the statements that set up `name` as a role of this kind, creating the role if it does
+/// not exist. With `make`, also runs them atomically.
 ///
 /// ```no_run
 /// # async fn example() -> Result<(), postrider::Error> {
@@ -57,9 +55,9 @@ impl DatabaseRole {
 /// ```
 ///
 /// # Errors
-/// [`crate::ErrorKind::Schema`] when the schema is missing, older or newer, but for an owner, who
-/// makes it; [`ErrorKind::Invalid`] for an owner of a schema that belongs to somebody else;
-/// [`ErrorKind::Configuration`] when the role that connects may not do this.
+/// [`crate::ErrorKind::Schema`] when the schema is missing, older or newer (except for an owner,
+/// who creates it); [`ErrorKind::Invalid`] for an owner when the schema belongs to another role;
+/// [`ErrorKind::Configuration`] when the connecting role lacks permission.
 pub async fn database_role(
     database: &Database,
     schema: &Schema,
@@ -75,7 +73,7 @@ pub async fn database_role(
         let message = format!("the schema `{}` belongs to `{owner}`", schema.name());
         return Err(Error::new(ErrorKind::Invalid, message)
             .with_field("name")
-            .with_hint("run `postrider migrate` as that role, or name another schema"));
+            .with_hint("run `postrider migrate` as that role, or choose another schema"));
     }
     let statements = store.role_statements(kind.as_str(), name).await?;
     if make {

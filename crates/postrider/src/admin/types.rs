@@ -1,7 +1,6 @@
-//! Declared types.
+//! Declared event types.
 //!
-//! How it fails: the database's error; a refused declaration has changed nothing. Invariant: of two
-//! declarations of a type the one with the higher version stands.
+//! A rejected declaration changes nothing. Of two declarations, the higher version wins.
 
 use std::collections::{HashMap, HashSet};
 
@@ -14,7 +13,7 @@ use crate::model::page::{PageAfter, check_limit};
 use crate::store::StoredType;
 use crate::{Check, Error, EventType, Exposure, Invalid};
 
-/// The longest description of a type, in bytes: some pages of text.
+/// The maximum length of a type's description, in bytes: a few pages of text.
 const DESCRIPTION_BYTES_MAX: usize = 16 * 1024;
 
 /// A declared type.
@@ -23,9 +22,9 @@ const DESCRIPTION_BYTES_MAX: usize = 16 * 1024;
 pub struct TypeInfo {
     /// The name.
     pub name: String,
-    /// What the event tells, for people.
+    /// A human-readable description.
     pub description: String,
-    /// Who may have it.
+    /// Whether its events may leave the instance.
     pub exposure: Exposure,
     /// The version of the declaration.
     pub version: i32,
@@ -34,20 +33,20 @@ pub struct TypeInfo {
     pub declared_at: OffsetDateTime,
     /// The JSON Schema of its data, if it has one.
     pub schema: Option<Value>,
-    /// What becomes of an event whose data break it.
+    /// What happens to an event whose data violates the schema.
     pub check: Check,
 }
 
-/// What a declaration of a type came to.
+/// The result of declaring a type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Declaration {
     /// The type is new or its declaration changed.
     Declared,
-    /// It was declared like this already.
+    /// An identical declaration already exists.
     Unchanged,
-    /// A declaration of a higher version stands; this one was not taken.
+    /// A higher version is already declared, so this declaration was ignored.
     Outdated,
 }
 
@@ -55,22 +54,22 @@ pub enum Declaration {
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DeclaredType {
-    /// What the declaration came to.
+    /// The result of the declaration.
     pub result: Declaration,
-    /// The type as it stands now.
+    /// The type as it is now stored.
     #[serde(flatten)]
     pub info: TypeInfo,
 }
 
 impl Admin {
-    /// Declares types, all or none, and routes them to the subscriptions that want them.
+    /// Declares types atomically, and routes them to the matching subscriptions.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Invalid`] for a version below 1 or a new description over 16 KiB;
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
     pub async fn declare_types(&self, types: &[EventType]) -> Result<Vec<DeclaredType>, Error> {
         if types.iter().any(|declared| declared.version < 1) {
-            return Err(Invalid::new("version", "is below 1").into());
+            return Err(Invalid::new("version", "must be at least 1").into());
         }
         self.check_descriptions(types).await?;
         let names: Vec<&str> = types.iter().map(|declared| declared.name.as_str()).collect();
@@ -79,42 +78,43 @@ impl Admin {
         let changed: HashSet<&String> = declared.changed_types.iter().collect();
         let stored: HashMap<String, TypeInfo> =
             self.types().await?.into_iter().map(|info| (info.name.clone(), info)).collect();
-        let asked = types.iter().filter_map(|asked| {
-            let info = stored.get(asked.name.as_str())?.clone();
+        let results = types.iter().filter_map(|requested| {
+            let info = stored.get(requested.name.as_str())?.clone();
             let result = if changed.contains(&info.name) {
                 Declaration::Declared
-            } else if info.version > asked.version {
+            } else if info.version > requested.version {
                 Declaration::Outdated
             } else {
                 Declaration::Unchanged
             };
             Some(DeclaredType { result, info })
         });
-        Ok(asked.collect())
+        Ok(results.collect())
     }
 
-    /// Refuses descriptions that are too long, but for those that stand already.
+    /// Rejects descriptions that are too long, unless they are already stored.
     async fn check_descriptions(&self, types: &[EventType]) -> Result<(), Error> {
         let mut long = types.iter().filter(|t| t.description.len() > DESCRIPTION_BYTES_MAX);
         let Some(first) = long.next() else { return Ok(()) };
         let known = self.types().await?;
-        let stands = |declared: &EventType| {
+        let is_stored = |declared: &EventType| {
             let same = |info: &TypeInfo| {
                 info.name == declared.name.as_str() && info.description == declared.description
             };
             known.iter().any(same)
         };
-        let Some(refused) = std::iter::once(first).chain(long).find(|declared| !stands(declared))
+        let Some(rejected) =
+            std::iter::once(first).chain(long).find(|declared| !is_stored(declared))
         else {
             return Ok(());
         };
-        let (name, bytes) = (&refused.name, refused.description.len());
+        let (name, bytes) = (&rejected.name, rejected.description.len());
         let problem =
-            format!("that of {name} is {bytes} bytes long, at most {DESCRIPTION_BYTES_MAX} fit");
+            format!("must be at most {DESCRIPTION_BYTES_MAX} bytes, but {name} has {bytes} bytes");
         Err(Invalid::new("description", problem).into())
     }
 
-    /// The declared types, by name.
+    /// Returns the declared types, sorted by name.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -122,7 +122,8 @@ impl Admin {
         Ok(self.store.types().await?.into_iter().map(TypeInfo::from).collect())
     }
 
-    /// A page of the declared types, by name; `after` is [`PageAfter::next`] of the page before.
+    /// Returns a page of the declared types, sorted by name; `after` is [`PageAfter::next`] of the
+    /// previous page.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Invalid`] for a limit out of range.

@@ -1,31 +1,30 @@
-//! Watched tables: whose changes the database itself records.
+//! Watches: triggers that record a table's changes as events.
 //!
-//! How it fails: [`ErrorKind::Invalid`] for what cannot be watched, with what to do. Invariant: a
-//! watch that no longer records everything says so in its state.
+//! The state of a watch shows whether it still records every change.
 
 use super::Admin;
 use crate::model::watch::{Watch, WatchInfo};
 use crate::{Error, ErrorKind};
 
 impl Admin {
-    /// Watches a table, in place of an earlier watch for the same type. Needs the rights of
-    /// Postrider's owner and of the table's.
+    /// Watches a table, replacing any earlier watch for the same type. Requires the privileges of
+    /// both the schema owner and the table owner.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] for a column or template that cannot be, with what to do.
+    /// [`ErrorKind::Invalid`], with a hint, for an invalid column or template.
     pub async fn watch(&self, watch: &Watch) -> Result<i32, Error> {
         self.store.watch(watch).await
     }
 
-    /// The statements that [`Admin::watch`] would run, in order.
+    /// Returns the statements that [`Admin::watch`] would run, in order.
     ///
     /// # Errors
-    /// As [`Admin::watch`].
+    /// See [`Admin::watch`].
     pub async fn watch_preview(&self, watch: &Watch) -> Result<Vec<String>, Error> {
         self.store.watch_preview(watch).await
     }
 
-    /// Ends a watch, also one whose table is gone.
+    /// Removes a watch, even if its table no longer exists.
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] when the table is not watched for this type.
@@ -37,16 +36,16 @@ impl Admin {
         Err(Error::new(ErrorKind::NotFound, message).with_hint("see: postrider watch list"))
     }
 
-    /// Makes the triggers of a table anew, in one transaction with a `change` of the table that
-    /// they are in the way of. Returns how many watches it has.
+    /// Re-creates a table's triggers, in one transaction with an optional schema `change` that they
+    /// would otherwise block. Returns the number of watches on the table.
     ///
     /// # Errors
-    /// The database's, when the change fails; then nothing has changed.
+    /// The database's error when the change fails, in which case everything is rolled back.
     pub async fn rewatch(&self, table: &str, change: Option<&str>) -> Result<i32, Error> {
         self.store.rewatch(table, change).await
     }
 
-    /// Every watch, by table and type.
+    /// Returns all watches, sorted by table and type.
     ///
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].

@@ -1,10 +1,8 @@
-//! The mark of a process: by it others find what a silent process has left open.
+//! The process mark, which lets other processes find the connections of an unresponsive one.
 //!
-//! Each connection of an engine holds an advisory lock in share mode, whose key is the mark. The
-//! ids of its sessions begin with the same number, so whoever ends a session knows the connections
-//! too.
-//!
-//! How it fails: it does not. Invariant: nobody takes these locks alone, so nobody waits for them.
+//! Each engine connection holds a shared advisory lock whose key is the mark. The engine's session
+//! ids begin with the same number, so a process that expires a session can find its connections.
+//! The locks are never taken exclusively, so they never block.
 
 use uuid::Uuid;
 
@@ -19,19 +17,19 @@ impl Mark {
         Self(Uuid::new_v4().as_fields().0.to_be_bytes())
     }
 
-    /// A new id for a session of the process.
+    /// Generates an id for a session of this process.
     pub(crate) fn session_id(self) -> Uuid {
         let mut id = Uuid::new_v4().into_bytes();
         id[..4].copy_from_slice(&self.0);
         Uuid::from_bytes(id)
     }
 
-    /// What marks a connection for as long as it is open.
+    /// Returns the SQL that marks a connection until it closes.
     pub(crate) fn for_connection(self) -> String {
         self.render(include_str!("../../sql/session/mark.sql"))
     }
 
-    /// What marks one transaction, on a connection that others use after it.
+    /// Returns the SQL that marks one transaction on a shared connection.
     pub(crate) fn for_transaction(self) -> String {
         self.render(include_str!("../../sql/session/mark_transaction.sql"))
     }

@@ -7,7 +7,7 @@ use crate::Error;
 
 pub(super) fn connector(parameters: &Parameters, _: bool) -> Result<Connector, Error> {
     if parameters.requires_tls() {
-        let problem = "asks for TLS, which this build cannot do";
+        let problem = "requires TLS, which this build lacks";
         return Err(parameters.invalid("sslmode", problem, "build with the feature `tls`"));
     }
     Ok(Connector)

@@ -1,10 +1,8 @@
-//! Finding out whether a pooler shares server processes between connections.
+//! Detects whether a pooler shares backends between connections.
 //!
-//! How it fails: the database's error, or a server that does not answer in time. Invariant: the
-//! answer does not depend on who else is connected. A connection whose server process changes, or
-//! is that of another one too, is pooled; one that hears a notification while it asks for nothing
-//! has a process of its own; and one that is neither seen to change nor hears anything is taken for
-//! pooled, since then it could not be woken either.
+//! The result does not depend on other clients. A connection is pooled if its backend changes or
+//! also serves another connection. It has a dedicated backend if it receives a notification while
+//! idle. If neither is observed, it is treated as pooled, because it could not be woken anyway.
 
 use std::time::Duration;
 
@@ -15,29 +13,29 @@ use tokio_postgres::Client;
 use super::only_text;
 use crate::{Database, Error};
 
-/// How long to wait for a notification, each time longer. It takes milliseconds where it comes.
+/// Increasing timeouts for the probe notification, which normally arrives within milliseconds.
 const WAITS_MS: [u64; 6] = [100, 200, 500, 1_000, 2_000, 4_000];
-/// How soon the end of a connection is noticed.
+/// How long it may take to notice that a connection has closed.
 const HUNG_UP_WITHIN: Duration = Duration::from_secs(1);
 
-/// What connections share.
+/// How connections share server processes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Pooling {
     /// Each connection keeps its server process.
     Session,
-    /// Each transaction gets one of some server processes: a connection can neither listen nor keep
+    /// Each transaction may get a different server process, so a connection cannot listen or keep
     /// locks or prepared statements.
     Transaction,
-    /// Each statement does, and there are no transactions.
+    /// Each statement may get a different server process, and transactions are not allowed.
     Statement,
 }
 
 impl Database {
-    /// Looks what connections share; `other` is one that is open already.
+    /// Detects the pooling mode. `other` is a connection that is already open.
     pub(crate) async fn pooling(&self, other: &Client) -> Result<Pooling, Error> {
         let (tell, heard) = mpsc::unbounded_channel();
         let connect = self.connect_with(move |_| {
-            // Nobody waits any more once the answer is known.
+            // The receiver is gone once the result is known.
             let _ = tell.send(());
         });
         let (client, driver) = connect.await?;
@@ -55,11 +53,12 @@ impl Database {
             }
             match self.in_time(ear.call(other)).await {
                 Ok(()) => {}
-                // A standby, or a server whose notifications pile up: there is only the look.
+                // On a standby, or with a full notification queue, only backend ids can be
+                // compared.
                 Err(error) if error.sqlstate().is_some() => return Ok(Pooling::Session),
                 Err(error) => return Err(error),
             }
-            // Nothing is asked meanwhile, so a pooler has nobody to pass a notification on to.
+            // The connection is idle, so a pooler has no client to forward the notification to.
             let wait = Duration::from_millis(wait_ms);
             if let Ok(Some(())) = tokio::time::timeout(wait, ear.heard.recv()).await {
                 return Ok(Pooling::Session);
@@ -68,13 +67,13 @@ impl Database {
         Ok(Pooling::Transaction)
     }
 
-    /// Which server process answers.
+    /// Identifies the connection's current server process.
     async fn process(&self, client: &Client) -> Result<Option<String>, Error> {
         self.in_time(only_text(client, include_str!("../../sql/session/process.sql"))).await
     }
 
-    /// A pooler in statement mode refuses a transaction and hangs up; which of the two is noticed
-    /// first is chance.
+    /// A pooler in statement mode rejects a transaction and disconnects; either may be noticed
+    /// first.
     async fn kind_of_pooler(&self, ear: &mut Ear) -> Pooling {
         let client = &ear.client;
         let begun = async {
@@ -99,10 +98,10 @@ struct Ear {
 }
 
 impl Ear {
-    /// Has `other` say what this listens for.
+    /// Sends the probe notification from `other`.
     async fn call(&mut self, other: &Client) -> Result<(), Error> {
         self.client.batch_execute(include_str!("../../sql/session/probe_listen.sql")).await?;
-        // What was heard up to here may have come with an answer.
+        // Earlier notifications may have arrived along with a query response.
         while self.heard.try_recv().is_ok() {}
         Ok(other.batch_execute(include_str!("../../sql/session/probe_notify.sql")).await?)
     }

@@ -78,8 +78,8 @@ pub(super) fn no_answer(place: &str, reason: &str) -> Error {
 }
 
 pub(super) fn timed_out(place: &str) -> Error {
-    no_answer(place, "it took too long")
-        .with_hint("is the server running, and is the way to it open?")
+    no_answer(place, "the connection timed out")
+        .with_hint("check that the server is running and reachable")
 }
 
 /// The server has the wrong role, which a failover may change.

@@ -1,9 +1,7 @@
-//! What connections of ours set, whatever the defaults of the server, the database and the role
-//! are.
+//! The session settings that override the defaults of the server, database and role.
 //!
-//! How it fails: a setting that the server refuses is left as it is; any other error is the
-//! database's. Invariants: `settings.sql` is the only list, for every kind of connection; a
-//! connection that others use after us, as behind a pooler, is as it was after each transaction.
+//! `settings.sql` is the only list, for every kind of connection. A setting that the server rejects
+//! is skipped. On a shared connection, as behind a pooler, settings last for one transaction.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -16,27 +14,27 @@ use tokio_postgres::{
 const ASKED: &str = include_str!("../../sql/session/settings.sql");
 const BEGIN: &str = include_str!("../../sql/session/begin.sql");
 
-/// The settings as statements, as one server has to be told.
+/// The statements that apply the settings on a particular server.
 #[derive(Debug)]
 pub(crate) struct Settings {
-    /// For a connection of our own.
+    /// Applies the settings to a dedicated connection.
     own: String,
-    /// For one transaction.
+    /// Applies the settings to one transaction.
     each: String,
-    /// Begins a transaction on a connection that others use after us.
+    /// Begins a transaction on a shared connection.
     opening: String,
-    /// Begins such a transaction where it has to say that it writes.
+    /// Begins an explicitly READ WRITE transaction on a shared connection.
     opening_to_write: String,
-    /// The isolation that the role would have without us.
+    /// The role's default isolation level.
     isolation: IsolationLevel,
-    /// Whether a transaction has to say that it writes.
+    /// Whether transactions must request READ WRITE explicitly.
     is_read_only: AtomicBool,
     /// Whether the server has refused a write since `is_read_only` was read.
     is_stale: AtomicBool,
 }
 
 impl Settings {
-    /// Asks the server what it has to be told.
+    /// Queries the server for the settings that it needs.
     pub(crate) async fn ask<C: GenericClient + Sync>(client: &C) -> Result<Self, Error> {
         let messages = client.simple_query(ASKED).await?;
         let row = messages.iter().find_map(|message| match message {
@@ -60,37 +58,37 @@ impl Settings {
         })
     }
 
-    /// Notes that the server refused a write: read-only may have become a default.
+    /// Records that the server rejected a write: read-only may have become a default.
     pub(crate) fn mark_stale(&self) {
         self.is_stale.store(true, Ordering::Relaxed);
     }
 
-    /// Asks again whether read-only is a default, if a write was refused since the last time.
+    /// Rechecks whether read-only is a default, if a write was rejected since the last check.
     pub(crate) async fn refresh(&self, client: &Client) -> Result<(), Error> {
-        // Behind a pooler an older server process may answer, which lacks the new default: so its
-        // "no" undoes nothing, and the next refusal asks again.
+        // Behind a pooler, the query may reach an older backend that lacks the new default. A
+        // negative result therefore changes nothing, and the next rejection triggers another check.
         if self.is_stale.swap(false, Ordering::Relaxed) && Self::ask(client).await?.is_read_only() {
             self.is_read_only.store(true, Ordering::Relaxed);
         }
         Ok(())
     }
 
-    /// Sets up a connection of our own.
+    /// Applies the settings to a dedicated connection.
     pub(crate) async fn set_up<C: GenericClient + Sync>(&self, client: &C) -> Result<(), Error> {
         set(client, &self.own).await
     }
 
-    /// For one transaction on a connection that others use after us.
+    /// Returns the SQL that applies the settings to one transaction on a shared connection.
     pub(crate) fn each(&self) -> &str {
         &self.each
     }
 
-    /// Begins such a transaction, in one message with its settings.
+    /// Returns the SQL that begins a transaction and applies the settings in one message.
     pub(crate) fn opening(&self) -> &str {
         if self.is_read_only() { &self.opening_to_write } else { &self.opening }
     }
 
-    /// Begins a transaction on a connection that somebody else has set up, and that stays as it is.
+    /// Begins a transaction on a caller's connection, without changing its session settings.
     pub(crate) async fn begin<'a>(&self, client: &'a mut Client) -> Result<Transaction<'a>, Error> {
         let mut builder = client.build_transaction().isolation_level(IsolationLevel::ReadCommitted);
         if self.is_read_only() {
@@ -101,19 +99,18 @@ impl Settings {
         Ok(transaction)
     }
 
-    /// The isolation that the role would have without us.
+    /// Returns the role's default isolation level.
     pub(crate) fn isolation(&self) -> IsolationLevel {
         self.isolation
     }
 
-    /// Whether a transaction on a connection that others use after us has to say that it writes.
+    /// Returns whether transactions on a shared connection must request READ WRITE explicitly.
     pub(crate) fn is_read_only(&self) -> bool {
         self.is_read_only.load(Ordering::Relaxed)
     }
 }
 
-/// Runs `settings` together. When the server refuses one, each runs alone, and those that it
-/// refuses are left as they are.
+/// Runs `settings` as a batch. If the server rejects one, runs them singly and skips the failures.
 async fn set<C: GenericClient + Sync>(client: &C, settings: &str) -> Result<(), Error> {
     match client.batch_execute(settings).await {
         Err(error) if is_refusal(&error) => {}
@@ -122,7 +119,7 @@ async fn set<C: GenericClient + Sync>(client: &C, settings: &str) -> Result<(), 
     for setting in settings.split("; ") {
         match client.batch_execute(setting).await {
             Err(error) if is_refusal(&error) => {
-                tracing::debug!(%error, setting, "a setting stays as the server has it");
+                tracing::debug!(%error, setting, "skipping a rejected setting");
             }
             done => done?,
         }
@@ -130,19 +127,18 @@ async fn set<C: GenericClient + Sync>(client: &C, settings: &str) -> Result<(), 
     Ok(())
 }
 
-/// Whether the server refused a statement, and did not end the connection.
+/// Returns whether the server rejected a statement without closing the connection.
 fn is_refusal(error: &Error) -> bool {
     error.as_db_error().is_some_and(|report| !report.code().code().starts_with("57P"))
 }
 
-/// Sends what is asked at once, and leaves the answer to the statement that comes after it: that
-/// one fails when this does.
-pub(crate) fn send<T>(asked: impl Future<Output = T>) {
-    // The driver sends when it is first polled, and reads an answer that nobody waits for.
-    let _ = std::pin::pin!(asked).now_or_never();
+/// Sends a request without waiting for the response. If it fails, the next statement fails too.
+pub(crate) fn send<T>(request: impl Future<Output = T>) {
+    // The driver sends on the first poll, and discards a response that is no longer awaited.
+    let _ = std::pin::pin!(request).now_or_never();
 }
 
-/// What a transaction is told in which the user's code works for up to `longest`.
+/// Returns the settings for a transaction in which user code runs for up to `longest`.
 pub(crate) fn for_work(longest: Duration) -> String {
     let idle_ms = i32::try_from(longest.as_millis()).unwrap_or(i32::MAX);
     include_str!("../../sql/session/for_work.sql").replace("{idle_ms}", &idle_ms.to_string())

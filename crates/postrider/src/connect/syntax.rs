@@ -8,7 +8,7 @@ use super::dialects::{self, Meaning};
 use super::{keywords, misconfigured, warn_once};
 use crate::Error;
 
-const EXAMPLE: &str = "it looks like postgres://user:password@host:5432/database";
+const EXAMPLE: &str = "the format is postgres://user:password@host:5432/database";
 const QUOTING: &str = "quote values with spaces, and escape ' and \\ in them: password='a b\\'c'";
 const MAX_BYTES: usize = 64 * 1024;
 

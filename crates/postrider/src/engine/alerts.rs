@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use super::health::{HealthRegistry, Part};
 use crate::Error;
 use crate::jitter::jittered;
-use crate::model::alert::{AlertCause, AlertLimits, Wrong};
+use crate::model::alert::{AlertCause, AlertLimits, Condition};
 use crate::model::count::Count;
 use crate::store::{Backlog, Holder, Outage, Store};
 
@@ -76,12 +76,12 @@ pub(crate) async fn check(store: &Store, always: bool) -> Result<(), Error> {
     Ok(())
 }
 
-fn problem(cause: AlertCause, about: impl Into<String>, details: Value) -> Wrong {
+fn problem(cause: AlertCause, about: impl Into<String>, details: Value) -> Condition {
     let details = match details {
         Value::Object(details) => details,
         _ => Map::new(),
     };
-    Wrong { cause, about: about.into(), details }
+    Condition { cause, about: about.into(), details }
 }
 
 /// Whether a count exceeds `limit`. A count that hit its cap exceeds every limit.
@@ -89,7 +89,7 @@ fn over(count: Count, limit: i32) -> bool {
     !count.exact || count.at_least > i64::from(limit)
 }
 
-fn of_backlog(backlog: &Backlog, limits: &AlertLimits) -> Vec<Wrong> {
+fn of_backlog(backlog: &Backlog, limits: &AlertLimits) -> Vec<Condition> {
     let mut found = Vec::new();
     let Backlog { owed, poisoned, .. } = *backlog;
     if over(owed, limits.owed_max) {
@@ -107,7 +107,7 @@ fn of_backlog(backlog: &Backlog, limits: &AlertLimits) -> Vec<Wrong> {
     found
 }
 
-fn of_discarded(discarded: &[(String, Count)], limits: &AlertLimits) -> Vec<Wrong> {
+fn of_discarded(discarded: &[(String, Count)], limits: &AlertLimits) -> Vec<Condition> {
     let many = discarded.iter().filter(|(_, jobs)| over(*jobs, limits.discarded_max));
     many.map(|(name, jobs)| {
         let details = json!({"jobs": jobs.at_least, "more": !jobs.exact});
@@ -116,7 +116,7 @@ fn of_discarded(discarded: &[(String, Count)], limits: &AlertLimits) -> Vec<Wron
     .collect()
 }
 
-fn of_holders(holders: &[Holder], limits: &AlertLimits) -> Vec<Wrong> {
+fn of_holders(holders: &[Holder], limits: &AlertLimits) -> Vec<Condition> {
     let limit = Duration::from_secs(u64::try_from(limits.held_max_s).unwrap_or(0));
     let long = holders.iter().filter(|holder| holder.holds_for(limit));
     long.map(|holder| {
@@ -133,7 +133,7 @@ fn of_holders(holders: &[Holder], limits: &AlertLimits) -> Vec<Wrong> {
     .collect()
 }
 
-fn of_outages(outages: &[Outage]) -> Vec<Wrong> {
+fn of_outages(outages: &[Outage]) -> Vec<Condition> {
     let long = outages.iter().filter(|outage| outage.lasts_ms > OUTAGE_MAX_MS);
     long.map(|outage| {
         let details = json!({
@@ -147,7 +147,7 @@ fn of_outages(outages: &[Outage]) -> Vec<Wrong> {
     .collect()
 }
 
-fn of_queue(usage: f64, limits: &AlertLimits) -> Option<Wrong> {
+fn of_queue(usage: f64, limits: &AlertLimits) -> Option<Condition> {
     // `usage` is between 0 and 1, so the cast cannot overflow.
     let percent = (usage * 100.0).round() as i64;
     let details = json!({"used_percent": percent});
@@ -155,7 +155,7 @@ fn of_queue(usage: f64, limits: &AlertLimits) -> Option<Wrong> {
         .then(|| problem(AlertCause::NotificationQueue, "", details))
 }
 
-fn of_pinned(pinned: Count, limits: &AlertLimits) -> Option<Wrong> {
+fn of_pinned(pinned: Count, limits: &AlertLimits) -> Option<Condition> {
     let details = json!({"events": pinned.at_least, "more": !pinned.exact});
     over(pinned, limits.pinned_max).then(|| problem(AlertCause::PinnedEvents, "", details))
 }

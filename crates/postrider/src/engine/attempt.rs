@@ -328,5 +328,5 @@ fn panic_text(panic: JoinError) -> String {
         .downcast_ref::<&str>()
         .map(ToString::to_string)
         .or_else(|| payload.downcast_ref::<String>().cloned());
-    format!("the handler panicked: {}", message.as_deref().unwrap_or("without a text"))
+    format!("the handler panicked: {}", message.as_deref().unwrap_or("no message"))
 }

@@ -49,7 +49,7 @@ impl Observer {
             let distinct = ids.iter().collect::<std::collections::HashSet<_>>().len();
             let expected = i64::try_from(distinct).unwrap_or(i64::MAX);
             if known < expected {
-                let message = format!("{} of {expected} events are not there", expected - known);
+                let message = format!("{} of {expected} events were not found", expected - known);
                 return Err(Error::new(ErrorKind::NotFound, message)
                     .with_hint("commit the transaction that recorded them before you wait"));
             }
@@ -76,7 +76,7 @@ impl Observer {
             let statement = &self.store.statements.handled;
             let rows = self.store.query(statement, &[&id, &subscription]).await?;
             let missing = |what: &str| Error::new(ErrorKind::NotFound, what.to_owned());
-            let row = rows.first().ok_or_else(|| missing("the event is not there"))?;
+            let row = rows.first().ok_or_else(|| missing("the event was not found"))?;
             if !row.try_get::<_, bool>("subscription_known")? {
                 return Err(missing(&format!("there is no subscription `{subscription}`")));
             }
@@ -95,7 +95,7 @@ impl Observer {
 
     fn waiter_slot(&self) -> Result<tokio::sync::SemaphorePermit<'_>, Error> {
         self.waiters.try_acquire().map_err(|_| {
-            Error::new(ErrorKind::Busy, "as many callers wait already as may")
+            Error::new(ErrorKind::Busy, "too many callers are already waiting")
                 .with_hint("do not wait, or raise waiters_max")
         })
     }

@@ -254,7 +254,7 @@ impl EngineBuilder {
         let name = name.into();
         if !(1..=10_000).contains(&limit) {
             let message =
-                format!("queue `{name}`: a limit of {limit} is out of range, 1 to 10,000");
+                format!("queue `{name}`: a limit of {limit} is out of range (1 to 10,000)");
             self.problem = Some(Error::new(ErrorKind::Configuration, message).with_field("queue"));
         }
         self.queues.insert(name, limit);
@@ -280,7 +280,7 @@ impl EngineBuilder {
     #[must_use]
     pub fn relay_batch(mut self, events: i32) -> Self {
         if !(1..=10_000).contains(&events) {
-            let message = format!("a relay batch of {events} is out of range, 1 to 10,000");
+            let message = format!("a relay batch of {events} is out of range (1 to 10,000)");
             self.problem = Some(Error::new(ErrorKind::Configuration, message));
         }
         if let Some(relay) = &mut self.relay {
@@ -437,10 +437,10 @@ impl EngineBuilder {
         let mut names = std::collections::HashSet::new();
         for (subscription, _) in &self.subscriptions {
             subscription.check()?;
-            admin::own::refuse("name", &subscription.name)?;
+            admin::reserved::reject("name", &subscription.name)?;
             if subscription.sink != SinkKind::Handler {
                 let message =
-                    format!("`{}` is handled here, so its sink is `handler`", subscription.name);
+                    format!("`{}` has a handler, so its sink must be `handler`", subscription.name);
                 return Err(Error::new(ErrorKind::Configuration, message).with_field("sink"));
             }
             if !names.insert(&subscription.name) {
@@ -474,9 +474,10 @@ impl EngineBuilder {
                     true
                 }
                 Pooling::Statement => {
-                    let message = format!("the pooler at {place} permits no transactions");
-                    return Err(Error::new(ErrorKind::Configuration, message)
-                        .with_hint("set its pool_mode to transaction, or name the server itself"));
+                    let message = format!("the pooler at {place} does not allow transactions");
+                    return Err(Error::new(ErrorKind::Configuration, message).with_hint(
+                        "set its pool_mode to transaction, or connect directly to the server",
+                    ));
                 }
             };
         }

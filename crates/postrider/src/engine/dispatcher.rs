@@ -248,11 +248,11 @@ impl Feeder {
         let silence = tokio::select! {
             biased;
             delivered = delivering => match delivered {
-                Ok(()) => End::Outcome(Outcome::Retry("the sink gave no answer".to_owned())),
+                Ok(()) => End::Outcome(Outcome::Retry("the sink returned no result".to_owned())),
                 Err(_) => End::Outcome(Outcome::Retry("the sink panicked".to_owned())),
             },
             () = tokio::time::sleep(timeout) => {
-                let text = format!("no answer within {} ms", timeout.as_millis());
+                let text = format!("no response within {} ms", timeout.as_millis());
                 End::Outcome(Outcome::Retry(text))
             }
             _ = join_all(stops) => End::Stopped,

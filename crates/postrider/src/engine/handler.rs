@@ -94,7 +94,7 @@ impl Signals {
 
 /// Job details that the built-in handlers need in addition to the event.
 #[derive(Debug)]
-#[cfg_attr(not(feature = "webhook"), allow(dead_code, reason = "only webhooks read all of it"))]
+#[cfg_attr(not(feature = "webhook"), allow(dead_code, reason = "only webhooks read every field"))]
 pub(crate) struct JobContext {
     pub(crate) subscription_id: i32,
     /// The job's own key, such as the endpoint of a webhook delivery.
@@ -125,7 +125,7 @@ pub(crate) type TransactionHandler =
 
 /// The permanent error for a delivery passed to a job handler, or the reverse.
 fn misplaced(what: &str) -> HandlerError {
-    HandlerError::permanent(format!("the job is no {what}, which its handler is for"))
+    HandlerError::permanent(format!("wrong type of job for this handler; expected: {what}"))
 }
 
 impl Handler {
@@ -200,7 +200,7 @@ impl Handler {
 fn typed<A: DeserializeOwned>(work: Work) -> Result<Job<A>, HandlerError> {
     let Work::Job(job) = work else { return Err(misplaced("enqueued job")) };
     let arguments = serde_json::from_str(job.arguments.get()).map_err(|error| {
-        HandlerError::retry(format!("the arguments are not those of `{}`: {error}", job.kind))
+        HandlerError::retry(format!("invalid arguments for `{}`: {error}", job.kind))
     })?;
     Ok(job.with(arguments))
 }

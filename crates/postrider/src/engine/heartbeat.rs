@@ -142,7 +142,7 @@ impl Heartbeat {
                     next = Instant::now() + every;
                     if !open.is_empty() {
                         tracing::warn!("renewing the session is slow");
-                        let error = "the database does not answer".to_owned();
+                        let error = "the database is not responding".to_owned();
                         self.wakes.health.set_failing(Part::Lease, error);
                     }
                     if open.len() < OPEN_MAX {
@@ -173,7 +173,7 @@ impl Heartbeat {
         }
         let was_valid = self.is_valid.send_replace(is_valid);
         if is_valid && !was_valid {
-            tracing::info!("the lease is renewed; jobs start again");
+            tracing::info!("the lease was renewed; resuming jobs");
             self.wakes.work.notify_one();
         }
     }

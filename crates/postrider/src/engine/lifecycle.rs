@@ -175,8 +175,8 @@ impl Handle {
             () = shutdown => Ok(()),
             name = self.task_ended() => {
                 tracing::error!(task = name, "an engine task exited unexpectedly; stopping");
-                Err(Error::new(ErrorKind::Bug, format!("a task of the engine ended: {name}"))
-                    .with_hint("start the process again, and please report it with its log"))
+                Err(Error::new(ErrorKind::Bug, format!("an engine task exited: {name}"))
+                    .with_hint("restart the process, and please report this with its log"))
             }
         };
         self.shutdown().await;
@@ -309,7 +309,7 @@ async fn joined(task: JoinHandle<()>, name: &str) {
     if let Err(error) = task.await
         && error.is_panic()
     {
-        tracing::error!(task = name, "a task of the engine panicked; please report it");
+        tracing::error!(task = name, "an engine task panicked; please report it");
     }
 }
 

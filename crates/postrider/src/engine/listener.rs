@@ -117,7 +117,7 @@ async fn listen(
 async fn takes_writes(client: &Client) -> Result<(), Error> {
     let read_only = only_text(client, include_str!("../../sql/session/heartbeat.sql")).await?;
     if read_only.as_deref() == Some("on") {
-        let message = "the server of the listening connection takes no writes";
+        let message = "the server of the listening connection is read-only";
         return Err(Error::new(ErrorKind::Unreachable, message));
     }
     Ok(())
@@ -138,7 +138,7 @@ async fn answered(
 }
 
 fn silent() -> Error {
-    let message = "the connection does not answer; its socket is half open";
+    let message = "the connection is not responding; its socket is half open";
     Error::new(ErrorKind::Unreachable, message)
 }
 

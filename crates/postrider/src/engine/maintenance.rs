@@ -97,7 +97,7 @@ pub(crate) async fn rescue(
         None => Vec::new(),
     };
     for (_, name) in &expired {
-        tracing::warn!(name, "a process died or hangs; its jobs are taken back");
+        tracing::warn!(name, "a process died or hung; rescuing its jobs");
     }
     // Terminate their connections first: open transactions may hold locks on jobs and lanes.
     let lost: Vec<Uuid> = expired.iter().map(|(id, _)| *id).collect();

@@ -59,7 +59,7 @@ async fn fire(store: &Store, due: &DuePeriodic) -> Result<Fired, Error> {
         Ok(plan) => plan,
         Err(error) => {
             // Another version of the program may be able to parse and fire the schedule.
-            tracing::warn!(name = due.name, %error, "the schedule cannot be read");
+            tracing::warn!(name = due.name, %error, "the schedule cannot be parsed");
             return Ok(Fired::Taken);
         }
     };

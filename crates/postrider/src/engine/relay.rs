@@ -163,7 +163,7 @@ impl Relay {
                         "a relay pass failed"
                     );
                     self.wakes.health.failed(Part::Relay, &error);
-                    if error.is_of_the_server() {
+                    if error.is_server_outage() {
                         // After a failover, the locks may be on the old primary.
                         self.wake_lock.forget();
                     }
@@ -320,7 +320,7 @@ impl Relay {
     async fn declare_unknown(&self, unknown: Vec<String>) -> Result<(), Error> {
         let types: Vec<EventType> =
             unknown.into_iter().map(EventType::new).collect::<Result<_, _>>()?;
-        tracing::info!(count = types.len(), "declared types on first sight");
+        tracing::info!(count = types.len(), "auto-declared new event types");
         self.store.declare(&types, &[], None).await?;
         Ok(())
     }

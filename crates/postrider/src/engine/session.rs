@@ -128,14 +128,14 @@ impl Sessions {
         // Drop the globs that only this session still needed.
         let narrowed = if closed.is_ok() { self.store.narrow_globs().await } else { closed };
         if let Err(error) = narrowed {
-            tracing::debug!(%error, "the session could not be closed; its lease will run out");
+            tracing::debug!(%error, "the session could not be closed; its lease will expire");
         }
     }
 
     /// Ends a session whose worker is gone, so that its jobs are rescued.
     async fn end(&self, session: Uuid) {
         if let Err(error) = self.store.close_session(session).await {
-            tracing::warn!(%error, "the session could not be closed; its lease will run out");
+            tracing::warn!(%error, "the session could not be closed; its lease will expire");
         }
     }
 

@@ -145,7 +145,7 @@ impl WakeLock {
         match in_time(only_text(client, &self.acquire)).await {
             Ok(Some(read_only)) if read_only == "on" => {
                 self.forget();
-                let message = "the server of the lock connection takes no writes";
+                let message = "the server of the lock connection is read-only";
                 Err(Error::new(ErrorKind::Unreachable, message))
             }
             Ok(_) => {
@@ -175,9 +175,9 @@ impl WakeLock {
         };
         let request = async { Ok(client.query(single, params).await?) };
         match in_time(request).await {
-            Err(error) if error.sqlstate().is_some() && !error.is_of_the_server() => {
+            Err(error) if error.sqlstate().is_some() && !error.is_server_outage() => {
                 tracing::debug!(%error, "the single-event fan-out failed; using a batch");
-                if error.is_of_prepared() {
+                if error.is_stale_statement() {
                     self.forget();
                 }
                 Ok(Vec::new())
@@ -225,7 +225,7 @@ impl WakeLock {
 /// Awaits `request` with the response timeout.
 async fn in_time<T>(request: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
     tokio::time::timeout(ANSWER_LIMIT, request).await.unwrap_or_else(|_| {
-        let message = "the lock connection does not answer; its socket is half open";
+        let message = "the lock connection is unresponsive; its socket is half open";
         Err(Error::new(ErrorKind::Unreachable, message))
     })
 }

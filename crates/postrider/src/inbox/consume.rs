@@ -1,8 +1,7 @@
-//! The whole way of one event through a consumer.
+//! Consuming one event: mark, work, commit, acknowledge, in that order.
 //!
-//! How it fails: with the error of the step that failed. Whatever fails or dies where, the event is
-//! not acknowledged and comes again; what was committed is recognised then. Invariant: the order is
-//! mark, work, commit, acknowledge.
+//! After a failure or crash at any point, the event is unacknowledged and is delivered again. The
+//! mark then shows whether the work was committed.
 
 use std::future::Future;
 
@@ -10,9 +9,9 @@ use super::{Inbox, Received};
 use crate::{Error, Transaction, TransactionError};
 
 /// A connection in which [`Inbox::consume`] can begin a transaction: `tokio_postgres::Client`, and
-/// `sqlx::PgConnection` behind the feature.
+/// `sqlx::PgConnection` behind the `sqlx` feature.
 pub trait Connection: Send + 'static {
-    /// Its transactions, which roll back when they are dropped.
+    /// The transaction type, which must roll back when dropped.
     type Transaction<'a>: Transaction;
 
     /// Begins a transaction.
@@ -20,27 +19,27 @@ pub trait Connection: Send + 'static {
         &mut self,
     ) -> impl Future<Output = Result<Self::Transaction<'_>, TransactionError>> + Send;
 
-    /// Commits it.
+    /// Commits a transaction.
     fn commit(
         transaction: Self::Transaction<'_>,
     ) -> impl Future<Output = Result<(), TransactionError>> + Send;
 }
 
-/// What consuming an event came to. Both are acknowledged.
+/// The result of consuming an event. The event is acknowledged in both cases.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Consumed {
-    /// The work was done now.
+    /// This call did the work.
     Applied,
-    /// It had been done before.
+    /// The work had already been done.
     AppliedBefore,
 }
 
 impl Inbox {
-    /// Does the `work` for an event in one transaction with its mark, unless it was done before,
-    /// and then lets `acknowledge` tell the sender.
+    /// Marks an event and runs `work` in one transaction, skipping the work if the event was
+    /// already applied. Then calls `acknowledge` to notify the sender.
     ///
-    /// Effects outside of the database belong into neither: give them the event's id as their
-    /// idempotency key, and do them before this, so that they are repeated until they succeed.
+    /// Side effects outside the database belong in neither closure. Perform them before this call,
+    /// with the event id as idempotency key, so that they are retried until they succeed.
     ///
     /// ```no_run
     /// # async fn acknowledge() -> Result<(), postrider::Error> { Ok(()) }
@@ -58,8 +57,8 @@ impl Inbox {
     /// ```
     ///
     /// # Errors
-    /// As [`Inbox::first_time`], and what `work` and `acknowledge` return. After an error of
-    /// `acknowledge` the work is done all the same.
+    /// Any error of [`Inbox::first_time`], `work` or `acknowledge`. If `acknowledge` fails, the
+    /// work is already committed.
     pub async fn consume<'a, C, W, A, E>(
         &self,
         connection: &mut C,

@@ -1,27 +1,27 @@
-//! The same as plain SQL, for a tool of one's own.
+//! Migrations as plain SQL, for other migration tools.
 //!
-//! How it fails: it does not; the text itself fails as a migration does, and may be run again.
-//! Invariants: each statement looks at the version first and is whole by itself, so that it does
-//! not matter where the tool puts its transactions.
+//! Each statement is self-contained and checks the version first, so the script can be rerun after
+//! a failure and the tool may put transaction boundaries anywhere.
 
 use super::{
-    FUNCTIONS_REVISION, GRANTS, PARTITION_DAYS_AHEAD, Step, functions, note, partitions, version,
+    FUNCTIONS_REVISION, GRANTS, Migration, PARTITION_DAYS_AHEAD, functions, partitions,
+    record_applied, version,
 };
 use crate::Schema;
 
-/// All of it as plain SQL, for a tool of one's own. It brings a schema of any version to that of
-/// this program, in one transaction or several, and changes nothing when it runs again. Unlike
-/// [`apply`](super::apply) it builds indexes while writers wait.
+/// Renders all migrations as plain SQL, for your own migration tool. The script upgrades a schema
+/// of any version to this program's, in one transaction or several, and is idempotent. Unlike
+/// [`apply`](super::apply), it blocks writers while it builds indexes.
 #[must_use]
 pub fn print(schema: &Schema) -> String {
     let begin = schema.render(include_str!("../../sql/migrate/begin.sql"));
     let template = include_str!("../../sql/migrate/print_begin.sql");
     let mut text = statement(schema, template, &begin, &[("{last}", &version().to_string())]);
-    for step in super::STEPS {
-        let what = format!("Step {}, {}.", step.version, step.name);
-        // A tool may go on after an error: what follows a step that failed waits for it.
-        let is_missing = format!("v.version = {}", step.version - 1);
-        text.push_str(&guarded(schema, &what, &is_missing, &text_of(step, schema)));
+    for migration in super::MIGRATIONS {
+        let what = format!("Migration {}, {}.", migration.version, migration.name);
+        // A tool may continue after an error, so each migration requires its predecessor.
+        let is_missing = format!("v.version = {}", migration.version - 1);
+        text.push_str(&guarded(schema, &what, &is_missing, &text_of(migration, schema)));
     }
     let is_current = format!("v.version = {}", version());
     let is_missing = format!("{is_current} and v.revision < {FUNCTIONS_REVISION}");
@@ -30,18 +30,19 @@ pub fn print(schema: &Schema) -> String {
     text.push_str(&guarded(schema, "The first partitions.", &is_current, &partitions));
     let grants = include_str!("../../sql/migrate/print_grants.sql").replace("{query}", GRANTS);
     let grants = schema.render(&grants.replace("$1", "null::text"));
-    text.push_str(&guarded(schema, "What roles need beyond before.", &is_current, &grants));
+    text.push_str(&guarded(schema, "New privileges for roles.", &is_current, &grants));
     text
 }
 
-/// What a step does, its indexes included.
-fn text_of(step: &Step<'_>, schema: &Schema) -> String {
+/// Renders the SQL of a migration, including its indexes.
+fn text_of(migration: &Migration<'_>, schema: &Schema) -> String {
     let template = include_str!("../../sql/migrate/index_plain.sql");
-    let indexes: String = step.indexes.iter().map(|index| index.render(template, schema)).collect();
-    indexes + &schema.render(step.text) + &note(step, schema)
+    let indexes: String =
+        migration.indexes.iter().map(|index| index.render(template, schema)).collect();
+    indexes + &schema.render(migration.text) + &record_applied(migration, schema)
 }
 
-/// A statement that runs `text` when the version `v` of the schema is such.
+/// Renders a statement that runs `text` if the condition `is_missing` holds for the version `v`.
 fn guarded(schema: &Schema, what: &str, is_missing: &str, text: &str) -> String {
     let template = include_str!("../../sql/migrate/print_step.sql");
     statement(schema, template, text, &[("{what}", what), ("{is_missing}", is_missing)])
@@ -58,13 +59,13 @@ fn statement(schema: &Schema, template: &str, text: &str, values: &[(&str, &str)
     for (name, value) in values {
         statement = statement.replace(name, value);
     }
-    // Each part by itself, since the name of the schema may look like a place for another.
+    // Render each part separately, because the schema name may look like a placeholder.
     let (before, after) = statement.split_once("{text}").unwrap_or((&statement, ""));
     let (before, after) = (schema.render(before), schema.render(after));
     format!("{before}{inner}{text}{inner}{after}")
 }
 
-/// Dollar quotes that `text` does not hold: for the statement around it, and for itself.
+/// Picks two dollar quotes that do not occur in `text`: for the enclosing statement and for `text`.
 fn quotes(text: &str) -> (String, String) {
     let (mut outer, mut inner) = ("$run$".to_owned(), "$text$".to_owned());
     while text.contains(&outer) || text.contains(&inner) {

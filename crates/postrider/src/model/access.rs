@@ -14,15 +14,15 @@ use crate::Invalid;
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
-    /// See everything, change nothing.
+    /// Read-only access to everything.
     Viewer,
-    /// What a viewer, a producer and a consumer may, and decide on events, jobs and subscriptions.
+    /// Viewer, producer and consumer access, plus managing events, jobs and subscriptions.
     Operator,
-    /// Everything, tokens included.
+    /// Full access, including tokens.
     Admin,
-    /// Record events and enqueue jobs, and see nothing.
+    /// Record events and enqueue jobs, with no read access.
     Producer,
-    /// Pull the events of subscriptions, and say what became of them.
+    /// Pull events from subscriptions and report their outcome.
     Consumer,
 }
 
@@ -31,7 +31,7 @@ impl Role {
     pub const ALL: [Self; 5] =
         [Self::Viewer, Self::Operator, Self::Admin, Self::Producer, Self::Consumer];
 
-    /// The word in SQL, JSON and on the command line.
+    /// Returns the name used in SQL, JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -43,7 +43,7 @@ impl Role {
         }
     }
 
-    /// Whether this role includes `other`.
+    /// Returns whether this role includes `other`.
     ///
     /// ```
     /// use postrider::admin::Role;
@@ -73,57 +73,57 @@ impl FromStr for Role {
         Self::ALL.into_iter().find(|role| role.as_str().eq_ignore_ascii_case(word)).ok_or_else(
             || {
                 let known = Self::ALL.map(Self::as_str).join(", ");
-                Invalid::new("role", format!("`{word}` is none of {known}"))
+                Invalid::new("role", format!("`{word}` is not one of {known}"))
             },
         )
     }
 }
 
-/// A token to make. Its text never gets here, only the hash of it.
+/// A token to create. Contains only the hash of the token, never the token itself.
 #[derive(Clone)]
 pub struct NewToken {
-    /// Who or what holds it, for people: 1 to 128 bytes. Unique among the tokens in force.
+    /// A name for the holder, 1 to 128 bytes. Unique among active tokens.
     pub name: String,
-    /// What it may do.
+    /// The role.
     pub role: Role,
-    /// HMAC-SHA-256 of its text under [`crate::admin::Admin::access_key`].
+    /// HMAC-SHA-256 of the token, keyed with [`crate::admin::Admin::access_key`].
     pub hash: [u8; 32],
     /// How long it is valid: a minute to ten years.
     pub lifetime: Duration,
 }
 
-/// A token without what opens the door.
+/// A token's metadata, without the secret.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct TokenInfo {
     /// The id.
     pub id: i32,
-    /// Who or what holds it.
+    /// The name of the holder.
     pub name: String,
-    /// What it may do.
+    /// The role.
     pub role: Role,
-    /// When it was made.
+    /// When it was created.
     #[serde(with = "time::serde::rfc3339")]
     pub created_at: OffsetDateTime,
-    /// From when on it is refused.
+    /// When it expires.
     #[serde(with = "time::serde::rfc3339")]
     pub expires_at: OffsetDateTime,
     /// When it was revoked, if it was.
     #[serde(with = "time::serde::rfc3339::option")]
     pub revoked_at: Option<OffsetDateTime>,
-    /// When it was used last, to the minute.
+    /// When it was last used, to the minute.
     #[serde(with = "time::serde::rfc3339::option")]
     pub used_at: Option<OffsetDateTime>,
 }
 
-/// Who was let in.
+/// An authenticated caller.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Holder {
     /// The id of the token.
     pub token_id: i32,
-    /// Its name.
+    /// The name of the token.
     pub name: String,
-    /// What it may do.
+    /// The role.
     pub role: Role,
     /// When the token or session ends.
     pub expires_at: OffsetDateTime,

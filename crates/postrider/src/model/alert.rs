@@ -14,24 +14,23 @@ use crate::{Error, ErrorKind};
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum AlertCause {
-    /// More events are owed than they should be.
+    /// Too many events are waiting for fan-out.
     Backlog,
-    /// An event has been owed for too long.
+    /// An event has been waiting too long for fan-out.
     OldBacklog,
-    /// Events are poisoned.
+    /// Events are poisoned: their fan-out failed too often.
     PoisonedEvents,
-    /// A subscription or kind has discarded jobs.
+    /// A subscription or job kind has discarded jobs.
     DiscardedJobs,
     /// A webhook endpoint was disabled because it kept failing.
     DisabledEndpoint,
-    /// A webhook endpoint keeps failing and will be disabled, or the sink of a subscription is
-    /// away.
+    /// A webhook endpoint keeps failing and will be disabled, or a sink is unreachable.
     FailingEndpoint,
     /// A session, slot or standby holds vacuum back.
     HeldSnapshot,
-    /// The server's notification queue fills up.
+    /// The server's notification queue is filling up.
     NotificationQueue,
-    /// Many events are kept beyond their day.
+    /// Many events are kept past their retention.
     PinnedEvents,
 }
 
@@ -49,7 +48,7 @@ impl AlertCause {
         Self::PinnedEvents,
     ];
 
-    /// The word used in SQL and JSON.
+    /// Returns the name used in SQL and JSON.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -65,40 +64,40 @@ impl AlertCause {
         }
     }
 
-    /// The cause that a word stands for.
+    /// Parses the name of a cause.
     pub(crate) fn parse(word: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|cause| cause.as_str() == word)
     }
 
-    /// What to do about it: about a sink that is away, which is a failing endpoint too, if
-    /// `is_sink`.
+    /// Returns the suggested fix. `is_sink` distinguishes an unreachable sink from a failing
+    /// endpoint, since the two share a cause.
     pub(crate) fn advice_on(self, is_sink: bool) -> &'static str {
         match self {
             Self::FailingEndpoint if is_sink => {
-                "see why it cannot be reached; until then its events wait, for five days at most"
+                "check why the sink is unreachable; its events wait for up to five days"
             }
             cause => cause.advice(),
         }
     }
 
-    /// What to do about it.
+    /// Returns the suggested fix.
     #[must_use]
     pub fn advice(self) -> &'static str {
         match self {
             Self::Backlog | Self::OldBacklog => {
-                "see whether a relay runs and what its log says; more of them share the work"
+                "check that a relay is running and read its log; add relays to share the work"
             }
-            Self::PoisonedEvents => "look at the error of each; then requeue it or skip it",
-            Self::DiscardedJobs => "look at their errors; retry them once the reason is gone",
+            Self::PoisonedEvents => "check each event's error, then requeue or skip it",
+            Self::DiscardedJobs => "check the jobs' errors, fix the cause, then retry them",
             Self::DisabledEndpoint => {
-                "ask its owner; enable it and redeliver what it missed, or delete it"
+                "contact its owner, then enable it and redeliver the missed events, or delete it"
             }
-            Self::FailingEndpoint => "ask its owner, while what it misses is still tried again",
-            Self::HeldSnapshot => "end it: until then finished rows stay, and claims slow down",
+            Self::FailingEndpoint => "contact its owner while deliveries are still being retried",
+            Self::HeldSnapshot => "end it: until then, dead rows pile up and claims slow down",
             Self::NotificationQueue => {
-                "end the session that listens in an old transaction: see `postrider doctor`"
+                "end the listening session that is stuck in a transaction: see `postrider doctor`"
             }
-            Self::PinnedEvents => "see to the poisoned events and unfinished jobs that keep them",
+            Self::PinnedEvents => "resolve the poisoned events and unfinished jobs that pin them",
         }
     }
 }
@@ -109,9 +108,9 @@ impl fmt::Display for AlertCause {
     }
 }
 
-/// What was found wrong: what an alert says while it stands.
+/// A detected condition that raises an alert or keeps it active.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Wrong {
+pub(crate) struct Condition {
     pub(crate) cause: AlertCause,
     pub(crate) about: String,
     pub(crate) details: Map<String, Value>,
@@ -121,95 +120,101 @@ pub(crate) struct Wrong {
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Alert {
-    /// Its number.
+    /// The id.
     pub id: i64,
     /// Why it was raised.
     pub cause: AlertCause,
-    /// What it is about, where there may be several of one cause: a subscription, an endpoint, a
-    /// session; else empty.
+    /// The affected subscription, endpoint or session, if the cause can have several; otherwise
+    /// empty.
     pub about: String,
     /// What was found, in one sentence.
     pub found: String,
-    /// What to do.
+    /// The suggested fix.
     pub advice: &'static str,
-    /// The numbers behind it, as they were when it was last seen.
+    /// The latest measurements behind the alert.
     pub details: Map<String, Value>,
     /// When it was raised.
     #[serde(with = "time::serde::rfc3339")]
     pub raised_at: OffsetDateTime,
-    /// When it was last found to stand.
+    /// When the condition was last detected.
     #[serde(with = "time::serde::rfc3339")]
     pub seen_at: OffsetDateTime,
-    /// When it was cleared; `None` while it stands.
+    /// When it was cleared; `None` while it is active.
     #[serde(with = "time::serde::rfc3339::option")]
     pub cleared_at: Option<OffsetDateTime>,
 }
 
-/// What was found, in one sentence, from the details of an alert.
+/// Describes an alert in one sentence, from its details.
 pub(crate) fn sentence(cause: AlertCause, about: &str, details: &Map<String, Value>) -> String {
     let number = |name: &str| details.get(name).and_then(Value::as_i64).unwrap_or_default();
-    let many = |name: &str| {
+    let count = |name: &str| {
         let more = details.get("more").and_then(Value::as_bool).unwrap_or_default();
         format!("{}{}", if more { "over " } else { "" }, number(name))
     };
     let text = |name: &str| details.get(name).and_then(Value::as_str).unwrap_or_default();
     match cause {
-        AlertCause::Backlog => format!("{} events wait for their fan-out", many("owed")),
+        AlertCause::Backlog => format!("{} events are waiting for fan-out", count("owed")),
         AlertCause::OldBacklog => {
-            format!("an event has waited for its fan-out for {}", duration(number("owed_age_ms")))
+            format!("an event has been waiting {} for fan-out", duration(number("owed_age_ms")))
         }
         AlertCause::PoisonedEvents => {
-            format!("{} poisoned: the fan-out keeps failing", events(&many("events")))
+            format!("{} poisoned: the fan-out keeps failing", events(&count("events")))
         }
-        AlertCause::DiscardedJobs => format!("{about}: {} discarded", jobs(&many("jobs"))),
+        AlertCause::DiscardedJobs => format!("{about}: {} discarded", jobs(&count("jobs"))),
         AlertCause::DisabledEndpoint => format!("endpoint {about} is disabled: {}", text("reason")),
         AlertCause::FailingEndpoint if details.contains_key("sink") => {
-            let (sink, lasts) = (text("sink"), duration(number("lasts_ms")));
-            format!("{about}: its sink, {sink}, has been away for {lasts}: {}", text("reason"))
+            let (sink, elapsed) = (text("sink"), duration(number("lasts_ms")));
+            format!(
+                "{about}: its {sink} sink has been unreachable for {elapsed}: {}",
+                text("reason")
+            )
         }
         AlertCause::FailingEndpoint => {
             let (percent, error) = (number("percent"), text("reason"));
-            format!("endpoint {about} fails; {percent} % of the time to its end is over: {error}")
+            format!(
+                "endpoint {about} is failing, {percent} % of the way to being disabled: {error}"
+            )
         }
         AlertCause::HeldSnapshot => {
             let since = details.get("held_ms").and_then(Value::as_i64);
             let since = since.map(|ms| format!(" for {}", duration(ms))).unwrap_or_default();
-            let (who, back) = (text("who"), number("transactions"));
-            format!("{about} ({who}) holds vacuum back{since}, {back} transactions")
+            let (who, age) = (text("who"), number("transactions"));
+            format!("{about} ({who}) holds vacuum back{since}, {age} transactions")
         }
         AlertCause::NotificationQueue => {
             format!("the server's notification queue is {} % full", number("used_percent"))
         }
         AlertCause::PinnedEvents => {
-            format!("{} events are kept beyond their day", many("events"))
+            format!("{} events are kept past their retention", count("events"))
         }
     }
 }
 
-fn events(many: &str) -> String {
-    if many == "1" { "1 event is".to_owned() } else { format!("{many} events are") }
+fn events(count: &str) -> String {
+    if count == "1" { "1 event is".to_owned() } else { format!("{count} events are") }
 }
 
-fn jobs(many: &str) -> String {
-    if many == "1" { "1 job was".to_owned() } else { format!("{many} jobs were") }
+fn jobs(count: &str) -> String {
+    if count == "1" { "1 job was".to_owned() } else { format!("{count} jobs were") }
 }
 
-/// From when on something is an alert.
+/// The thresholds above which alerts are raised.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AlertLimits {
-    /// So many events may be owed. Defaults to 1,000.
+    /// The number of events that may be waiting for fan-out. Defaults to 1,000.
     pub owed_max: i32,
-    /// For so many seconds one may be. Defaults to 300.
+    /// How long an event may wait for fan-out, in seconds. Defaults to 300.
     pub owed_age_max_s: i32,
-    /// So many discarded jobs a subscription or kind may have, 0 to 10,000. Defaults to 0.
+    /// The number of discarded jobs allowed per subscription or job kind, 0 to 10,000. Defaults to
+    /// 0.
     pub discarded_max: i32,
-    /// For so many seconds a snapshot may hold vacuum back. Defaults to 300.
+    /// How long a snapshot may hold vacuum back, in seconds. Defaults to 300.
     pub held_max_s: i32,
-    /// So full the server's notification queue may be, 0 to 100. Defaults to 25.
+    /// How full the server's notification queue may be, 0 to 100 percent. Defaults to 25.
     pub notifications_max_percent: i32,
-    /// So many events may be kept beyond their day, 0 to 10,000. Defaults to 1,000.
+    /// The number of events that may be kept past their retention, 0 to 10,000. Defaults to 1,000.
     pub pinned_max: i32,
 }
 
@@ -223,10 +228,10 @@ impl AlertLimits {
             ("notifications_max_percent", self.notifications_max_percent, 100),
             ("pinned_max", self.pinned_max, 10_000),
         ];
-        match ranges.into_iter().find(|(_, value, most)| !(0..=*most).contains(value)) {
+        match ranges.into_iter().find(|(_, value, max)| !(0..=*max).contains(value)) {
             None => Ok(()),
-            Some((field, value, most)) => {
-                let message = format!("{field}: {value} is out of range, 0 to {most}");
+            Some((field, value, max)) => {
+                let message = format!("{field}: {value} is out of range, 0 to {max}");
                 Err(Error::new(ErrorKind::Invalid, message).with_field(field))
             }
         }

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use time::OffsetDateTime;
 
-/// By which way somebody acts.
+/// The interface through which an action was performed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -21,7 +21,7 @@ pub enum Via {
 }
 
 impl Via {
-    /// The word in the log.
+    /// Returns the name used in the audit log.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -34,35 +34,35 @@ impl Via {
     }
 }
 
-/// A line of the audit log.
+/// An entry of the audit log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct AuditEntry {
-    /// Its place in the log.
+    /// The position in the log.
     pub id: i64,
     /// When it was written.
     #[serde(with = "time::serde::rfc3339")]
     pub at: OffsetDateTime,
     /// Who did it: the name of a token, or a user of the command line.
     pub actor: String,
-    /// By which way: `cli`, `api`, `panel`, `portal` or `program`.
+    /// The interface: `cli`, `api`, `panel`, `portal` or `program`.
     pub via: String,
     /// What was done, such as `job.retry`.
     pub action: String,
-    /// To what: an id or a name.
+    /// The id or name of the affected object.
     pub target: String,
 }
 
-/// Which lines to list. Everything that is `None` is not asked for.
+/// Which entries to list. Fields that are `None` match everything.
 #[derive(Debug, Clone)]
 pub struct AuditFilter {
-    /// Who did it.
+    /// The actor.
     pub actor: Option<String>,
-    /// To what.
+    /// The affected object.
     pub target: Option<String>,
-    /// Only those below this id: `Page::next` of the page before.
+    /// Only rows below this id: `Page::next` of the previous page.
     pub before: Option<i64>,
-    /// How many at most, 1 to [`crate::admin::PAGE_MAX`]. Defaults to 50.
+    /// The page size, 1 to [`crate::admin::PAGE_MAX`]. Defaults to 50.
     pub limit: i64,
 }
 

@@ -5,12 +5,12 @@ use serde_json::value::RawValue;
 
 use crate::{Error, ErrorKind, JobState};
 
-/// How waiting ended.
+/// The result of waiting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Awaited<T> {
-    /// It happened.
+    /// The work finished in time.
     Done(T),
-    /// It did not happen in time; it may still.
+    /// The wait timed out; the work may still finish.
     TimedOut,
 }
 
@@ -19,23 +19,24 @@ pub enum Awaited<T> {
 pub struct JobEnd {
     /// The final state.
     pub state: JobState,
-    /// What its handler left, where it completed and left something.
+    /// The handler's output, if the job completed and produced any.
     pub output: Option<Box<RawValue>>,
-    /// Why its last failed attempt failed.
+    /// The error of the last failed attempt.
     pub last_error: Option<String>,
 }
 
 impl JobEnd {
-    /// The output as a type of yours.
+    /// Deserializes the output.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when there is none; [`ErrorKind::Invalid`] when it is of another
-    /// form.
+    /// [`ErrorKind::NotFound`] when there is no output; [`ErrorKind::Invalid`] when it does not
+    /// match `T`.
     pub fn output<T: DeserializeOwned>(&self) -> Result<T, Error> {
-        let missing = || Error::new(ErrorKind::NotFound, "the job left no output");
+        let missing = || Error::new(ErrorKind::NotFound, "the job has no output");
         let output = self.output.as_deref().ok_or_else(missing)?;
         serde_json::from_str(output.get()).map_err(|error| {
-            Error::new(ErrorKind::Invalid, "the output is of another form").with_source(error)
+            Error::new(ErrorKind::Invalid, "the output does not match the requested type")
+                .with_source(error)
         })
     }
 }

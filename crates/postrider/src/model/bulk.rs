@@ -6,25 +6,25 @@ use time::OffsetDateTime;
 
 use super::job::JobView;
 
-/// What to do with many jobs.
+/// An action to apply to many jobs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BulkAction {
-    /// Those that wait for a later time run now; discarded and cancelled ones come back with all
-    /// attempts of their policy, where their event and subscription are still there.
+    /// Runs scheduled and retryable jobs now. Retries discarded and cancelled jobs with all the
+    /// attempts of their policy, if their event and subscription still exist.
     Retry,
-    /// Those that wait are called off, those that run are asked to stop.
+    /// Cancels waiting jobs, and asks running jobs to stop.
     Cancel,
-    /// Those that wait get another due time.
+    /// Reschedules waiting jobs.
     Move {
         /// The new time.
         run_at: OffsetDateTime,
     },
-    /// Finished ones are forgotten before their retention is over.
+    /// Deletes finished jobs before they expire.
     Purge,
 }
 
 impl BulkAction {
-    /// What the audit log calls it.
+    /// Returns the action's name in the audit log.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Retry => "jobs.retry",
@@ -34,7 +34,7 @@ impl BulkAction {
         }
     }
 
-    /// The states in which a job can be meant.
+    /// Returns the job states that the action applies to.
     #[must_use]
     pub fn states(self) -> &'static [JobView] {
         use JobView::{Cancelled, Completed, Discarded, Pending, Retryable, Running, Scheduled};
@@ -47,24 +47,24 @@ impl BulkAction {
     }
 }
 
-/// Which jobs are meant. Everything that is `None` or empty is not asked for.
+/// Selects the jobs for a bulk action. Fields that are `None` or empty match everything.
 #[derive(Debug, Clone, Default)]
 pub struct JobSelection {
-    /// The name of their kind or subscription, deleted ones of that name included.
+    /// The name of the job kind or subscription; also matches deleted ones.
     pub subscription: Option<String>,
-    /// Where they stand; empty for every state that the action can have.
+    /// The states; empty for every state that the action applies to.
     pub states: Vec<JobView>,
-    /// Their owner.
+    /// The tenant.
     pub tenant: Option<String>,
-    /// A part of their last error, in any case.
+    /// A case-insensitive substring of the last error.
     pub error: Option<String>,
-    /// Only those that were made before.
+    /// Only jobs created before this time.
     pub created_before: Option<OffsetDateTime>,
-    /// Go on with an action that came so far: its last [`crate::admin::BulkProgress::place`].
+    /// The cursor to resume an action from: its last [`crate::admin::BulkProgress::place`].
     pub after: Option<String>,
 }
 
-/// As the audit log tells it: `jobs of mail, state discarded`.
+/// Formats the selection for the audit log: `jobs of mail, state discarded`.
 impl fmt::Display for JobSelection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("jobs")?;

@@ -4,10 +4,10 @@ use std::fmt;
 
 use serde::Serialize;
 
-/// Beyond this, things are not counted but said to be more.
+/// The limit at which counting stops.
 pub const COUNT_MAX: i64 = 10_000;
 
-/// A count that ends at [`COUNT_MAX`].
+/// A count capped at [`COUNT_MAX`].
 ///
 /// ```
 /// use postrider::admin::Count;
@@ -18,19 +18,19 @@ pub const COUNT_MAX: i64 = 10_000;
 pub struct Count {
     /// The count, or the limit when there are more.
     pub at_least: i64,
-    /// Whether that is all.
+    /// Whether the count is exact.
     pub exact: bool,
 }
 
 impl Count {
-    /// From a count that goes one over the limit when there are more.
+    /// Caps a count at [`COUNT_MAX`]. The query must count one extra row to detect more.
     pub(crate) fn of(counted: i64) -> Self {
         Self::up_to(COUNT_MAX, counted)
     }
 
-    /// From a count that goes one over `most` when there are more.
-    pub(crate) fn up_to(most: i64, counted: i64) -> Self {
-        Self { at_least: counted.min(most), exact: counted <= most }
+    /// Caps a count at `max`. The query must count one extra row to detect more.
+    pub(crate) fn up_to(max: i64, counted: i64) -> Self {
+        Self { at_least: counted.min(max), exact: counted <= max }
     }
 }
 

@@ -12,58 +12,58 @@ use super::job::{JobView, Retried};
 pub struct Delivered {
     /// The id of the job.
     pub id: i64,
-    /// Where it stands.
+    /// The state.
     pub state: JobView,
-    /// Why it exists: `fanout`, `replay`, `redeliver`.
+    /// The origin: `fanout`, `replay`, `redeliver`.
     pub origin: String,
-    /// Its event's place in the order of recording.
+    /// The event's sequence number.
     pub event_seq: i64,
-    /// Its event's id, which is the `webhook-id`; `None` when the event is over its retention.
+    /// The event's id, which is the `webhook-id`; `None` when the event has expired.
     pub event_id: Option<Uuid>,
-    /// Its event's type.
+    /// The event's type.
     pub event_type: Option<String>,
-    /// What its event is about.
+    /// The event's subject.
     pub subject: Option<String>,
     /// How many attempts were started.
     pub attempt: i32,
-    /// When the next one may start.
+    /// When the next attempt is due.
     #[serde(with = "time::serde::rfc3339::option")]
     pub due_at: Option<OffsetDateTime>,
-    /// When it was finished.
+    /// When it finished.
     #[serde(with = "time::serde::rfc3339::option")]
     pub finished_at: Option<OffsetDateTime>,
-    /// The status that completed it.
+    /// The HTTP status of the successful attempt.
     pub status: Option<i32>,
-    /// How long the request took that completed it, in milliseconds.
+    /// The duration of the successful request, in milliseconds.
     pub took_ms: Option<i64>,
-    /// Why its last failed attempt failed.
+    /// The error of the last failed attempt.
     pub last_error: Option<String>,
 }
 
-/// An endpoint that asks for the type of an event, and what it got.
+/// An endpoint that subscribes to an event's type, with its latest delivery of the event.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct EventReceiver {
     /// The endpoint.
     pub endpoint_id: i64,
-    /// Where its webhooks go.
+    /// The endpoint's URL.
     pub url: String,
     /// Whether it is disabled now.
     pub is_disabled: bool,
-    /// The newest delivery of the event to it; `None` when there is none.
+    /// The latest delivery of the event to this endpoint, if any.
     pub job_id: Option<i64>,
-    /// Where that stands.
+    /// The state of that delivery.
     pub state: Option<JobView>,
 }
 
 /// Which deliveries to list.
 #[derive(Debug, Clone)]
 pub struct DeliveryFilter {
-    /// Where they stand.
+    /// The state.
     pub state: Option<JobView>,
-    /// Only those of events before this one: `Page::next` of the page before.
+    /// Only deliveries of events before this one: `Page::next` of the previous page.
     pub before: Option<i64>,
-    /// How many at most, 1 to [`crate::admin::PAGE_MAX`]. Defaults to 50.
+    /// The page size, 1 to [`crate::admin::PAGE_MAX`]. Defaults to 50.
     pub limit: i64,
 }
 
@@ -73,16 +73,16 @@ impl Default for DeliveryFilter {
     }
 }
 
-/// What sending one delivery again came to.
+/// The result of a redelivery.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case", tag = "result", content = "detail")]
 pub enum Recalled {
-    /// It was delivered before, and is sent once more.
+    /// The webhook was already delivered, and is being sent again.
     SentAgain,
-    /// It was not delivered; see the word.
+    /// The webhook was not delivered yet; contains the result of retrying its job.
     Retried(Retried),
-    /// The endpoint is disabled or does not want such events any more.
+    /// The endpoint is disabled or no longer subscribes to such events.
     NotWanted,
 }
 
@@ -91,30 +91,30 @@ pub enum Recalled {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case", tag = "answer", content = "detail")]
 pub enum WhyNot {
-    /// There is a delivery: the id of its job, and where it stands.
+    /// A delivery exists.
     ThereIsOne {
         /// The id of the job.
         job_id: i64,
-        /// Its state.
+        /// The state.
         state: String,
     },
     /// The event is not fanned out yet.
     NotFannedOut,
-    /// Its type is internal, or not declared any more.
+    /// The event's type is internal, or no longer declared.
     Internal,
-    /// It belongs to another tenant.
+    /// The event belongs to another tenant.
     OtherTenant,
     /// No glob of the endpoint matches its type.
     OtherType,
     /// No subject of the endpoint matches.
     OtherSubject,
-    /// The filter did not let it through.
+    /// The filter excluded the event.
     Filtered,
     /// The endpoint is disabled, with the reason.
     Disabled(String),
-    /// It was fanned out before the endpoint was there.
+    /// The event was fanned out before the endpoint was created.
     BeforeTheEndpoint,
-    /// Nothing speaks against it now: the endpoint was disabled or wanted other events then, or the
-    /// delivery is over its retention.
+    /// The event would be sent now. Either the endpoint was disabled or had other settings at the
+    /// time, or the delivery has expired.
     WouldGetItNow,
 }

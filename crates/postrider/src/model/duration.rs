@@ -1,6 +1,6 @@
 //! Durations in the texts of alerts and findings.
 
-/// A time span for people.
+/// Formats a duration for display.
 pub(crate) fn duration(ms: i64) -> String {
     let seconds = ms / 1000;
     match seconds {

@@ -9,20 +9,20 @@ use uuid::Uuid;
 
 use crate::{Event, Glob, Invalid, JobState};
 
-/// What became of an event so far.
+/// The fan-out state of an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum EventState {
-    /// Its fan-out is still to be done.
+    /// Recorded, and waiting for fan-out.
     Owed,
-    /// Its fan-out failed and is tried again.
+    /// The fan-out failed and will be retried.
     Failing,
-    /// Its fan-out failed too often and waits for a person.
+    /// The fan-out failed too often; an operator must requeue or skip the event.
     Poisoned,
-    /// Every subscription that wants it got a job.
+    /// Every matching subscription got a job.
     FannedOut,
-    /// A person gave it up.
+    /// An operator skipped the event.
     Skipped,
 }
 
@@ -31,7 +31,7 @@ impl EventState {
     pub const ALL: [Self; 5] =
         [Self::Owed, Self::Failing, Self::Poisoned, Self::FannedOut, Self::Skipped];
 
-    /// The word used in SQL, JSON and on the command line.
+    /// Returns the name used in SQL, JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -57,13 +57,13 @@ impl FromStr for EventState {
         Self::ALL.into_iter().find(|state| state.as_str().eq_ignore_ascii_case(word)).ok_or_else(
             || {
                 let known = Self::ALL.map(Self::as_str).join(", ");
-                Invalid::new("state", format!("`{word}` is none of {known}"))
+                Invalid::new("state", format!("`{word}` is not one of {known}"))
             },
         )
     }
 }
 
-/// How a person names an event: by its id or by its place in the order of recording.
+/// A reference to an event, by id or by sequence number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum EventRef {
     /// The id.
@@ -94,26 +94,26 @@ impl fmt::Display for EventRef {
     }
 }
 
-/// Which events to list. Everything that is `None` is not asked for.
+/// Which events to list. Fields that are `None` match everything.
 #[derive(Debug, Clone)]
 pub struct EventFilter {
-    /// Their types match this.
+    /// A glob that the event type must match.
     pub type_glob: Option<Glob>,
-    /// Their owner.
+    /// The tenant.
     pub tenant: Option<String>,
-    /// What they are about.
+    /// The subject.
     pub subject: Option<String>,
-    /// What became of them.
+    /// The state.
     pub state: Option<EventState>,
-    /// Recorded then or later.
+    /// Only events recorded at or after this time.
     pub since: Option<OffsetDateTime>,
-    /// Only those below this sequence number: `Page::next` of the page before.
+    /// Only rows below this sequence number: `Page::next` of the previous page.
     pub before: Option<i64>,
-    /// How many at most, 1 to [`crate::admin::PAGE_MAX`]. Defaults to 50.
+    /// The page size, 1 to [`crate::admin::PAGE_MAX`]. Defaults to 50.
     pub limit: i64,
-    /// Look at so many at most where no index serves the filter: the page may then be short, and
-    /// `Page::next` leads on from where the look ended. Defaults to none: it goes on until the
-    /// page is full.
+    /// The maximum number of rows to scan when no index serves the filter. The page may then be
+    /// short, and `Page::next` resumes the scan. By default, the scan continues until the page is
+    /// full.
     pub look_max: Option<i64>,
 }
 
@@ -136,9 +136,9 @@ impl Default for EventFilter {
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct EventSummary {
-    /// The id; `None` when the event failed because its own row is gone.
+    /// The id; `None` when the fan-out failed because the event's row is missing.
     pub id: Option<Uuid>,
-    /// The place in the order of recording.
+    /// The sequence number, in recording order.
     pub seq: i64,
     /// When it was recorded.
     #[serde(with = "time::serde::rfc3339")]
@@ -146,41 +146,41 @@ pub struct EventSummary {
     /// The type.
     #[serde(rename = "type")]
     pub event_type: String,
-    /// What it is about.
+    /// The subject.
     pub subject: String,
-    /// The owner.
+    /// The tenant.
     pub tenant: String,
     /// The ordering key.
     pub key: String,
-    /// What became of it.
+    /// The state.
     pub state: EventState,
     /// When it was fanned out or skipped.
     #[serde(with = "time::serde::rfc3339::option")]
     pub fanned_out_at: Option<OffsetDateTime>,
-    /// How often its fan-out was tried, when that failed.
+    /// The number of fan-out attempts, if the fan-out failed.
     pub attempts: Option<i32>,
-    /// Why its fan-out failed last.
+    /// The last fan-out error.
     pub last_error: Option<String>,
 }
 
-/// Everything about one event.
+/// The details of an event.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct EventDetail {
-    /// The event; `None` when its fan-out failed because its own row is gone.
+    /// The event; `None` when the fan-out failed because the event's row is missing.
     pub event: Option<Event>,
-    /// Its place in the order of recording.
+    /// The sequence number, in recording order.
     pub seq: i64,
-    /// What became of it.
+    /// The state.
     pub state: EventState,
     /// When it was fanned out or skipped.
     #[serde(with = "time::serde::rfc3339::option")]
     pub fanned_out_at: Option<OffsetDateTime>,
-    /// The version of the routing under which it was.
+    /// The routing version used for the fan-out.
     pub routing_version: Option<i64>,
     /// How its fan-out failed, while it is failing or poisoned.
     pub failure: Option<FanoutFailure>,
-    /// The job of each subscription that got one, by the subscription's name.
+    /// The event's jobs, sorted by subscription name.
     pub jobs: Vec<EventJob>,
 }
 
@@ -188,15 +188,15 @@ pub struct EventDetail {
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct FanoutFailure {
-    /// How often it was tried.
+    /// The number of attempts.
     pub attempts: i32,
-    /// When it is tried again, unless it is poisoned.
+    /// When the next retry is due, unless the event is poisoned.
     #[serde(with = "time::serde::rfc3339::option")]
     pub retry_at: Option<OffsetDateTime>,
     /// When it was poisoned.
     #[serde(with = "time::serde::rfc3339::option")]
     pub poisoned_at: Option<OffsetDateTime>,
-    /// Why it failed last.
+    /// The last error.
     pub last_error: Option<String>,
 }
 
@@ -208,35 +208,35 @@ pub struct EventJob {
     pub subscription: String,
     /// The job.
     pub job_id: i64,
-    /// Where it stands; `None` when it is over its retention.
+    /// The job's state; `None` when the job has expired.
     pub state: Option<JobState>,
-    /// The event whose job stands for this one, by its sequence number, when it was coalesced.
+    /// The sequence number of the event that this one was coalesced into, if any.
     pub coalesced_into: Option<i64>,
-    /// The id of that event.
+    /// The id of the event that this one was coalesced into, if any.
     pub coalesced_into_id: Option<Uuid>,
 }
 
-/// What requeueing an event came to.
+/// The result of requeueing an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case", tag = "result", content = "state")]
 pub enum Requeued {
-    /// It is tried again at once, with all its attempts.
+    /// The fan-out is retried immediately, with its attempts reset.
     Requeued,
-    /// It is neither failing nor poisoned, but this.
+    /// The event is neither failing nor poisoned; contains its state.
     NotPoisoned(EventState),
     /// There is no such event.
     NotFound,
 }
 
-/// What skipping an event came to.
+/// The result of skipping an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case", tag = "result", content = "state")]
 pub enum Skipped {
-    /// It is given up: no subscription gets it.
+    /// The event was skipped: no subscription receives it.
     Skipped,
-    /// It is neither failing nor poisoned, but this.
+    /// The event is neither failing nor poisoned; contains its state.
     NotPoisoned(EventState),
     /// There is no such event.
     NotFound,

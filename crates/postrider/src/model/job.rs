@@ -10,30 +10,30 @@ use uuid::Uuid;
 
 use crate::{Event, Invalid, JobState};
 
-/// Where a job stands, as people see it: a pending job with a due time in the future is scheduled
-/// or, after a failed attempt, retryable.
+/// A job's state as shown to users: a pending job with a due time in the future is scheduled or,
+/// after a failed attempt, retryable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum JobView {
-    /// Waits for a worker and is due.
+    /// Due, and waiting for a worker.
     Pending,
-    /// Waits for its first attempt at a time in the future.
+    /// Waiting for a first attempt in the future.
     Scheduled,
-    /// Failed and waits for its next attempt.
+    /// Failed, and waiting for its next attempt.
     Retryable,
-    /// A worker has it.
+    /// Claimed by a worker.
     Running,
-    /// Done.
+    /// Finished successfully.
     Completed,
-    /// Given up.
+    /// Failed permanently (a dead letter).
     Discarded,
-    /// Called off.
+    /// Cancelled before it could complete.
     Cancelled,
 }
 
 impl JobView {
-    /// Every one of them.
+    /// Every state.
     pub const ALL: [Self; 7] = [
         Self::Pending,
         Self::Scheduled,
@@ -44,7 +44,7 @@ impl JobView {
         Self::Cancelled,
     ];
 
-    /// The word used in JSON and on the command line.
+    /// Returns the name used in JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -58,7 +58,7 @@ impl JobView {
         }
     }
 
-    /// The state that is stored.
+    /// Returns the state that is stored.
     #[must_use]
     pub fn stored(self) -> JobState {
         match self {
@@ -84,30 +84,30 @@ impl FromStr for JobView {
         Self::ALL.into_iter().find(|view| view.as_str().eq_ignore_ascii_case(word)).ok_or_else(
             || {
                 let known = Self::ALL.map(Self::as_str).join(", ");
-                Invalid::new("state", format!("`{word}` is none of {known}"))
+                Invalid::new("state", format!("`{word}` is not one of {known}"))
             },
         )
     }
 }
 
-/// Which jobs to list. Everything that is `None` is not asked for.
+/// Which jobs to list. Fields that are `None` match everything.
 #[derive(Debug, Clone)]
 pub struct JobFilter {
-    /// Where they stand.
+    /// The state.
     pub state: Option<JobView>,
-    /// The name of their subscription, deleted ones of that name included.
+    /// The name of the subscription; also matches deleted ones.
     pub subscription: Option<String>,
     /// The queue of their subscription.
     pub queue: Option<String>,
-    /// The owner of their events.
+    /// The tenant.
     pub tenant: Option<String>,
-    /// Only those below this id: `Page::next` of the page before.
+    /// Only rows below this id: `Page::next` of the previous page.
     pub before: Option<i64>,
-    /// How many at most, 1 to [`crate::admin::PAGE_MAX`]. Defaults to 50.
+    /// The page size, 1 to [`crate::admin::PAGE_MAX`]. Defaults to 50.
     pub limit: i64,
-    /// Look at so many at most where no index serves the filter: the page may then be short, and
-    /// `Page::next` leads on from where the look ended. Defaults to none: it goes on until the
-    /// page is full.
+    /// The maximum number of rows to scan when no index serves the filter. The page may then be
+    /// short, and `Page::next` resumes the scan. By default, the scan continues until the page is
+    /// full.
     pub look_max: Option<i64>,
 }
 
@@ -131,75 +131,74 @@ impl Default for JobFilter {
 pub struct JobSummary {
     /// The id.
     pub id: i64,
-    /// Where it stands.
+    /// The state.
     pub state: JobView,
     /// The name of its subscription.
     pub subscription: String,
-    /// Whether that is deleted.
+    /// Whether the subscription was deleted.
     pub subscription_deleted: bool,
     /// The queue.
     pub queue: String,
-    /// Why it exists: `fanout`, `replay`, `redeliver`, `test`, `enqueue`.
+    /// The origin: `fanout`, `replay`, `redeliver`, `test`, `enqueue`.
     pub origin: String,
-    /// The owner of its event.
+    /// The tenant.
     pub tenant: String,
-    /// 1 goes first, 4 last.
+    /// The priority: 1 runs first, 4 last.
     pub priority: i16,
     /// How many attempts were started.
     pub attempt: i32,
-    /// How many there may be.
+    /// The maximum number of attempts.
     pub attempts_max: i32,
-    /// When it was made.
+    /// When it was created.
     #[serde(with = "time::serde::rfc3339")]
     pub created_at: OffsetDateTime,
-    /// From when on it may run, while it is not finished.
+    /// The earliest time at which the job may run, if it is unfinished.
     #[serde(with = "time::serde::rfc3339::option")]
     pub due_at: Option<OffsetDateTime>,
     /// When its last attempt started.
     #[serde(with = "time::serde::rfc3339::option")]
     pub started_at: Option<OffsetDateTime>,
-    /// When it was finished.
+    /// When it finished.
     #[serde(with = "time::serde::rfc3339::option")]
     pub finished_at: Option<OffsetDateTime>,
-    /// When it was asked to stop, while it runs on.
+    /// When cancellation was requested, if the job is still running.
     #[serde(with = "time::serde::rfc3339::option")]
     pub cancel_requested_at: Option<OffsetDateTime>,
     /// The process that runs it or ran it last.
     pub worker: Option<String>,
-    /// Its event's place in the order of recording.
+    /// The event's sequence number.
     pub event_seq: Option<i64>,
-    /// Its event's id; `None` when the event is over its retention.
+    /// The event's id; `None` when the event has expired.
     pub event_id: Option<Uuid>,
-    /// Its event's type.
+    /// The event's type.
     pub event_type: Option<String>,
-    /// What its event is about.
+    /// The event's subject.
     pub subject: Option<String>,
-    /// Why its last failed attempt failed.
+    /// The error of the last failed attempt.
     pub last_error: Option<String>,
 }
 
-/// Everything about one job.
+/// The details of a job.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct JobDetail {
-    /// What a list shows.
+    /// The fields shown in lists.
     #[serde(flatten)]
     pub summary: JobSummary,
-    /// What it was enqueued with; `None` for a delivery.
+    /// The arguments; `None` for a delivery.
     #[cfg_attr(feature = "openapi", schema(value_type = Option<serde_json::Value>))]
     pub arguments: Option<Box<RawValue>>,
-    /// What it is about, for an enqueued job that says so.
+    /// The key, if the job was enqueued with one.
     pub key: Option<String>,
     /// The tick of the periodic job that enqueued it.
     #[serde(with = "time::serde::rfc3339::option")]
     pub tick_at: Option<OffsetDateTime>,
-    /// What its handler left, once it is completed.
+    /// The handler's output, once the job has completed.
     #[cfg_attr(feature = "openapi", schema(value_type = Option<serde_json::Value>))]
     pub output: Option<Box<RawValue>>,
-    /// The attempts in order, the newest 1,000 at most; the last one runs or completed the job, or
-    /// failed like the others.
+    /// The latest 1,000 attempts at most, in order. Only the last can be running or successful.
     pub attempts: Vec<JobAttempt>,
-    /// Its event; `None` when that is over its retention.
+    /// The job's event; `None` when it has expired.
     pub event: Option<Event>,
 }
 
@@ -207,7 +206,7 @@ pub struct JobDetail {
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct JobAttempt {
-    /// Its number, 1 for the first. A snooze and a stop use no number up.
+    /// The attempt number, starting at 1. Snoozes and shutdowns do not use up an attempt.
     pub attempt: i32,
     /// When it started.
     #[serde(with = "time::serde::rfc3339::option")]
@@ -221,43 +220,43 @@ pub struct JobAttempt {
     pub outcome: String,
     /// What went wrong.
     pub error: Option<String>,
-    /// What was sent and what came back, for a delivery to an endpoint.
+    /// The request and the response, for a webhook delivery.
     #[cfg_attr(feature = "openapi", schema(value_type = Option<serde_json::Value>))]
     pub report: Option<Box<RawValue>>,
 }
 
-/// What retrying a job came to.
+/// The result of retrying a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case", tag = "result", content = "state")]
 pub enum Retried {
-    /// It was waiting for a time in the future, and is due now.
+    /// The job was scheduled for later, and is now due.
     DueNow,
-    /// It was due already.
+    /// The job was already due.
     WasDue,
-    /// It was finished without success, and is pending again.
+    /// The job was discarded or cancelled, and is pending again.
     Revived,
-    /// It is running or completed.
+    /// The job is running or completed.
     Conflict(JobState),
-    /// Its event is over its retention, so there is nothing to run it with.
+    /// The job cannot run, because its event has expired.
     EventGone,
-    /// Its subscription is deleted, so nobody would run it.
+    /// The job cannot run, because its subscription was deleted.
     SubscriptionDeleted,
     /// There is no such job.
     NotFound,
 }
 
-/// What cancelling a job came to.
+/// The result of cancelling a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case", tag = "result", content = "state")]
 pub enum Cancelled {
-    /// It was waiting, and never runs.
+    /// The job was waiting, and will not run.
     Cancelled,
-    /// It is running, and its worker was asked to stop it; that takes up to a third of a lease
-    /// (5 seconds unless set otherwise).
+    /// The job is running, and its worker was asked to stop it. This takes up to a third of a lease
+    /// (5 seconds by default).
     AskedToStop,
-    /// It is finished already.
+    /// The job has already finished.
     AlreadyFinished(JobState),
     /// There is no such job.
     NotFound,

@@ -6,7 +6,7 @@ use time::OffsetDateTime;
 
 use crate::{CatchUp, JobState};
 
-/// A periodic job and how it does.
+/// A periodic job and its status.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct PeriodicInfo {
@@ -14,7 +14,7 @@ pub struct PeriodicInfo {
     pub name: String,
     /// The kind of its jobs.
     pub kind: String,
-    /// Whether that is declared; if not, its ticks pass.
+    /// Whether the job kind is declared; if not, ticks are skipped.
     pub kind_is_known: bool,
     /// The cron expression.
     pub cron: String,
@@ -23,55 +23,55 @@ pub struct PeriodicInfo {
     /// The arguments of its jobs.
     #[cfg_attr(feature = "openapi", schema(value_type = serde_json::Value))]
     pub arguments: Box<RawValue>,
-    /// 1 goes first, 4 last; `None` for what the kind says.
+    /// The priority: 1 runs first, 4 last; `None` uses the job kind's priority.
     pub priority: Option<i16>,
-    /// What becomes of ticks that nobody was there for.
+    /// What happens to ticks that were missed while no engine was running.
     pub catch_up: CatchUp,
-    /// The most ticks that are caught up at once.
+    /// The maximum number of missed ticks to catch up at once.
     pub catch_up_max: i32,
     /// The version of its declaration.
     pub version: i32,
-    /// Since when it is paused, if it is.
+    /// When it was paused, if it is paused.
     #[serde(with = "time::serde::rfc3339::option")]
     pub paused_at: Option<OffsetDateTime>,
-    /// The next tick; `None` when its schedule has no further one.
+    /// The next tick; `None` when the schedule has ended.
     #[serde(with = "time::serde::rfc3339::option")]
     pub next_due_at: Option<OffsetDateTime>,
-    /// The last tick that got a job.
+    /// The last tick that enqueued a job.
     #[serde(with = "time::serde::rfc3339::option")]
     pub last_tick_at: Option<OffsetDateTime>,
-    /// The last job, by a tick or by hand.
+    /// The last job, whether scheduled or run manually.
     pub last_job_id: Option<i64>,
-    /// Where that job stands; kept when its history is forgotten.
+    /// The state of the last job; kept after that job is deleted.
     pub last_state: Option<JobState>,
-    /// When it ended.
+    /// When the last job finished.
     #[serde(with = "time::serde::rfc3339::option")]
     pub last_finished_at: Option<OffsetDateTime>,
-    /// Why its last failed attempt failed, or why the last tick got no job.
+    /// The error of the last failed attempt, or the reason the last tick enqueued no job.
     pub last_error: Option<String>,
 }
 
-/// What declaring a periodic job came to.
+/// The result of declaring a periodic job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case", tag = "result", content = "stands_at")]
 pub enum PeriodicDeclared {
-    /// It is new, or changed.
+    /// The periodic job was created or updated.
     Declared,
-    /// It was declared like this.
+    /// An identical declaration already exists.
     Unchanged,
-    /// A higher version stands, which is given; nothing was changed.
+    /// The given higher version is already declared; nothing was changed.
     NewerStands(i32),
 }
 
-/// What running a periodic job by hand came to.
+/// The result of running a periodic job manually.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case", tag = "result", content = "job_id")]
 pub enum PeriodicRun {
     /// A job was enqueued.
     Enqueued(i64),
-    /// Its kind is deleted.
+    /// The job kind was deleted.
     KindGone,
     /// There is no such periodic job.
     NotFound,

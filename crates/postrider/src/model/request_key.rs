@@ -1,10 +1,10 @@
 //! The idempotency key of a request.
 
-/// Names a request, so that its repetition makes nothing more.
+/// An idempotency key: identifies a request, so that repeating it has no further effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RequestKey {
-    /// A hash over who asks, for what, and the key that was given.
+    /// A hash of the caller, the operation and the supplied key.
     pub hash: [u8; 32],
-    /// A hash over the whole request: another one under the same key is refused.
+    /// A hash of the whole request; a different request with the same key is rejected.
     pub request: [u8; 32],
 }

@@ -2,7 +2,7 @@
 
 use time::OffsetDateTime;
 
-/// What had been done at a moment.
+/// The totals at one point in time.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Sample {
     pub(crate) at: OffsetDateTime,

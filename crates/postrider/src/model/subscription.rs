@@ -6,41 +6,40 @@ use time::OffsetDateTime;
 use super::count::Count;
 use crate::{Globs, Subscription};
 
-/// A live subscription and how it does.
+/// A live subscription and its status.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SubscriptionInfo {
-    /// What it declares; its globs are the declared ones.
+    /// The declaration, with the globs as declared.
     #[serde(flatten)]
     pub declared: Subscription,
-    /// The globs in force: the declared ones, and during a rolling deploy what other processes
-    /// that live still register.
+    /// The effective globs: the declared ones plus, during a rolling deploy, any that other live
+    /// processes still register.
     pub globs_in_force: Globs,
-    /// The declared types that go to it.
+    /// The declared types that the subscription receives.
     pub types: Vec<String>,
-    /// The declared types that its globs match and that it does not get, because they are internal
-    /// and its sink is not.
+    /// The matching types that are withheld, because they are internal and the sink is external.
     pub left_out: Vec<String>,
     /// When it was created: it gets the events that were owed then, and all later ones.
     #[serde(with = "time::serde::rfc3339")]
     pub created_at: OffsetDateTime,
-    /// Since when it is paused, if it is.
+    /// When it was paused, if it is paused.
     #[serde(with = "time::serde::rfc3339::option")]
     pub paused_at: Option<OffsetDateTime>,
     /// The last error of its filter, until the filter is changed.
     pub filter_error: Option<String>,
-    /// What waits for it.
+    /// The backlog.
     pub lag: Lag,
 }
 
-/// What waits for a subscription.
+/// The backlog of a subscription.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Lag {
     /// Pending jobs, whether due or not.
     pub waiting: Count,
-    /// How many there are about, by the server's statistics, when they were not all counted.
+    /// An estimate from the server's statistics, when the count was capped.
     pub waiting_about: Option<i64>,
-    /// How long the first of them has been due, in milliseconds; `None` when none is due.
+    /// How long the oldest job has been due, in milliseconds; `None` when none is due.
     pub oldest_age_ms: Option<i64>,
 }

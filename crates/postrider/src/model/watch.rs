@@ -8,19 +8,19 @@ use time::OffsetDateTime;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Include {
-    /// None: a handler reads the row.
+    /// No values: the handler reads the row.
     #[default]
     None,
-    /// Those after the change.
+    /// The values after the change.
     New,
-    /// Those before it.
+    /// The values before the change.
     Old,
-    /// Both.
+    /// The old and the new values.
     Both,
 }
 
 impl Include {
-    /// The word used in SQL, JSON and on the command line.
+    /// Returns the name used in SQL, JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -38,12 +38,12 @@ impl std::str::FromStr for Include {
     fn from_str(word: &str) -> Result<Self, Invalid> {
         let all = [Self::None, Self::New, Self::Old, Self::Both];
         all.into_iter().find(|include| include.as_str().eq_ignore_ascii_case(word)).ok_or_else(
-            || Invalid::new("include", format!("`{word}` is none of none, new, old, both")),
+            || Invalid::new("include", format!("`{word}` is not one of: none, new, old, both")),
         )
     }
 }
 
-/// A table whose changes are to be events.
+/// A table whose changes are recorded as events.
 ///
 /// ```
 /// use postrider::admin::Watch;
@@ -53,15 +53,15 @@ impl std::str::FromStr for Include {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Watch {
-    /// The table, as SQL names it.
+    /// The table name, as written in SQL.
     pub table: String,
     /// The type of the events; it must be declared.
     #[serde(rename = "type")]
     pub event_type: String,
     /// The subject: a template over columns that are never null, such as `order:{id}`.
     pub subject: String,
-    /// The columns whose change is an event; the primary key always is one. Defaults to all that
-    /// the table has when it is watched.
+    /// The columns whose changes are recorded; the primary key is always included. Defaults to all
+    /// columns that exist when the watch is created.
     #[serde(default)]
     pub columns: Option<Vec<String>>,
     /// Which values an event carries. Defaults to none.
@@ -73,15 +73,15 @@ pub struct Watch {
     /// The tenant, a template. Defaults to none.
     #[serde(default)]
     pub tenant: String,
-    /// Looks at an update only when its statement names a watched column: the others then cost what
-    /// they cost without a watch. Refused for a table with a trigger that may change rows before
-    /// they are written, since what that changes would be no event. Defaults to false.
+    /// Fires on an update only if the statement names a watched column, so that other updates have
+    /// no overhead. Rejected for a table with a trigger that may change rows before they are
+    /// written, because those changes would be missed. Defaults to false.
     #[serde(default)]
     pub named_only: bool,
 }
 
 impl Watch {
-    /// All columns of `table`, events without values.
+    /// Creates a watch on all columns of `table`, whose events carry no values.
     #[must_use]
     pub fn new(
         table: impl Into<String>,
@@ -100,14 +100,14 @@ impl Watch {
         }
     }
 
-    /// Watches these columns alone.
+    /// Watches only these columns.
     #[must_use]
     pub fn columns<T: Into<String>>(mut self, columns: impl IntoIterator<Item = T>) -> Self {
         self.columns = Some(columns.into_iter().map(Into::into).collect());
         self
     }
 
-    /// Looks at an update only when its statement names a watched column; see the field.
+    /// Fires on an update only if the statement names a watched column; see the field.
     #[must_use]
     pub fn named_only(mut self) -> Self {
         self.named_only = true;
@@ -122,30 +122,30 @@ impl Watch {
     }
 }
 
-/// How a watch does.
+/// The health of a watch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum WatchState {
     /// Every change is recorded.
     Active,
-    /// As well, but events call a column as it was called before.
+    /// Every change is recorded, but events still use the old name of a renamed column.
     Renamed,
-    /// As well, but a column of the subject, key or tenant may be null by now: rows without a value
-    /// there share one that stands for none.
+    /// Every change is recorded, but a column in the subject, key or tenant is now nullable. Rows
+    /// where it is null share one placeholder value.
     Nullable,
-    /// Some changes are not recorded: a trigger went with a column, a child table has none, or one
-    /// that runs before an update came to a table that is watched by the names in statements.
+    /// Some changes are not recorded: a trigger was dropped with a column, a child table has no
+    /// trigger, or a `BEFORE UPDATE` trigger was added to a table watched with `named_only`.
     Partial,
-    /// Somebody disabled triggers of it.
+    /// At least one of the watch's triggers is disabled.
     Disabled,
-    /// The table is there, its triggers are not.
+    /// The table exists, but the triggers are missing.
     Lost,
-    /// The table is gone.
+    /// The table no longer exists.
     Gone,
 }
 
 impl WatchState {
-    /// The word used in SQL, JSON and on the command line.
+    /// Returns the name used in SQL, JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -175,25 +175,25 @@ impl std::str::FromStr for WatchState {
         ];
         all.into_iter()
             .find(|state| state.as_str().eq_ignore_ascii_case(word))
-            .ok_or_else(|| Invalid::new("state", format!("`{word}` is no state of a watch")))
+            .ok_or_else(|| Invalid::new("state", format!("`{word}` is not a watch state")))
     }
 }
 
-/// A watch and how it does.
+/// A watch and its status.
 #[derive(Debug, Clone, Serialize)]
 pub struct WatchInfo {
-    /// Its number, which its triggers carry in their names.
+    /// The id, which is part of the trigger names.
     pub id: i32,
-    /// What it declares; `table` is as short as the search path allows.
+    /// The declaration; `table` is as short as the search path allows.
     #[serde(flatten)]
     pub declared: Watch,
-    /// The table with its schema.
+    /// The schema-qualified table name.
     pub full_name: String,
-    /// How it does.
+    /// The state.
     pub state: WatchState,
-    /// The columns that are called otherwise now, each as `was is`.
+    /// The renamed columns, each as `old new`.
     pub renamed: Vec<String>,
-    /// When it was made or made anew.
+    /// When the watch was created or last re-created.
     #[serde(with = "time::serde::rfc3339")]
     pub watched_at: OffsetDateTime,
 }

@@ -8,14 +8,14 @@ pub(super) fn canonical(cron: &str) -> &str {
     if cron.trim().eq_ignore_ascii_case("@midnight") { "@daily" } else { cron }
 }
 
-/// Advice for an expression that cannot be parsed, if it is in a known dialect.
+/// Returns advice for an expression that cannot be parsed, if it is in a known dialect.
 pub(super) fn advice(cron: &str) -> Option<&'static str> {
     let fields: Vec<&str> = cron.split_whitespace().collect();
     match fields[..] {
         [first, ..] if first.starts_with('@') => {
             Some("the names are @hourly, @daily, @midnight, @weekly, @monthly, @yearly, @annually")
         }
-        [first, ..] if first.contains("TZ=") => Some("give the time zone as a setting of its own"),
+        [first, ..] if first.contains("TZ=") => Some("set the time zone separately"),
         [_, _, "?", _, _, _] | [_, _, _, _, "?", _] => Some(
             "six fields start with seconds here, but end with the year in AWS EventBridge; leave \
              the year out and write weekdays as names",
@@ -24,7 +24,7 @@ pub(super) fn advice(cron: &str) -> Option<&'static str> {
     }
 }
 
-/// How a valid expression is read, wherever another scheduler would read it differently.
+/// Explains how a valid expression is read, wherever another scheduler would differ.
 pub(super) fn warnings(cron: &str) -> Vec<String> {
     let fields: Vec<&str> = cron.split_whitespace().collect();
     let ([_, _, day, _, weekday] | [_, _, _, day, _, weekday, ..]) = fields[..] else {

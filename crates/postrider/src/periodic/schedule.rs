@@ -1,7 +1,7 @@
-//! When a schedule ticks. Pure: the time comes from outside.
+//! Computes the ticks of a schedule. Pure: the caller supplies the time.
 //!
-//! How it fails: [`Invalid`] for text that cannot be read; a schedule without a further tick has
-//! none. Invariants: ticks grow; of a schedule with one minute and one hour each local day has one.
+//! Ticks strictly increase. A schedule with a single minute and hour ticks exactly once per
+//! matching local day.
 
 use std::collections::VecDeque;
 
@@ -14,10 +14,10 @@ use time::{Duration, OffsetDateTime, UtcOffset};
 
 use super::{CatchUp, dialect};
 
-/// A tick that is later than this was missed.
+/// A tick that is overdue by more than this counts as missed.
 const LATE: Duration = Duration::minutes(1);
-/// How far back missed ticks are looked for, step by step, so that a frequent schedule that was not
-/// served for a year need not be walked through all of it.
+/// Widening windows in which to search for missed ticks, so that a frequent schedule that has not
+/// run for a year need not be iterated in full.
 const WINDOWS: [Duration; 4] =
     [Duration::hours(1), Duration::days(1), Duration::days(32), Duration::days(400)];
 
@@ -28,17 +28,17 @@ pub(crate) struct Schedule {
     zone: TimeZone,
 }
 
-/// What is to be done about a schedule that is due.
+/// The jobs to enqueue for a schedule that is due.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Plan {
     /// The ticks that get a job, in order.
     pub(crate) ticks: Vec<OffsetDateTime>,
-    /// The tick after them; `None` when there is none.
+    /// The next tick, if there is one.
     pub(crate) next: Option<OffsetDateTime>,
 }
 
 impl Schedule {
-    /// Reads an expression and the IANA name of a time zone.
+    /// Parses an expression and the IANA name of a time zone.
     pub(crate) fn parse(cron: &str, zone: &str) -> Result<Self, Invalid> {
         if cron.len() > 255 {
             return Err(Invalid::new("cron", "is over 255 bytes long"));
@@ -47,23 +47,23 @@ impl Schedule {
             let error = dialect::advice(cron).map_or_else(|| error.to_string(), str::to_owned);
             Invalid::new(
                 "cron",
-                format!("`{cron}` is no cron expression such as `30 2 * * *`: {error}"),
+                format!("`{cron}` is not a cron expression such as `30 2 * * *`: {error}"),
             )
         })?;
         let zone = TimeZone::get(zone).map_err(|_| {
-            let problem = format!("`{zone}` is no time zone such as Europe/Berlin or UTC");
+            let problem = format!("`{zone}` is not a time zone such as Europe/Berlin or UTC");
             Invalid::new("time_zone", problem)
         })?;
         Ok(Self { cron: parsed, zone })
     }
 
-    /// The first tick after `at`.
+    /// Returns the first tick after `at`.
     pub(crate) fn next_after(&self, at: OffsetDateTime) -> Option<OffsetDateTime> {
         let next = self.cron.find_next_occurrence(&self.local(at)?, false).ok()?;
         OffsetDateTime::from_unix_timestamp_nanos(next.timestamp().as_nanosecond()).ok()
     }
 
-    /// The ticks after `at`, each with the offset that the time zone has then.
+    /// Returns the ticks after `at`, each with the time zone's offset at that moment.
     pub(crate) fn upcoming(&self, at: OffsetDateTime) -> impl Iterator<Item = OffsetDateTime> {
         std::iter::successors(self.next_after(at), |tick| self.next_after(*tick)).map_while(
             |tick| {
@@ -73,54 +73,53 @@ impl Schedule {
         )
     }
 
-    /// Which ticks get a job at `now`, of a schedule whose next tick was to be `due`, and the tick
-    /// after them.
+    /// Decides which ticks from `due` to `now` get a job, and finds the next tick.
     pub(crate) fn plan(
         &self,
         due: OffsetDateTime,
         now: OffsetDateTime,
         catch_up: CatchUp,
-        most: usize,
+        limit: usize,
     ) -> Plan {
-        let most = if catch_up == CatchUp::All { most.max(1) } else { 1 };
-        let mut ticks: Vec<OffsetDateTime> = self.latest(due, now, most).into();
+        let limit = if catch_up == CatchUp::All { limit.max(1) } else { 1 };
+        let mut ticks: Vec<OffsetDateTime> = self.latest(due, now, limit).into();
         if catch_up == CatchUp::Skip {
             ticks.retain(|tick| now - *tick <= LATE);
         }
         Plan { ticks, next: self.next_after(now) }
     }
 
-    /// The latest ticks up to `now`, at most `most` of them, of which `due` is the first there was.
+    /// Returns up to `limit` of the latest ticks from `due` to `now`, searching recent ones first.
     fn latest(
         &self,
         due: OffsetDateTime,
         now: OffsetDateTime,
-        most: usize,
+        limit: usize,
     ) -> VecDeque<OffsetDateTime> {
         for window in WINDOWS {
             let from = now - window;
             if from <= due {
                 break;
             }
-            let found = self.last_of(self.next_after(from), now, most);
-            if found.len() >= most {
+            let found = self.last_of(self.next_after(from), now, limit);
+            if found.len() >= limit {
                 return found;
             }
         }
-        self.last_of(Some(due), now, most)
+        self.last_of(Some(due), now, limit)
     }
 
-    /// The last `most` ticks from `first` on that are not after `now`.
+    /// Iterates over the ticks from `first` to `now` and returns the last `limit`.
     fn last_of(
         &self,
         first: Option<OffsetDateTime>,
         now: OffsetDateTime,
-        most: usize,
+        limit: usize,
     ) -> VecDeque<OffsetDateTime> {
         let mut found = VecDeque::new();
         let mut tick = first;
         while let Some(at) = tick.filter(|at| *at <= now) {
-            if found.len() == most {
+            if found.len() == limit {
                 found.pop_front();
             }
             found.push_back(at);
@@ -142,10 +141,10 @@ mod tests {
     use super::*;
 
     fn schedule(cron: &str, zone: &str) -> Schedule {
-        Schedule::parse(cron, zone).expect("it can be read")
+        Schedule::parse(cron, zone).expect("valid")
     }
 
-    /// The ticks after `from` and up to `to`.
+    /// Returns the ticks after `from` and up to `to`.
     fn ticks(
         cron: &str,
         zone: &str,
@@ -157,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_read_is_refused_by_the_field() {
+    fn parse_errors_name_the_field() {
         for (cron, zone, field) in [
             ("", "UTC", "cron"),
             ("61 * * * *", "UTC", "cron"),
@@ -192,7 +191,7 @@ mod tests {
             datetime!(2026-11-02 06:30 UTC),
         ];
         assert_eq!(found, expected);
-        // A start between the two finds the next day's.
+        // Starting between the two occurrences finds the next day's tick.
         let between = datetime!(2026-11-01 06:10 UTC);
         let next = schedule("30 1 * * *", "America/New_York").next_after(between);
         assert_eq!(next, Some(datetime!(2026-11-02 06:30 UTC)));
@@ -229,18 +228,18 @@ mod tests {
     }
 
     #[test]
-    fn missed_ticks_pass_or_get_one_job_or_one_each_up_to_the_limit() {
+    fn missed_ticks_follow_the_catch_up_policy() {
         let hourly = schedule("0 * * * *", "UTC");
         let (due, now) = (datetime!(2026-01-01 01:00 UTC), datetime!(2026-01-01 05:30 UTC));
         let next = Some(datetime!(2026-01-01 06:00 UTC));
-        let plan = |catch_up, most| hourly.plan(due, now, catch_up, most);
+        let plan = |catch_up, limit| hourly.plan(due, now, catch_up, limit);
         let hour = |hour| due.replace_hour(hour).expect("an hour");
         assert_eq!(plan(CatchUp::Skip, 9), Plan { ticks: vec![], next });
         assert_eq!(plan(CatchUp::Once, 9), Plan { ticks: vec![hour(5)], next });
         let all = (1..=5).map(hour).collect();
         assert_eq!(plan(CatchUp::All, 9), Plan { ticks: all, next });
         assert_eq!(plan(CatchUp::All, 2), Plan { ticks: vec![hour(4), hour(5)], next });
-        // A tick that is served in time gets its job under every rule.
+        // A tick that is on time gets its job under every policy.
         for catch_up in [CatchUp::Skip, CatchUp::Once, CatchUp::All] {
             let plan = hourly.plan(due, due + Duration::seconds(3), catch_up, 9);
             assert_eq!(plan, Plan { ticks: vec![due], next: Some(hour(2)) });
@@ -248,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn a_schedule_that_was_not_served_for_years_is_not_walked_through_all_of_them() {
+    fn years_of_missed_ticks_are_not_iterated_in_full() {
         let (due, now) = (datetime!(1970-01-01 00:00 UTC), datetime!(2026-01-01 00:00:00.5 UTC));
         let plan = schedule("* * * * * *", "UTC").plan(due, now, CatchUp::All, 1000);
         assert_eq!(plan.ticks.len(), 1000);

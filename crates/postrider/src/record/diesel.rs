@@ -1,12 +1,11 @@
-//! Recording in transactions of diesel, through diesel-async.
+//! Recording in diesel-async transactions.
 //!
-//! How it fails: the server's error, or a broken connection. diesel passes no SQLSTATE on; it is
-//! rebuilt from the kinds that diesel tells apart and from the constraint under which Postrider's
-//! own functions repeat theirs. What remains is [`ErrorKind::Database`](crate::ErrorKind) without a
-//! SQLSTATE.
+//! Diesel does not expose the SQLSTATE. It is reconstructed from Diesel's error kind, or from the
+//! constraint name, in which Postrider's functions repeat it. Other server errors become
+//! [`ErrorKind::Database`](crate::ErrorKind) without a SQLSTATE.
 //!
-//! Invariant: the statement may be kept prepared by the connection, so the first call on a
-//! connection takes two round trips and each further one takes one.
+//! The connection may cache the prepared statement, so its first call takes two round trips and
+//! later calls take one.
 
 use diesel::pg::Pg;
 use diesel::query_builder::{AstPass, Query, QueryFragment, QueryId};
@@ -16,8 +15,8 @@ use diesel_async::{AsyncPgConnection, RunQueryDsl};
 
 use super::{Transaction, TransactionError};
 
-/// Inside the closure of `connection.transaction(…)` it is the transaction; outside, each call is
-/// a transaction of its own.
+/// Inside the closure of `connection.transaction(…)`, calls join that transaction. Outside it, each
+/// call commits separately.
 ///
 /// ```no_run
 /// use diesel_async::{AsyncConnection, AsyncPgConnection, RunQueryDsl};
@@ -43,8 +42,8 @@ impl Transaction for AsyncPgConnection {
     }
 }
 
-/// A call as diesel sees it. `sql_query` would do, but diesel never keeps such a query prepared and
-/// so takes two round trips each time.
+/// A function call as a Diesel query. `sql_query` would work, but Diesel never caches it, so it
+/// takes two round trips every time.
 struct Call<'a> {
     sql: &'a str,
     params: &'a [Option<&'a str>],
@@ -52,12 +51,12 @@ struct Call<'a> {
 
 impl QueryFragment<Pg> for Call<'_> {
     fn walk_ast<'b>(&'b self, mut out: AstPass<'_, 'b, Pg>) -> QueryResult<()> {
-        // Diesel writes the placeholders itself, `$1` first. Each takes the place of the same text,
-        // so the statement comes out as it went in.
+        // Diesel writes the placeholders itself, starting at `$1`. Each replaces identical text, so
+        // the statement is unchanged.
         let mut rest = self.sql;
-        for (place, text) in (1..).zip(self.params) {
-            let (before, after) = rest.split_once(&format!("${place}")).ok_or_else(|| {
-                let problem = format!("the statement has no place ${place} in order");
+        for (number, text) in (1..).zip(self.params) {
+            let (before, after) = rest.split_once(&format!("${number}")).ok_or_else(|| {
+                let problem = format!("placeholder ${number} is missing or out of order");
                 DieselError::QueryBuilderError(problem.into())
             })?;
             out.push_sql(before);
@@ -82,15 +81,15 @@ impl QueryId for Call<'_> {
 
 impl From<DieselError> for TransactionError {
     fn from(error: DieselError) -> Self {
-        let told = match &error {
+        let converted = match &error {
             DieselError::DatabaseError(
                 DatabaseErrorKind::UnableToSendCommand | DatabaseErrorKind::ClosedConnection,
                 _,
             ) => Self::new("the connection to PostgreSQL broke"),
-            DieselError::DatabaseError(kind, told) => {
-                let own = told.constraint_name().filter(|name| name.starts_with("PR"));
-                let report = Self::refused(told.message()).hint(told.hint());
-                let report = report.column(told.column_name());
+            DieselError::DatabaseError(kind, info) => {
+                let own = info.constraint_name().filter(|name| name.starts_with("PR"));
+                let report = Self::refused(info.message()).hint(info.hint());
+                let report = report.column(info.column_name());
                 match own.or_else(|| sqlstate_of(kind)) {
                     Some(code) => report.sqlstate(code),
                     None => report,
@@ -102,11 +101,11 @@ impl From<DieselError> for TransactionError {
             }
             _ => Self::refused("diesel could not run the statement"),
         };
-        told.source(error)
+        converted.source(error)
     }
 }
 
-/// The SQLSTATE of the kinds that stand for exactly one.
+/// Returns the SQLSTATE of an error kind that corresponds to exactly one.
 fn sqlstate_of(kind: &DatabaseErrorKind) -> Option<&'static str> {
     match kind {
         DatabaseErrorKind::UniqueViolation => Some("23505"),

@@ -1,8 +1,7 @@
-//! Enqueueing: a job is written in the caller's transaction, with any driver.
+//! Enqueues jobs in the caller's transaction, with any driver.
 //!
-//! How it fails: [`Error`] with a kind that says what was refused; a refusal by the database leaves
-//! the caller's transaction aborted. Invariants: one round trip for a call; the SQL functions
-//! `enqueue` and `enqueue_many` are the contract, this adds types.
+//! A typed wrapper around the SQL functions `enqueue` and `enqueue_many`, which define the
+//! contract. Each call takes one round trip. A database error aborts the caller's transaction.
 
 use std::time::Duration;
 
@@ -14,7 +13,7 @@ use serde_json::value::RawValue;
 use super::{Recorder, Transaction, to_json};
 use crate::{Error, ErrorKind};
 
-/// Arguments that belong to one kind of jobs.
+/// The arguments of one job kind.
 ///
 /// ```
 /// use postrider::JobArguments;
@@ -28,15 +27,15 @@ use crate::{Error, ErrorKind};
 /// # Ok::<(), postrider::Error>(())
 /// ```
 ///
-/// A handler of [`Kind::of`](crate::Kind) gets them back as the same type.
+/// The handler for the [`Kind`](crate::Kind) receives them as the same type.
 pub trait JobArguments: Serialize + DeserializeOwned {
     /// The kind, such as `mail.receipt`.
     const KIND: &'static str;
 
-    /// The job with these arguments.
+    /// Creates a job with these arguments.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] when the name of the kind or the arguments break a rule.
+    /// [`ErrorKind::Invalid`] when the name of the kind or the arguments are invalid.
     fn job(&self) -> Result<NewJob, Error>
     where
         Self: Sized,
@@ -45,21 +44,22 @@ pub trait JobArguments: Serialize + DeserializeOwned {
     }
 }
 
-/// What enqueueing a job came to.
+/// The result of enqueueing a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case", tag = "result", content = "job_id")]
 pub enum Enqueued {
-    /// It is there under this id.
+    /// A new job was created with this id.
     Inserted(i64),
-    /// The job of this id stands for it: it runs after the caller's transaction has ended.
+    /// A matching unique job exists with this id. If pending, it runs after the caller's
+    /// transaction ends.
     Exists(i64),
-    /// The job of this id stands for it, and has its arguments and a new time now.
+    /// A matching unique job exists with this id; its arguments and run time were replaced.
     Replaced(i64),
 }
 
 impl Enqueued {
-    /// The id of the job that does the work.
+    /// Returns the id of the job that does the work.
     #[must_use]
     pub fn job_id(self) -> i64 {
         match self {
@@ -67,7 +67,7 @@ impl Enqueued {
         }
     }
 
-    /// Reads `id result`.
+    /// Parses `id result`.
     pub(crate) fn parse(text: &str) -> Result<Self, Error> {
         let read = text.split_once(' ').and_then(|(id, result)| {
             let id = id.parse().ok()?;
@@ -79,8 +79,8 @@ impl Enqueued {
             }
         });
         read.ok_or_else(|| {
-            Error::new(ErrorKind::Bug, format!("`enqueue` answered {text:?}"))
-                .with_hint("report it with the versions of Postrider and PostgreSQL")
+            Error::new(ErrorKind::Bug, format!("`enqueue` unexpectedly returned {text:?}"))
+                .with_hint("report this bug with your Postrider and PostgreSQL versions")
         })
     }
 }
@@ -88,15 +88,15 @@ impl Enqueued {
 impl Recorder {
     /// Enqueues one job.
     ///
-    /// With [`NewJob::unique`], a second call waits while another transaction is about to enqueue
-    /// the same: it then finds that job, or none of it after a rollback. At REPEATABLE READ and
-    /// above it may fail instead with an error that is transient ([`Error::is_transient`]): run the
-    /// whole transaction again.
+    /// With [`NewJob::unique`], the call waits for any open transaction that enqueued the same job.
+    /// It then returns that job, or inserts its own after a rollback. At REPEATABLE READ and above
+    /// it may instead fail with a transient error ([`Error::is_transient`]): retry the whole
+    /// transaction.
     ///
     /// # Errors
-    /// [`ErrorKind::UndeclaredKind`], [`ErrorKind::Invalid`] or [`ErrorKind::TooLarge`] for what
-    /// the job is; [`ErrorKind::Schema`], [`ErrorKind::Unreachable`] or [`ErrorKind::Database`] for
-    /// the rest.
+    /// [`ErrorKind::UndeclaredKind`], [`ErrorKind::Invalid`] or [`ErrorKind::TooLarge`] when the
+    /// job is rejected; [`ErrorKind::Schema`], [`ErrorKind::Unreachable`] or
+    /// [`ErrorKind::Database`] otherwise.
     ///
     /// ```no_run
     /// # #[cfg(feature = "tokio-postgres")]
@@ -106,8 +106,8 @@ impl Recorder {
     /// let job = NewJob::new("report.refresh")?.arguments(&arguments)?;
     /// let job = job.unique(Unique::by_arguments());
     /// match Recorder::default().enqueue(client, &job).await? {
-    ///     Enqueued::Inserted(id) => println!("job {id} will do it"),
-    ///     other => println!("job {} waits and will do it", other.job_id()),
+    ///     Enqueued::Inserted(id) => println!("enqueued job {id}"),
+    ///     other => println!("job {} already exists", other.job_id()),
     /// }
     /// # Ok(())
     /// # }
@@ -117,7 +117,7 @@ impl Recorder {
         transaction: &mut T,
         job: &NewJob,
     ) -> Result<Enqueued, Error> {
-        let texts = Texts::of(job)?;
+        let texts = TextParams::of(job)?;
         let params = [
             Some(job.kind.as_str()),
             Some(job.arguments.get()),
@@ -133,37 +133,36 @@ impl Recorder {
             texts.debounce.as_deref(),
             texts.debounce_max.as_deref(),
         ];
-        let answer = transaction.call(&self.enqueue, &params).await?;
-        Enqueued::parse(&answer.unwrap_or_default())
+        let result = transaction.call(&self.enqueue, &params).await?;
+        Enqueued::parse(&result.unwrap_or_default())
     }
 
-    /// Enqueues up to 10,000 jobs in order, all or none, and says what became of each, in the same
-    /// order.
+    /// Enqueues up to 10,000 jobs in order, all or none, and returns the results in the same order.
     ///
     /// # Errors
-    /// As [`Recorder::enqueue`]; the message names the place of the job in the batch, from 1.
+    /// See [`Recorder::enqueue`]. The message gives the job's position in the batch, from 1.
     pub async fn enqueue_many<T: Transaction>(
         &self,
         transaction: &mut T,
         jobs: &[NewJob],
     ) -> Result<Vec<Enqueued>, Error> {
         let mut batch = Vec::with_capacity(jobs.len());
-        for (place, job) in (1..).zip(jobs) {
+        for (position, job) in (1..).zip(jobs) {
             batch.push(BatchJob::of(job).map_err(|error| {
-                let message = format!("job {place} of the batch: {error}");
+                let message = format!("job {position} of the batch: {error}");
                 let field = error.field().unwrap_or("jobs").to_owned();
                 Error::new(error.kind(), message).with_field(field)
             })?);
         }
         let batch = to_json(&batch)?;
-        let answer = transaction.call(&self.enqueue_many, &[Some(&batch)]).await?;
-        answer.unwrap_or_default().split_terminator(',').map(Enqueued::parse).collect()
+        let result = transaction.call(&self.enqueue_many, &[Some(&batch)]).await?;
+        result.unwrap_or_default().split_terminator(',').map(Enqueued::parse).collect()
     }
 }
 
-/// The optional parts of a job as the texts that the SQL function takes.
+/// The optional parts of a job, as text parameters for the SQL function.
 #[derive(Default)]
-struct Texts {
+struct TextParams {
     run_at: Option<String>,
     delay: Option<String>,
     max_attempts: Option<String>,
@@ -174,7 +173,7 @@ struct Texts {
     debounce_max: Option<String>,
 }
 
-impl Texts {
+impl TextParams {
     fn of(job: &NewJob) -> Result<Self, Error> {
         job.check()?;
         let mut texts = Self {
@@ -207,7 +206,7 @@ struct BatchJob<'a> {
 
 impl<'a> BatchJob<'a> {
     fn of(job: &'a NewJob) -> Result<Self, Error> {
-        let texts = Texts::of(job)?;
+        let texts = TextParams::of(job)?;
         let mut options = serde_json::Map::new();
         let mut put = |name: &str, value: Option<serde_json::Value>| {
             options.extend(value.map(|value| (name.to_owned(), value)));
@@ -231,12 +230,12 @@ fn states(unique: &Unique) -> impl Iterator<Item = &'static str> {
     unique.states().iter().map(|state| state.as_str())
 }
 
-/// A time span as PostgreSQL reads it.
+/// Formats a duration as a PostgreSQL interval.
 fn interval(span: Duration) -> String {
     format!("{} microseconds", span.as_micros())
 }
 
-/// An array of texts as PostgreSQL reads it.
+/// Formats strings as a PostgreSQL array literal.
 fn array<'a>(texts: impl Iterator<Item = &'a str>) -> String {
     let quoted =
         texts.map(|text| format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\"")));
@@ -254,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_that_cannot_be_read_is_a_bug_and_not_a_guess() {
+    fn an_unparsable_result_is_reported_as_a_bug() {
         assert_eq!(Enqueued::parse("7 exists").expect("known"), Enqueued::Exists(7));
         for odd in ["", "7", "x exists", "7 eaten"] {
             assert_eq!(Enqueued::parse(odd).expect_err(odd).kind(), ErrorKind::Bug);

@@ -1,14 +1,13 @@
-//! Recording in transactions of SeaORM.
+//! Recording in SeaORM transactions.
 //!
-//! How it fails: the server's error with its SQLSTATE, or a broken connection without one.
-//! Invariant: SeaORM runs statements through sqlx, so round trips are counted as there.
+//! SeaORM runs statements through sqlx, so errors and round trips are the same as for sqlx.
 
 use sea_orm::{
     ConnectionTrait, DatabaseConnection, DatabaseExecutor, DatabaseTransaction, DbBackend, DbErr,
     RuntimeErr, Statement, Value,
 };
 
-use super::{Transaction, TransactionError, sqlx::reported};
+use super::{Transaction, TransactionError, sqlx::convert_error};
 
 /// ```no_run
 /// use sea_orm::{ConnectionTrait, TransactionTrait};
@@ -31,7 +30,7 @@ impl Transaction for DatabaseTransaction {
     }
 }
 
-/// What the closure of `connection.transaction(…)` is given; pass `&mut &*transaction`.
+/// For the closure argument of `connection.transaction(…)`; pass `&mut &*transaction`.
 impl Transaction for &DatabaseTransaction {
     async fn call(
         &mut self,
@@ -42,7 +41,7 @@ impl Transaction for &DatabaseTransaction {
     }
 }
 
-/// Each call takes a connection of the pool and is a transaction of its own.
+/// Each call takes a pooled connection and commits separately.
 impl Transaction for DatabaseConnection {
     async fn call(
         &mut self,
@@ -53,7 +52,7 @@ impl Transaction for DatabaseConnection {
     }
 }
 
-/// As the connection or the transaction inside.
+/// Behaves like the connection or transaction that it wraps.
 impl Transaction for DatabaseExecutor<'_> {
     async fn call(
         &mut self,
@@ -78,13 +77,13 @@ async fn call<C: ConnectionTrait>(
 
 impl From<DbErr> for TransactionError {
     fn from(error: DbErr) -> Self {
-        let told = match &error {
+        let converted = match &error {
             DbErr::Conn(inner) | DbErr::Exec(inner) | DbErr::Query(inner) => match inner {
-                RuntimeErr::SqlxError(inner) => reported(inner),
+                RuntimeErr::SqlxError(inner) => convert_error(inner),
                 _ => Self::new("the connection to PostgreSQL broke"),
             },
             _ => Self::new("the connection to PostgreSQL broke"),
         };
-        told.source(error)
+        converted.source(error)
     }
 }

@@ -1,9 +1,8 @@
-//! Recording in transactions of sqlx.
+//! Recording in sqlx transactions.
 //!
-//! How it fails: the server's error with its SQLSTATE, or a broken connection without one.
-//! Invariant: the statement is prepared as all of the connection's are, so the first call on a
-//! connection takes two round trips and each further one takes one; a connection that keeps no
-//! statements (`statement_cache_capacity(0)`, for poolers in transaction mode) takes two each time.
+//! The connection caches the prepared statement, so its first call takes two round trips and later
+//! calls take one. With `statement_cache_capacity(0)`, as used behind transaction poolers, every
+//! call takes two.
 
 use sqlx::postgres::{PgDatabaseError, PgRow};
 use sqlx::{AssertSqlSafe, PgConnection, Postgres, Row, Transaction as SqlxTransaction};
@@ -30,8 +29,8 @@ impl Transaction for SqlxTransaction<'_, Postgres> {
     }
 }
 
-/// Outside an explicit transaction each call is a transaction of its own. A pooled connection is
-/// one of these behind a `&mut *`.
+/// Outside an explicit transaction, each call commits separately. For a pooled connection, pass
+/// `&mut *connection`.
 impl Transaction for PgConnection {
     async fn call(
         &mut self,
@@ -56,12 +55,12 @@ async fn call(
 
 impl From<sqlx::Error> for TransactionError {
     fn from(error: sqlx::Error) -> Self {
-        reported(&error).source(error)
+        convert_error(&error).source(error)
     }
 }
 
-/// What the error tells; SeaORM wraps the same one.
-pub(super) fn reported(error: &sqlx::Error) -> TransactionError {
+/// Extracts the details of an sqlx error. Also used for SeaORM, which wraps these errors.
+pub(super) fn convert_error(error: &sqlx::Error) -> TransactionError {
     match error {
         sqlx::Error::Database(database) => {
             let known = database.try_downcast_ref::<PgDatabaseError>();

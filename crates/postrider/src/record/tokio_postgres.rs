@@ -1,8 +1,7 @@
-//! Recording in transactions of tokio-postgres.
+//! Recording in tokio-postgres transactions.
 //!
-//! How it fails: the server's error with its SQLSTATE, or a broken connection without one.
-//! Invariant: parse, bind and execute travel together, on an unnamed statement, so that one round
-//! trip is enough and poolers in transaction mode work.
+//! Parse, bind and execute are sent together for an unnamed statement, so a call takes one round
+//! trip and works behind transaction poolers.
 
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, GenericClient, Transaction as PgTransaction};
@@ -19,7 +18,7 @@ impl Transaction for PgTransaction<'_> {
     }
 }
 
-/// What a handler in a transaction of the engine is given; pass `&mut &*transaction`.
+/// For the transaction that the engine gives a handler; pass `&mut &*transaction`.
 impl Transaction for &PgTransaction<'_> {
     async fn call(
         &mut self,
@@ -30,7 +29,7 @@ impl Transaction for &PgTransaction<'_> {
     }
 }
 
-/// Outside an explicit transaction each call is a transaction of its own.
+/// Outside an explicit transaction, each call commits separately.
 impl Transaction for Client {
     async fn call(
         &mut self,
@@ -58,15 +57,15 @@ pub(crate) async fn call_on<C: GenericClient + Sync>(
 impl From<tokio_postgres::Error> for TransactionError {
     fn from(error: tokio_postgres::Error) -> Self {
         let Some(db) = error.as_db_error() else {
-            // A value that could not be written or read says nothing about the connection.
-            return match values_are_at_fault(&error) {
-                true => Self::refused("a value passed to or from PostgreSQL is not as expected"),
+            // A failed conversion does not mean that the connection is broken.
+            return match is_conversion_error(&error) {
+                true => Self::refused("cannot convert a value passed to or from PostgreSQL"),
                 false => Self::new("the connection to PostgreSQL broke"),
             }
             .source(error);
         };
-        // What is wrong with a text or JSON stands in the detail. Other details are left out: that
-        // of a violated constraint holds the row.
+        // For invalid text or JSON, the detail explains the problem. Other details are omitted,
+        // because that of a constraint violation contains the row.
         let is_about_input = db.code().code().starts_with("22");
         let hint = db.hint().or(db.detail().filter(|_| is_about_input));
         let report = Self::new(db.message()).sqlstate(db.code().code()).hint(hint);
@@ -74,9 +73,9 @@ impl From<tokio_postgres::Error> for TransactionError {
     }
 }
 
-/// Whether the driver failed to convert a value, by the cause it gives: a broken connection has an
-/// I/O error or none.
-fn values_are_at_fault(error: &tokio_postgres::Error) -> bool {
+/// Returns whether the driver failed to convert a value. A broken connection has an I/O error as
+/// its source, or no source.
+fn is_conversion_error(error: &tokio_postgres::Error) -> bool {
     let text = error.to_string();
     std::error::Error::source(error).is_some()
         && (text.starts_with("error serializing") || text.starts_with("error deserializing"))

@@ -1,8 +1,7 @@
-//! The seam between recording and the drivers: a call of an SQL function with texts.
+//! The interface between recording and the drivers: an SQL function call with text parameters.
 //!
-//! How it fails: [`TransactionError`], which each driver fills from its own error. Invariant: a
-//! driver does nothing but bind the texts, run the statement in the caller's transaction and give
-//! the one text of the one row back.
+//! A driver only binds the parameters, runs the statement in the caller's transaction, and returns
+//! the single text result or a [`TransactionError`].
 
 use std::error::Error as StdError;
 use std::fmt;
@@ -11,19 +10,18 @@ use std::future::Future;
 use crate::Error;
 use crate::error::Report;
 
-/// A transaction of some driver, as far as Postrider needs it.
+/// A driver's transaction, reduced to the one operation that Postrider needs.
 ///
 /// Implemented for `tokio_postgres::{Client, Transaction}`, and behind features for the
-/// transactions of sqlx, diesel-async and SeaORM. Implement it for a wrapper of your own by
-/// calling the one inside.
+/// transactions of sqlx, diesel-async and SeaORM. Implement it for your own wrapper by delegating
+/// to the inner transaction.
 #[diagnostic::on_unimplemented(
-    message = "`{Self}` is no transaction that Postrider can record in",
-    note = "turn on the feature of your driver: tokio-postgres, sqlx, diesel-async or sea-orm"
+    message = "`{Self}` is not a transaction that Postrider can record in",
+    note = "enable the feature for your driver: tokio-postgres, sqlx, diesel-async or sea-orm"
 )]
 pub trait Transaction: Send {
-    /// Runs `sql` with `params`, each bound as a text, and returns the text in the first column of
-    /// the only row. One round trip where the driver can. `sql` mentions `$1` first, then `$2` and
-    /// so on, each once.
+    /// Runs `sql` with `params` bound as text, in one round trip if possible, and returns the first
+    /// column of the only row. `sql` uses each placeholder once, in order: `$1`, `$2` and so on.
     fn call(
         &mut self,
         sql: &str,
@@ -31,7 +29,7 @@ pub trait Transaction: Send {
     ) -> impl Future<Output = Result<Option<String>, TransactionError>> + Send;
 }
 
-/// What a driver knows about a failed call.
+/// A driver's report of a failed call.
 ///
 /// ```
 /// let error = postrider::TransactionError::new("connection closed");
@@ -40,14 +38,14 @@ pub trait Transaction: Send {
 pub struct TransactionError(Report);
 
 impl TransactionError {
-    /// A broken connection, or anything else after which nobody knows what the server did; the
-    /// message is for a person. With [`TransactionError::sqlstate`] it becomes what that says.
+    /// Creates an error for a broken connection or any other failure with an unknown outcome.
+    /// Adding a [`TransactionError::sqlstate`] reclassifies the error by that code.
     pub fn new(message: impl Into<String>) -> Self {
         Self(Report { message: message.into(), ..Report::default() })
     }
 
-    /// An answer of the server that is an error, from a driver that may keep the SQLSTATE to
-    /// itself. Add it where it is known.
+    /// Creates an error for a statement that the server rejected. Add the SQLSTATE if the driver
+    /// exposes it.
     ///
     /// ```
     /// let error = postrider::TransactionError::refused("duplicate key value");
@@ -85,7 +83,7 @@ impl TransactionError {
         self
     }
 
-    /// The SQLSTATE, if the server reported one.
+    /// Returns the SQLSTATE, if the server reported one.
     #[cfg(feature = "engine")]
     pub(crate) fn code(&self) -> Option<&str> {
         self.0.sqlstate.as_deref()

@@ -10,7 +10,7 @@ impl Store {
     /// The key used to hash tokens.
     pub(crate) async fn access_key(&self) -> Result<Vec<u8>, Error> {
         let rows = self.query(&self.statements.access_key, &[]).await?;
-        let none = || Error::new(ErrorKind::Bug, "the key of the tokens is gone");
+        let none = || Error::new(ErrorKind::Bug, "the token hashing key is missing");
         Ok(rows.first().ok_or_else(none)?.try_get("key")?)
     }
 

@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 use super::{Param, Store};
-use crate::model::alert::{Alert, AlertCause, AlertLimits, Wrong, sentence};
+use crate::model::alert::{Alert, AlertCause, AlertLimits, Condition, sentence};
 use crate::model::count::{COUNT_MAX, Count};
 use crate::{Error, ErrorKind};
 
@@ -62,13 +62,13 @@ impl Store {
     }
 
     /// The endpoints that were disabled for failing, or soon will be.
-    pub(crate) async fn lost_endpoints(&self) -> Result<Vec<Wrong>, Error> {
+    pub(crate) async fn lost_endpoints(&self) -> Result<Vec<Condition>, Error> {
         let rows = self.query(&self.statements.alert_endpoints, &[&ENDPOINTS_MAX]).await?;
         let wrong = |row: &tokio_postgres::Row| {
             let percent: i16 = row.try_get("percent")?;
             let is_over = percent == 100;
             let text = |name: &str| row.try_get::<_, Option<String>>(name).map(Value::from);
-            Ok(Wrong {
+            Ok(Condition {
                 cause: match is_over {
                     true => AlertCause::DisabledEndpoint,
                     false => AlertCause::FailingEndpoint,
@@ -101,7 +101,7 @@ impl Store {
     }
 
     /// Records the current problems and clears alerts not seen for a minute. Returns the changes.
-    pub(crate) async fn note_alerts(&self, wrong: &[Wrong]) -> Result<Vec<Transition>, Error> {
+    pub(crate) async fn note_alerts(&self, wrong: &[Condition]) -> Result<Vec<Transition>, Error> {
         let causes: Vec<&str> = wrong.iter().map(|wrong| wrong.cause.as_str()).collect();
         let abouts: Vec<&str> = wrong.iter().map(|wrong| wrong.about.as_str()).collect();
         let details: Vec<Value> =
@@ -140,7 +140,7 @@ impl Store {
 
 fn alert(row: &tokio_postgres::Row) -> Result<Alert, Error> {
     let word: &str = row.try_get("cause")?;
-    let unknown = || Error::new(ErrorKind::Bug, format!("alerts know no cause `{word}`"));
+    let unknown = || Error::new(ErrorKind::Bug, format!("unknown alert cause `{word}`"));
     let cause = AlertCause::parse(word).ok_or_else(unknown)?;
     let about: String = row.try_get("about")?;
     let details: Map<String, Value> = match row.try_get("details")? {

@@ -37,7 +37,7 @@ impl Store {
         let params: &[Param<'_>] = &[&file, &"endpoints", &name, &Some(id)];
         let noted = self.query_on(transaction, &self.statements.applied_put, params).await?;
         if noted.is_empty() {
-            let message = format!("the endpoint `{name}` of this file was made meanwhile");
+            let message = format!("the endpoint `{name}` in this file was created concurrently");
             let error = Error::new(crate::ErrorKind::Conflict, message);
             return Err(error.with_hint("plan the file again"));
         }

@@ -186,10 +186,10 @@ impl Checkout {
             // The transaction itself was read-only, not the server.
             return;
         }
-        if error.is_of_the_server() {
+        if error.is_server_outage() {
             self.is_broken.store(true, Ordering::Relaxed);
         }
-        if error.is_of_prepared() {
+        if error.is_stale_statement() {
             self.source.give_up();
         }
         self.check_writable(error.sqlstate());
@@ -229,9 +229,9 @@ impl ConnectionPool {
 }
 
 fn silent(limit: Duration) -> Error {
-    let message = format!("the database did not answer within {} ms", limit.as_millis());
+    let message = format!("the database did not respond within {} ms", limit.as_millis());
     Error::new(ErrorKind::Unreachable, message)
-        .with_hint("is the server overloaded or stopped, or the way to it cut?")
+        .with_hint("check whether the server is overloaded, stopped or unreachable")
 }
 
 /// A transaction on a connection of the pool. Dropped without a commit, it is rolled back.

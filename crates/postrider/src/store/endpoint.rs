@@ -181,7 +181,7 @@ fn loaded(row: &Row, webhooks: &Webhooks) -> Result<Loaded, Error> {
     let secrets = secrets.collect::<Result<Vec<_>, Error>>()?;
     if secrets.is_empty() {
         return Err(Error::new(ErrorKind::Conflict, format!("endpoint {id} has no secret"))
-            .with_hint(format!("make one: postrider endpoints rotate {id}")));
+            .with_hint(format!("create one: postrider endpoints rotate {id}")));
     }
     Ok(Loaded {
         id,
@@ -208,7 +208,7 @@ pub(super) fn open_headers(
     let place = place_of("headers", tenant, id);
     let text = webhooks.keys()?.open(&place, &Sealed { key_id, bytes })?;
     serde_json::from_slice(&text).map_err(|error| {
-        Error::new(ErrorKind::Bug, "sealed headers are no JSON").with_source(error)
+        Error::new(ErrorKind::Bug, "the decrypted headers are not JSON").with_source(error)
     })
 }
 

@@ -116,7 +116,7 @@ impl Store {
         if one(&rows)?.try_get::<_, i64>("made")? < most {
             return Ok(());
         }
-        let message = format!("{most} endpoints were made here, and no more may be");
+        let message = format!("the limit of {most} endpoints has been reached");
         Err(Error::new(ErrorKind::Conflict, message).with_hint("delete one first"))
     }
 

@@ -35,7 +35,7 @@ impl Store {
                     return Err(refused(format!("{name}: {error}")).with_hint(hint));
                 }
                 Some(state) if NO_NAMES.iter().any(|class| state.starts_with(class)) => {
-                    return Err(refused(format!("`{name}` is no name of a function")));
+                    return Err(refused(format!("`{name}` is not a valid function name")));
                 }
                 _ => return Err(error),
             },
@@ -47,7 +47,7 @@ impl Store {
         };
         let found: String = row.try_get("name")?;
         if !row.try_get::<_, bool>("can_take")? {
-            let message = format!("{found}(jsonb) is no plain function that returns one value");
+            let message = format!("{found}(jsonb) is not a plain function that returns one value");
             return Err(refused(message));
         }
         if !row.try_get::<_, bool>("may_call")? {

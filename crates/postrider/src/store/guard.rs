@@ -103,7 +103,7 @@ impl Store {
         if self.guard.may_write() {
             return Ok(());
         }
-        Err(Error::new(ErrorKind::Bug, "a change through a handle that only reads"))
+        Err(Error::new(ErrorKind::Bug, "attempted a write through a read-only handle"))
     }
 
     /// Returns a store that audits changes under the actor's name.

@@ -38,7 +38,7 @@ impl Store {
             ("lanes of deleted subscriptions", this.forget_lanes().await),
             ("kept events", this.forget_kept_events().await),
             ("idempotency keys", this.forget_record_keys().await),
-            ("keys of requests", this.forget_request_keys().await),
+            ("request keys", this.forget_request_keys().await),
             ("inbox", this.forget_inbox().await),
             ("unique keys", this.forget_unique_keys().await),
             #[cfg(feature = "webhook")]
@@ -50,7 +50,11 @@ impl Store {
         let mut first = Ok(());
         for (step, outcome) in steps {
             if let Err(error) = outcome {
-                tracing::warn!(error = &error as &dyn std::error::Error, step, "a step failed");
+                tracing::warn!(
+                    error = &error as &dyn std::error::Error,
+                    step,
+                    "a housekeeping task failed"
+                );
                 first = first.and(Err(error));
             }
         }
@@ -129,8 +133,8 @@ impl Store {
                 }
                 _ => {
                     if pinned > 0 {
-                        let why = "events outlive their day: owed, poisoned, unfinished, or with \
-                                   a job that can be sent again";
+                        let why = "keeping expired events: owed, poisoned, unfinished, or with \
+                                   a job that can be retried";
                         tracing::info!(%day, pinned, result, "{why}");
                     }
                     return Ok(());

@@ -190,10 +190,10 @@ fn one(rows: &[Row]) -> Result<&Row, Error> {
 
 /// Rejects arguments that exceed the size limit of jobs.
 fn too_large(bytes: i32, bytes_max: i32) -> Error {
-    let message = format!("arguments: are {bytes} bytes long, at most {bytes_max} fit");
+    let message = format!("arguments: are {bytes} bytes long; the limit is {bytes_max}");
     Error::new(ErrorKind::TooLarge, message)
         .with_field("arguments")
-        .with_hint("put large content elsewhere, or raise the setting data_bytes_max")
+        .with_hint("store large content elsewhere, or raise the setting data_bytes_max")
 }
 
 fn info(row: &Row) -> Result<PeriodicInfo, Error> {

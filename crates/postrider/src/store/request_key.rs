@@ -33,10 +33,10 @@ impl Store {
         let params: &[Param<'_>] = &[&hash, &request];
         let rows = self.query_on(transaction, &self.statements.request_key_find, params).await?;
         let Some(row) = rows.first() else {
-            return Err(Error::new(ErrorKind::Busy, "the key of the request was just forgotten"));
+            return Err(Error::new(ErrorKind::Busy, "the idempotency key has just expired"));
         };
         if !row.try_get::<_, bool>("is_same")? {
-            let message = "the key was used for another request";
+            let message = "the idempotency key was used for another request";
             return Err(Error::new(ErrorKind::Conflict, message).with_field("idempotency-key"));
         }
         let (id, result): (Option<i64>, _) = (row.try_get("made")?, row.try_get("result")?);

@@ -46,9 +46,9 @@ impl Store {
         let locked = self.query_on(transaction, &self.statements.routing_lock, &[]).await;
         locked.map(|_| ()).map_err(|error| match error.sqlstate() {
             Some("55P03") => {
-                let message = "somebody else changes or uses types and subscriptions for too long";
+                let message = "timed out waiting for the lock on types and subscriptions";
                 Error::new(ErrorKind::Busy, message)
-                    .with_hint("try again; `postrider doctor` names who holds a transaction open")
+                    .with_hint("try again; `postrider doctor` shows long-running transactions")
                     .with_source(error)
             }
             _ => error,

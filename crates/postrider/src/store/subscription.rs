@@ -106,7 +106,7 @@ impl Store {
         self.lock_routing(&transaction).await?;
         let existing = self.subscriptions_on(&transaction).await?;
         if existing.iter().any(|known| known.declared.name == new.name) {
-            let message = format!("there is a subscription `{}` already", new.name);
+            let message = format!("subscription `{}` already exists", new.name);
             return Err(Error::new(ErrorKind::Conflict, message));
         }
         let mut change = Change::default();
@@ -196,9 +196,9 @@ impl Store {
         let known = existing.iter().find(|known| known.declared.name == new.name);
         let count = existing.len() + change.created;
         if known.is_none() && count >= SUBSCRIPTIONS_MAX {
-            let message = format!("there are {count} subscriptions, and no more may be");
+            let message = format!("the limit of {count} subscriptions has been reached");
             return Err(Error::new(ErrorKind::Conflict, message)
-                .with_hint("delete some, or let one subscription stand for many receivers"));
+                .with_hint("delete some, or let one subscription serve many receivers"));
         }
         if let Some(known) = known.filter(|known| known.declared.source != new.source) {
             return Err(other_source(&known.declared));
@@ -274,9 +274,10 @@ impl Store {
             }
             Err(error) => match error.sqlstate() {
                 Some("42601" | "22P02" | "2201B" | "42704") => {
-                    let message = format!("the filter `{filter}` is no JSON path: {error}");
+                    let message =
+                        format!("the filter `{filter}` is not a valid JSON path: {error}");
                     Err(refused(message)
-                        .with_hint("it looks like $.data.amount > 100")
+                        .with_hint("for example: $.data.amount > 100")
                         .with_source(error))
                 }
                 _ => Err(error),
@@ -327,9 +328,9 @@ fn unmatched(
 /// A name belongs to either a subscription or a job kind, and cannot switch.
 fn other_source(known: &Subscription) -> Error {
     let is = match known.source {
-        Source::Events => "a subscription to events, so it is no kind of jobs",
-        Source::Enqueue => "a kind of jobs, so it is no subscription to events",
+        Source::Events => "a subscription to events, not a job kind",
+        Source::Enqueue => "a job kind, not a subscription to events",
     };
     Error::new(ErrorKind::Conflict, format!("`{}` is {is}", known.name))
-        .with_hint("choose another name, or delete the one that is there")
+        .with_hint("choose another name, or delete the existing one")
 }

@@ -39,11 +39,11 @@ impl Store {
             }
             let Some(keys) = &self.keys else {
                 let message =
-                    format!("`{name}` holds a secret, and there is no master key to seal it");
+                    format!("`{name}` contains a secret, but there is no master key to encrypt it");
                 return Err(Error::new(ErrorKind::Configuration, message)
                     .with_field(name.clone())
                     .with_hint(
-                        "set POSTRIDER_MASTER_KEY here and where events are sent; make one: \
+                        "set POSTRIDER_MASTER_KEY here and where events are sent; generate one: \
                                 openssl rand -base64 32",
                     ));
             };
@@ -65,7 +65,7 @@ impl Store {
     /// Reseals all subscription secrets under the first of `keys`, and returns the number of
     /// subscriptions changed. An unopenable secret is an error, because the caller is about to
     /// discard a key.
-    #[cfg_attr(not(feature = "webhook"), allow(dead_code, reason = "done with endpoints"))]
+    #[cfg_attr(not(feature = "webhook"), allow(dead_code, reason = "used for endpoints"))]
     pub(crate) async fn reseal_settings(&self, keys: &MasterKeys) -> Result<i64, Error> {
         let store = self.clone().with_keys(Some(keys.clone()));
         let mut changed = 0;
@@ -75,10 +75,10 @@ impl Store {
             let opened = store.open(name, before.clone().into_iter().collect());
             if let Some((setting, _)) = opened.iter().find(|(_, value)| value.starts_with(SEALED)) {
                 let message =
-                    format!("`{setting}` of `{name}` opens under none of the master keys");
+                    format!("`{setting}` of `{name}` cannot be decrypted with any master key");
                 return Err(Error::new(ErrorKind::Configuration, message)
                     .with_field("master_key")
-                    .with_hint("add the key that it was sealed under, after the new one"));
+                    .with_hint("add the key that it was encrypted with, after the new one"));
             }
             let after = store.seal(name, &opened)?;
             if after != before {
@@ -96,7 +96,7 @@ fn place(subscription: &str, setting: &str) -> String {
 }
 
 fn sealed(keys: &MasterKeys, place: &str, plain: &[u8]) -> String {
-    let sealed = keys.seal_alike(place, plain);
+    let sealed = keys.seal_deterministic(place, plain);
     format!("{SEALED}{}:{}", sealed.key_id, STANDARD.encode(sealed.bytes))
 }
 

@@ -60,7 +60,7 @@ fn no_table(error: Error, table: &str) -> Error {
         Some("42P01" | "42602" | "3F000") => {
             Error::new(ErrorKind::Invalid, format!("there is no table `{table}`"))
                 .with_field("table")
-                .with_hint("name it as SQL does, with its schema if it is not on the search path")
+                .with_hint("write it as in SQL, with its schema if it is not on the search path")
         }
         _ => error,
     }

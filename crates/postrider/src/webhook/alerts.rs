@@ -8,10 +8,10 @@ use postrider_webhook::SigningSecret;
 use super::{Webhooks, refused};
 use crate::Error;
 
-/// The kind of jobs that tell of alerts.
+/// The job kind of alert notifications.
 pub(crate) const ALERT: &str = "webhook.alert";
 
-/// Who is told.
+/// The receiver of alert notifications.
 #[derive(Debug)]
 pub(crate) struct Listener {
     pub(crate) target: Target,
@@ -19,11 +19,11 @@ pub(crate) struct Listener {
 }
 
 impl Webhooks {
-    /// Tells a webhook at `url` of each alert that is raised or cleared, signed with `secret`
-    /// (`whsec_…`). Its address must be one that webhooks may go to.
+    /// Sends a webhook to `url` whenever an alert is raised or cleared, signed with `secret`
+    /// (`whsec_…`). The address guard applies as for any other webhook.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Invalid`] for a URL that may not be called, or what is no secret.
+    /// [`crate::ErrorKind::Invalid`] for an invalid or blocked URL, or an invalid secret.
     pub fn tell_alerts(mut self, url: &str, secret: &str) -> Result<Self, Error> {
         let target = Target::parse(url, self.client.guard())
             .map_err(|problem| refused("alert_webhook", &problem.to_string()))?;

@@ -1,9 +1,7 @@
-//! Settings of an endpoint that several may change at once.
+//! Merges concurrent updates to an endpoint's settings.
 //!
-//! How it fails: [`ErrorKind::Invalid`](crate::ErrorKind::Invalid) for a change that would take
-//! headers to another server. Invariants: a change alters what it names and nothing else, however
-//! long ago it was thought of; the values of headers reach no server to which nobody has sent them
-//! who knew them.
+//! An update writes only the fields that it changed, however stale its view of the others. Only a
+//! caller who knows the header values can direct them to a new server.
 
 use std::collections::BTreeMap;
 
@@ -12,20 +10,19 @@ use postrider_http_client::{Guard, Target};
 use super::endpoint::{Endpoint, EndpointSettings, RUNNING_MAX, refused};
 use crate::Error;
 
-/// What whoever changes an endpoint knows of the values of its headers.
+/// What the caller of an update knows about the endpoint's header values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Headers {
-    /// It may read them: they change like everything else.
+    /// The caller may read them, so they are updated like any other field.
     Read,
-    /// It has given all of them anew.
+    /// The caller has replaced all of them.
     Given,
-    /// Nothing: they stay as they are, and with the server that they are for.
+    /// The caller does not know them, so they stay unchanged and tied to their server.
     Sealed,
 }
 
 impl Headers {
-    /// Refuses settings with which headers would go to another server although nobody has given
-    /// their values.
+    /// Rejects an update that would send header values unknown to the caller to another server.
     pub(crate) fn check(
         self,
         before: &EndpointSettings,
@@ -39,13 +36,13 @@ impl Headers {
         }
         let names = Vec::from_iter(after.headers.keys().map(String::as_str)).join(", ");
         let problem =
-            format!("the new address is another server, so give all anew ({names}), or none");
+            format!("the URL is on another server: re-enter all headers ({names}) or remove them");
         Err(refused("headers", &problem))
     }
 }
 
 impl EndpointSettings {
-    /// What is set for an endpoint, with the values of its headers.
+    /// Builds the settings of an endpoint, with its header values.
     pub(crate) fn of(endpoint: &Endpoint, headers: BTreeMap<String, String>) -> Self {
         Self {
             url: endpoint.url.clone(),
@@ -56,17 +53,17 @@ impl EndpointSettings {
             headers,
             format: endpoint.format,
             permanent_statuses: endpoint.permanent_statuses.clone(),
-            // One from before there was this limit is brought within it by its next change.
+            // An endpoint that predates this limit is clamped to it by its next update.
             running_max: endpoint.running_max.min(RUNNING_MAX),
             rate: endpoint.own_rate,
         }
     }
 
-    /// These settings with all in which `after` differs from `before`, and with its headers if they
-    /// were given anew.
+    /// Applies the fields that differ between `before` and `after`, and the headers of `after` if
+    /// the caller replaced them.
     pub(crate) fn changed(self, before: &Self, after: &Self, headers: Headers) -> Self {
-        fn pick<T: PartialEq + Clone>(now: T, before: &T, after: &T) -> T {
-            if before == after { now } else { after.clone() }
+        fn pick<T: PartialEq + Clone>(current: T, before: &T, after: &T) -> T {
+            if before == after { current } else { after.clone() }
         }
         Self {
             url: pick(self.url, &before.url, &after.url),
@@ -95,32 +92,32 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_change_leaves_what_others_changed_since() {
+    fn an_update_preserves_concurrent_changes_to_other_fields() {
         let before = EndpointSettings::new("https://a.example/", ["**"]).expect("valid");
         let after = EndpointSettings { running_max: 5, filter: None, ..before.clone() };
-        let now = EndpointSettings {
+        let current = EndpointSettings {
             url: "https://b.example/".to_owned(),
             filter: Some("$.data".to_owned()),
             running_max: 2,
             ..before.clone()
         };
-        let expected = EndpointSettings { running_max: 5, ..now.clone() };
-        assert_eq!(now.changed(&before, &after, Headers::Read), expected);
+        let expected = EndpointSettings { running_max: 5, ..current.clone() };
+        assert_eq!(current.changed(&before, &after, Headers::Read), expected);
     }
 
     #[test]
-    fn headers_that_were_given_replace_those_that_others_set_since() {
+    fn supplied_headers_replace_concurrently_set_headers() {
         let headers = |value: &str| BTreeMap::from([("x-key".to_owned(), value.to_owned())]);
         let before = EndpointSettings::new("https://a.example/", ["**"]).expect("valid");
         let before = EndpointSettings { headers: headers("old"), ..before };
-        let now = EndpointSettings { headers: headers("secret"), ..before.clone() };
-        let changed = |how| now.clone().changed(&before, &before, how).headers;
+        let current = EndpointSettings { headers: headers("secret"), ..before.clone() };
+        let changed = |access| current.clone().changed(&before, &before, access).headers;
         assert_eq!(changed(Headers::Given), headers("old"));
         assert_eq!(changed(Headers::Sealed), headers("secret"));
     }
 
     #[test]
-    fn sealed_headers_go_to_other_paths_of_their_server_and_nowhere_else() {
+    fn hidden_headers_may_move_only_within_their_server() {
         let guard = Guard::default();
         let at = |url: &str| {
             let settings = EndpointSettings::new(url, ["**"]).expect("valid");
@@ -128,7 +125,7 @@ mod tests {
             EndpointSettings { headers, ..settings }
         };
         let before = at("https://a.example/hooks");
-        let check = |how: Headers, url: &str| how.check(&before, &at(url), &guard);
+        let check = |access: Headers, url: &str| access.check(&before, &at(url), &guard);
         for same in ["https://a.example/hooks", "https://a.example/v2", "https://A.example:443/"] {
             assert!(check(Headers::Sealed, same).is_ok(), "{same}");
         }

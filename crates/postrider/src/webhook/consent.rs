@@ -1,7 +1,6 @@
-//! Whether a receiver agrees to be called, asked as CloudEvents describe it.
+//! The CloudEvents validation handshake, in which a receiver consents to webhooks.
 //!
-//! How it fails: [`crate::ErrorKind::Invalid`] with what the answer lacks. Invariants: no status is
-//! a consent by itself; a rate that the receiver allows is kept to, whatever its endpoint asks for.
+//! A status code alone never counts as consent. The receiver's rate limit caps the endpoint's.
 
 use postrider_core::Rate;
 use postrider_http_client::{Bytes, HeaderMap, HeaderName, HeaderValue, Method, Target};
@@ -9,45 +8,47 @@ use postrider_http_client::{Bytes, HeaderMap, HeaderName, HeaderValue, Method, T
 use super::{Webhooks, refused};
 use crate::Error;
 
-/// The header that names who asks, and who calls after that.
+/// The header that identifies the sender, in the handshake and in later deliveries.
 pub(super) const REQUEST_ORIGIN: &str = "webhook-request-origin";
 
-/// The most requests a minute that are worth counting.
+/// The cap on a receiver's rate limit, in requests per minute.
 const PER_MINUTE_MAX: i32 = 1_000_000;
 
-/// That a receiver agreed to be called.
+/// A receiver's consent to webhooks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Consent {
-    /// How many requests a minute it allows; `None` for any number.
+    /// The allowed requests per minute; `None` for no limit.
     pub(crate) per_minute: Option<i32>,
 }
 
 impl Webhooks {
-    /// Asks the receiver at `url` whether it agrees. `None` where this instance does not ask.
+    /// Asks the receiver at `url` for consent. Returns `None` if this instance does not require it.
     pub(crate) async fn consent(&self, url: &str) -> Result<Option<Consent>, Error> {
         let Some(origin) = &self.consent_origin else { return Ok(None) };
-        let no = |why: &str| refused("url", &format!("the receiver does not consent: {why}"));
-        let target =
-            Target::parse(url, self.client.guard()).map_err(|problem| no(&problem.to_string()))?;
-        let value = HeaderValue::from_str(origin).map_err(|_| no("the origin is no header"))?;
+        let denied =
+            |reason: &str| refused("url", &format!("the receiver does not consent: {reason}"));
+        let target = Target::parse(url, self.client.guard())
+            .map_err(|problem| denied(&problem.to_string()))?;
+        let value = HeaderValue::from_str(origin)
+            .map_err(|_| denied("the origin is not a valid header value"))?;
         let headers = HeaderMap::from_iter([(HeaderName::from_static(REQUEST_ORIGIN), value)]);
-        let asked =
+        let request =
             self.client.send(&target, Method::OPTIONS, headers, Bytes::new(), self.deadline);
-        let answer = asked.await.map_err(|failure| no(&failure.to_string()))?;
-        let said = |name| answer.headers.get(name).and_then(|value| value.to_str().ok());
-        match said("webhook-allowed-origin").map(str::trim) {
+        let response = request.await.map_err(|failure| denied(&failure.to_string()))?;
+        let header = |name| response.headers.get(name).and_then(|value| value.to_str().ok());
+        match header("webhook-allowed-origin").map(str::trim) {
             Some(allowed) if allowed == "*" || allowed.eq_ignore_ascii_case(origin) => {}
-            _ => return Err(no("it names neither this origin nor * in WebHook-Allowed-Origin")),
+            _ => return Err(denied("WebHook-Allowed-Origin must be this origin or *")),
         }
-        // Requests in a minute; `*` is any number of them.
-        let allowed = said("webhook-allowed-rate").and_then(|rate| rate.trim().parse::<i32>().ok());
+        // Requests per minute; `*` means no limit.
+        let allowed =
+            header("webhook-allowed-rate").and_then(|rate| rate.trim().parse::<i32>().ok());
         let per_minute = allowed.filter(|allowed| *allowed > 0);
         Ok(Some(Consent { per_minute: per_minute.map(|allowed| allowed.min(PER_MINUTE_MAX)) }))
     }
 }
 
-/// The rate of an endpoint whose receiver allows so many requests a minute: what the endpoint asks
-/// for, unless that is more.
+/// Returns the lower of the endpoint's own rate limit and the one that its receiver allows.
 pub(crate) fn allowed_rate(own: Option<Rate>, per_minute: Option<i32>) -> Option<Rate> {
     let Some(jobs) = per_minute else { return own };
     let allowed = Rate { jobs, per_ms: 60_000 };
@@ -61,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_receiver_allows_is_the_most_that_an_endpoint_may_ask_for() {
+    fn the_receivers_rate_limit_caps_the_endpoints() {
         let rate = |jobs, per_ms| Some(Rate { jobs, per_ms });
         for (own, allowed, expected) in [
             (None, None, None),

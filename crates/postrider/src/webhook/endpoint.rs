@@ -1,7 +1,7 @@
-//! Endpoints: who gets webhooks, and what they may ask for.
+//! Webhook endpoints and their settings.
 //!
-//! How it fails: [`Error`] that names the field, before anything is stored. Invariant: a checked
-//! endpoint can be called: its URL is admitted, its headers are none of ours.
+//! Settings are validated before they are stored, and an [`Error`] names the invalid field. A valid
+//! endpoint has an allowed URL and no reserved headers.
 
 use std::collections::BTreeMap;
 
@@ -12,13 +12,13 @@ use time::OffsetDateTime;
 
 use crate::{Error, ErrorKind, Globs};
 
-/// The most headers, and the most bytes of all their values.
+/// The maximum number of custom headers, and their maximum total size.
 const HEADERS_MAX: usize = 20;
 const HEADERS_BYTES_MAX: usize = 8192;
-/// The most requests to an endpoint that are open at once: a quarter of the places that a process
-/// has, so that one which answers slowly leaves room for the others.
+/// The highest concurrency limit of an endpoint: a quarter of a process's slots, so that a slow
+/// endpoint cannot starve the others.
 pub(super) const RUNNING_MAX: i32 = 50;
-/// Headers that are ours, or that the connection needs.
+/// Headers reserved for Postrider or the HTTP connection.
 const RESERVED: [&str; 15] = [
     "accept-encoding",
     "connection",
@@ -36,10 +36,10 @@ const RESERVED: [&str; 15] = [
     "transfer-encoding",
     "upgrade",
 ];
-/// Families of such headers.
+/// Prefixes of reserved headers.
 const RESERVED_PREFIXES: [&str; 4] = ["webhook-", "content-", "ce-", "postrider-"];
 
-/// What the body of a webhook looks like.
+/// The format of a webhook's body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
@@ -54,7 +54,7 @@ pub enum BodyFormat {
 }
 
 impl BodyFormat {
-    /// The word used in SQL, JSON and on the command line.
+    /// Returns the name used in SQL, JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -72,7 +72,7 @@ impl std::str::FromStr for BodyFormat {
         [Self::Standard, Self::Binary, Self::Structured]
             .into_iter()
             .find(|format| format.as_str().eq_ignore_ascii_case(word))
-            .ok_or_else(|| format!("`{word}` is none of standard, binary, structured"))
+            .ok_or_else(|| format!("`{word}` is not one of standard, binary, structured"))
     }
 }
 
@@ -88,34 +88,34 @@ pub enum Signing {
     Ed25519,
 }
 
-/// What an endpoint asks for.
+/// The settings of an endpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EndpointSettings {
-    /// Where the webhooks go: http or https.
+    /// The destination URL: http or https.
     pub url: String,
-    /// What it is, for people; at most 1,024 bytes.
+    /// A description of at most 1,024 bytes.
     pub description: String,
-    /// The types it wants, 1 to 100 globs.
+    /// The event types to receive, 1 to 100 globs.
     pub types: Globs,
-    /// The subjects it wants, in which `*` stands for any text; empty for all. At most 100.
+    /// Up to 100 subject patterns, in which `*` matches any text; empty for all subjects.
     pub subjects: Vec<String>,
-    /// A PostgreSQL JSON path over the event, as a subscription has one.
+    /// A PostgreSQL JSON path over the event, like a subscription's filter.
     pub filter: Option<String>,
-    /// Headers that go along with each request, at most 20. Their values are sealed like secrets.
+    /// Up to 20 custom headers sent with each request. Their values are encrypted like secrets.
     pub headers: BTreeMap<String, String>,
-    /// What the body looks like.
+    /// The body format.
     pub format: BodyFormat,
-    /// Statuses after which a delivery is given up at once, besides 410. Defaults to none: a 404
-    /// may be a deployment of the receiver.
+    /// Statuses besides 410 that discard a delivery immediately. Defaults to none, since even a 404
+    /// can be temporary while the receiver is being deployed.
     pub permanent_statuses: Vec<i16>,
-    /// How many requests are open at once across all processes, 1 to 50. Defaults to 1.
+    /// The concurrency limit across all processes, 1 to 50. Defaults to 1.
     pub running_max: i32,
-    /// How many requests start within a time. Defaults to no limit.
+    /// The rate limit. Defaults to none.
     pub rate: Option<Rate>,
 }
 
 impl EndpointSettings {
-    /// An endpoint at `url` that gets the types that `types` match.
+    /// Creates settings for an endpoint at `url` that receives the event types matching `types`.
     ///
     /// ```
     /// use postrider::webhook::EndpointSettings;
@@ -125,8 +125,7 @@ impl EndpointSettings {
     /// ```
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] for a glob that breaks its rules. The rest is checked when it is
-    /// stored.
+    /// [`ErrorKind::Invalid`] for an invalid glob. Other fields are validated when they are stored.
     pub fn new<T: Into<String>>(
         url: impl Into<String>,
         types: impl IntoIterator<Item = T>,
@@ -145,40 +144,46 @@ impl EndpointSettings {
         })
     }
 
-    /// Checks everything but the URL, which the guard judges.
+    /// Validates everything except the URL, which the guard checks.
     pub(crate) fn check(&self) -> Result<(), Error> {
         if self.types.is_empty() || self.types.len() > 100 {
-            return Err(refused("types", "an endpoint has 1 to 100 globs"));
+            return Err(refused("types", "must have 1 to 100 globs"));
         }
         if self.description.len() > 1024 || self.description.contains('\0') {
-            return Err(refused("description", "is over 1,024 bytes or holds NUL"));
+            return Err(refused("description", "must be at most 1,024 bytes, without NUL"));
         }
-        let odd =
+        let is_invalid =
             |subject: &String| subject.is_empty() || subject.len() > 1024 || subject.contains('\0');
-        if self.subjects.len() > 100 || self.subjects.iter().any(odd) {
-            return Err(refused("subjects", "there may be 100, of 1 to 1,024 bytes each"));
+        if self.subjects.len() > 100 || self.subjects.iter().any(is_invalid) {
+            return Err(refused("subjects", "at most 100 are allowed, of 1 to 1,024 bytes each"));
         }
         if self.filter.as_ref().is_some_and(|filter| filter.len() > 4096 || filter.contains('\0')) {
-            return Err(refused("filter", "is over 4,096 bytes or holds NUL"));
+            return Err(refused("filter", "must be at most 4,096 bytes, without NUL"));
         }
         if self.permanent_statuses.len() > 50
             || self.permanent_statuses.iter().any(|status| !(300..=599).contains(status))
         {
-            return Err(refused("permanent_statuses", "are statuses from 300 to 599, at most 50"));
+            return Err(refused(
+                "permanent_statuses",
+                "must be at most 50 statuses from 300 to 599",
+            ));
         }
         if !(1..=RUNNING_MAX).contains(&self.running_max) {
-            return Err(refused("running_max", "is out of range; 1 to 50 are possible"));
+            return Err(refused("running_max", "must be between 1 and 50"));
         }
         let in_range = |rate: Rate| {
             (1..=1_000_000).contains(&rate.jobs) && (1..=86_400_000).contains(&rate.per_ms)
         };
         if !self.rate.is_none_or(in_range) {
-            return Err(refused("rate", "is 1 to 1,000,000 requests within up to 24 hours"));
+            return Err(refused(
+                "rate",
+                "must be 1 to 1,000,000 requests per period of up to 24 hours",
+            ));
         }
         check_headers(&self.headers)
     }
 
-    /// The subjects as LIKE takes them.
+    /// Converts the subjects to LIKE patterns.
     pub(crate) fn subject_patterns(&self) -> Vec<String> {
         let escaped = |subject: &String| {
             let plain = subject.replace('\\', "\\\\").replace('%', "\\%").replace('_', "\\_");
@@ -190,23 +195,23 @@ impl EndpointSettings {
 
 fn check_headers(headers: &BTreeMap<String, String>) -> Result<(), Error> {
     if headers.len() > HEADERS_MAX {
-        return Err(refused("headers", "are over 20"));
+        return Err(refused("headers", "at most 20 are allowed"));
     }
     let bytes: usize = headers.iter().map(|(name, value)| name.len() + value.len()).sum();
     if bytes > HEADERS_BYTES_MAX {
-        return Err(refused("headers", "are over 8,192 bytes together"));
+        return Err(refused("headers", "must be at most 8,192 bytes in total"));
     }
     for (name, value) in headers {
         let lower = name.to_ascii_lowercase();
         if HeaderName::from_bytes(lower.as_bytes()).is_err() {
-            return Err(refused("headers", "a name holds what no header name may"));
+            return Err(refused("headers", "a header name is invalid"));
         }
-        let is_ours = RESERVED.contains(&lower.as_str())
+        let is_reserved = RESERVED.contains(&lower.as_str())
             || RESERVED_PREFIXES.iter().any(|prefix| lower.starts_with(prefix));
-        if is_ours {
+        if is_reserved {
             return Err(refused("headers", &format!("`{lower}` is set by Postrider")));
         }
-        // The value may be a credential, so it is not repeated.
+        // The value may be a credential, so the error omits it.
         if HeaderValue::from_str(value).is_err() {
             return Err(refused(
                 "headers",
@@ -221,54 +226,54 @@ pub(crate) fn refused(field: &'static str, problem: &str) -> Error {
     Error::new(ErrorKind::Invalid, format!("{field}: {problem}")).with_field(field)
 }
 
-/// An endpoint and how it does. Tells no secret and no value of a header.
+/// An endpoint and its status. Contains no secrets or header values.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Endpoint {
     /// The id.
     pub id: i64,
-    /// Its owner; empty when there is only one.
+    /// The tenant; empty in a single-tenant setup.
     pub tenant: String,
-    /// Where the webhooks go.
+    /// The destination URL.
     pub url: String,
-    /// What it is, for people.
+    /// The description.
     pub description: String,
-    /// The types it wants.
+    /// The event types to receive.
     pub types: Globs,
-    /// The subjects it wants; empty for all.
+    /// The subjects to receive; empty for all.
     pub subjects: Vec<String>,
-    /// Its filter.
+    /// The filter.
     pub filter: Option<String>,
-    /// The names of its own headers.
+    /// The names of the custom headers.
     pub header_names: Vec<String>,
-    /// What the body looks like.
+    /// The body format.
     pub format: BodyFormat,
-    /// Statuses after which a delivery is given up at once.
+    /// Statuses that discard a delivery immediately.
     pub permanent_statuses: Vec<i16>,
-    /// How many requests are open at once.
+    /// The concurrency limit.
     pub running_max: i32,
-    /// How many requests start within a time.
+    /// The effective rate limit.
     pub rate: Option<Rate>,
-    /// The rate that was asked for, whatever its receiver allows.
+    /// The configured rate limit, before the receiver's limit is applied.
     #[serde(skip)]
     pub(crate) own_rate: Option<Rate>,
-    /// Where it stands.
+    /// The state.
     pub state: EndpointState,
     /// Why it is disabled.
     pub disabled_reason: Option<String>,
-    /// Since when it has failed without a success between.
+    /// When the current run of failures began.
     #[serde(with = "time::serde::rfc3339::option")]
     pub failing_since: Option<OffsetDateTime>,
-    /// How much of the time until it is disabled was told to be over, in percent: 0, 50 or 90.
+    /// The last warning raised, as a percentage of the time until it is disabled: 0, 50 or 90.
     pub warned_percent: i16,
-    /// What went wrong last, while it fails.
+    /// The last error, while the endpoint is failing.
     pub last_error: Option<String>,
     /// The key that verifies its signatures, when they are ed25519.
     pub public_key: Option<String>,
-    /// Until when the secret before signs too, during a rotation.
+    /// When the previous secret stops signing, during a rotation.
     #[serde(with = "time::serde::rfc3339::option")]
     pub old_secret_expires_at: Option<OffsetDateTime>,
-    /// When the receiver agreed to be called, where it was asked.
+    /// When the receiver consented to webhooks, if it was asked.
     #[serde(with = "time::serde::rfc3339::option")]
     pub consented_at: Option<OffsetDateTime>,
     /// When it was created.
@@ -276,21 +281,21 @@ pub struct Endpoint {
     pub created_at: OffsetDateTime,
 }
 
-/// Where an endpoint stands.
+/// The health of an endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "lowercase")]
 pub enum EndpointState {
     /// Its last attempt succeeded, or there was none.
     Healthy,
-    /// Its last attempt failed; it is tried on.
+    /// Its last attempt failed; deliveries keep being retried.
     Failing,
-    /// It gets nothing.
+    /// It receives no webhooks.
     Disabled,
 }
 
 impl EndpointState {
-    /// The word used in JSON and on the command line.
+    /// Returns the name used in JSON and on the command line.
     #[must_use]
     pub fn as_str(self) -> &'static str {
         match self {
@@ -310,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn headers_of_ours_and_headers_with_line_breaks_are_refused() {
+    fn reserved_and_malformed_headers_are_rejected() {
         let with = |name: &str, value: &str| {
             let headers = BTreeMap::from([(name.to_owned(), value.to_owned())]);
             EndpointSettings { headers, ..settings() }.check()
@@ -341,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn values_out_of_range_are_refused_by_their_field() {
+    fn out_of_range_errors_name_the_field() {
         let refused = |settings: EndpointSettings| {
             settings.check().expect_err("out of range").field().map(str::to_owned)
         };

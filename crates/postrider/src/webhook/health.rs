@@ -1,51 +1,51 @@
 //! When an endpoint is held, warned about and disabled.
 //!
-//! How it fails: it does not. Invariants: one success makes everything good again; an endpoint that
-//! failed once and was not called since is never disabled for it.
+//! One success resets an endpoint's health. A single failure with no later attempt never disables
+//! it.
 
 use std::time::Duration;
 
 use time::OffsetDateTime;
 
-/// So many failures in a row, and further deliveries wait instead of each finding out by itself.
+/// After this many consecutive failures, further deliveries are held instead of attempted.
 pub(crate) const FAILURES_TO_HOLD: i32 = 5;
-/// How long they wait before the next one tries.
+/// How long deliveries are held before the next attempt.
 pub(crate) const HOLD: Duration = Duration::from_secs(5 * 60);
-/// How long they wait for a receiver that has too much to do: the first wait of the schedule.
+/// How long deliveries wait for an overloaded receiver: the first delay of the retry schedule.
 pub(crate) const SLOW_DOWN: Duration = Duration::from_secs(5);
 /// How long an endpoint may fail before it is disabled.
-const LIMIT: Duration = Duration::from_secs(5 * 24 * 60 * 60);
-/// How far its first and its last failure must be apart for that.
-const APART: Duration = Duration::from_secs(12 * 60 * 60);
+const DISABLE_AFTER: Duration = Duration::from_secs(5 * 24 * 60 * 60);
+/// The minimum time between the first and the last failure before a warning or disabling.
+const FAILURE_SPAN_MIN: Duration = Duration::from_secs(12 * 60 * 60);
 
-/// How long an endpoint has failed without a success between.
+/// An endpoint's current run of failures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Failing {
     pub(crate) first_at: OffsetDateTime,
     pub(crate) last_at: OffsetDateTime,
-    /// How much of the time to its end was told already, in percent.
+    /// The last warning raised, as a percentage of the time until the endpoint is disabled.
     pub(crate) warned: i16,
 }
 
-/// What is to be done about a failing endpoint.
+/// The next action for a failing endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Step {
-    /// Nothing now.
+    /// Do nothing yet.
     Wait,
-    /// Tell that so much of its time is over, in percent.
+    /// Warn that this percentage of the time until disabling has passed.
     Warn(i16),
-    /// It gets nothing more.
+    /// Disable the endpoint.
     Disable,
 }
 
 impl Failing {
-    /// What to do at `now`.
+    /// Returns the action to take at `now`.
     pub(crate) fn step(self, now: OffsetDateTime) -> Step {
-        if self.last_at - self.first_at < APART {
+        if self.last_at - self.first_at < FAILURE_SPAN_MIN {
             return Step::Wait;
         }
         let failing = now - self.first_at;
-        let past = |percent: u32| failing >= LIMIT * percent / 100;
+        let past = |percent: u32| failing >= DISABLE_AFTER * percent / 100;
         match self.warned {
             _ if past(100) => Step::Disable,
             warned if warned < 90 && past(90) => Step::Warn(90),
@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn warnings_come_once_at_half_and_nine_tenths_and_then_the_end() {
+    fn warns_once_at_50_and_90_percent_and_then_disables() {
         let hours = |hours: i64| OffsetDateTime::UNIX_EPOCH + time::Duration::hours(hours);
         for (last_at, now, warned, step) in [
             (0, 0, 0, Step::Wait),

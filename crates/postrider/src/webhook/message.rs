@@ -1,7 +1,7 @@
-//! The message of a webhook: what is signed is what is sent, byte for byte.
+//! Builds and signs webhook messages. The signed bytes are exactly the bytes sent.
 //!
-//! How it fails: it does not. Invariants: the body of an event is the same on every attempt, also
-//! of a replay; a header of an endpoint never takes the place of one of ours.
+//! An event's body is the same on every attempt and replay. An endpoint's custom headers never
+//! override Postrider's.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -15,7 +15,7 @@ use time::OffsetDateTime;
 
 use super::endpoint::BodyFormat;
 
-/// Who calls.
+/// The default `User-Agent` header.
 const USER_AGENT: &str = concat!("Postrider/", env!("CARGO_PKG_VERSION"));
 
 /// A message before it is signed.
@@ -23,14 +23,14 @@ const USER_AGENT: &str = concat!("Postrider/", env!("CARGO_PKG_VERSION"));
 pub(crate) struct Content {
     /// The id of the event: the same on every attempt.
     pub(crate) id: String,
-    /// Headers that say what the body is.
+    /// Headers that describe the body.
     pub(crate) headers: HeaderMap,
     pub(crate) body: Bytes,
 }
 
-/// The body that Standard Webhooks advises.
+/// The body that Standard Webhooks recommends.
 #[derive(Serialize)]
-struct Thin<'a> {
+struct StandardBody<'a> {
     r#type: &'a str,
     #[serde(with = "time::serde::rfc3339")]
     timestamp: OffsetDateTime,
@@ -38,7 +38,7 @@ struct Thin<'a> {
 }
 
 impl Content {
-    /// The message that tells of an event. `source` names this instance in CloudEvents.
+    /// Builds the message for an event. `source` identifies this instance in CloudEvents.
     pub(crate) fn of(
         event: &Event,
         format: BodyFormat,
@@ -47,9 +47,9 @@ impl Content {
     ) -> Self {
         let (mut headers, body) = match (&event.payload, format) {
             (Payload::Json(data), BodyFormat::Standard) => {
-                (HeaderMap::new(), thin(&event.event_type, event.occurred_at, data))
+                (HeaderMap::new(), standard_body(&event.event_type, event.occurred_at, data))
             }
-            // Bytes have no room for their type, so it goes into headers.
+            // A binary payload cannot carry the event type, so the type goes into a header.
             (_, BodyFormat::Standard | BodyFormat::Binary) => cloud_event(event, &source.binary),
             (_, BodyFormat::Structured) => cloud_event(event, &source.structured),
         };
@@ -69,7 +69,7 @@ impl Content {
         Self { id: event.id.to_string(), headers, body }
     }
 
-    /// A message that is about no event.
+    /// Builds a message without an event, such as a test or an alert.
     pub(crate) fn plain(
         id: String,
         message_type: &str,
@@ -78,21 +78,21 @@ impl Content {
     ) -> Self {
         let mut headers = HeaderMap::new();
         headers.insert("content-type", HeaderValue::from_static("application/json"));
-        Self { id, headers, body: thin(message_type, at, data) }
+        Self { id, headers, body: standard_body(message_type, at, data) }
     }
 
-    /// All headers of one attempt: the endpoint's own, then ours over them, with the time and the
-    /// signatures of this attempt.
-    pub(crate) fn signed(&self, secrets: &[SigningSecret], own: &HeaderMap) -> HeaderMap {
-        let mut headers = own.clone();
+    /// Returns the headers for one attempt: the endpoint's custom headers, overridden by
+    /// Postrider's, plus the attempt's timestamp and signatures.
+    pub(crate) fn signed(&self, secrets: &[SigningSecret], custom: &HeaderMap) -> HeaderMap {
+        let mut headers = custom.clone();
         for (name, value) in &self.headers {
             headers.insert(name, value.clone());
         }
         headers.entry("user-agent").or_insert(HeaderValue::from_static(USER_AGENT));
-        // A clock before 1970 is refused by every receiver, as it should be.
+        // A clock before 1970 yields timestamp 0, which every receiver rightly rejects.
         let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
         let message = Message::new(&self.id, now, &self.body);
-        let message = message.expect("ids are made here and have no dot");
+        let message = message.expect("generated ids contain no dot");
         let signatures: Vec<String> = secrets.iter().map(|secret| secret.sign(&message)).collect();
         for (name, value) in [
             ("webhook-id", self.id.clone()),
@@ -106,7 +106,7 @@ impl Content {
     }
 }
 
-/// What makes CloudEvents of this instance.
+/// The CloudEvents encoders of this instance.
 #[derive(Debug, Clone)]
 pub(crate) struct Envelopes {
     binary: Envelope,
@@ -120,13 +120,13 @@ impl Envelopes {
     }
 }
 
-fn thin(message_type: &str, timestamp: OffsetDateTime, data: &RawValue) -> Bytes {
-    let thin = Thin { r#type: message_type, timestamp, data };
-    // Texts, a time of this age and a checked JSON value always serialize.
-    serde_json::to_vec(&thin).unwrap_or_default().into()
+fn standard_body(message_type: &str, timestamp: OffsetDateTime, data: &RawValue) -> Bytes {
+    let body = StandardBody { r#type: message_type, timestamp, data };
+    // Strings, a present-day timestamp and validated JSON always serialize.
+    serde_json::to_vec(&body).unwrap_or_default().into()
 }
 
-/// A CloudEvent in HTTP. The body of a replay is that of the first time, so it is not marked there.
+/// Encodes a CloudEvent for HTTP. Replays are not marked here, so that the body stays identical.
 fn cloud_event(event: &Event, envelope: &Envelope) -> (HeaderMap, Bytes) {
     let message = envelope.message(event, false);
     let mut headers = HeaderMap::new();
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn no_header_of_an_endpoint_takes_the_place_of_ours_and_the_time_is_that_of_the_attempt() {
+    fn custom_headers_never_override_ours_and_the_timestamp_is_per_attempt() {
         let source = Envelopes::new("/x").expect("a URI reference");
         let content = Content::of(&event(), BodyFormat::Standard, &source, true);
         let ours = [
@@ -175,12 +175,12 @@ mod tests {
             "traceparent",
         ];
         let theirs = ["authorization", "user-agent"];
-        let theirs_all = ours.iter().chain(&theirs);
-        let own = theirs_all
+        let all = ours.iter().chain(&theirs);
+        let custom = all
             .map(|name| (HeaderName::from_static(name), HeaderValue::from_static("theirs")))
             .collect();
         let secret = SigningSecret::parse(&SigningSecret::generate_hmac()).expect("a secret");
-        let signed = content.signed(&[secret], &own);
+        let signed = content.signed(&[secret], &custom);
         assert!(ours.iter().all(|name| signed[*name] != "theirs"), "{signed:?}");
         assert!(theirs.iter().all(|name| signed[*name] == "theirs"), "{signed:?}");
         let at: u64 = signed["webhook-timestamp"].to_str().expect("ASCII").parse().expect("whole");

@@ -4,7 +4,7 @@ use postrider_core::{Backoff, Kind, LaneBy, Lanes, Policy};
 
 use super::DELIVERY;
 
-/// The kind of jobs that deliveries to endpoints are.
+/// Returns the job kind of webhook deliveries.
 pub(crate) fn kind() -> Kind<()> {
     let hours = |hours: u64| hours * 60 * 60 * 1000;
     let mut delays_ms = vec![5_000, 5 * 60_000, 30 * 60_000, hours(2), hours(5)];
@@ -13,10 +13,10 @@ pub(crate) fn kind() -> Kind<()> {
         queue: super::QUEUE.to_owned(),
         max_attempts: 18,
         backoff: Backoff::List { delays_ms },
-        // The request has a deadline of its own, which comes first.
+        // The request's own timeout expires first.
         timeout_ms: 60_000,
         lanes: Some(Lanes::by(LaneBy::Key, 1)),
         ..Policy::default()
     };
-    Kind::named(DELIVERY).expect("the name is good").policy(policy)
+    Kind::named(DELIVERY).expect("the name is valid").policy(policy)
 }

@@ -1,7 +1,6 @@
-//! Sends a request, and reports what was sent and what came back.
+//! Sends a webhook, and builds a report of the request and the response.
 //!
-//! How it fails: it does not; a call that came to nothing is reported like any other. Invariant: a
-//! report holds no secret and no value of a header that an endpoint brought along.
+//! Failed requests are reported too. A report contains no secrets or custom header values.
 
 use std::collections::BTreeMap;
 use std::time::Instant;
@@ -20,7 +19,7 @@ use super::{Content, Webhooks};
 #[derive(Debug)]
 pub(crate) struct Loaded {
     pub(crate) id: i64,
-    /// Its URL as the guard of today judges it.
+    /// The URL, checked against the current guard.
     pub(crate) target: Result<Target, Refused>,
     pub(crate) format: BodyFormat,
     pub(crate) headers: HeaderMap,
@@ -31,16 +30,16 @@ pub(crate) struct Loaded {
     pub(crate) is_failing: bool,
 }
 
-/// How much of the headers of an answer is kept, in bytes.
+/// How many bytes of response headers are kept.
 const HEADERS_BYTES_MAX: usize = 4096;
-/// The headers of a request that a report shows: with the body, enough to verify it again.
-const SHOWN: [&str; 3] = ["webhook-id", "webhook-timestamp", "webhook-signature"];
+/// The request headers in a report: with the body, enough to verify the signature again.
+const REPORTED_HEADERS: [&str; 3] = ["webhook-id", "webhook-timestamp", "webhook-signature"];
 
-/// A request that was sent, or could not be.
+/// The result of trying to send a request.
 #[derive(Debug)]
 pub(crate) struct Sent {
     pub(crate) called: Result<Answer, Failure>,
-    /// For people, as JSON.
+    /// A JSON report for operators.
     pub(crate) report: Option<Box<RawValue>>,
 }
 
@@ -69,25 +68,27 @@ impl Webhooks {
             Err(refused) => return Sent { called: Err(refused.clone().into()), report: None },
         };
         let mut headers = content.signed(&endpoint.secrets, &endpoint.headers);
-        // A receiver that was asked for its consent may look for who asked.
+        // A receiver that gave its consent may check the origin.
         if let Some(Ok(origin)) = self.consent_origin.as_deref().map(HeaderValue::from_str) {
             headers.insert(REQUEST_ORIGIN, origin);
         }
-        let shown = texts(&headers, |name| SHOWN.contains(&name));
+        let shown = header_texts(&headers, |name| REPORTED_HEADERS.contains(&name));
         let started = Instant::now();
         let body = content.body.clone();
         let called =
             self.client.send(target, Method::POST, headers.clone(), body, self.deadline).await;
         let took_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let answer = called.as_ref().ok();
+        let response = called.as_ref().ok();
         let report = Report {
             url: target.as_str(),
             took_ms,
             request: shown,
-            status: answer.map(|answer| answer.status),
-            response: answer.map(|answer| texts(&answer.headers, |_| true)).unwrap_or_default(),
-            body: answer.map(|answer| body_text(&answer.body)).unwrap_or_default(),
-            body_is_cut: answer.is_some_and(|answer| answer.is_cut),
+            status: response.map(|response| response.status),
+            response: response
+                .map(|response| header_texts(&response.headers, |_| true))
+                .unwrap_or_default(),
+            body: response.map(|response| body_text(&response.body)).unwrap_or_default(),
+            body_is_cut: response.is_some_and(|response| response.is_cut),
             failure: called.as_ref().err().map(ToString::to_string),
         };
         let report = serde_json::value::to_raw_value(&report).ok();
@@ -95,22 +96,22 @@ impl Webhooks {
     }
 }
 
-/// Headers as text that can be stored, up to a bound.
-fn texts(headers: &HeaderMap, wanted: impl Fn(&str) -> bool) -> BTreeMap<&str, String> {
-    let mut room = HEADERS_BYTES_MAX;
+/// Converts headers to storable text, up to a size limit.
+fn header_texts(headers: &HeaderMap, include: impl Fn(&str) -> bool) -> BTreeMap<&str, String> {
+    let mut remaining = HEADERS_BYTES_MAX;
     let mut texts = BTreeMap::new();
-    for (name, value) in headers.iter().filter(|(name, _)| wanted(name.as_str())) {
+    for (name, value) in headers.iter().filter(|(name, _)| include(name.as_str())) {
         let bytes = name.as_str().len() + value.len();
-        if bytes > room {
+        if bytes > remaining {
             break;
         }
-        room -= bytes;
+        remaining -= bytes;
         texts.insert(name.as_str(), storable_bytes(value.as_bytes()));
     }
     texts
 }
 
-/// A body as text that can be stored: what is no UTF-8 and every NUL become U+FFFD.
+/// Converts a body to storable text: invalid UTF-8 and NUL become U+FFFD.
 fn body_text(body: &[u8]) -> String {
     String::from_utf8_lossy(body).replace('\0', "\u{FFFD}")
 }

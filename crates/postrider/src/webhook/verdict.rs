@@ -1,8 +1,7 @@
-//! What an answer of a receiver means, and when to come back.
+//! Classifies a receiver's response, and decides when to retry.
 //!
-//! How it fails: it does not; whatever comes has a meaning. Invariants: 2xx alone is success;
-//! `Retry-After` only ever delays, and never for longer than [`RETRY_AFTER_MAX`]; nothing brings a
-//! receiver to be called sooner than the schedule says.
+//! Only 2xx is a success. `Retry-After` can delay a retry by up to [`RETRY_AFTER_MAX`], but nothing
+//! makes a retry happen earlier than scheduled.
 
 use std::time::{Duration, SystemTime};
 
@@ -16,32 +15,32 @@ pub(crate) const RETRY_AFTER_MAX: Duration = Duration::from_secs(10 * 60 * 60);
 /// What to do with a delivery after an attempt.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Verdict {
-    /// The receiver has it.
+    /// The receiver accepted the delivery.
     Delivered,
-    /// Again, when the schedule says.
-    Again(String),
-    /// The same for a receiver that has too much to do: what else is for it waits a little too.
-    Slower(String),
-    /// It reached nobody, which uses no attempt: again when the schedule says, and after this time
-    /// at the earliest. What else is for the receiver waits as long.
-    Unreached(Duration, String),
-    /// Again after the time that the receiver asked for, and no sooner than the schedule says; uses
-    /// no attempt, unless that has gone on for too long.
+    /// Retry on schedule.
+    Retry(String),
+    /// The receiver is overloaded: retry on schedule, and briefly delay its other deliveries.
+    Overloaded(String),
+    /// The receiver is unreachable, which uses no attempt: retry on schedule, but not before this
+    /// delay. Its other deliveries wait just as long.
+    Unreachable(Duration, String),
+    /// Retry after the delay that the receiver requested, but no earlier than scheduled. Uses no
+    /// attempt, unless this has gone on for too long.
     After(Duration, String),
-    /// Never again. `gone` says that the receiver wants nothing more at all.
+    /// Do not retry. `gone` means that the receiver wants no more webhooks at all.
     Never { error: String, gone: bool },
 }
 
-/// Judges what came of a call. `permanent` are the statuses after which the endpoint wants no other
-/// attempt; `scheduled` is the longest wait that the schedule may have for this attempt.
+/// Classifies the result of a request. `permanent` lists the statuses that must not be retried;
+/// `scheduled` is the longest delay that the retry schedule allows for this attempt.
 pub(crate) fn judge(
-    called: &Result<Answer, Failure>,
+    result: &Result<Answer, Failure>,
     permanent: &[i16],
     scheduled: Duration,
     now: SystemTime,
 ) -> Verdict {
-    let answer = match called {
-        Ok(answer) => answer,
+    let response = match result {
+        Ok(response) => response,
         Err(failure) if failure.kind() == FailureKind::Blocked => {
             return Verdict::Never { error: failure.to_string(), gone: false };
         }
@@ -49,56 +48,58 @@ pub(crate) fn judge(
             let error = failure.to_string();
             return match failure.kind() {
                 FailureKind::Unresolved | FailureKind::Unreachable | FailureKind::Tls => {
-                    Verdict::Unreached(Duration::ZERO, error)
+                    Verdict::Unreachable(Duration::ZERO, error)
                 }
-                _ => Verdict::Again(error),
+                _ => Verdict::Retry(error),
             };
         }
     };
-    let error = || format!("the receiver answered {}", answer.status);
-    match answer.status {
+    let error = || format!("the receiver returned {}", response.status);
+    match response.status {
         200..=299 => Verdict::Delivered,
         410 => Verdict::Never { error: error(), gone: true },
-        status if permanent.iter().any(|one| u16::try_from(*one) == Ok(status)) => {
+        status if permanent.iter().any(|code| u16::try_from(*code) == Ok(status)) => {
             Verdict::Never { error: error(), gone: false }
         }
-        300..=399 => Verdict::Again(format!("{}: redirects are not followed", error())),
-        // Whoever answers so has the event from nobody: a proxy in front of it, or one that starts.
-        503 => Verdict::Unreached(retry_after(&answer.headers, now).unwrap_or(SLOW_DOWN), error()),
-        429 => match retry_after(&answer.headers, now) {
+        300..=399 => Verdict::Retry(format!("{}: redirects are not followed", error())),
+        // The application never saw the event: a 503 comes from a proxy or a server starting up.
+        503 => {
+            Verdict::Unreachable(retry_after(&response.headers, now).unwrap_or(SLOW_DOWN), error())
+        }
+        429 => match retry_after(&response.headers, now) {
             Some(wait) => Verdict::After(wait.max(scheduled).min(RETRY_AFTER_MAX), error()),
-            None => Verdict::Slower(error()),
+            None => Verdict::Overloaded(error()),
         },
-        502 | 504 => Verdict::Slower(error()),
-        _ => Verdict::Again(error()),
+        502 | 504 => Verdict::Overloaded(error()),
+        _ => Verdict::Retry(error()),
     }
 }
 
-/// Whether the answer has a `Retry-After` that [`judge`] follows.
-pub(crate) fn has_retry_after(called: &Result<Answer, Failure>, now: SystemTime) -> bool {
-    called.as_ref().is_ok_and(|answer| {
-        matches!(answer.status, 429 | 503) && retry_after(&answer.headers, now).is_some()
+/// Returns whether the response has a `Retry-After` that [`judge`] honours.
+pub(crate) fn has_retry_after(result: &Result<Answer, Failure>, now: SystemTime) -> bool {
+    result.as_ref().is_ok_and(|response| {
+        matches!(response.status, 429 | 503) && retry_after(&response.headers, now).is_some()
     })
 }
 
-/// How long the receiver asks to wait, at most [`RETRY_AFTER_MAX`]. A date is held against the
-/// receiver's own clock where it tells that. Nothing for what is no number of seconds and no date,
-/// is over already, or is said twice in different ways.
+/// Parses `Retry-After`, capped at [`RETRY_AFTER_MAX`]. A date is compared with the response's
+/// `Date` header, if present. Returns `None` for a malformed value, a time in the past, or
+/// conflicting headers.
 fn retry_after(headers: &HeaderMap, now: SystemTime) -> Option<Duration> {
-    let mut said = headers.get_all("retry-after").iter();
-    let text = said.next()?.to_str().ok()?.trim();
-    if said.any(|other| other.as_bytes().trim_ascii() != text.as_bytes()) {
+    let mut values = headers.get_all("retry-after").iter();
+    let text = values.next()?.to_str().ok()?.trim();
+    if values.any(|other| other.as_bytes().trim_ascii() != text.as_bytes()) {
         return None;
     }
     let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let wait = if is_number {
-        // Too many digits are a long time.
+        // Treat overflow as a very long delay.
         Duration::from_secs(text.parse().unwrap_or(u64::MAX))
     } else {
         let until = httpdate::parse_http_date(text).ok()?;
         let date = headers.get("date").and_then(|date| date.to_str().ok());
-        let there = date.and_then(|date| httpdate::parse_http_date(date).ok());
-        until.duration_since(there.unwrap_or(now)).ok()?
+        let receiver_now = date.and_then(|date| httpdate::parse_http_date(date).ok());
+        until.duration_since(receiver_now.unwrap_or(now)).ok()?
     };
     Some(wait.min(RETRY_AFTER_MAX)).filter(|wait| !wait.is_zero())
 }
@@ -113,11 +114,11 @@ mod tests {
         httpdate::parse_http_date("Sun, 06 Nov 1994 08:49:37 GMT").expect("a date")
     }
 
-    fn answer(status: u16, headers: &[(&'static str, &str)]) -> Result<Answer, Failure> {
+    fn response(status: u16, headers: &[(&'static str, &str)]) -> Result<Answer, Failure> {
         let headers = headers
             .iter()
             .map(|(name, value)| (name.parse().expect("a name"), value.parse().expect("a value")));
-        // Collecting keeps only the last of a name.
+        // Collecting would keep only the last value of each header.
         let mut map = HeaderMap::new();
         headers.for_each(|(name, value): (postrider_http_client::HeaderName, _)| {
             map.append(name, value);
@@ -127,9 +128,9 @@ mod tests {
 
     fn wait(values: &[&str]) -> Option<u64> {
         let headers: Vec<_> = values.iter().map(|value| ("retry-after", *value)).collect();
-        match judge(&answer(429, &headers), &[], FIVE, now()) {
+        match judge(&response(429, &headers), &[], FIVE, now()) {
             Verdict::After(wait, _) => Some(wait.as_secs()),
-            Verdict::Slower(_) => None,
+            Verdict::Overloaded(_) => None,
             other => panic!("{other:?}"),
         }
     }
@@ -137,21 +138,21 @@ mod tests {
     #[test]
     fn statuses_mean_what_the_standard_says() {
         for status in [200, 201, 202, 204, 299] {
-            assert_eq!(judge(&answer(status, &[]), &[], FIVE, now()), Verdict::Delivered);
+            assert_eq!(judge(&response(status, &[]), &[], FIVE, now()), Verdict::Delivered);
         }
         for status in [101, 300, 301, 302, 303, 307, 308, 400, 401, 404, 500, 999] {
-            let verdict = judge(&answer(status, &[]), &[], FIVE, now());
-            assert!(matches!(verdict, Verdict::Again(_)), "{status}: {verdict:?}");
+            let verdict = judge(&response(status, &[]), &[], FIVE, now());
+            assert!(matches!(verdict, Verdict::Retry(_)), "{status}: {verdict:?}");
         }
         for status in [429, 502, 504] {
-            let verdict = judge(&answer(status, &[]), &[], FIVE, now());
-            assert!(matches!(verdict, Verdict::Slower(_)), "{status}: {verdict:?}");
+            let verdict = judge(&response(status, &[]), &[], FIVE, now());
+            assert!(matches!(verdict, Verdict::Overloaded(_)), "{status}: {verdict:?}");
         }
-        let unavailable = judge(&answer(503, &[("retry-after", "7")]), &[], FIVE, now());
-        assert!(matches!(unavailable, Verdict::Unreached(wait, _) if wait.as_secs() == 7));
-        let gone = judge(&answer(410, &[]), &[], FIVE, now());
+        let unavailable = judge(&response(503, &[("retry-after", "7")]), &[], FIVE, now());
+        assert!(matches!(unavailable, Verdict::Unreachable(wait, _) if wait.as_secs() == 7));
+        let gone = judge(&response(410, &[]), &[], FIVE, now());
         assert!(matches!(gone, Verdict::Never { gone: true, .. }));
-        let permanent = judge(&answer(404, &[]), &[401, 404], FIVE, now());
+        let permanent = judge(&response(404, &[]), &[401, 404], FIVE, now());
         assert!(matches!(permanent, Verdict::Never { gone: false, .. }));
     }
 
@@ -173,18 +174,18 @@ mod tests {
         }
         assert_eq!(wait(&["120", "60"]), None, "two that differ");
         assert!(matches!(
-            judge(&answer(500, &[("retry-after", "120")]), &[], FIVE, now()),
-            Verdict::Again(_)
+            judge(&response(500, &[("retry-after", "120")]), &[], FIVE, now()),
+            Verdict::Retry(_)
         ));
     }
 
     #[test]
-    fn a_date_is_held_against_the_clock_of_the_receiver() {
+    fn a_date_is_compared_with_the_receivers_clock() {
         let headers = [
             ("date", "Sun, 06 Nov 1994 09:49:37 GMT"),
             ("retry-after", "Sun, 06 Nov 1994 09:50:37 GMT"),
         ];
-        let verdict = judge(&answer(429, &headers), &[], FIVE, now());
+        let verdict = judge(&response(429, &headers), &[], FIVE, now());
         assert!(matches!(verdict, Verdict::After(wait, _) if wait.as_secs() == 60), "{verdict:?}");
     }
 }

@@ -1,8 +1,8 @@
-//! Every driver writes the same rows, is refused alike, and settles a job alike.
+//! Every driver writes the same rows, returns the same errors and settles jobs the same way.
 
 mod complete;
 pub(crate) mod drivers;
-mod refusals;
+mod errors;
 
 use postrider::{Error, NewEvent, Recorder, Transaction, TypedEvent, Uuid};
 use serde_json::value::RawValue;
@@ -132,7 +132,7 @@ impl Work for Prepared {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_call_is_prepared_once_for_a_connection_or_never_so_that_it_is_one_round_trip() {
+async fn a_call_takes_one_round_trip_whether_prepared_or_not() {
     let fixture = Fixture::new().await;
     fixture.declare(&["order.placed"]).await;
     for driver in Driver::ALL {

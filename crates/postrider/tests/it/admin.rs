@@ -1,4 +1,4 @@
-//! Administration: what it shows, and what its decisions do.
+//! The admin API: queries and operator actions.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -100,7 +100,7 @@ async fn a_discarded_job_comes_back_with_one_more_attempt_under_its_id() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_sent_again_has_all_attempts_of_its_policy_and_the_waits_between_them() {
+async fn a_resent_job_gets_the_full_attempts_and_backoff_of_its_policy() {
     let mut fixture = Fixture::new().await;
     let admin = fixture.admin().await;
     // Whoever went on where the policy had ended would wait for hours.
@@ -140,7 +140,7 @@ async fn what_is_sent_again_has_all_attempts_of_its_policy_and_the_waits_between
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_job_that_waits_for_its_next_attempt_is_retryable_and_runs_at_once_when_told() {
+async fn a_job_in_backoff_is_retryable_and_can_be_run_now() {
     let mut fixture = Fixture::new().await;
     let admin = fixture.admin().await;
     let handler = |delivery: Delivery| async move {
@@ -227,7 +227,7 @@ async fn no_job_comes_back_for_an_event_or_a_subscription_that_is_gone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_job_comes_back_and_an_event_is_skipped_only_beside_no_change_of_the_routing() {
+async fn retrying_a_job_and_skipping_an_event_never_overlap_a_routing_change() {
     let mut fixture = Fixture::new().await;
     let admin = fixture.admin().await;
     with_cancelled_jobs(&mut fixture, &admin).await;
@@ -333,7 +333,7 @@ async fn a_coalesced_event_names_the_event_whose_job_stands_for_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_waits_is_counted_up_to_a_limit() {
+async fn the_backlog_is_counted_up_to_a_limit() {
     let fixture = Fixture::new().await;
     let admin = fixture.admin().await;
     admin.declare_types(&[event_type("order.placed")]).await.unwrap();
@@ -378,7 +378,7 @@ async fn pages_end_where_the_rows_do_and_limits_are_kept() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn kept_events_are_forgotten_only_under_the_routing_lock() {
+async fn kept_events_are_deleted_only_under_the_routing_lock() {
     let fixture = Fixture::new().await;
     let sql = "
         insert into postrider.event (seq, occurred_at, id, tenant, type, subject, key, data)

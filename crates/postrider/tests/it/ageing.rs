@@ -1,4 +1,4 @@
-//! Priority with ageing: what is urgent goes first, and nothing waits for ever.
+//! Priority ageing: urgent jobs run first, and no job starves.
 
 use std::time::Duration;
 
@@ -42,7 +42,7 @@ async fn a_fresh_job_of_low_priority_runs_after_those_that_are_urgent() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_that_has_been_due_for_a_minute_is_not_last_however_many_are_urgent() {
+async fn a_job_due_for_a_minute_is_not_starved_by_urgent_ones() {
     // Each claim gives it one chance in eight: that all of 300 pass it by is as good as impossible.
     let place = place_of_bulk(300, Duration::from_secs(61)).await;
     assert!(place < 300, "it ran last");

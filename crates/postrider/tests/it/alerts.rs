@@ -1,4 +1,4 @@
-//! Alerts are raised once, say what was found, and are cleared; samples become rates.
+//! Alerts are raised once, describe their cause and are cleared; samples become rates.
 
 use std::time::Duration;
 
@@ -62,7 +62,7 @@ async fn a_cause_raises_one_alert_however_many_processes_look_and_is_cleared_whe
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_limits_say_from_when_on_a_backlog_and_a_snapshot_are_alerts() {
+async fn thresholds_decide_when_a_backlog_or_a_snapshot_raises_an_alert() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     fixture.record_many("a.b", "s", 3).await;

@@ -1,4 +1,4 @@
-//! Waiting for what becomes of an event: read your own write.
+//! Waiting for an event's outcome, to read your own writes.
 
 use std::time::Duration;
 
@@ -48,7 +48,7 @@ async fn a_caller_that_waits_for_a_handler_gets_the_final_state() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_caller_is_told_when_time_is_up() {
+async fn a_wait_reports_its_timeout() {
     let mut fixture = Fixture::new().await;
     let (seen, gate) = (Seen::default(), Gate::closed());
     let engine = fixture
@@ -74,7 +74,7 @@ async fn a_caller_is_told_when_time_is_up() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_not_there_is_not_waited_for() {
+async fn a_missing_target_is_not_waited_for() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let engine = fixture.engine().start().await.unwrap();
@@ -91,7 +91,7 @@ async fn what_is_not_there_is_not_waited_for() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_sixty_fifth_caller_is_told_at_once_that_it_must_not_wait() {
+async fn the_sixty_fifth_waiter_is_rejected_immediately() {
     let mut fixture = Fixture::new().await;
     let engine = fixture.engine().without_relay().declare(event_type("a.b")).start().await.unwrap();
     let engine = std::sync::Arc::new(engine);

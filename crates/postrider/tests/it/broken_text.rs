@@ -1,5 +1,5 @@
-//! NUL and broken text, in payloads, errors and outputs. Payloads with it are refused at
-//! recording; errors and outputs never keep a job from being settled.
+//! NUL and invalid text in payloads, errors and outputs. Such payloads are rejected when recorded;
+//! errors and outputs never prevent a job from being settled.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};

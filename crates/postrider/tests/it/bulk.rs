@@ -1,4 +1,4 @@
-//! Acting on many jobs, with the count as a preview.
+//! Bulk actions on jobs, and their preview counts.
 
 use std::time::Duration;
 
@@ -84,7 +84,7 @@ async fn retrying_brings_discarded_jobs_back_and_makes_waiting_ones_due() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn jobs_are_moved_to_another_time_and_finished_ones_are_forgotten() {
+async fn jobs_are_rescheduled_and_finished_ones_are_deleted() {
     let (fixture, admin) = filled().await;
     let run_at = OffsetDateTime::now_utc() + Duration::from_secs(7 * 24 * 3600);
     let moved = admin.act_on_jobs(BulkAction::Move { run_at }, &mail(), |_| {}).await.unwrap();
@@ -121,7 +121,7 @@ async fn a_preview_of_a_retry_leaves_out_what_cannot_come_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_action_that_was_cut_off_goes_on_from_there_without_what_came_since() {
+async fn an_interrupted_action_resumes_without_including_newer_jobs() {
     let (fixture, admin) = filled().await;
     let run_at = OffsetDateTime::now_utc() + Duration::from_secs(3600);
     let (action, mut steps) = (BulkAction::Move { run_at }, Vec::new());

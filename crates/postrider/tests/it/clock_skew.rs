@@ -84,7 +84,7 @@ async fn an_application_with_a_wrong_clock_records_with_the_time_of_the_database
 
 #[cfg(feature = "webhook")]
 #[tokio::test(flavor = "multi_thread")]
-async fn what_a_receiver_asks_for_is_kept_to_by_a_sender_with_a_wrong_clock() {
+async fn a_sender_with_a_wrong_clock_honours_retry_after() {
     use crate::webhooks::receiver::{Receiver, with_headers};
     for offset in ["-5m", "+5m"] {
         let mut stage = crate::webhooks::Stage::with(crate::webhooks::killed::webhooks()).await;

@@ -1,4 +1,4 @@
-//! Coalescing: one job stands for all events of a subject within a batch, where that was asked for.
+//! Opt-in coalescing: one job covers all events of a subject within a batch.
 
 use postrider::Subscription;
 
@@ -31,7 +31,7 @@ async fn numbers(fixture: &Fixture, subscription: &str) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_who_asked_for_it_gets_one_job_for_the_latest_event_of_a_subject_in_a_batch() {
+async fn only_a_coalescing_subscription_gets_one_job_per_subject_and_batch() {
     let fixture = Fixture::new().await;
     fixture.declare(&["doc.changed"]).await;
     record_six(&fixture).await;

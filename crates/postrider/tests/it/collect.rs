@@ -1,4 +1,4 @@
-//! A handler that passes on what it gets.
+//! A handler that forwards its input to the test.
 
 use std::future::{Ready, ready};
 

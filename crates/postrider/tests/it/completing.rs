@@ -1,4 +1,4 @@
-//! A handler that settles its job in its own transaction: effect and settle are one.
+//! A handler settles its job in its own transaction, atomically with its effects.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
-//! Connections that are shared or scarce: poolers are found out whoever else is connected, and
-//! engines wait for a server that has no connection to give.
+//! Shared or scarce connections: poolers are detected despite other clients, and engines wait when
+//! the server has no free connection.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ async fn all_find(url: &str, expected: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pooler_is_found_out_whoever_asks_at_the_same_time() {
+async fn a_pooler_is_detected_despite_concurrent_probes() {
     let fixture = Fixture::new().await;
     for server_connections in [1, 2, 8] {
         let pooler = Pooler::start(&fixture.db.url(), server_connections, 0).await;
@@ -109,7 +109,7 @@ async fn an_engine_works_with_fewer_connections_than_its_pool_may_have() {
     running.shutdown().await;
     assert_eq!(seen.subjects("s").len(), 300);
     let found = told(&database).await;
-    assert!(found.iter().any(|(_, found)| found.contains("of the 4 that")), "{found:?}");
+    assert!(found.iter().any(|(_, found)| found.contains("of the 4 allowed")), "{found:?}");
     forget(&fixture, &role).await;
 }
 

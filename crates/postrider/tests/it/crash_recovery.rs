@@ -1,5 +1,5 @@
-//! After a crash nothing stays in progress, also when the name of the process is used
-//! again at once, or its registry row is gone.
+//! No job stays running after a crash, even if the process name is reused immediately or its
+//! registry row is gone.
 
 use crate::killed::{Second, five_running};
 use crate::support::{Seen, eager};

@@ -1,5 +1,5 @@
-//! A job that ends the process it runs in is given up after its last attempt, and takes
-//! no other job with it.
+//! A job that crashes its process is discarded after its last attempt, without affecting other
+//! jobs.
 
 use postrider_testkit::wait_until;
 

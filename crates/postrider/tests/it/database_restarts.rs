@@ -1,5 +1,5 @@
-//! Loops that must not die with the database. Each outage hits an engine that idles, one that
-//! waits for the answer of a claim, and one that waits for the answer of a settle.
+//! Engine loops survive database outages. Each outage hits an idle engine, one in the middle of a
+//! claim, and one in the middle of a settle.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Debounced jobs: the latest arguments win, and the wait has an end.
+//! Debounced jobs: the latest arguments win, and the delay can be capped.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ fn save(version: i32, wait: Duration, longest: Duration) -> NewJob {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn of_many_in_a_window_the_latest_runs_once() {
+async fn only_the_latest_job_in_a_window_runs() {
     let mut fixture = Fixture::new().await;
     let echo = async |job: Job<Value>| postrider::Outcome::done_with(&job.arguments).unwrap();
     let engine = fixture.engine().handle(kind("save"), echo).start().await.unwrap();
@@ -36,7 +36,7 @@ async fn of_many_in_a_window_the_latest_runs_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn each_one_starts_the_wait_again_up_to_the_longest_from_the_first_on() {
+async fn each_enqueue_restarts_the_delay_up_to_the_maximum() {
     let mut fixture = Fixture::new().await;
     fixture.kinds(&["save"]).await;
     fixture.enqueue(&save(1, MINUTE, 10 * MINUTE)).await;
@@ -55,7 +55,7 @@ async fn each_one_starts_the_wait_again_up_to_the_longest_from_the_first_on() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn without_a_longest_wait_each_one_starts_it_again_in_full() {
+async fn without_a_maximum_each_enqueue_restarts_the_full_delay() {
     let fixture = Fixture::new().await;
     fixture.kinds(&["save"]).await;
     let save = "select postrider.enqueue('save', '{\"doc\": 1}', unique_by => '{doc}',

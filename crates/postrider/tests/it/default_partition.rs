@@ -1,5 +1,5 @@
-//! The default partition of events, when nobody made partitions for days: it is emptied in pieces,
-//! and no event is lost or told twice on the way.
+//! After days without new partitions, the default event partition is drained in batches, and no
+//! event is lost or duplicated.
 
 use postrider_testkit::wait_until;
 

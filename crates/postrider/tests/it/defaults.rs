@@ -1,6 +1,5 @@
-//! Defaults of a database are for its applications. Whatever they are, all that Postrider does
-//! works, on a direct line and through a pooler in transaction mode, and its statements run under
-//! what they rely on: triggers write down what was in force.
+//! Postrider works under any database-level defaults, directly and through a transaction pooler.
+//! Triggers record the settings in force, to check that statements run with the ones they need.
 
 use std::time::Duration;
 
@@ -119,7 +118,7 @@ async fn everything_works_under(defaults: &[&str], url: &str, fixture: &mut Fixt
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn no_default_of_the_database_matters_on_a_direct_line() {
+async fn database_defaults_do_not_matter_on_a_direct_connection() {
     for defaults in DEFAULTS {
         let mut fixture = Fixture::new().await;
         fixture.declare(&["a.b"]).await;

@@ -1,5 +1,4 @@
-//! A process that is told to stop keeps its leases while it drains, and gives back what
-//! it cannot finish.
+//! A stopping process keeps its leases while it drains, and releases the jobs it cannot finish.
 
 use std::time::Duration;
 

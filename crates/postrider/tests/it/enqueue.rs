@@ -82,7 +82,7 @@ async fn a_job_that_was_rolled_back_is_not_there() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_job_is_tried_as_often_as_it_says_and_arguments_of_another_form_are_an_error() {
+async fn a_job_uses_its_max_attempts_and_malformed_arguments_are_an_error() {
     let mut fixture = Fixture::new().await;
     let failing = async |_: Job<Receipt>| Err::<(), HandlerError>("not today".into());
     let engine = fixture.engine().handle(kind(Receipt::KIND), failing).start().await.unwrap();
@@ -103,7 +103,7 @@ async fn a_job_is_tried_as_often_as_it_says_and_arguments_of_another_form_are_an
     let id = fixture.enqueue(&odd).await.job_id();
     let (state, error) = ended(id).await;
     assert_eq!(state, JobState::Discarded);
-    assert!(error.starts_with("the arguments are not those of `mail.receipt`: "), "{error}");
+    assert!(error.starts_with("invalid arguments for `mail.receipt`: "), "{error}");
     engine.shutdown().await;
 }
 
@@ -161,11 +161,11 @@ async fn what_cannot_be_enqueued_is_refused_with_what_to_do() {
     let error = fixture.recorder.enqueue(&mut fixture.client, &unknown).await.unwrap_err();
     assert_eq!((error.kind(), error.field()), (ErrorKind::UndeclaredKind, Some("kind")));
     assert_eq!(error.to_string(), "kind: mail.reciept is not declared");
-    assert!(error.hint().unwrap().starts_with("Declared and alike: mail.receipt"), "{error:?}");
+    assert!(error.hint().unwrap().starts_with("Similar declared kinds: mail.receipt"), "{error:?}");
     let refusals = [
         ("'search'", "kind: search is a subscription to events"),
-        ("'mail.receipt', priority => 'urgent'", "priority: \"urgent\" is none of"),
-        ("'mail.receipt', max_attempts => 0", "max_attempts: is out of range"),
+        ("'mail.receipt', priority => 'urgent'", "priority: \"urgent\" is not one of"),
+        ("'mail.receipt', max_attempts => 0", "max_attempts: must be between"),
         ("'mail.receipt', delay => '-1 s'", "delay: -00:00:01 is out of range"),
         ("'mail.receipt', run_at => 'infinity'", "run_at: is more than a hundred years away"),
         ("'mail.receipt', run_at => now(), delay => '1 s'", "run_at: only one of"),
@@ -173,11 +173,11 @@ async fn what_cannot_be_enqueued_is_refused_with_what_to_do() {
         ("'mail.receipt', key => ''", "key: is empty"),
         ("'mail.receipt', arguments => null", "arguments: are missing"),
         ("'mail.receipt', unique_by => '{a}'", "unique_by: the arguments have no \"a\""),
-        ("'mail.receipt', unique_by => '{}', unique_states => '{x}'", "unique_states: are some of"),
-        ("'mail.receipt', unique_for => '1 h'", "unique_by: is missing"),
+        ("'mail.receipt', unique_by => '{}', unique_states => '{x}'", "unique_states: must be one"),
+        ("'mail.receipt', unique_for => '1 h'", "unique_by: is required"),
         (
             "'mail.receipt', to_jsonb(repeat('x', 262144))",
-            "arguments: are 262146 bytes long, at most 262144 fit",
+            "arguments: are 262146 bytes long; the limit is 262144",
         ),
     ];
     for (arguments, words) in refusals {
@@ -238,17 +238,17 @@ async fn every_driver_enqueues_the_same_jobs() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_bad_job_of_a_batch_is_named_by_its_place_and_nothing_of_the_batch_stays() {
+async fn an_invalid_job_is_reported_by_index_and_its_batch_is_rolled_back() {
     let mut fixture = Fixture::new().await;
     fixture.kinds(&["a"]).await;
     let batch = [NewJob::new("a").unwrap(), NewJob::new("b").unwrap()];
     let error = fixture.recorder.enqueue_many(&mut fixture.client, &batch).await.unwrap_err();
     assert_eq!(error.to_string(), "job 2 of the batch: kind: b is not declared");
     for (json, words) in [
-        (r#"[{"kind": "a"}, 7]"#, "job 2 of the batch: is a JSON number"),
+        (r#"[{"kind": "a"}, 7]"#, "job 2 of the batch: must be an object, not a JSON number"),
         (r#"[{"kind": "a", "when": 7}]"#, "job 1 of the batch: unknown field: when"),
-        (r#"[{"kind": "a", "delay": 7}]"#, "job 1 of the batch: delay: is a JSON number"),
-        (r#"{"kind": "a"}"#, "jobs: an array of objects is needed"),
+        (r#"[{"kind": "a", "delay": 7}]"#, "job 1 of the batch: delay: must not be a JSON number"),
+        (r#"{"kind": "a"}"#, "jobs: must be an array of objects"),
     ] {
         let sql = "select * from postrider.enqueue_many(($1::text)::jsonb)";
         let error = fixture.client.query(sql, &[&json]).await.unwrap_err();
@@ -286,8 +286,5 @@ async fn a_name_is_a_kind_or_a_subscription_and_not_both() {
     let handled = async |_: Job<Value>| ();
     let refused = fixture.engine().handle(kind("taken"), handled).start().await.err().unwrap();
     assert_eq!(refused.kind(), ErrorKind::Conflict);
-    assert_eq!(
-        refused.to_string(),
-        "`taken` is a subscription to events, so it is no kind of jobs"
-    );
+    assert_eq!(refused.to_string(), "`taken` is a subscription to events, not a job kind");
 }

@@ -16,7 +16,7 @@ const ASLEEP: &str = "select count(*) from pg_locks where locktype = 'advisory' 
     and (classid::bigint << 32) | objid::bigint = (select bell from postrider.wake_keys())";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_worker_in_another_process_than_the_relay_is_woken_and_need_not_look() {
+async fn a_worker_outside_the_relays_process_is_woken_without_polling() {
     let mut fixture = Fixture::new().await;
     let relay = fixture.engine().poll_interval(LONG).start().await.unwrap();
     let handled = async |_: Job<Value>| ();
@@ -33,7 +33,7 @@ async fn a_worker_in_another_process_than_the_relay_is_woken_and_need_not_look()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_job_that_was_enqueued_in_silence_is_told_when_the_relay_goes_to_sleep() {
+async fn a_job_enqueued_without_a_notification_is_announced_when_the_relay_sleeps() {
     let fixture = Fixture::new().await;
     let handled = async |_: Job<Value>| ();
     let worker = fixture.engine().without_relay().poll_interval(LONG);

@@ -1,4 +1,4 @@
-//! The examples run, and the database has what they say.
+//! The examples run and leave the expected data in the database.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
-//! A key in order and the delivery that failed at its head: the key waits exactly as long as that
-//! delivery does, whoever brings it back or calls it off.
+//! An ordered key whose first delivery failed waits exactly as long as that delivery, however it is
+//! retried or cancelled.
 
 use std::time::Duration;
 

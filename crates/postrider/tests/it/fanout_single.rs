@@ -1,5 +1,4 @@
-//! The fan-out of the one event that woke the relay: the same as that of a batch where everything
-//! is usual, and nothing at all where it is not.
+//! The single-event fan-out matches a batch fan-out in the common case, and does nothing otherwise.
 
 use postrider::{Schema, for_tests};
 use tokio_postgres::{Client, Row};
@@ -55,7 +54,7 @@ async fn a_single_event_starts_the_job_that_is_waited_for_and_leaves_the_other_t
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn under_its_locks_a_fan_out_answers_with_no_more_than_a_server_process_keeps_to_itself() {
+async fn a_fan_out_response_under_locks_fits_in_the_servers_send_buffer() {
     let (mut came, mut did_not) = (0, 0);
     for bytes in [100, 1_000, 3_000, 7_000, 7_400, 7_800, 8_200, 20_000, 2_000_000] {
         let fixture = one_owed().await;
@@ -116,7 +115,7 @@ async fn anything_unusual_leaves_a_single_event_as_it_was() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_single_event_is_left_alone_while_the_routing_changes_or_may_be_seen_as_it_was() {
+async fn a_single_event_is_left_alone_while_the_routing_is_changing_or_may_be_stale() {
     let fixture = one_owed().await;
     let other = fixture.db.client().await;
     let lock = "begin; select pg_advisory_xact_lock(routing) from postrider.wake_keys()";

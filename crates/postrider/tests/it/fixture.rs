@@ -1,4 +1,4 @@
-//! What most tests need: a migrated database, events, and counts.
+//! Common fixtures: a migrated database, events and counts.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
-//! Addresses that must not be reached, in every form, refused when registered and when
-//! dialled. The forms themselves are tested where they are read, in `postrider-http-client`.
+//! Forbidden addresses in any notation are rejected at registration and on connect. Address parsing
+//! itself is tested in `postrider-http-client`.
 
 use std::io;
 use std::net::IpAddr;
@@ -60,7 +60,7 @@ async fn no_form_of_an_inner_address_is_registered_or_dialled_and_the_failure_is
         where key is not null and state = 'discarded' and attempt = 1";
     assert_eq!(
         stage.fixture.texts(errors).await,
-        ["the URL leads to an address that may not be called2"]
+        ["the URL points to an address that is not allowed2"]
     );
     assert!(receiver.seen().is_empty(), "{created:?}");
 }

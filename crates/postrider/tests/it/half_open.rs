@@ -1,4 +1,4 @@
-//! Lines that fall silent without being closed, and servers that turn into others.
+//! Half-open connections and server failover.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::support::{Seen, eager};
 const LIMIT: Duration = Duration::from_secs(1);
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_loop_gives_up_a_silent_line_and_nothing_is_lost_once_it_speaks_again() {
+async fn every_loop_abandons_a_half_open_connection_and_loses_nothing() {
     let mut fixture = Fixture::new().await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;
     let (seen, gate) = (Seen::default(), Gate::closed());
@@ -78,7 +78,7 @@ async fn connections_that_stay_silent_for_good_are_replaced_by_new_ones() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_statement_without_an_answer_is_called_off_at_the_server() {
+async fn a_statement_without_a_response_is_cancelled_on_the_server() {
     let fixture = Fixture::new().await;
     let seen = Seen::default();
     let database = fixture.database().answer_limit(LIMIT);

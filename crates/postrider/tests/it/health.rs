@@ -1,4 +1,4 @@
-//! What tests ask of the health of an engine.
+//! Helpers for checking an engine's health.
 
 use postrider::{Handle, Part};
 use postrider_testkit::wait_until;

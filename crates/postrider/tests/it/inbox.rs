@@ -1,4 +1,4 @@
-//! The inbox: how long it remembers, whom it lets in, and which ids it takes.
+//! The inbox: retention, privileges and accepted IDs.
 
 use std::time::Duration;
 
@@ -42,7 +42,7 @@ impl Work for Mark {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_mark_goes_with_the_transaction_of_every_driver() {
+async fn an_inbox_entry_is_part_of_the_transaction_with_every_driver() {
     let (fixture, engine, _) = fixture().await;
     let url = fixture.db.url();
     for driver in Driver::ALL {
@@ -56,7 +56,7 @@ async fn a_mark_goes_with_the_transaction_of_every_driver() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_event_of_a_forgotten_day_is_refused_and_never_the_first() {
+async fn an_event_older_than_the_inbox_retention_is_rejected() {
     let (mut fixture, engine, id) = fixture().await;
     let inbox = Inbox::new("worker").unwrap();
     assert!(inbox.first_time(&mut fixture.client, id).await.unwrap());
@@ -89,7 +89,7 @@ async fn an_event_of_a_forgotten_day_is_refused_and_never_the_first() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_open_consumer_keeps_no_old_marks_and_is_not_held_up() {
+async fn an_open_consumer_neither_retains_old_entries_nor_is_blocked() {
     let (mut fixture, engine, id) = fixture().await;
     let inbox = Inbox::new("worker").unwrap();
     let old = Received::from("11111111-2222-4333-8444-abcdefabcdef");
@@ -120,7 +120,7 @@ async fn an_open_consumer_keeps_no_old_marks_and_is_not_held_up() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_replay_is_the_first_time_only_for_who_asks_to_tell_it_apart() {
+async fn a_replay_counts_as_new_only_for_consumers_that_opt_in() {
     let (mut fixture, engine, id) = fixture().await;
     let inbox = Inbox::new("worker").unwrap();
     let mut told = Vec::new();
@@ -134,7 +134,7 @@ async fn a_replay_is_the_first_time_only_for_who_asks_to_tell_it_apart() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_id_without_a_time_needs_one_and_one_of_another_time_is_not_recorded() {
+async fn an_id_without_a_timestamp_requires_a_time_and_a_mismatched_id_is_not_recorded() {
     let (mut fixture, engine, _) = fixture().await;
     let inbox = Inbox::new("worker").unwrap();
     let random = fixture.recorder.clone();
@@ -150,7 +150,7 @@ async fn an_id_without_a_time_needs_one_and_one_of_another_time_is_not_recorded(
         assert_eq!((refused.kind(), refused.field()), (ErrorKind::Invalid, Some("id")), "{id}");
     }
     let refused = inbox.first_time(&mut fixture.client, coming).await.unwrap_err();
-    assert!(refused.to_string().contains("still to come"), "{refused}");
+    assert!(refused.to_string().contains("in the future"), "{refused}");
     random.record(&mut fixture.client, &event.id(now())).await.unwrap();
     engine.shutdown().await;
 }

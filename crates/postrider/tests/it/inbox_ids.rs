@@ -1,4 +1,4 @@
-//! Ids that are missing, shared or odd are refused or told apart, never folded into one.
+//! Missing, shared or unusual IDs are rejected or kept distinct, never merged.
 
 use postrider::{ErrorKind, Inbox, Received};
 
@@ -19,10 +19,10 @@ async fn an_event_without_an_id_is_refused_each_time_with_a_reason() {
     let odd = [
         ("", "is empty"),
         (" \t ", "is empty"),
-        ("42", r#""42" is no UUID"#),
-        (long.as_str(), "is no UUID"),
-        (nil, "stands for no event"),
-        ("a\0b", "holds a NUL"),
+        ("42", r#""42" is not a UUID"#),
+        (long.as_str(), "is not a UUID"),
+        (nil, "is a placeholder UUID"),
+        ("a\0b", "contains a NUL"),
     ];
     for (id, problem) in odd.iter().chain(&odd) {
         let refused = inbox.first_time(&mut fixture.client, received(id)).await.unwrap_err();

@@ -1,5 +1,4 @@
-//! The mark of the inbox and the work are one transaction. What a killed process leaves is in
-//! `consumers.rs`.
+//! The inbox entry and the work commit together. Killed processes are covered in `consumers.rs`.
 
 use std::time::Duration;
 
@@ -28,7 +27,7 @@ async fn consume(client: &mut Client, id: Uuid, fails: bool) -> Result<Consumed,
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn work_that_failed_left_no_mark_and_is_done_by_the_next_delivery_alone() {
+async fn failed_work_leaves_no_inbox_entry_and_is_done_once_on_redelivery() {
     let (mut fixture, id) = fixture().await;
     let failed = consume(&mut fixture.client, id, true).await.unwrap_err();
     assert_eq!(failed.to_string(), "it fails after its write");

@@ -1,4 +1,4 @@
-//! What a handler says about its job, and what becomes of it.
+//! Handler outcomes and the resulting job states.
 
 use std::time::Duration;
 
@@ -89,7 +89,7 @@ async fn a_snooze_uses_no_attempt() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_panic_is_an_error_with_what_it_said() {
+async fn a_panic_becomes_an_error_with_its_message() {
     let handler = |delivery: Delivery| async move {
         assert!(delivery.attempt > 1, "the first time it panics");
     };
@@ -190,7 +190,7 @@ async fn deep_and_exact_json_reaches_the_handler_as_it_was_recorded() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_handler_is_told_whether_its_delivery_repeats_the_past() {
+async fn a_handler_can_see_whether_its_delivery_is_a_replay() {
     let mut fixture = Fixture::new().await;
     let told: std::sync::Arc<std::sync::Mutex<Vec<bool>>> = std::sync::Arc::default();
     let keep = std::sync::Arc::clone(&told);

@@ -5,7 +5,7 @@ use postrider_testkit::wait_until;
 use crate::fixture::{Fixture, PATIENCE};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_writer_that_locks_the_key_draws_its_place_after_the_one_before_it_has_committed() {
+async fn a_writer_that_locks_the_key_gets_its_seq_after_the_previous_writer_commits() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let (first, second) = (fixture.db.client().await, fixture.db.client().await);

@@ -1,4 +1,4 @@
-//! Real processes that are killed or stopped in the middle: the test program starts itself again.
+//! Real processes that are killed or suspended mid-work. The test binary spawns itself.
 
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Failures and races where jobs have an order or share a limit.
+//! Failures and races among jobs that are ordered or share a limit.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ const RAN: &str = "select string_agg(arguments ->> 'n', ' ' order by started_at)
     from postrider.job_history";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_key_in_order_goes_on_elsewhere_with_what_a_stopping_process_gave_back() {
+async fn an_ordered_key_continues_elsewhere_with_jobs_that_a_stopping_process_released() {
     let fixture = Fixture::new().await;
     let (seen, other, gate) = (Seen::default(), Seen::default(), Gate::closed());
     let in_order = || eager("s", &["a.b"], 1).in_order(OnFailure::Park);
@@ -79,7 +79,7 @@ async fn a_delivery_in_order_that_ends_its_process_parks_its_key_and_no_other() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_unique_job_that_was_rolled_back_takes_no_place_of_its_lane() {
+async fn a_rolled_back_unique_job_takes_no_slot_in_its_lane() {
     let mut fixture = Fixture::new().await;
     let limited = || kind::<Value>("k").lanes(Lanes::by(LaneBy::Key, 1));
     let engine = fixture.engine().handle(limited(), async |_: Job<Value>| ());
@@ -98,7 +98,7 @@ async fn a_unique_job_that_was_rolled_back_takes_no_place_of_its_lane() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_rate_is_kept_to_by_the_clock_of_the_database() {
+async fn a_rate_limit_follows_the_database_clock() {
     for offset in ["-5m", "+5m"] {
         let fixture = Fixture::new().await;
         fixture.declare(&["a.b"]).await;

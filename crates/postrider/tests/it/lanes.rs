@@ -1,4 +1,4 @@
-//! Lanes: limits across processes, rates, fairness, and what keeps them exact.
+//! Lanes: exact concurrency limits across processes, rate limits and fairness.
 
 use std::time::Duration;
 

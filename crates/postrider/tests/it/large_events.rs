@@ -1,11 +1,11 @@
-//! Events larger than a notification may be. What is said on the channel is a fixed word, so
-//! that no size and no number of events makes a business transaction fail.
+//! Events larger than the notification size limit. The notification payload is constant, so neither
+//! the size nor the number of events can fail a business transaction.
 
 use postrider::{NewEvent, Subscription};
 
 use crate::collect::collector;
-use crate::ear::Ear;
 use crate::fixture::{Fixture, event_type};
+use crate::notifications::Ear;
 use crate::support::{Seen, eager};
 
 /// Everything that writers and relays may say, whatever they are about.
@@ -64,7 +64,7 @@ async fn payloads_larger_than_a_notification_commit_and_arrive_unchanged() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn five_thousand_events_of_one_transaction_say_one_word_and_arrive() {
+async fn five_thousand_events_in_one_transaction_send_one_notification_and_arrive() {
     let mut fixture = Fixture::new().await;
     let seen = Seen::default();
     let engine = fixture

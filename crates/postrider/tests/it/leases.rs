@@ -1,4 +1,4 @@
-//! Leases: whoever lost a job cannot settle it, and a job whose process died runs elsewhere.
+//! Leases: a worker that lost a job cannot settle it, and a dead process's jobs run elsewhere.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,6 +1,5 @@
-//! Limits hold before the work is done: what would take long is refused, or judged, without doing
-//! it. Most of these would need over a gigabyte of text, which PostgreSQL refuses in its own words,
-//! or minutes, where the limit came after the work.
+//! Limits are checked before the expensive work. Checked afterwards, most of these cases would take
+//! minutes or hit PostgreSQL's own error for text over a gigabyte.
 
 use postrider::{
     Delivery, Error, ErrorKind, NewEvent, NewJob, Outcome, Subscription, TransactionError,
@@ -24,7 +23,7 @@ fn json(text: impl Into<String>) -> Box<RawValue> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn numbers_that_grow_when_they_are_written_are_refused_before_that() {
+async fn numbers_that_expand_hugely_as_text_are_rejected_before_expansion() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     fixture.kinds(&["k"]).await;
@@ -53,7 +52,7 @@ async fn numbers_that_grow_when_they_are_written_are_refused_before_that() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn numbers_that_are_written_out_and_those_of_computers_are_taken_with_every_digit() {
+async fn written_out_numbers_and_machine_floats_keep_every_digit() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let doubles = "[1.7976931348623157e308,-5e-324,0e-20]";
@@ -183,7 +182,7 @@ async fn a_stored_filter_that_would_take_hours_holds_up_nobody() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_new_filter_goes_through_all_levels_once_and_one_that_is_there_may_stay() {
+async fn a_new_filter_may_recurse_only_once_and_an_existing_one_may_stay() {
     let fixture = Fixture::new().await;
     let admin = fixture.admin().await;
     fixture.declare(&["a.b"]).await;
@@ -193,7 +192,7 @@ async fn a_new_filter_goes_through_all_levels_once_and_one_that_is_there_may_sta
         let new = subscription("odd", "a.b").filter(odd);
         let error = admin.create_subscription(&new).await.unwrap_err();
         assert_eq!((error.kind(), error.field()), (ErrorKind::Invalid, Some("filter")));
-        assert!(error.to_string().contains("all levels"), "{error}");
+        assert!(error.to_string().contains("recursive wildcards"), "{error}");
     }
     admin.create_subscription(&subscription("fine", "a.b").filter(beside)).await.unwrap();
     let set = format!("update postrider.subscription set filter = '{twice}'");
@@ -205,7 +204,7 @@ async fn a_new_filter_goes_through_all_levels_once_and_one_that_is_there_may_sta
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_regular_expression_that_looks_around_or_back_is_no_filter() {
+async fn a_filter_regex_with_lookaround_or_backreferences_is_rejected() {
     let fixture = Fixture::new().await;
     let admin = fixture.admin().await;
     fixture.declare(&["a.b"]).await;
@@ -240,7 +239,7 @@ async fn a_type_that_is_declared_while_its_first_event_is_recorded_refuses_nothi
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_nearest_of_ten_thousand_types_are_found_among_few() {
+async fn suggestions_among_ten_thousand_types_compare_only_a_few_candidates() {
     let fixture = Fixture::new().await;
     let many = "insert into postrider.event_type (type)
       select format('shop%s.order.placed', n) from generate_series(1, 10000) n";

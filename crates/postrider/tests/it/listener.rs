@@ -1,4 +1,4 @@
-//! The listening connection: how it is lost, and that nothing is missed meanwhile.
+//! Losing the `LISTEN` connection does not lose events.
 
 use std::time::Duration;
 
@@ -66,7 +66,7 @@ async fn a_listener_that_is_terminated_comes_back_and_finds_what_was_notified_me
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_listener_whose_line_falls_silent_is_told_of_replaced_and_nothing_is_missed() {
+async fn a_half_open_listener_is_reported_and_replaced_and_misses_nothing() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;

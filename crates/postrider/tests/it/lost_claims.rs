@@ -1,4 +1,4 @@
-//! A claim that the server committed and whose answer never arrived.
+//! A claim that the server committed but whose response never arrived.
 
 use crate::fixture::{Fixture, PATIENCE, event_type};
 use crate::support::{Seen, eager};

@@ -1,4 +1,4 @@
-//! Partitions of events that somebody dropped by hand: what was in them is named, the rest goes on.
+//! Manually dropped event partitions: the lost events are reported, and other work continues.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Maintenance: partitions made ahead, and days dropped without anybody waiting or losing a row.
+//! Maintenance creates partitions in advance and drops old ones without blocking or losing rows.
 
 use std::time::Duration;
 
@@ -143,7 +143,7 @@ async fn an_open_transaction_keeps_its_day_and_nobody_waits_for_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_commits_between_the_look_and_the_lock_is_seen_under_the_lock() {
+async fn a_commit_between_the_check_and_the_lock_is_seen_under_the_lock() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     fixture.record("a.b", "just in time").await;

@@ -1,4 +1,4 @@
-//! Migrations: several at once, in schemas of any name, refused or undone as a whole.
+//! Migrations: concurrency, arbitrary schema names, version checks and atomicity.
 
 use std::collections::HashSet;
 use std::time::Duration;
@@ -61,7 +61,7 @@ async fn connect(db: &TestDatabase) -> Client {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn eight_that_migrate_at_once_do_each_step_once() {
+async fn eight_concurrent_migrators_apply_each_migration_once() {
     for round in 0..3 {
         let db = TestDatabase::create().await;
         let mut clients = Vec::new();
@@ -192,7 +192,7 @@ async fn the_status_tells_missing_from_behind_from_current_from_ahead() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn steps_after_the_first_release_are_noted_where_its_program_does_not_look() {
+async fn later_migrations_are_recorded_where_the_first_release_does_not_look() {
     let db = TestDatabase::create().await;
     let mut client = connect(&db).await;
     let schema = Schema::default();
@@ -251,7 +251,7 @@ async fn an_engine_says_what_to_run_when_the_schema_is_missing_or_behind() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_step_that_fails_leaves_nothing_of_it_and_can_be_repeated() {
+async fn a_failed_migration_rolls_back_and_can_be_repeated() {
     let db = TestDatabase::create().await;
     let mut client = connect(&db).await;
     // Somebody else's table stands in the way of the last part of the step.

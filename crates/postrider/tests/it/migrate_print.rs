@@ -1,5 +1,5 @@
-//! The printed migration: plain SQL for a tool of one's own, which updates what is there, wherever
-//! the tool puts its transactions; and the rights that a migration needs.
+//! The printed migration is plain SQL for external tools, and upgrades an existing schema wherever
+//! the tool puts its transactions. Also covers the privileges that a migration needs.
 
 use std::collections::HashSet;
 

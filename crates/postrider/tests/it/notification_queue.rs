@@ -1,14 +1,13 @@
-//! A notification queue that fills because a stray session listens and stays in a transaction.
-//! Only since PostgreSQL 17 a test can make the queue so small that it fills. On older servers the
-//! rest is tested: events are recorded and handled without any notification of the writer, and the
-//! doctor shows how full the queue is.
+//! A notification queue that fills up because a listening session stays in a transaction. Shrinking
+//! the queue enough to fill it requires PostgreSQL 17. On older servers the tests only check that
+//! events are handled without writer notifications and that the doctor shows queue usage.
 
 use postrider::Schema;
 use postrider::admin::{Level, Limits};
 use postrider_embedded::{PrivateServer, ServerOptions, find_binaries};
 
-use crate::ear::Ear;
 use crate::fixture::{Fixture, event_type};
+use crate::notifications::Ear;
 use crate::support::{Seen, eager};
 use crate::wake_lock::held;
 

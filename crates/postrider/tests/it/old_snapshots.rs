@@ -1,6 +1,6 @@
-//! While an unrelated transaction keeps an old snapshot, claims and fan-outs go on at the
-//! same cost, and once it has ended nothing is left of what was finished meanwhile. Judged by what
-//! is walked, not by time.
+//! While an unrelated transaction holds an old snapshot, the cost of claims and fan-outs stays
+//! constant, and finished rows are cleaned up once it ends. Cost is measured by the amount scanned,
+//! not by time.
 
 use postrider::{Database, Engine, LaneBy, Lanes, Schema, for_tests};
 use postrider_testkit::wait_until;

@@ -1,5 +1,5 @@
-//! The database is away for longer than a lease: handlers run on, and neither their work nor an
-//! attempt is lost. What others may have by then stops, and nothing new starts.
+//! Database outages longer than a lease: handlers keep running and lose neither their work nor an
+//! attempt. Jobs that another process may have taken over stop, and no new jobs start.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -139,7 +139,7 @@ fn counted(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn jobs_in_order_and_under_a_limit_stop_with_the_lease_and_have_their_attempt_again() {
+async fn ordered_and_limited_jobs_stop_when_the_lease_expires_and_get_their_attempt_back() {
     let mut line = Line::new().await;
     let (seen, gate, free) = (Seen::default(), Gate::closed(), Gate::closed());
     let left = Arc::new(AtomicUsize::new(0));
@@ -209,7 +209,7 @@ async fn nothing_starts_after_the_lease_has_run_out_until_it_is_renewed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn after_an_outage_everybody_has_a_lease_to_come_back_before_anybody_is_taken_for_dead() {
+async fn after_an_outage_every_process_gets_one_lease_period_before_it_is_declared_dead() {
     let line = Line::new().await;
     let other = Proxy::to_database(&line.fixture.db.url()).await;
     let url = other.url_through(&line.fixture.db.url());
@@ -237,7 +237,7 @@ async fn after_an_outage_everybody_has_a_lease_to_come_back_before_anybody_is_ta
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_lease_is_renewed_while_every_connection_of_the_pool_waits_and_on_a_dead_line() {
+async fn the_lease_is_renewed_despite_an_exhausted_pool_or_a_dead_connection() {
     let fixture = Fixture::new().await;
     let (dying, living) =
         (Proxy::to_database(&fixture.db.url()).await, Proxy::to_database(&fixture.db.url()).await);
@@ -277,7 +277,7 @@ async fn the_lease_is_renewed_while_every_connection_of_the_pool_waits_and_on_a_
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_process_that_is_told_to_stop_while_the_database_is_away_does_not_wait_for_it() {
+async fn a_stopping_process_does_not_wait_for_an_unreachable_database() {
     let mut line = Line::new().await;
     let (seen, gate) = (Seen::default(), Gate::closed());
     let subscription = Subscription::new("s", ["a.b"]).unwrap();

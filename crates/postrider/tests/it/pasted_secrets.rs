@@ -1,4 +1,4 @@
-//! A secret pasted as it is works everywhere, whoever made it and however it was spelled.
+//! A secret pasted verbatim works everywhere, regardless of its origin or encoding.
 
 use std::time::Duration;
 

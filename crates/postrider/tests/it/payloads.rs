@@ -1,5 +1,5 @@
-//! What jobs are about, where that is large: it comes in answers of a bounded size, and what cannot
-//! be read ends its own job alone.
+//! Large payloads are fetched in responses of bounded size, and an unreadable payload fails only
+//! its own job.
 
 use std::time::Duration;
 
@@ -55,7 +55,7 @@ async fn large_payloads_come_in_answers_of_a_bounded_size() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pull_hands_out_a_bounded_number_of_bytes_and_leaves_the_others_in_their_place() {
+async fn a_pull_returns_a_bounded_number_of_bytes_and_leaves_the_rest_queued() {
     let fixture = Fixture::new().await;
     let admin = fixture.admin().await;
     fixture.declare(&["a.b"]).await;

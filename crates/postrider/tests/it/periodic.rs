@@ -1,4 +1,4 @@
-//! Periodic jobs: declared in versions, paused, run by hand, caught up, with results that are kept.
+//! Periodic jobs: versioned declarations, pausing, manual runs, catch-up and stored results.
 
 use std::time::Duration;
 
@@ -76,7 +76,7 @@ async fn a_declaration_is_overwritten_by_the_same_version_or_a_higher_one_and_ke
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn arguments_that_no_job_could_have_are_refused_and_what_stands_stays() {
+async fn invalid_arguments_are_rejected_and_the_existing_declaration_is_kept() {
     let fixture = Fixture::new().await;
     fixture.kinds(&["report"]).await;
     let admin = fixture.admin().await;
@@ -156,7 +156,10 @@ async fn the_ticks_of_a_kind_that_was_deleted_pass_and_say_so() {
     engine.advance_clock(HOUR);
     engine.maintain().await.unwrap();
     let info = admin.periodic_job("hourly").await.unwrap().unwrap();
-    assert_eq!(info.last_error.unwrap(), "the kind report is not declared, so its ticks pass");
+    assert_eq!(
+        info.last_error.unwrap(),
+        "the kind report is not declared, so its ticks are skipped"
+    );
     assert!(!info.kind_is_known && fixture.count(JOBS).await == 0);
     assert_eq!(admin.run_periodic("hourly").await.unwrap(), PeriodicRun::KindGone);
     engine.shutdown().await;

@@ -1,4 +1,4 @@
-//! Four processes with clocks apart serve one schedule: each tick gets one job.
+//! Four processes with skewed clocks serve one schedule: each tick gets one job.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
-//! Every hot statement reaches its rows through the index that it names, on tables that are filled
-//! and analysed, on tables that were just made, under generic and under custom plans.
+//! Every hot statement uses the index that it names, on both analysed and newly created tables,
+//! under generic and custom plans.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Rows for the tests of plans.
+//! Test data for the query plan tests.
 
 /// Tables of a busy day: 200,000 events, half of them owed, as many jobs, and history.
 pub const FILL: &str = "

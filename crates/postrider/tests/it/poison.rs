@@ -1,5 +1,5 @@
-//! Events whose fan-out fails: they hold up no other, are counted, and end where a person sees
-//! them.
+//! Events whose fan-out fails block no others, have their attempts counted, and end up poisoned for
+//! an operator to see.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The policy of a subscription: waits, attempts and timeouts, as they are stored.
+//! A subscription's stored policy: backoff, attempts and timeouts.
 
 use std::time::Duration;
 
@@ -69,7 +69,7 @@ async fn a_handler_that_takes_too_long_is_stopped_and_tried_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_handler_that_blocks_its_thread_for_good_loses_its_place_to_the_next_attempt() {
+async fn a_handler_that_blocks_its_thread_forever_loses_its_slot_to_the_next_attempt() {
     let mut fixture = Fixture::new().await;
     let (release, blocked) = std::sync::mpsc::channel::<()>();
     let blocked = std::sync::Arc::new(std::sync::Mutex::new(blocked));

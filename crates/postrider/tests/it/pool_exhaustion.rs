@@ -1,6 +1,5 @@
-//! Slow handlers that empty the connection pool. An engine
-//! refuses to start with less than six, one for each loop that may hold one and one for callers, so
-//! six is the smallest pool that there is. A running handler holds none of them.
+//! Slow handlers cannot exhaust the connection pool, because a running handler holds no connection.
+//! The minimum pool size is six: one for each loop that may hold a connection, and one for callers.
 
 use std::time::Duration;
 

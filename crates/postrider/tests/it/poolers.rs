@@ -1,4 +1,4 @@
-//! A pooler in transaction mode, which hands out another server connection each time.
+//! A pooler in transaction mode, which may use a different server connection for each transaction.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -87,7 +87,7 @@ async fn everything_works_through_a_pooler_that_keeps_prepared_statements_if_it_
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn with_a_direct_way_beside_the_pooler_an_engine_is_woken() {
+async fn an_engine_with_a_direct_connection_beside_the_pooler_is_woken() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let pooler = Pooler::start(&fixture.db.url(), 2, 0).await;
@@ -114,7 +114,7 @@ async fn with_a_direct_way_beside_the_pooler_an_engine_is_woken() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_engine_that_was_not_told_of_the_pooler_polls_and_leaves_no_lock_behind() {
+async fn an_engine_behind_an_undeclared_pooler_polls_and_leaks_no_lock() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let pooler = Pooler::start(&fixture.db.url(), 2, 0).await;

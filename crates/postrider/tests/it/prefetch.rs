@@ -1,5 +1,5 @@
-//! Prefetching: jobs of one key claimed together, and what becomes of those behind one that is
-//! slow, is called off, or loses its process.
+//! Prefetching claims several jobs of one key together. Covers the jobs behind one that is slow, is
+//! cancelled or loses its process.
 
 use postrider::admin::Cancelled;
 use postrider::{Handle, OnFailure};
@@ -50,7 +50,7 @@ fn last(seen: &Seen, count: usize) -> Vec<(String, i32)> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_waits_behind_a_slow_job_goes_back_unstarted_and_what_is_called_off_never_starts() {
+async fn jobs_behind_a_slow_one_are_released_and_cancelled_ones_never_start() {
     let fixture = Fixture::new().await;
     let (seen, gate) = (Seen::default(), Gate::closed());
     let engine = held(&fixture, &seen, &gate).await;

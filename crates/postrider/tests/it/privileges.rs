@@ -1,4 +1,4 @@
-//! What the role of an engine must be allowed to do, and what happens when it is not.
+//! The privileges that an engine's role needs, and the behaviour when they are missing.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -166,7 +166,7 @@ fn engine_of(fixture: &Fixture, role: &str, seen: &Seen) -> EngineBuilder {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_role_without_privileges_is_told_what_to_grant_and_one_that_loses_one_loses_no_event() {
+async fn missing_privileges_are_named_and_losing_one_loses_no_event() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let (role, seen) = (role(&fixture).await, Seen::default());

@@ -1,4 +1,4 @@
-//! Real processes: the test program starts itself again in a part that is named by a variable.
+//! Real child processes: the test binary spawns itself in a role selected by a variable.
 
 use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command, Stdio};
@@ -29,8 +29,8 @@ async fn part() {
         "relays" => relays(database, 200).await,
         "relays a few at a time" => relays(database, 10).await,
         "skewed" => skewed(database).await,
-        "takes part in order" => crate::order_under_fire::takes_part(database).await,
-        "works in order" => crate::order_under_fire::works(database).await,
+        "takes part in order" => crate::ordering_with_crashes::takes_part(database).await,
+        "works in order" => crate::ordering_with_crashes::works(database).await,
         #[cfg(feature = "webhook")]
         "delivers" => crate::webhooks::killed::delivers(database).await,
         "ticks" => crate::periodic_processes::ticks(database).await,

@@ -1,5 +1,5 @@
-//! Beside a publication for all tables, as Debezium makes one by default: PostgreSQL then refuses
-//! to delete or change rows that have no identity.
+//! Running with a publication for all tables, which Debezium creates by default. PostgreSQL then
+//! rejects updates and deletes on tables without a replica identity.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Clients that pull: events are handed out for a while, and come again unless acknowledged.
+//! Pull clients: events are leased for a while, and redelivered unless acknowledged.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
@@ -56,7 +56,7 @@ async fn what_is_acknowledged_is_done_and_nobody_else_gets_it_meanwhile() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_refused_comes_again_until_its_attempts_are_used_up_or_it_is_given_up() {
+async fn a_rejected_event_is_redelivered_until_it_runs_out_of_attempts_or_is_discarded() {
     let (fixture, admin, engine) = fixture(2).await;
     fixture.sql("update postrider.subscription set max_attempts = 2").await;
     let again = Refusal { error: "no".into(), delay: Some(Duration::ZERO), permanent: false };
@@ -75,7 +75,7 @@ async fn what_is_refused_comes_again_until_its_attempts_are_used_up_or_it_is_giv
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_a_client_leaves_unsaid_comes_again_and_its_late_answer_changes_nothing() {
+async fn an_unacknowledged_event_is_redelivered_and_a_late_reply_changes_nothing() {
     let (_fixture, admin, engine) = fixture(1).await;
     let lease = Duration::from_secs(1);
     let mut pulled = admin.pull("out", &PullRequest { lease, ..request(1) }).await.unwrap();
@@ -95,7 +95,7 @@ async fn what_a_client_leaves_unsaid_comes_again_and_its_late_answer_changes_not
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pull_waits_for_an_event_and_refuses_what_cannot_be() {
+async fn a_pull_waits_for_an_event_and_rejects_invalid_requests() {
     let (mut fixture, admin, engine) = fixture(0).await;
     let waiting = tokio::spawn({
         let admin = admin.clone();
@@ -229,7 +229,7 @@ async fn a_limit_counts_what_clients_hold_until_they_answer_or_fall_silent() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn events_that_wait_are_in_order_when_their_subscription_gets_one() {
+async fn waiting_events_become_ordered_when_their_subscription_does() {
     let out = eager("out", &["a.b"], 3);
     let (fixture, admin, engine) = subscribed(out.clone()).await;
     fixture.record_of_key("k", 1..=2).await;
@@ -245,7 +245,7 @@ async fn events_that_wait_are_in_order_when_their_subscription_gets_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_new_order_waits_for_what_clients_hold_without_looking_at_everything_again() {
+async fn an_ordering_change_waits_for_pulled_events_without_rescanning() {
     let out = eager("out", &["a.b"], 3);
     let (fixture, admin, engine) = subscribed(out.clone()).await;
     fixture.record_many("a.b", "x", 2_100).await;
@@ -277,7 +277,7 @@ fn receipt(parts: &[&str]) -> Receipt {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_answer_reaches_nothing_but_what_the_pull_of_its_receipt_holds() {
+async fn a_receipt_affects_only_the_jobs_that_its_pull_holds() {
     let (mut fixture, admin, engine) = fixture(2).await;
     let [one, other] = [admin.pull("out", &request(1)).await, admin.pull("out", &request(1)).await]
         .map(|pulled| parts(&pulled.unwrap()[0]));
@@ -365,7 +365,7 @@ async fn whatever_a_receipt_says_of_its_lane_the_next_event_of_the_key_comes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_returned_unseen_is_due_at_once_and_was_no_attempt() {
+async fn an_event_returned_unseen_is_due_immediately_and_uses_no_attempt() {
     let (fixture, admin, engine) = fixture(2).await;
     let first = admin.pull("out", &request(2)).await.unwrap();
     let receipts: Vec<_> = first.iter().map(|pulled| pulled.receipt).collect();

@@ -1,4 +1,4 @@
-//! Python with the libraries of the examples, installed beside the build.
+//! A Python environment with the examples' dependencies, installed in the build directory.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! Batches: a bad element is named by its place, and nothing of the batch stays.
+//! Batches: an invalid element is reported by index, and the whole batch is rolled back.
 
 use postrider::{ErrorKind, NewEvent};
 use uuid::Uuid;
@@ -7,22 +7,22 @@ use crate::fixture::Fixture;
 
 /// The second element of a batch, the field that the refusal names, and a part of what it says.
 const BAD: &[(&str, &str, &str)] = &[
-    ("1", "events", "is a JSON number"),
-    ("null", "events", "is a JSON null"),
-    ("[]", "events", "is a JSON array"),
+    ("1", "events", "not a JSON number"),
+    ("null", "events", "not a JSON null"),
+    ("[]", "events", "not a JSON array"),
     (r#"{"subject": "s"}"#, "type", "is empty"),
     (r#"{"type": "a.b"}"#, "subject", "is empty"),
     (r#"{"type": null, "subject": "s"}"#, "type", "is empty"),
-    (r#"{"type": 1, "subject": "s"}"#, "type", "is a JSON number"),
-    (r#"{"type": "a.b", "subject": {"id": 1}}"#, "subject", "is a JSON object"),
-    (r#"{"type": "a.b", "subject": "s", "key": 7}"#, "key", "is a JSON number"),
-    (r#"{"type": "a.b", "subject": "s", "tenant": false}"#, "tenant", "is a JSON boolean"),
-    (r#"{"type": "a.b", "subject": "s", "id": "1"}"#, "id", "no UUID"),
-    (r#"{"type": "a.b", "subject": "s", "id": 1}"#, "id", "is a JSON number"),
-    (r#"{"type": "a.b", "subject": "s", "body": "0g", "content_type": "a/b"}"#, "body", "base 16"),
-    (r#"{"type": "a.b", "subject": "s", "body": "0", "content_type": "a/b"}"#, "body", "base 16"),
+    (r#"{"type": 1, "subject": "s"}"#, "type", "not a JSON number"),
+    (r#"{"type": "a.b", "subject": {"id": 1}}"#, "subject", "not a JSON object"),
+    (r#"{"type": "a.b", "subject": "s", "key": 7}"#, "key", "not a JSON number"),
+    (r#"{"type": "a.b", "subject": "s", "tenant": false}"#, "tenant", "not a JSON boolean"),
+    (r#"{"type": "a.b", "subject": "s", "id": "1"}"#, "id", "not a UUID"),
+    (r#"{"type": "a.b", "subject": "s", "id": 1}"#, "id", "not a JSON number"),
+    (r#"{"type": "a.b", "subject": "s", "body": "0g", "content_type": "a/b"}"#, "body", "hex"),
+    (r#"{"type": "a.b", "subject": "s", "body": "0", "content_type": "a/b"}"#, "body", "hex"),
     (r#"{"type": "a.b", "subject": "s", "body": "00"}"#, "content_type", "is empty"),
-    (r#"{"type": "a.b", "subject": "s", "headers": []}"#, "headers", "is a JSON array"),
+    (r#"{"type": "a.b", "subject": "s", "headers": []}"#, "headers", "not a JSON array"),
     (r#"{"type": "a.b", "subject": "s", "headers": {"ce-id": "x"}}"#, "headers", "reserved"),
     (
         r#"{"type": "a.b", "subject": "s", "Subject": "x", "at": 1}"#,
@@ -35,7 +35,7 @@ const BAD: &[(&str, &str, &str)] = &[
 ];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_bad_element_is_named_by_its_place_and_nothing_of_the_batch_stays() {
+async fn an_invalid_element_is_reported_by_index_and_its_batch_is_rolled_back() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     for (bad, field, says) in BAD {
@@ -65,7 +65,7 @@ async fn a_batch_that_is_no_array_or_too_long_is_refused() {
         ("'null'", "an array"),
         ("null", "an array"),
         ("'1'", "an array"),
-        (too_many, "10001 in one batch, at most 10000"),
+        (too_many, "10001 in one batch; the limit is 10000"),
     ] {
         let call = format!("select postrider.record_many({batch})");
         let error = fixture.client.batch_execute(&call).await.expect_err(batch);

@@ -1,4 +1,4 @@
-//! Ids: made here, or given by the caller so that a repeated record is recognised.
+//! Event IDs: generated, or supplied by the caller to make recording idempotent.
 
 use std::time::Duration;
 

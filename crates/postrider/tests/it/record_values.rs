@@ -1,4 +1,4 @@
-//! What was recorded arrives as it was, and what was rolled back does not.
+//! Recorded values arrive unchanged, and rolled-back events never arrive.
 
 use postrider::{NewEvent, Payload, Subscription};
 use postrider_testkit::wait_until;

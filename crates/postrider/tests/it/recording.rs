@@ -1,4 +1,4 @@
-//! Recording: bad input is refused at once, with a code, the field and the reason.
+//! Recording rejects invalid input immediately, with a code, the field and the reason.
 
 use postrider::{ErrorKind, NewEvent};
 use serde_json::value::RawValue;
@@ -10,13 +10,13 @@ use crate::fixture::Fixture;
 const REFUSED: &[(&str, &str, Option<&str>, &str)] = &[
     ("record(null, 's')", "PR002", Some("type"), "is empty"),
     ("record('', 's')", "PR002", Some("type"), "is empty"),
-    ("record(repeat('a', 256), 's')", "PR002", Some("type"), "256 bytes long, at most 255"),
-    ("record('a..b', 's')", "PR002", Some("type"), "no dotted name"),
-    ("record('.a', 's')", "PR002", Some("type"), "no dotted name"),
-    ("record('a.', 's')", "PR002", Some("type"), "no dotted name"),
-    ("record('a.*', 's')", "PR002", Some("type"), "no dotted name"),
-    ("record('a b', 's')", "PR002", Some("type"), "no dotted name"),
-    ("record('é', 's')", "PR002", Some("type"), "no dotted name"),
+    ("record(repeat('a', 256), 's')", "PR002", Some("type"), "256 bytes long; the limit is 255"),
+    ("record('a..b', 's')", "PR002", Some("type"), "not a dotted name"),
+    ("record('.a', 's')", "PR002", Some("type"), "not a dotted name"),
+    ("record('a.', 's')", "PR002", Some("type"), "not a dotted name"),
+    ("record('a.*', 's')", "PR002", Some("type"), "not a dotted name"),
+    ("record('a b', 's')", "PR002", Some("type"), "not a dotted name"),
+    ("record('é', 's')", "PR002", Some("type"), "not a dotted name"),
     ("record(E'a\\nb', 's')", "PR002", Some("type"), "control character"),
     ("record('postrider', 's')", "PR002", Some("type"), "reserved"),
     ("record('postrider.order', 's')", "PR002", Some("type"), "reserved"),
@@ -24,7 +24,12 @@ const REFUSED: &[(&str, &str, Option<&str>, &str)] = &[
     ("record('A.B', 's')", "PR001", Some("type"), "not declared"),
     ("record('a.b', null)", "PR002", Some("subject"), "is empty"),
     ("record('a.b', '')", "PR002", Some("subject"), "is empty"),
-    ("record('a.b', repeat('a', 1025))", "PR002", Some("subject"), "1025 bytes long, at most 1024"),
+    (
+        "record('a.b', repeat('a', 1025))",
+        "PR002",
+        Some("subject"),
+        "1025 bytes long; the limit is 1024",
+    ),
     ("record('a.b', repeat('é', 513))", "PR002", Some("subject"), "1026 bytes"),
     ("record('a.b', E'a\\tb')", "PR002", Some("subject"), "control character"),
     ("record('a.b', E'a\\nb')", "PR002", Some("subject"), "control character"),
@@ -48,7 +53,7 @@ const REFUSED: &[(&str, &str, Option<&str>, &str)] = &[
         "record('a.b', 's', to_jsonb(repeat('a', 262143)))",
         "PR003",
         Some("data"),
-        "262145 bytes long, at most 262144",
+        "262145 bytes long; the limit is 262144",
     ),
     (
         "record('a.b', 's', body => decode(repeat('00', 262145), 'hex'), content_type => 'a/b')",
@@ -56,9 +61,9 @@ const REFUSED: &[(&str, &str, Option<&str>, &str)] = &[
         Some("data"),
         "262145",
     ),
-    ("record('a.b', 's', headers => '[]')", "PR002", Some("headers"), "is a JSON array"),
-    ("record('a.b', 's', headers => 'null')", "PR002", Some("headers"), "is a JSON null"),
-    ("record('a.b', 's', headers => '\"x\"')", "PR002", Some("headers"), "is a JSON string"),
+    ("record('a.b', 's', headers => '[]')", "PR002", Some("headers"), "not a JSON array"),
+    ("record('a.b', 's', headers => 'null')", "PR002", Some("headers"), "not a JSON null"),
+    ("record('a.b', 's', headers => '\"x\"')", "PR002", Some("headers"), "not a JSON string"),
     ("record('a.b', 's', headers => '{\"x\": 1}')", "PR002", Some("headers"), "the value of x"),
     ("record('a.b', 's', headers => '{\"x\": null}')", "PR002", Some("headers"), "the value of x"),
     (
@@ -67,42 +72,47 @@ const REFUSED: &[(&str, &str, Option<&str>, &str)] = &[
         Some("headers"),
         "the value of x",
     ),
-    ("record('a.b', 's', headers => '{\"\": \"x\"}')", "PR002", Some("headers"), "no header name"),
+    (
+        "record('a.b', 's', headers => '{\"\": \"x\"}')",
+        "PR002",
+        Some("headers"),
+        "not a valid header name",
+    ),
     (
         "record('a.b', 's', headers => '{\"a b\": \"x\"}')",
         "PR002",
         Some("headers"),
-        "no header name",
+        "not a valid header name",
     ),
     (
         "record('a.b', 's', headers => '{\"a:\": \"x\"}')",
         "PR002",
         Some("headers"),
-        "no header name",
+        "not a valid header name",
     ),
     (
         "record('a.b', 's', headers => jsonb_build_object(repeat('n', 129), 'x'))",
         "PR002",
         Some("headers"),
-        "no header name",
+        "not a valid header name",
     ),
     (
         "record('a.b', 's', headers => jsonb_build_object('x', repeat('v', 8192)))",
         "PR002",
         Some("headers"),
-        "at most 8192",
+        "the limit is 8192",
     ),
     (
         "record('a.b', 's', headers => jsonb_build_object('x', repeat('v', 8184)))",
         "PR002",
         Some("headers"),
-        "take 8193 bytes together, at most 8192",
+        "take 8193 bytes in total; the limit is 8192",
     ),
     (
         "record('a.b', 's', body => 'x', content_type => 'a/' || repeat('b', 254))",
         "PR002",
         Some("content_type"),
-        "256 bytes long, at most 255",
+        "256 bytes long; the limit is 255",
     ),
     (
         "record('a.b', 's', headers => '{\"webhook-id\": \"x\"}')",
@@ -131,7 +141,7 @@ const REFUSED: &[(&str, &str, Option<&str>, &str)] = &[
         "reserved",
     ),
     ("record('a.b', 's', body => 'x')", "PR002", Some("content_type"), "is empty"),
-    ("record('a.b', 's', content_type => 'a/b')", "PR002", Some("body"), "is missing"),
+    ("record('a.b', 's', content_type => 'a/b')", "PR002", Some("body"), "is required"),
     (
         "record('a.b', 's', '{\"x\": 1}', body => 'x', content_type => 'a/b')",
         "PR002",
@@ -142,7 +152,7 @@ const REFUSED: &[(&str, &str, Option<&str>, &str)] = &[
         "record('a.b', 's', body => 'x', content_type => 'png')",
         "PR002",
         Some("content_type"),
-        "no media type",
+        "not a media type",
     ),
     (
         "record('a.b', 's', body => 'x', content_type => E'a/b\\r\\n')",
@@ -235,7 +245,7 @@ async fn the_limit_of_data_is_a_setting_that_counts_the_stored_text() {
         let error = refused(&fixture.client, &sent(spaces, 1992)).await;
         let report = error.as_db_error().unwrap();
         assert_eq!(report.code().code(), "PR003");
-        assert!(report.message().contains("2001 bytes long, at most 2000"), "{report:?}");
+        assert!(report.message().contains("2001 bytes long; the limit is 2000"), "{report:?}");
         assert!(report.hint().is_some_and(|hint| hint.contains("data_bytes_max")), "{report:?}");
     }
 }
@@ -249,7 +259,7 @@ async fn an_undeclared_type_is_refused_with_the_nearest_declared_ones() {
     fixture.declare(&["order.placed", "order.paid", "customer.moved", "x"]).await;
     let error = refused(&fixture.client, "record('order.palced', 's')").await;
     let hint = error.as_db_error().unwrap().hint().unwrap().to_owned();
-    assert!(hint.contains("alike: order.pla"), "the nearest comes first: {hint}");
+    assert!(hint.contains("types: order.pla"), "the nearest comes first: {hint}");
     assert!(!hint.contains("customer"), "{hint}");
     let error = refused(&fixture.client, "record('Order.Placed', 's')").await;
     let hint = error.as_db_error().unwrap().hint().unwrap().to_owned();

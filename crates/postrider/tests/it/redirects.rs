@@ -24,7 +24,7 @@ async fn no_redirect_counts_as_delivered_or_is_followed() {
         receiver.wait_for(1).await;
     }
     let failed = "select count(*) from postrider.job where state = 'pending' and attempt = 1
-        and last_error like 'the receiver answered 30_: redirects are not followed'";
+        and last_error like 'the receiver returned 30_: redirects are not followed'";
     stage.fixture.wait_count(failed, 5).await;
     engine.shutdown().await;
     assert!(login.seen().is_empty());

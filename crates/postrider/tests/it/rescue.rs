@@ -1,4 +1,4 @@
-//! What the rescue does with the jobs of dead sessions, by the hundred.
+//! Rescuing hundreds of jobs from dead sessions.
 
 use postrider_testkit::wait_until;
 

@@ -1,4 +1,4 @@
-//! Retention: what goes when its time is over, and what must outlive its day.
+//! Retention: which rows are deleted on expiry, and which must outlive their partition.
 
 use postrider::Subscription;
 use postrider::admin::Retried;
@@ -80,7 +80,7 @@ async fn a_day_is_dropped_but_for_what_is_owed_failing_poisoned_or_unfinished() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_outlived_its_day_is_delivered_and_then_forgotten() {
+async fn an_event_that_outlived_its_partition_is_delivered_and_then_deleted() {
     let fixture = one_of_each().await;
     let engine = keeper(&fixture).await;
     engine.advance_clock(9 * DAY);
@@ -220,7 +220,7 @@ async fn a_discarded_job_can_be_sent_again_until_its_own_retention_is_over() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn of_a_day_with_thousands_of_events_to_keep_the_others_go() {
+async fn a_partition_with_thousands_of_events_to_keep_still_loses_the_expired_ones() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     fixture

@@ -1,13 +1,12 @@
-//! `Retry-After` in each form.
-//! A wait that the receiver asked for uses no attempt, and an endpoint that asks for ever is
-//! disabled after five days. How each text is read is tested where it is read.
+//! `Retry-After` in each form. A delay requested by the receiver uses no attempt, and an endpoint
+//! that keeps requesting one is disabled after five days. Header parsing has its own unit tests.
 
 use crate::gate::Gate;
 use crate::webhooks::Stage;
 use crate::webhooks::receiver::{Receiver, with_headers};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_a_receiver_asks_for_delays_up_to_ten_hours_and_nonsense_does_not() {
+async fn retry_after_delays_up_to_ten_hours_and_invalid_values_are_ignored() {
     let mut stage = Stage::new().await;
     let asked = [
         ("120", 120, 0),
@@ -48,7 +47,7 @@ async fn what_a_receiver_asks_for_delays_up_to_ten_hours_and_nonsense_does_not()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_answer_that_asks_for_nothing_shortens_no_wait_that_another_asked_for() {
+async fn a_response_without_retry_after_does_not_shorten_an_earlier_delay() {
     let stage = Stage::new().await;
     let gate = Gate::closed();
     let passes = gate.clone();

@@ -1,4 +1,4 @@
-//! Waits and counters at their limits.
+//! Retry delays and counters at their limits.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The schema refuses what must not be, and opens itself to nobody.
+//! The schema's constraints reject invalid data, and it grants nothing by default.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! For every rule of the schema, statements that break it: table, rule, SQL.
+//! Statements that violate each schema constraint, as table, constraint and SQL.
 
 /// What `schema.rs` runs, after it put one good row into each table.
 pub(crate) const VIOLATIONS: &[(&str, &str, &str)] = &[

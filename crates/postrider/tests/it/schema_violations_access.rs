@@ -1,4 +1,4 @@
-//! The rules of the tables of tokens, sessions and the audit log, and statements that break them.
+//! Statements that violate the constraints on tokens, sessions and the audit log.
 
 /// As `schema_violations::VIOLATIONS`.
 pub(crate) const OF_ACCESS: &[(&str, &str, &str)] = &[

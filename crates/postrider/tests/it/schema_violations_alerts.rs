@@ -1,4 +1,4 @@
-//! For every rule of alerts and samples, statements that break it.
+//! Statements that violate the constraints on alerts and samples.
 
 /// What `schema.rs` runs beside the rest: table, rule, SQL.
 pub(crate) const OF_ALERTS: &[(&str, &str, &str)] = &[

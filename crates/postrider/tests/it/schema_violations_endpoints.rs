@@ -1,4 +1,4 @@
-//! For every rule of endpoints, and of what files made, statements that break it.
+//! Statements that violate the constraints on endpoints and on objects created by plan files.
 
 /// What `schema.rs` runs beside the rest: table, rule, SQL.
 pub(crate) const OF_ENDPOINTS: &[(&str, &str, &str)] = &[

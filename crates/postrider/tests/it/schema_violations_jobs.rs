@@ -1,5 +1,4 @@
-//! For every rule of application jobs, periodic jobs, watches and the inbox, statements that break
-//! it.
+//! Statements that violate the constraints on enqueued jobs, periodic jobs, watches and the inbox.
 
 /// What `schema.rs` runs beside the rest: table, rule, SQL.
 pub(crate) const OF_JOBS: &[(&str, &str, &str)] = &[

@@ -1,4 +1,4 @@
-//! For every rule of lanes, statements that break it.
+//! Statements that violate the constraints on lanes.
 
 /// What `schema.rs` runs beside the rest: table, rule, SQL.
 pub(crate) const OF_LANES: &[(&str, &str, &str)] = &[

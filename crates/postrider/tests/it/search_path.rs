@@ -1,4 +1,4 @@
-//! Nothing is found through the search_path of others, and look-alikes stay untouched.
+//! No name resolves through the caller's `search_path`, and same-named objects stay untouched.
 
 use std::process::{Command, Stdio};
 
@@ -189,8 +189,8 @@ fn impossible_names_are_refused_at_start_with_a_message() {
         ("a\0b", "control character"),
         ("a\nb", "control character"),
         ("pg_outbox", "pg_"),
-        ("public", "belongs to others"),
-        ("information_schema", "belongs to others"),
+        ("public", "is shared"),
+        ("information_schema", "is shared"),
     ] {
         let refused = Schema::new(name).expect_err(name);
         assert!(refused.to_string().contains(says), "{name:?}: {refused}");

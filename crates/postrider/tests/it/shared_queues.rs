@@ -66,7 +66,7 @@ async fn two_services(fixture: &Fixture, seen: &Seen, gate: &Gate) -> [postrider
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn two_services_that_share_a_single_place_both_get_their_turn() {
+async fn two_services_that_share_a_single_slot_both_get_their_turn() {
     let fixture = Fixture::new().await;
     fixture.admin().await.limit_queue("default", Some(1)).await.unwrap();
     let (seen, gate) = (Seen::default(), Gate::closed());
@@ -91,7 +91,7 @@ async fn two_services_that_share_a_single_place_both_get_their_turn() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_service_without_work_leaves_the_only_place_to_one_that_has_some() {
+async fn an_idle_service_leaves_the_only_slot_to_a_busy_one() {
     let fixture = Fixture::new().await;
     fixture.admin().await.limit_queue("default", Some(1)).await.unwrap();
     let (seen, gate) = (Seen::default(), Gate::closed());
@@ -113,7 +113,7 @@ async fn a_service_without_work_leaves_the_only_place_to_one_that_has_some() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_service_all_of_whose_jobs_wait_behind_a_failed_one_takes_no_place() {
+async fn a_service_whose_jobs_all_wait_behind_a_failed_one_takes_no_slot() {
     let fixture = Fixture::new().await;
     fixture.admin().await.limit_queue("default", Some(1)).await.unwrap();
     let (seen, gate) = (Seen::default(), Gate::closed());

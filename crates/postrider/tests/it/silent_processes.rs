@@ -1,5 +1,5 @@
-//! Processes that are silent for longer than their lease keep nothing locked on the server,
-//! whatever they were doing.
+//! A process that is unresponsive for longer than its lease holds no locks on the server, whatever
+//! it was doing.
 
 use std::time::Duration;
 

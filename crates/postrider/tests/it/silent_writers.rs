@@ -1,10 +1,10 @@
-//! Commits that wait for each other because each of them notifies. A writer notifies only
-//! while a relay sleeps; here none does, so that not one of many transactions says a word.
+//! Commits that notify are serialized, so writers notify only while a relay sleeps. These tests
+//! check that many concurrent transactions send no notification.
 
 use postrider::NewEvent;
 
-use crate::ear::Ear;
 use crate::fixture::Fixture;
+use crate::notifications::Ear;
 
 const WRITERS: usize = 64;
 const EVENTS: usize = 5;
@@ -30,7 +30,7 @@ async fn write_from_everywhere(fixture: &Fixture, before: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn sixty_four_writers_say_nothing_while_the_relay_is_awake() {
+async fn sixty_four_writers_do_not_notify_while_the_relay_is_awake() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let mut ear = Ear::new(&fixture).await;
@@ -39,7 +39,7 @@ async fn sixty_four_writers_say_nothing_while_the_relay_is_awake() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn sixty_four_writers_that_were_told_to_be_silent_let_a_relay_sleep() {
+async fn sixty_four_writers_with_wake_ups_disabled_let_a_relay_sleep() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let sleeper = fixture.db.client().await;

@@ -1,5 +1,5 @@
-//! Sinks: their subscriptions are followed while the engine runs, batches are settled event by
-//! event, and one that hangs is its own trouble.
+//! Sinks: subscription changes apply while the engine runs, batches are settled per event, and a
+//! hung sink affects no other.
 
 use std::sync::{Arc, LazyLock, Mutex};
 
@@ -158,7 +158,8 @@ async fn each_event_of_a_batch_is_settled_on_its_own_result() {
             "select distinct error from postrider.job_attempt where error is not null order by 1",
         )
         .await;
-    let expected = ["not now, ***", "the sink gave no answer", "the sink panicked", "too large"];
+    let expected =
+        ["not now, ***", "the sink returned no result", "the sink panicked", "too large"];
     assert!(errors.iter().all(|error| expected.contains(&error.as_str())), "{errors:?}");
     assert!(errors.contains(&expected[0].to_owned()), "secrets are kept out: {errors:?}");
 }
@@ -182,7 +183,7 @@ async fn a_sink_that_never_answers_slows_no_other_and_its_attempts_end() {
     engine.shutdown().await;
     let lost = "select count(*) from postrider.job_history h
         join postrider.job_attempt a on a.job_id = h.id
-        where h.state = 'discarded' and a.error = 'no answer within 400 ms'";
+        where h.state = 'discarded' and a.error = 'no response within 400 ms'";
     assert_eq!(fixture.count(lost).await, 45);
 }
 
@@ -223,7 +224,7 @@ async fn a_subscription_says_which_types_it_does_not_get_because_they_are_intern
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn secrets_are_sealed_at_rest_and_refused_without_a_key() {
+async fn secrets_are_encrypted_at_rest_and_rejected_without_a_key() {
     let fixture = Fixture::new().await;
     let taken = Taken::default();
     let admin = admin(&fixture, &taken).await;
@@ -243,7 +244,7 @@ async fn secrets_are_sealed_at_rest_and_refused_without_a_key() {
     let refused = keyless.create_subscription(&to("other", "first")).await.unwrap_err();
     assert_eq!((refused.kind(), refused.field()), (ErrorKind::Configuration, Some("password")));
     let refused = keyless.check_sink("out").await.unwrap_err();
-    assert!(refused.to_string().contains("sealed under a master key"), "{refused}");
+    assert!(refused.to_string().contains("encrypted with a master key"), "{refused}");
     let info = keyless.subscription("out").await.unwrap().unwrap();
     assert!(serde_json::to_string(&info).unwrap().contains(r#""password":"***""#));
 
@@ -252,11 +253,11 @@ async fn secrets_are_sealed_at_rest_and_refused_without_a_key() {
     fixture
         .sql(&format!("update postrider.subscription set settings = '{moved}', name = 'moved'"))
         .await;
-    assert!(admin.check_sink("moved").await.unwrap_err().to_string().contains("sealed"));
+    assert!(admin.check_sink("moved").await.unwrap_err().to_string().contains("encrypted"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn secrets_of_sinks_are_wrapped_anew_with_those_of_endpoints_and_the_old_key_can_go() {
+async fn sink_secrets_are_rewrapped_with_endpoint_secrets_and_the_old_key_can_be_removed() {
     let fixture = Fixture::new().await;
     let (old, new) = (MasterKeys::generate(), MasterKeys::generate());
     let keys = |text: &str| MasterKeys::parse(text).unwrap();

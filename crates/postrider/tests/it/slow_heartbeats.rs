@@ -1,5 +1,5 @@
-//! The lease of a healthy process does not run out, however slow its database is; a
-//! process that is taken for dead lets go.
+//! A healthy process keeps its lease however slow the database is; a process declared dead gives up
+//! its jobs.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};

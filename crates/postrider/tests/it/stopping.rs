@@ -106,7 +106,7 @@ async fn a_handler_that_blocks_its_thread_does_not_hold_up_the_stop() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_relay_under_a_load_without_end_stops_when_it_is_told_to() {
+async fn a_relay_under_continuous_load_stops_on_request() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     fixture.subscription("s", &["a.b"]).await;
@@ -121,7 +121,7 @@ async fn a_relay_under_a_load_without_end_stops_when_it_is_told_to() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pool_that_is_too_small_is_refused_with_the_sum() {
+async fn a_pool_that_is_too_small_is_rejected_with_the_required_size() {
     let fixture = Fixture::new().await;
     let database = || postrider::Database::new(&fixture.db.url()).unwrap();
     let small = postrider::Engine::builder(database().pool_size(1)).start().await;

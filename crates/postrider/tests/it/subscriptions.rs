@@ -1,5 +1,5 @@
-//! Which events a subscription gets: globs, tenants, filters, exposure, and the seam of its
-//! creation.
+//! Which events a subscription receives: globs, tenants, filters, exposure, and events recorded
+//! around its creation.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -267,7 +267,7 @@ async fn a_new_subscription_gets_what_was_still_owed_and_all_that_came_later_and
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_seal_that_somebody_copied_is_no_secret_for_a_new_subscription() {
+async fn copied_ciphertext_is_not_a_valid_secret_for_a_new_subscription() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let settings = [("url", "nats://elsewhere"), ("password", "sealed:k1:AAAA")];

@@ -1,4 +1,4 @@
-//! What tests of relay, jobs and leases share: handlers that remember, and waits on counts.
+//! Helpers for the relay, job and lease tests: recording handlers, and waiting for counts.
 
 use std::future::Future;
 use std::sync::{Arc, Mutex};

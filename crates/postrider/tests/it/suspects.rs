@@ -1,5 +1,5 @@
-//! After a process died in a pass, the first batch of the next relay goes row by row; a relay that
-//! is alive elsewhere makes nobody slow.
+//! After a process dies during a pass, the next relay processes its first batch row by row. A live
+//! relay elsewhere does not trigger this.
 
 use std::future::poll_fn;
 use std::pin::pin;

@@ -1,4 +1,4 @@
-//! Schemas of types: what is refused at record time, from SQL as from everywhere.
+//! Event type schemas are enforced at record time, from SQL and every other interface.
 
 use postrider::{Check, EventType, TypeSchema};
 use serde_json::{Value, json};
@@ -141,7 +141,7 @@ async fn each_keyword_allows_and_refuses_as_the_standard_says() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_broken_schema_is_told_by_its_place_or_only_warned_of_or_not_looked_at() {
+async fn a_schema_violation_is_rejected_with_its_path_or_warned_about_or_ignored() {
     let fixture = Fixture::new().await;
     let admin = fixture.admin().await;
     let schema =

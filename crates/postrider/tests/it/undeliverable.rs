@@ -1,4 +1,4 @@
-//! Eleven that can never be delivered, in front of a hundred that can.
+//! Eleven undeliverable events ahead of a hundred deliverable ones.
 
 use std::time::Duration;
 
@@ -43,7 +43,7 @@ async fn jobs_that_never_succeed_hold_up_no_other_and_end_where_a_person_sees_th
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_whole_batch_that_cannot_be_fanned_out_is_told_from_an_outage() {
+async fn a_whole_batch_that_cannot_be_fanned_out_is_distinguished_from_an_outage() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     fixture.subscription("s", &["a.b"]).await;

@@ -1,4 +1,4 @@
-//! Unique jobs: which job stands for another, and for how long.
+//! Unique jobs: which jobs count as duplicates, and for how long.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -46,7 +46,7 @@ async fn a_job_is_unique_by_the_arguments_that_were_named_within_kind_and_tenant
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn work_that_arrives_during_a_run_gets_a_run_of_its_own_unless_it_is_told_otherwise() {
+async fn a_job_enqueued_during_a_run_gets_its_own_run_by_default() {
     let mut fixture = Fixture::new().await;
     let gate = Gate::closed();
     let inside = gate.clone();
@@ -75,7 +75,7 @@ async fn work_that_arrives_during_a_run_gets_a_run_of_its_own_unless_it_is_told_
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_job_that_stands_for_another_does_not_start_before_that_ones_transaction_ends() {
+async fn a_job_does_not_start_until_the_transaction_of_its_duplicate_ends() {
     let mut fixture = Fixture::new().await;
     fixture.sql("create table document (words text)").await;
     fixture.kinds(&["refresh"]).await;
@@ -136,7 +136,7 @@ async fn a_retry_never_collides_with_a_job_that_was_enqueued_during_the_run() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_job_stands_only_within_its_period_and_finished_ones_when_they_are_named() {
+async fn uniqueness_applies_within_its_period_and_to_finished_jobs_only_on_request() {
     let mut fixture = Fixture::new().await;
     fixture.kinds(&["refresh"]).await;
     let hour = Duration::from_secs(3600);
@@ -164,7 +164,7 @@ async fn a_job_stands_only_within_its_period_and_finished_ones_when_they_are_nam
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn keys_are_forgotten_with_the_history_of_their_jobs_and_not_before() {
+async fn unique_keys_are_deleted_with_their_job_history_and_not_before() {
     let mut fixture = Fixture::new().await;
     fixture.kinds(&["refresh"]).await;
     let engine = fixture.engine().start().await.unwrap();
@@ -185,7 +185,7 @@ async fn keys_are_forgotten_with_the_history_of_their_jobs_and_not_before() {
 const LONG_AGO: Duration = Duration::from_secs(10 * 24 * 3600);
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_period_holds_for_its_time_though_the_history_of_the_job_is_forgotten_before() {
+async fn a_uniqueness_period_outlasts_deleted_job_history() {
     let mut fixture = Fixture::new().await;
     let ends = |job: Job<Value>| {
         let fails = job.arguments["fails"] == json!(true);
@@ -217,7 +217,7 @@ async fn a_period_holds_for_its_time_though_the_history_of_the_job_is_forgotten_
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_job_that_waits_again_after_a_failed_run_stands_though_another_had_the_key_since() {
+async fn a_job_awaiting_a_retry_deduplicates_even_if_another_took_its_key_meanwhile() {
     let mut fixture = Fixture::new().await;
     let gate = Gate::closed();
     let (inside, runs) = (gate.clone(), Arc::new(AtomicUsize::new(0)));

@@ -1,4 +1,4 @@
-//! A unique insert that rolls back must not have told a second one that it is stored.
+//! A unique insert that rolls back must not cause a concurrent one to be reported as a duplicate.
 
 use postrider::{Enqueued, Error, NewJob, Unique};
 use tokio_postgres::IsolationLevel;
@@ -48,7 +48,7 @@ async fn after_a_rollback_the_second_is_stored() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn after_a_commit_the_second_finds_the_first_or_is_told_to_try_again() {
+async fn after_a_commit_the_second_insert_finds_the_first_or_must_retry() {
     let (answer, id, jobs) = race(IsolationLevel::ReadCommitted, true).await;
     assert_eq!(answer.unwrap(), Enqueued::Exists(id));
     assert_eq!(jobs, 1);

@@ -1,12 +1,12 @@
-//! The wake lock: writers notify when somebody sleeps, and only then.
+//! The wake lock: writers notify only while a relay sleeps.
 
 use std::time::Duration;
 
 use postrider::EngineBuilder;
 use postrider_testkit::wait_until;
 
-use crate::ear::Ear;
 use crate::fixture::{Fixture, PATIENCE};
+use crate::notifications::Ear;
 
 /// Long enough that nothing in these tests is found by looking without being woken.
 const NEVER: Duration = Duration::from_secs(3600);
@@ -58,7 +58,7 @@ async fn a_single_event_wakes_the_relay_that_sleeps() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_handled_at_once_is_told_to_others_and_the_wake_lock_is_let_go() {
+async fn an_immediately_handled_event_is_announced_and_the_wake_lock_is_released() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let (told, mut handled) = tokio::sync::mpsc::unbounded_channel();
@@ -91,7 +91,7 @@ async fn what_is_handled_at_once_is_told_to_others_and_the_wake_lock_is_let_go()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_writer_says_nothing_while_nobody_sleeps() {
+async fn a_writer_does_not_notify_while_no_relay_sleeps() {
     let mut fixture = one_subscription().await;
     let mut ear = Ear::new(&fixture).await;
     fixture.record("a.b", "x").await;
@@ -99,7 +99,7 @@ async fn a_writer_says_nothing_while_nobody_sleeps() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_writer_notifies_while_the_wake_lock_is_held_unless_it_was_told_not_to() {
+async fn a_writer_notifies_while_the_wake_lock_is_held_unless_wake_ups_are_disabled() {
     let mut fixture = one_subscription().await;
     let mut ear = Ear::new(&fixture).await;
     let sleeper = fixture.db.client().await;
@@ -159,7 +159,7 @@ async fn a_writer_that_stays_silent_and_open_makes_the_relay_miss_nothing_and_bl
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn writers_say_nothing_while_the_relay_that_was_woken_is_at_work() {
+async fn writers_do_not_notify_while_the_woken_relay_is_working() {
     let mut fixture = one_subscription().await;
     fixture
         .sql(

@@ -1,4 +1,4 @@
-//! Watched tables: which changes become events, and what these say.
+//! Watched tables: which changes become events, and what the events contain.
 
 use crate::fixture::Fixture;
 
@@ -18,7 +18,7 @@ pub(crate) async fn orders() -> Fixture {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn rows_that_are_made_changed_and_deleted_are_events_and_unwatched_columns_are_none() {
+async fn inserts_updates_and_deletes_are_events_but_unwatched_columns_are_ignored() {
     let fixture = orders().await;
     fixture
         .sql(
@@ -99,7 +99,7 @@ async fn odd_names_other_schemas_and_partitions_that_come_later_are_watched() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_role_without_rights_writes_and_what_it_puts_into_the_way_is_not_called() {
+async fn an_unprivileged_role_can_write_but_cannot_hijack_the_trigger() {
     let fixture = orders().await;
     let role = format!("writer_{}", fixture.db.name());
     fixture

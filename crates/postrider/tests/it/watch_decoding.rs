@@ -1,5 +1,4 @@
-//! Random writes of tables of random shapes: the events of a watch are what the server's own log
-//! says was changed, no more, no less, in this order.
+//! Random writes to random tables: a watch's events match logical decoding exactly and in order.
 
 use std::collections::{BTreeMap, BTreeSet};
 

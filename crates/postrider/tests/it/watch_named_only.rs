@@ -1,4 +1,4 @@
-//! Watches that go by what a statement names: what they see, and what is in their way.
+//! Watches that fire only on columns named in the statement, and triggers that conflict with them.
 
 use postrider::admin::WatchState;
 
@@ -42,7 +42,7 @@ async fn a_trigger_that_changes_rows_first_is_refused_and_a_later_one_is_found_a
     fixture.sql(CHANGER).await;
     let refused = fixture.client.batch_execute(WATCH).await.unwrap_err();
     let message = refused.as_db_error().unwrap().message();
-    assert!(message.contains("which no statement names: pays"), "{message}");
+    assert!(message.contains("not named in an update: pays"), "{message}");
 
     fixture.sql("drop trigger pays on orders").await;
     fixture.sql(WATCH).await;
@@ -81,6 +81,6 @@ async fn a_trigger_of_a_partition_or_a_child_that_changes_rows_first_is_found_an
         assert_eq!(admin.watches().await.unwrap()[0].state, WatchState::Partial, "{part}");
         let refused = fixture.client.batch_execute(WATCH).await.unwrap_err();
         let message = refused.as_db_error().unwrap().message();
-        assert!(message.contains("which no statement names: pays on public.part"), "{message}");
+        assert!(message.contains("not named in an update: pays on public.part"), "{message}");
     }
 }

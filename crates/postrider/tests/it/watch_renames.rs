@@ -1,5 +1,5 @@
-//! What becomes of a watch when its table changes: a write never fails for it, and nothing is lost
-//! without the doctor or PostgreSQL saying so.
+//! Altering a watched table never makes a write fail, and any loss of events is reported by the
+//! doctor or PostgreSQL.
 
 use postrider::{Schema, migrate};
 
@@ -62,7 +62,7 @@ async fn columns_that_swap_their_names_are_not_mistaken_for_each_other() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_change_that_the_triggers_are_in_the_way_of_is_made_by_rewatch() {
+async fn rewatch_applies_a_change_that_the_triggers_would_block() {
     let fixture = orders().await;
     fixture.sql("select postrider.watch('orders', 'order.changed', '{id}', '{state,price}')").await;
     let retype = "alter table orders alter price type text, drop state";

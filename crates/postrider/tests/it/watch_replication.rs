@@ -1,4 +1,4 @@
-//! Watched tables that a subscription of PostgreSQL writes.
+//! Watched tables written by PostgreSQL logical replication.
 
 use postrider_embedded::PrivateServer;
 use postrider_testkit::{TestServer, wait_until};

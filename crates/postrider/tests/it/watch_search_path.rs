@@ -1,4 +1,4 @@
-//! Watched tables: triggers find nothing through a search_path, and survive a dump.
+//! Watch triggers do not depend on `search_path`, and survive a dump and restore.
 
 use std::process::{Command, Stdio};
 
@@ -93,7 +93,7 @@ async fn watched_tables_record_under_any_path_and_after_a_restore_on_another_ser
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn rows_that_are_put_back_alone_are_no_events_only_with_the_triggers_disabled() {
+async fn a_data_only_restore_records_events_unless_triggers_are_disabled() {
     if programs().is_none() {
         return;
     }

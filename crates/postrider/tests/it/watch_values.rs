@@ -45,7 +45,7 @@ async fn every_built_in_type_is_json_and_numbers_keep_their_digits() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn types_of_ones_own_are_told_and_a_value_without_json_fails_no_write() {
+async fn custom_types_are_recorded_and_a_value_without_json_fails_no_write() {
     let fixture = orders().await;
     fixture
         .sql(

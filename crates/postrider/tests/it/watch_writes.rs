@@ -1,5 +1,5 @@
-//! A write of a watched table never fails for the event that it becomes, and schemas of Postrider
-//! do not stand in each other's way.
+//! A write to a watched table never fails because of its event, and several Postrider schemas can
+//! watch one table.
 
 use postrider::admin::WatchState;
 use postrider::{Check, EventType, Schema, TypeSchema, migrate};

@@ -1,5 +1,5 @@
-//! The watermark and what it must never pass, what is kept of it for
-//! the next relay, and that nobody reads again and again what cannot be removed.
+//! The watermark never passes an owed event, is saved for the next relay, and avoids rescanning
+//! dead rows that cannot be vacuumed yet.
 
 use postrider::{Schema, for_tests};
 use tokio_postgres::Client;

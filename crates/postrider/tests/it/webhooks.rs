@@ -1,7 +1,6 @@
 //! Webhooks: endpoints, their fan-out, deliveries and their log, against receivers on the loopback.
 
 mod alerts;
-mod away;
 mod consent;
 mod deliveries;
 mod endpoints;
@@ -10,13 +9,14 @@ mod fanout;
 mod health;
 mod isolation;
 pub(crate) mod killed;
-mod odd_answers;
-mod odd_requests;
-mod own;
+mod malformed_responses;
 mod python;
 pub(crate) mod receiver;
 mod recover;
+mod request_injection;
+mod reserved_kinds;
 mod secrets;
+mod unreachable;
 
 use std::time::Duration;
 

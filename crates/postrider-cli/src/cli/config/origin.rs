@@ -1,6 +1,6 @@
 //! Errors about a setting name the variable or the file that its value came from.
 //!
-//! clap only knows flags, and would blame a flag that nobody gave. Secrets are never repeated.
+//! clap only knows flags, and would blame one that was never passed. Secrets are never echoed.
 
 use std::error::Error as _;
 
@@ -8,7 +8,7 @@ use clap::error::{ContextKind, ErrorKind};
 use clap::{Arg, CommandFactory as _};
 
 use super::{Config, is_secret, keys};
-use crate::cli::fail::Failure;
+use crate::cli::failure::Failure;
 use crate::cli::{Cli, variables};
 
 /// The settings that widen access.
@@ -33,7 +33,7 @@ impl Config {
         }
     }
 
-    /// Rewrites an error of clap if a variable or the file caused it.
+    /// Rewrites a clap error if a variable or the file caused it.
     pub(in crate::cli) fn explain(&self, error: &clap::Error) -> Option<Failure> {
         let settings = keys(&Cli::command());
         let context = |kind| error.get(kind).map(ToString::to_string);
@@ -61,8 +61,8 @@ impl Config {
         }))
     }
 
-    /// Any error of clap as a failure, for a process that goes on running.
-    pub(in crate::cli) fn refusal(&self, error: &clap::Error) -> Failure {
+    /// Converts any clap error to a failure, for callers that must not exit.
+    pub(in crate::cli) fn usage_failure(&self, error: &clap::Error) -> Failure {
         self.explain(error).unwrap_or_else(|| {
             Failure::usage(error.to_string().trim_start_matches("error: ").trim())
         })
@@ -79,7 +79,7 @@ impl Config {
         }
     }
 
-    /// The variable or the key that is in force, unless a flag overrides it.
+    /// Names the variable or file key that sets `arg`, unless a flag overrides it.
     fn origin(&self, arg: &Arg) -> Option<String> {
         let flag = flag(arg);
         let has_flag =
@@ -87,7 +87,7 @@ impl Config {
         self.source(arg).filter(|_| !has_flag).map(|(origin, _)| origin)
     }
 
-    /// The variable or the key that gives a value, and that value.
+    /// Returns the variable or file key that sets `arg`, and its value.
     fn source(&self, arg: &Arg) -> Option<(String, String)> {
         if let Some(value) = variables::value_of(arg) {
             return Some((arg.get_env()?.display().to_string(), value));

@@ -1,7 +1,6 @@
-//! What an endpoint asks for, on the command line.
+//! `postrider endpoints create` and `update`.
 //!
-//! How it fails: exit code 2 for a value that breaks a rule. Invariant: what is not named in an
-//! update stays as it is.
+//! An update leaves omitted settings unchanged. An invalid value exits with code 2.
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -11,13 +10,13 @@ use postrider::webhook::{BodyFormat, Endpoint, EndpointSettings, Endpoints, Sign
 use postrider::{Glob, Globs, Rate};
 
 use crate::cli::context::{self, Context};
-use crate::cli::fail::Failure;
-use crate::cli::subscriptions::parse_span;
+use crate::cli::failure::Failure;
+use crate::cli::subscriptions::parse_duration;
 
 const CREATE_HELP: &str = "\
-The secret is printed once: the receiver needs it to verify what it gets. Only
-types that are declared as external leave the instance. Globs: * is exactly one
-segment, ** any number.
+The secret is printed once; the receiver needs it to verify webhooks. Only event
+types declared as external are sent. In globs, * matches exactly one segment and
+** matches any number.
 
 Examples:
   postrider types declare order.placed --external
@@ -29,35 +28,34 @@ Examples:
   postrider endpoints update 7 --url https://example.com/new
   postrider endpoints update 7 --type 'order.**' --type 'invoice.*' --at-once 5";
 
-/// What can be set.
+/// The settings shared by `create` and `update`.
 #[derive(Debug, clap::Args)]
 struct SettingArgs {
-    /// A glob over the types that it wants; repeat for more.
+    /// A glob of event types to send; repeatable.
     #[arg(long = "type", value_name = "GLOB", value_parser = context::glob)]
     types: Vec<Glob>,
-    /// A subject that it wants, in which * is any text; repeat for more. Without one: all.
+    /// Only events with this subject, where * matches any text; repeatable.
     #[arg(long = "subject", value_name = "TEXT")]
     subjects: Vec<String>,
-    /// Only the events for which this JSON path yields neither false nor null first.
+    /// Only events for which the first result of this JSON path is neither false nor null.
     #[arg(long, value_name = "JSONPATH")]
     filter: Option<String>,
-    /// A header that goes along, such as 'authorization: Bearer abc'; repeat for more.
+    /// An extra request header, such as 'authorization: Bearer abc'; repeatable.
     #[arg(long = "header", value_name = "NAME: VALUE", value_parser = header)]
     headers: Vec<(String, String)>,
-    /// What the body looks like: standard (type, timestamp, data), or CloudEvents, binary or
-    /// structured.
+    /// The body format: standard (type, timestamp, data), or binary or structured for CloudEvents.
     #[arg(long, value_name = "FORMAT")]
     format: Option<BodyFormat>,
-    /// What it is, for people.
+    /// A description of the endpoint.
     #[arg(long, value_name = "TEXT")]
     description: Option<String>,
-    /// A status after which a delivery is given up at once, besides 410; repeat for more.
+    /// An HTTP status that discards the delivery without retries, in addition to 410; repeatable.
     #[arg(long = "permanent-status", value_name = "STATUS")]
     permanent_statuses: Vec<i16>,
-    /// How many requests are open at once across all processes, 1 to 50. [default: 1]
+    /// The concurrency limit across all processes, 1 to 50 requests. [default: 1]
     #[arg(long, value_name = "N")]
     at_once: Option<i32>,
-    /// How many requests start within a time, such as 10/1s.
+    /// The rate limit for requests, such as 10/1s.
     #[arg(long, value_name = "N/SPAN", value_parser = rate)]
     rate: Option<Rate>,
 }
@@ -66,9 +64,9 @@ struct SettingArgs {
 #[derive(Debug, clap::Args)]
 #[command(after_help = CREATE_HELP)]
 pub(super) struct CreateArgs {
-    /// Where the webhooks go.
+    /// The URL to send webhooks to.
     url: String,
-    /// Its owner: it gets the events of this tenant.
+    /// The tenant that owns the endpoint and whose events it receives.
     #[arg(long, default_value = "")]
     tenant: String,
     /// Sign with ed25519: the receiver gets a public key instead of a secret. The official
@@ -83,9 +81,9 @@ pub(super) struct CreateArgs {
 #[derive(Debug, clap::Args)]
 #[command(after_help = UPDATE_HELP)]
 pub(super) struct UpdateArgs {
-    /// Its id.
+    /// The endpoint id.
     id: i64,
-    /// Where the webhooks go from now on.
+    /// The new URL.
     #[arg(long)]
     url: Option<String>,
     #[command(flatten)]
@@ -106,9 +104,9 @@ pub(super) async fn create(
     let signing = if args.ed25519 { Signing::Ed25519 } else { Signing::Hmac };
     let created = endpoints.create(&args.tenant, &settings, signing, None).await?;
     context.output.print(&created, |created| {
-        let text = super::told(&created.endpoint, context.output);
+        let text = super::render(&created.endpoint, context.output);
         format!(
-            "{text}\nThe receiver verifies with this, which is not shown again:\n{}\n",
+            "{text}\nUse this to verify webhooks; it will not be shown again:\n{}\n",
             created.secret
         )
     })?;
@@ -126,7 +124,7 @@ pub(super) async fn update(args: UpdateArgs, endpoints: &Endpoints) -> Result<En
     Ok(endpoints.update(args.id, change).await?)
 }
 
-/// Sets what was named.
+/// Copies the given options into `settings`.
 fn apply(args: SettingArgs, headers: BTreeMap<String, String>, settings: &mut EndpointSettings) {
     if !args.types.is_empty() {
         settings.types = Globs::new(args.types);
@@ -150,14 +148,14 @@ fn apply(args: SettingArgs, headers: BTreeMap<String, String>, settings: &mut En
 }
 
 fn header(text: &str) -> Result<(String, String), &'static str> {
-    let (name, value) = text.split_once(':').ok_or("it looks like 'name: value'")?;
+    let (name, value) = text.split_once(':').ok_or("expected 'name: value'")?;
     Ok((name.trim().to_ascii_lowercase(), value.trim().to_owned()))
 }
 
 fn rate(text: &str) -> Result<Rate, String> {
-    let wrong = || format!("`{text}` is no rate such as 10/1s");
-    let (jobs, per) = text.split_once('/').ok_or_else(wrong)?;
-    let jobs = jobs.trim().parse().map_err(|_| wrong())?;
-    let per_ms = i64::try_from(parse_span(per)?.as_millis()).map_err(|_| wrong())?;
+    let invalid = || format!("`{text}` is not a rate such as 10/1s");
+    let (jobs, per) = text.split_once('/').ok_or_else(invalid)?;
+    let jobs = jobs.trim().parse().map_err(|_| invalid())?;
+    let per_ms = i64::try_from(parse_duration(per)?.as_millis()).map_err(|_| invalid())?;
     Ok(Rate { jobs, per_ms })
 }

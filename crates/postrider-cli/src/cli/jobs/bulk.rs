@@ -1,8 +1,7 @@
 //! `postrider jobs bulk`: retry, cancel, move or purge many jobs.
 //!
-//! How it fails: exit code 2 for a state that the action cannot have, or when nothing says which
-//! jobs are meant; an outage in the middle leaves the batches before it done. Invariant: a preview
-//! changes nothing.
+//! Exits with code 2 if there is no filter, or a state that the action does not apply to. Batches
+//! committed before an outage stay committed. A dry run changes nothing.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -14,96 +13,97 @@ use time::OffsetDateTime;
 
 use crate::cli::context::Context;
 use crate::cli::events::parse_since;
-use crate::cli::fail::Failure;
-use crate::cli::subscriptions::parse_span;
+use crate::cli::failure::Failure;
+use crate::cli::output::counted;
+use crate::cli::subscriptions::parse_duration;
 
 const RETRY_HELP: &str = "\
-Those that wait for a later time run now. Discarded and cancelled ones come back
-under their ids with all attempts of their policy.
+Jobs scheduled for later run now. Discarded and cancelled jobs become pending
+again, with the same ids and a full set of attempts.
 
 Examples:
   postrider jobs bulk retry --state discarded --subscription mail --dry-run
   postrider jobs bulk retry --error timeout";
 
 const CANCEL_HELP: &str = "\
-Those that wait are called off, those that run are asked to stop.
+Waiting jobs are cancelled; running jobs are asked to stop.
 
 Example:
   postrider jobs bulk cancel --subscription mail --tenant acme --dry-run";
 
 const MOVE_HELP: &str = "\
-Those that wait get another due time. Their queue is that of their kind or
+Changes when waiting jobs are due. They stay in the queue of their job kind or
 subscription.
 
 Example:
   postrider jobs bulk move --in 2h --subscription mail --state retryable";
 
 const PURGE_HELP: &str = "\
-Finished jobs are forgotten before their retention is over.
+Deletes finished jobs before their retention period ends.
 
 Example:
   postrider jobs bulk purge --state completed --before 12h";
 
-/// What to do with many jobs.
+/// Subcommands of `jobs bulk`.
 #[derive(Debug, clap::Subcommand)]
 pub(in crate::cli) enum Command {
-    /// Run those that wait now, and bring discarded and cancelled ones back.
+    /// Run waiting jobs now, and retry discarded and cancelled jobs.
     #[command(after_help = RETRY_HELP)]
     Retry(Selection),
-    /// Call them off.
+    /// Cancel jobs.
     #[command(after_help = CANCEL_HELP)]
     Cancel(Selection),
-    /// Give those that wait another due time.
+    /// Reschedule waiting jobs.
     #[command(after_help = MOVE_HELP)]
     Move(MoveArgs),
-    /// Forget finished ones.
+    /// Delete finished jobs.
     #[command(after_help = PURGE_HELP)]
     Purge(Selection),
 }
 
-/// Which jobs, and when they are to run.
+/// Arguments of `jobs bulk move`.
 #[derive(Debug, clap::Args)]
 pub(in crate::cli) struct MoveArgs {
-    /// How long from now on they wait, such as 90s, 10m or 2h.
-    #[arg(long = "in", value_name = "TIME", value_parser = parse_span)]
+    /// The delay from now, such as 90s, 10m or 2h.
+    #[arg(long = "in", value_name = "TIME", value_parser = parse_duration)]
     wait: Duration,
     #[command(flatten)]
     selection: Selection,
 }
 
-/// Which jobs.
+/// Filters that select jobs.
 #[derive(Debug, clap::Args)]
 pub(in crate::cli) struct Selection {
-    /// Only this state; repeat for more. [default: every state that the action can have]
+    /// Only this state; repeatable. [default: every state that the action applies to]
     #[arg(long = "state", value_name = "STATE")]
     states: Vec<JobView>,
-    /// Only this kind or subscription.
+    /// Only this job kind or subscription.
     #[arg(long, visible_alias = "kind", value_name = "NAME")]
     subscription: Option<String>,
     /// Only this tenant.
     #[arg(long)]
     tenant: Option<String>,
-    /// Only those whose last error holds this text, in upper or lower case.
+    /// Only jobs whose last error contains this text (case-insensitive).
     #[arg(long, value_name = "TEXT")]
     error: Option<String>,
-    /// Only those that were made before: a time, or an age such as 12h.
+    /// Only jobs created before this time: a timestamp, or an age such as 12h.
     #[arg(long, value_name = "WHEN", value_parser = parse_since)]
     before: Option<OffsetDateTime>,
-    /// Mean all jobs, when nothing else says which.
+    /// Select all jobs. Required if no filter is given.
     #[arg(long)]
     all: bool,
-    /// Only count them.
+    /// Count the jobs without changing them.
     #[arg(long)]
     dry_run: bool,
 }
 
-/// What it came to.
+/// The result of a bulk action.
 #[derive(Debug, Serialize)]
-struct Done {
+struct Summary {
     action: &'static str,
     dry_run: bool,
     jobs: i64,
-    /// How many open transactions held, if any.
+    /// The number of jobs skipped because open transactions had locked them, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     left: Option<i64>,
 }
@@ -115,7 +115,7 @@ pub(in crate::cli) async fn run(command: Command, context: &Context) -> Result<E
         Command::Purge(selection) => ("purge", BulkAction::Purge, selection),
         Command::Move(MoveArgs { wait, selection }) => {
             let run_at = OffsetDateTime::now_utc().checked_add(wait.try_into().unwrap_or_default());
-            let run_at = run_at.ok_or_else(|| Failure::usage("--in is too far away"))?;
+            let run_at = run_at.ok_or_else(|| Failure::usage("--in is too large"))?;
             ("move", BulkAction::Move { run_at }, selection)
         }
     };
@@ -129,12 +129,12 @@ pub(in crate::cli) async fn run(command: Command, context: &Context) -> Result<E
         after: None,
     };
     let JobSelection { subscription, states, tenant, error, created_before, .. } = &selection;
-    let says_which = !states.is_empty()
+    let has_filter = !states.is_empty()
         || created_before.is_some()
         || [subscription, tenant, error].into_iter().any(Option::is_some);
-    if !says_which && !all {
-        return Err(Failure::usage("nothing says which jobs are meant")
-            .hint("name a state, a subscription, a tenant, an error or an age, or give --all"));
+    if !has_filter && !all {
+        return Err(Failure::usage("no filter was given")
+            .hint("pass --state, --subscription, --tenant, --error or --before, or use --all"));
     }
     let admin = context.admin().await?;
     let bar = bar();
@@ -152,19 +152,20 @@ pub(in crate::cli) async fn run(command: Command, context: &Context) -> Result<E
     };
     bar.finish_and_clear();
     let (jobs, left) = done?;
-    let done = Done { action: name, dry_run, jobs, left: (left > 0).then_some(left) };
+    let done = Summary { action: name, dry_run, jobs, left: (left > 0).then_some(left) };
     context.output.print(&done, |done| match (done.dry_run, done.left) {
-        (true, _) => format!("{} would change {} jobs", done.action, done.jobs),
-        (false, None) => format!("{}: {} jobs", done.action, done.jobs),
+        (true, _) => format!("{} would change {}", done.action, counted(done.jobs, "job")),
+        (false, None) => format!("{}: {}", done.action, counted(done.jobs, "job")),
         (false, Some(left)) => format!(
-            "{}: {} jobs; {left} more are in use by open transactions: run it again later",
-            done.action, done.jobs
+            "{}: {}; {left} more are in use by open transactions: run it again later",
+            done.action,
+            counted(done.jobs, "job")
         ),
     })?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// A bar over the ids. Hidden unless standard error is a terminal.
+/// Creates a progress bar over job ids, hidden unless standard error is a terminal.
 fn bar() -> ProgressBar {
     let bar = ProgressBar::new(0);
     if let Ok(style) = ProgressStyle::with_template("{bar:32} {percent:>3} %  {msg}  {eta} left") {

@@ -1,8 +1,7 @@
 //! `postrider jobs enqueue`: one job of a declared kind, or many from NDJSON.
 //!
-//! How it fails: exit code 2 for what cannot be a job, 1 for a kind that is not declared, for a bad
-//! line, and for a job that was waited for and did not complete. Invariant: an id is printed only
-//! when its job is committed.
+//! An id is printed only after its job is committed. An invalid job exits with code 2. An
+//! undeclared kind, an invalid line, or an awaited job that did not complete exits with code 1.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -16,16 +15,16 @@ use serde_json::value::RawValue;
 use time::OffsetDateTime;
 
 use crate::cli::context::Context;
-use crate::cli::events::answered;
-use crate::cli::fail::Failure;
+use crate::cli::events::print_outcome;
+use crate::cli::failure::Failure;
 use crate::cli::files::json_argument;
 use crate::cli::ndjson::{self, Item};
 use crate::cli::output::safe;
-use crate::cli::subscriptions::parse_span;
+use crate::cli::subscriptions::parse_duration;
 
 const AFTER_HELP: &str = "\
-A service enqueues jobs in its own transactions, through the library or select
-postrider.enqueue(…); this is for trying out and scripts.
+This command is for experiments and scripts. A service enqueues jobs in its own
+transactions, with the library or `select postrider.enqueue(…)`.
 
 Examples:
   postrider jobs enqueue mail.receipt --arguments '{\"order_id\": 42}'
@@ -40,83 +39,83 @@ Examples:
 
 Each NDJSON line is an object with kind, and optionally arguments, run_at or
 delay_ms, priority, max_attempts, tenant, key, unique_by, unique_states,
-unique_for_ms, debounce_ms and debounce_max_ms, as the HTTP API has them. A batch
-is a transaction: a bad line is named by its number and nothing of its batch is
-enqueued. Pretty-printed objects and an array of objects work too.";
+unique_for_ms, debounce_ms and debounce_max_ms, as in the HTTP API. Each batch
+is one transaction: an invalid line is reported by number, and nothing in its
+batch is enqueued. Pretty-printed objects and an array of objects work too.";
 
 const USAGE: &str = "\
 postrider jobs enqueue [OPTIONS] KIND
        postrider jobs enqueue [OPTIONS] --ndjson [FILE]";
 
-/// What to enqueue.
+/// Arguments of `jobs enqueue`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP, override_usage = USAGE)]
 pub(in crate::cli) struct Args {
-    /// The kind; it must be declared.
+    /// The job kind; it must be declared.
     #[arg(required_unless_present = "ndjson")]
     kind: Option<String>,
     /// The arguments: JSON, or @FILE, or - for standard input.
     #[arg(long, value_name = "JSON", default_value = "{}", allow_hyphen_values = true)]
     arguments: String,
-    /// From when on it may run, such as 2027-01-31T06:00:00Z. [default: at once]
+    /// The earliest time to run, such as 2027-01-31T06:00:00Z. [default: now]
     #[arg(long, value_name = "TIME", value_parser = timestamp::parse)]
     run_at: Option<OffsetDateTime>,
-    /// How long it waits at least, such as 90s, 10m or 2h.
-    #[arg(long, value_name = "TIME", value_parser = parse_span)]
+    /// The minimum delay before the job runs, such as 90s, 10m or 2h.
+    #[arg(long, value_name = "TIME", value_parser = parse_duration)]
     delay: Option<Duration>,
-    /// Which of two due jobs goes first: high, normal, low or bulk. [default: what the kind says]
+    /// The priority: high, normal, low or bulk. [default: set by the job kind]
     #[arg(long)]
     priority: Option<Priority>,
-    /// How often it is tried, 1 to 1000. [default: what the kind says]
+    /// Maximum number of attempts, 1 to 1000. [default: set by the job kind]
     #[arg(long, value_name = "N")]
     max_attempts: Option<i32>,
-    /// Its owner.
+    /// The tenant that owns the job.
     #[arg(long)]
     tenant: Option<String>,
-    /// What it is about.
+    /// The key that identifies what the job is about, such as order:42.
     #[arg(long)]
     key: Option<String>,
-    /// Enqueue it only if no job waits with the same value of this argument; repeat for more, or *
-    /// for all arguments.
+    /// Do not enqueue if a waiting job has the same value for this argument; repeatable, or * for
+    /// all arguments.
     #[arg(long, value_name = "NAME")]
     unique_by: Vec<String>,
-    /// A job in this state stands for it too: pending, running, completed, discarded or cancelled;
-    /// repeat for more. [default: pending alone]
+    /// A state in which an existing job counts as a duplicate: pending, running, completed,
+    /// discarded or cancelled; repeatable. [default: pending]
     #[arg(long = "unique-state", value_name = "STATE", requires = "unique_by")]
     #[arg(value_parser = parse_state)]
     unique_states: Vec<JobState>,
-    /// Only a job that was enqueued less than this long ago stands for it. [default: any]
-    #[arg(long, value_name = "TIME", value_parser = parse_span, requires = "unique_by")]
+    /// Only count jobs enqueued within this period as duplicates. [default: any]
+    #[arg(long, value_name = "TIME", value_parser = parse_duration, requires = "unique_by")]
     unique_for: Option<Duration>,
-    /// Give the job that waits these arguments, and run it when none was enqueued for this long.
-    #[arg(long, value_name = "TIME", value_parser = parse_span)]
+    /// Replace the waiting job's arguments, and run it once no duplicate has arrived for this long.
+    #[arg(long, value_name = "TIME", value_parser = parse_duration)]
     #[arg(requires = "unique_by", requires = "debounce_max")]
     debounce: Option<Duration>,
-    /// Run a debounced job this long after the first was enqueued in any case.
-    #[arg(long, value_name = "TIME", value_parser = parse_span, requires = "debounce")]
+    /// The maximum delay of a debounced job, counted from when it was first enqueued.
+    #[arg(long, value_name = "TIME", value_parser = parse_duration, requires = "debounce")]
     debounce_max: Option<Duration>,
-    /// Wait so long until it has ended, and tell how; a day at most.
+    /// Wait up to this long (at most a day) for the job to finish, and print the result.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(..=86_400))]
     wait: Option<u64>,
-    /// Enqueue a line each from FILE, or from standard input when it is - or left out.
+    /// Enqueue one job per line of FILE, or of standard input if FILE is - or omitted.
     #[arg(long, value_name = "FILE", num_args = 0..=1, default_missing_value = "-")]
     #[arg(conflicts_with_all = [
         "kind", "arguments", "run_at", "delay", "priority", "max_attempts", "tenant", "key",
         "unique_by", "wait",
     ])]
     ndjson: Option<String>,
-    /// How many lines of NDJSON are one transaction, 1 to 10000.
+    /// The number of NDJSON lines per transaction, 1 to 10000.
     #[arg(long, value_name = "N", default_value_t = 1000, requires = "ndjson")]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=10_000))]
     batch: u16,
 }
 
-/// A job that was waited for.
+/// The result of `--wait`.
 #[derive(Debug, Serialize)]
-struct Waited {
+struct WaitResult {
     #[serde(flatten)]
     enqueued: Enqueued,
-    /// How it ended; `None` when it did not in time.
+    /// The final state, or `None` if the job did not finish in time.
     ended: Option<JobState>,
     output: Option<Box<RawValue>>,
     error: Option<String>,
@@ -149,8 +148,8 @@ pub(in crate::cli) async fn run(args: Args, context: &Context) -> Result<ExitCod
     }
     context.output.print(&enqueued, |enqueued| match enqueued {
         Enqueued::Inserted(id) => format!("enqueued job {id}"),
-        Enqueued::Exists(id) => format!("job {id} is there already and stands for it"),
-        Enqueued::Replaced(id) => format!("job {id} waits already and has these arguments now"),
+        Enqueued::Exists(id) => format!("not enqueued: duplicate of job {id}"),
+        Enqueued::Replaced(id) => format!("job {id} was already waiting; replaced its arguments"),
     })?;
     Ok(ExitCode::SUCCESS)
 }
@@ -159,11 +158,11 @@ fn read_job(record: &JsonRecord<'_>) -> Result<NewJob, Failure> {
     record.parse::<NewJobBody>().map_err(Failure::operation)?.job().map_err(Failure::operation)
 }
 
-/// The job that the options describe.
+/// Builds a job from the options.
 fn job(args: Args) -> Result<NewJob, Failure> {
     let ms = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
     let new = NewJobBody {
-        // clap has seen to it that it is there.
+        // clap guarantees that the kind is present.
         kind: args.kind.unwrap_or_default(),
         arguments: Some(json_argument("--arguments", &args.arguments)?),
         run_at: args.run_at,
@@ -178,11 +177,11 @@ fn job(args: Args) -> Result<NewJob, Failure> {
         debounce_ms: args.debounce.map(ms),
         debounce_max_ms: args.debounce_max.map(ms),
     };
-    // Options have spans with a unit, and so no unit in their names.
+    // Duration flags have the unit in their value, so drop `_ms` from the field name.
     new.job().map_err(|error| Failure::usage(error.to_string().replacen("_ms: ", ": ", 1)))
 }
 
-/// Waits for the end of a job and tells how it was.
+/// Waits for a job to finish and prints the result.
 async fn wait_for(
     enqueued: Enqueued,
     wait: Duration,
@@ -190,7 +189,7 @@ async fn wait_for(
     context: &Context,
 ) -> Result<ExitCode, Failure> {
     let id = enqueued.job_id();
-    let mut waited = Waited { enqueued, ended: None, output: None, error: None };
+    let mut waited = WaitResult { enqueued, ended: None, output: None, error: None };
     let see = format!("see: postrider jobs show {id}");
     match admin.await_job(id, wait).await {
         Ok(Awaited::Done(end)) => {
@@ -200,33 +199,33 @@ async fn wait_for(
         Ok(Awaited::TimedOut) => {}
         Err(error) => {
             let failure = Failure::from(error);
-            let words = format!("job {id} is enqueued, but nobody knows how it ended: ");
-            return answered(context, &waited, Err(failure.prefixed(words).hint(see)));
+            let prefix = format!("job {id} was enqueued, but its result is unknown: ");
+            return print_outcome(context, &waited, Err(failure.prefixed(prefix).hint(see)));
         }
     }
-    let told = match waited.ended {
+    let outcome = match waited.ended {
         Some(JobState::Completed) => {
             let output = waited.output.as_deref().map(|output| format!(": {}", safe(output.get())));
-            Ok(format!("job {id} is completed{}", output.unwrap_or_default()))
+            Ok(format!("job {id} completed{}", output.unwrap_or_default()))
         }
         Some(state) => {
-            let error = waited.error.as_deref().unwrap_or("nobody said why");
-            let message = format!("job {id} is {}: {}", state.as_str(), safe(error));
+            let error = waited.error.as_deref().unwrap_or("no reason given");
+            let message = format!("job {id} was {}: {}", state.as_str(), safe(error));
             Err(Failure::operation(message).hint(see))
         }
         None => {
-            let message = format!("job {id} has not ended within {} s", wait.as_secs());
-            Err(Failure::operation(message).hint(format!("it is still there; {see}")))
+            let message = format!("job {id} did not finish within {} s", wait.as_secs());
+            Err(Failure::operation(message).hint(format!("the job was not cancelled; {see}")))
         }
     };
-    answered(context, &waited, told)
+    print_outcome(context, &waited, outcome)
 }
 
-/// Reads the state of a job as it is stored.
+/// Parses a stored job state.
 fn parse_state(word: &str) -> Result<JobState, String> {
     let found = JobState::ALL.into_iter().find(|state| state.as_str().eq_ignore_ascii_case(word));
     found.ok_or_else(|| {
         let known = JobState::ALL.map(JobState::as_str).join(", ");
-        format!("`{word}` is none of {known}")
+        format!("`{word}` is not one of {known}")
     })
 }

@@ -1,7 +1,7 @@
 //! `postrider jobs kinds` and `declare`.
 //!
-//! How it fails: exit code 2 for a value that breaks a rule, 1 for a name that is a subscription's
-//! or a version that is too low. Invariant: a lower version never overwrites.
+//! A lower version never overwrites a higher one. An invalid value exits with code 2; an outdated
+//! version or a name that belongs to a subscription exits with code 1.
 
 use std::process::ExitCode;
 
@@ -9,21 +9,22 @@ use postrider::admin::KindDeclared;
 use postrider::{Backoff, Kind, Policy, Priority};
 
 use crate::cli::context::Context;
-use crate::cli::events::answered;
-use crate::cli::fail::Failure;
+use crate::cli::events::print_outcome;
+use crate::cli::failure::Failure;
 use crate::cli::lanes::LaneArgs;
 use crate::cli::output::{Table, span};
 use crate::cli::subscriptions::parse_backoff;
 
 pub(super) const LIST_HELP: &str = "\
-A kind is paused, resumed and deleted as a subscription of its name.
+To pause, resume or delete a job kind, use `postrider subscriptions` with the
+kind's name.
 
 Examples:
   postrider jobs kinds
   postrider subscriptions pause mail.receipt";
 
 const DECLARE_HELP: &str = "\
-The programs that handle a kind declare it themselves when they start.
+Programs that handle a job kind declare it automatically at startup.
 
 Examples:
   postrider jobs declare mail.receipt
@@ -34,25 +35,25 @@ Examples:
 #[derive(Debug, clap::Args)]
 #[command(after_help = DECLARE_HELP)]
 pub(in crate::cli) struct DeclareArgs {
-    /// Its unique name: letters, digits, `.`, `_` and `-`.
+    /// A unique name: letters, digits, `.`, `_` and `-`.
     name: String,
-    /// The queue whose limit its jobs share.
+    /// The queue to run the jobs in. Jobs in a queue share its concurrency limit.
     #[arg(long, default_value = "default")]
     queue: String,
-    /// How often a job is tried before it is discarded, 1 to 1000.
+    /// Maximum number of attempts before a job is discarded, 1 to 1000.
     #[arg(long, value_name = "N", default_value_t = 20)]
     max_attempts: i32,
-    /// How long one attempt may take, in milliseconds, 1 to 86400000.
+    /// The timeout per attempt in milliseconds, 1 to 86400000.
     #[arg(long, value_name = "MS", default_value_t = 60_000)]
     timeout_ms: i64,
-    /// Which of two due jobs goes first: high, normal, low or bulk.
+    /// The priority: high, normal, low or bulk.
     #[arg(long, default_value = "normal")]
     priority: Priority,
-    /// The waits between attempts: a list such as 5s,5m,2h whose last one repeats, or
-    /// FIRST..LONGEST, which doubles. Units: ms, s, m, h, d.
+    /// The delays between attempts: a list such as 5s,5m,2h whose last entry repeats, or
+    /// FIRST..LONGEST, which doubles the delay each time. Units: ms, s, m, h, d.
     #[arg(long, value_name = "WAITS", default_value = "2s..6h", value_parser = parse_backoff)]
     backoff: Backoff,
-    /// The version of the declaration; a lower one never overwrites.
+    /// The version of the declaration; a lower version never overwrites a higher one.
     #[arg(long, value_name = "N", default_value_t = 1)]
     version: i32,
     #[command(flatten)]
@@ -73,15 +74,15 @@ pub(super) async fn declare(args: DeclareArgs, context: &Context) -> Result<Exit
     let kind = Kind::<()>::named(args.name).map_err(Failure::usage)?;
     let kind = kind.policy(policy).version(args.version);
     let result = context.admin().await?.declare_kind(kind).await?;
-    let told = match result {
+    let outcome = match result {
         KindDeclared::Declared => Ok(format!("declared {name}")),
-        KindDeclared::Unchanged => Ok(format!("{name} is declared like this already")),
+        KindDeclared::Unchanged => Ok(format!("{name} is unchanged")),
         KindDeclared::NewerStands(version) => {
-            Err(Failure::operation(format!("{name} stands at version {version}"))
-                .hint(format!("to overwrite it, give --version {version} or more")))
+            Err(Failure::operation(format!("{name} is already at version {version}"))
+                .hint(format!("to overwrite it, pass --version {version} or higher")))
         }
     };
-    answered(context, &result, told)
+    print_outcome(context, &result, outcome)
 }
 
 pub(super) async fn list(context: &Context) -> Result<ExitCode, Failure> {
@@ -100,7 +101,7 @@ pub(super) async fn list(context: &Context) -> Result<ExitCode, Failure> {
                 info.declared.version.to_string(),
             ]);
         }
-        table.render("no kind is declared yet; see: postrider jobs declare --help")
+        table.render("no job kinds declared yet; see: postrider jobs declare --help")
     })?;
     Ok(ExitCode::SUCCESS)
 }

@@ -1,8 +1,7 @@
-//! The file: its sections, in the order in which they need each other.
+//! The plan file and its sections, in dependency order. Deletions run last, in reverse order.
 //!
-//! How it fails: [`Failure`] with exit code 2 that names the place in the file. Invariants: an
-//! unknown section or field is an error, so that a slip of the pen is not a default; what is
-//! deleted goes last, in the opposite order.
+//! Unknown sections and fields are errors, so that a typo cannot silently select a default. Errors
+//! give the location in the file and exit with code 2.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -16,17 +15,17 @@ use serde_json::Value;
 use super::instance::Instance;
 use super::step::{Change, Step};
 use super::{endpoints, periodic, subscriptions, types, watches};
-use crate::cli::fail::Failure;
+use crate::cli::failure::Failure;
 use crate::cli::files;
 
-/// A section: what is declared, by name.
+/// A section's declarations, by name.
 pub(super) type Section<T> = BTreeMap<String, T>;
 
-/// What a file declares.
+/// The contents of a plan file.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct File {
-    /// Which file this is, where one instance has several.
+    /// Identifies this file if an instance is managed by several.
     #[serde(default = "default_name")]
     pub(super) name: String,
     #[serde(default)]
@@ -52,7 +51,7 @@ impl File {
         let shown = path.display();
         let text = files::text(path)?;
         let mut file: Self = toml::from_str(&text).map_err(|error| {
-            let message = format!("{shown} is refused: {}", error.to_string().trim_end());
+            let message = format!("{shown} is invalid: {}", error.to_string().trim_end());
             files::with_toml_hint(Failure::usage(message), &text, &error)
                 .hint("see: postrider plan --help")
         })?;
@@ -60,12 +59,12 @@ impl File {
         Ok(file)
     }
 
-    /// The subscriptions or the kinds.
-    pub(super) fn interests(&self, section: &str) -> &Section<subscriptions::Declared> {
+    /// Returns the `subscriptions` or `kinds` section.
+    pub(super) fn subscription_section(&self, section: &str) -> &Section<subscriptions::Declared> {
         if section == subscriptions::KINDS { &self.kinds } else { &self.subscriptions }
     }
 
-    /// What would change, in the order of doing it.
+    /// Returns the required changes, in execution order.
     pub(super) async fn plan(&self, instance: &Instance) -> Result<Vec<Step>, Failure> {
         let mut steps = types::plan(&self.types, &instance.admin).await?;
         for section in [subscriptions::SECTION, subscriptions::KINDS] {
@@ -74,15 +73,15 @@ impl File {
         steps.extend(periodic::plan(self, instance).await?);
         steps.extend(endpoints::plan(self, instance).await?);
         steps.extend(watches::plan(self, instance).await?);
-        let (mut gone, mut steps): (Vec<_>, Vec<_>) =
+        let (mut removed, mut steps): (Vec<_>, Vec<_>) =
             steps.into_iter().partition(|step| step.change == Change::Delete);
-        gone.reverse();
-        steps.extend(gone);
+        removed.reverse();
+        steps.extend(removed);
         Ok(steps)
     }
 
-    /// Declares the sections in which something changes. `secrets` gets those of new endpoints,
-    /// also when it fails later.
+    /// Applies the sections that have changes. The secrets of new endpoints are added to `secrets`
+    /// even if a later step fails.
     pub(super) async fn apply(
         &self,
         instance: &Instance,
@@ -113,7 +112,7 @@ impl File {
     }
 }
 
-/// Deletes what the file made and no longer has.
+/// Deletes the resources that the file created and no longer lists.
 pub(super) async fn delete(steps: &[Step], instance: &Instance) -> Result<(), Failure> {
     let admin = &instance.admin;
     for step in steps.iter().filter(|step| step.change == Change::Delete) {
@@ -129,7 +128,7 @@ pub(super) async fn delete(steps: &[Step], instance: &Instance) -> Result<(), Fa
             }
             _ => admin.delete_subscription(&step.name).await,
         };
-        // Somebody else may have been faster.
+        // The resource may have been deleted concurrently.
         match deleted {
             Err(error) if error.kind() != ErrorKind::NotFound => return Err(error.into()),
             _ => {}
@@ -138,7 +137,7 @@ pub(super) async fn delete(steps: &[Step], instance: &Instance) -> Result<(), Fa
     Ok(())
 }
 
-/// Reads a TOML value as JSON: dates and times become strings, and `nan` and `inf` are refused.
+/// Reads a TOML value as JSON: dates and times become strings, and `nan` and `inf` are rejected.
 pub(super) fn json<'de, D: Deserializer<'de>, T: From<Value>>(from: D) -> Result<T, D::Error> {
     fn convert(value: &mut Value) -> Result<(), &'static str> {
         if let Ok(time) = toml::value::Datetime::deserialize(&*value) {
@@ -157,8 +156,8 @@ pub(super) fn json<'de, D: Deserializer<'de>, T: From<Value>>(from: D) -> Result
     Ok(value.into())
 }
 
-/// Refuses something in the file, saying where it is.
-pub(super) fn refused(section: &str, name: &str, problem: impl std::fmt::Display) -> Failure {
+/// Creates the failure for an invalid entry, prefixed with its location.
+pub(super) fn invalid_entry(section: &str, name: &str, problem: impl std::fmt::Display) -> Failure {
     Failure::usage(format!("{section}.{name}: {problem}"))
 }
 
@@ -167,14 +166,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn toml_dates_become_strings_in_json_and_nan_is_refused() {
+    fn toml_dates_become_strings_in_json_and_nan_is_rejected() {
         let read = |text| json::<_, Value>(toml::Deserializer::parse(text).unwrap());
         assert_eq!(read("a = [2027-01-31, {}]").unwrap().to_string(), r#"{"a":["2027-01-31",{}]}"#);
         assert!(read("a.b = nan").unwrap_err().message().contains("no nan"));
     }
 
     #[test]
-    fn unknown_sections_and_fields_are_refused() {
+    fn unknown_sections_and_fields_are_rejected() {
         for (text, part) in [
             ("[typos.a]", "typos"),
             ("[types.a]\nexposed = true", "exposed"),

@@ -1,21 +1,21 @@
-//! The section `periodic`: jobs that are enqueued at each tick of a schedule, by name.
+//! The `periodic` section: periodic jobs by name.
 //!
-//! How it fails: [`Failure`] for a schedule that cannot be read or never comes, and for a kind that
-//! neither the file nor the database has. Invariant: as for types.
+//! A schedule must be valid and able to fire, and its job kind must be in the file or the database.
+//! An omitted version defaults to the stored one, so that the file takes effect.
 
 use postrider::admin::{PeriodicDeclared, PeriodicInfo};
 use postrider::{CatchUp, Periodic, Priority};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::file::{File, Section, refused};
+use super::file::{File, Section, invalid_entry};
 use super::instance::Instance;
 use super::step::{Change, Step};
-use crate::cli::fail::Failure;
+use crate::cli::failure::Failure;
 
 pub(super) const SECTION: &str = "periodic";
 
-/// A periodic job as the file says it.
+/// A periodic job as declared in the file.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Declared {
@@ -46,7 +46,7 @@ fn catch_up_max() -> i32 {
 }
 
 impl Declared {
-    /// What the database has.
+    /// Converts a stored periodic job.
     fn known(info: &PeriodicInfo) -> Self {
         let all = [Priority::High, Priority::Normal, Priority::Low, Priority::Bulk];
         Self {
@@ -73,7 +73,7 @@ impl Declared {
     }
 }
 
-/// What the file says with its version, beside what the database has.
+/// Pairs each declaration, with its version filled in, with the stored one.
 async fn compared(
     section: &Section<Declared>,
     instance: &Instance,
@@ -81,16 +81,17 @@ async fn compared(
     let known = instance.admin.periodic_jobs().await?;
     let compare = |(name, declared): (&String, &Declared)| {
         let now = known.iter().find(|info| info.name == *name).map(Declared::known);
-        let stands = now.as_ref().and_then(|now| now.version).unwrap_or(1);
-        let version = declared.version.unwrap_or(stands);
-        if version < stands {
-            let problem = format!("version {version} is below {stands}, which stands");
-            return Err(refused(SECTION, name, problem));
+        let stored = now.as_ref().and_then(|now| now.version).unwrap_or(1);
+        let version = declared.version.unwrap_or(stored);
+        if version < stored {
+            let problem = format!("version {version} is below {stored}; versions cannot decrease");
+            return Err(invalid_entry(SECTION, name, problem));
         }
         let then = Declared { version: Some(version), ..declared.clone() };
-        let wanted = then.periodic(name).map_err(|invalid| refused(SECTION, name, invalid))?;
-        let then = Declared { cron: wanted.cron.clone(), ..then };
-        Ok((wanted, now, then))
+        let desired =
+            then.periodic(name).map_err(|invalid| invalid_entry(SECTION, name, invalid))?;
+        let then = Declared { cron: desired.cron.clone(), ..then };
+        Ok((desired, now, then))
     };
     section.iter().map(compare).collect()
 }
@@ -100,17 +101,17 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
     let is_declared = |kind: &str| {
         file.kinds.contains_key(kind) || kinds.iter().any(|info| info.declared.name == kind)
     };
-    let mut steps = instance.gone(SECTION, |made| file.periodic.contains_key(&made.name));
-    for (wanted, now, then) in compared(&file.periodic, instance).await? {
-        if !is_declared(&wanted.kind) {
-            let problem = format!("the kind {} is not declared", wanted.kind);
-            return Err(refused(SECTION, &wanted.name, problem)
-                .hint(format!("declare it in the same file: [kinds.\"{}\"]", wanted.kind)));
+    let mut steps = instance.removed(SECTION, |owned| file.periodic.contains_key(&owned.name));
+    for (desired, now, then) in compared(&file.periodic, instance).await? {
+        if !is_declared(&desired.kind) {
+            let problem = format!("job kind {} is not declared", desired.kind);
+            return Err(invalid_entry(SECTION, &desired.name, problem)
+                .hint(format!("declare it in the same file: [kinds.\"{}\"]", desired.kind)));
         }
-        let checked = instance.admin.check_periodic(&wanted).await;
-        checked.map_err(|error| refused(SECTION, &wanted.name, error))?;
-        crate::cli::periodic::warn(&wanted);
-        steps.extend(Step::between(SECTION, &wanted.name, now.as_ref(), &then));
+        let checked = instance.admin.check_periodic(&desired).await;
+        checked.map_err(|error| invalid_entry(SECTION, &desired.name, error))?;
+        crate::cli::periodic::warn(&desired);
+        steps.extend(Step::between(SECTION, &desired.name, now.as_ref(), &then));
     }
     Ok(steps)
 }
@@ -120,18 +121,18 @@ pub(super) async fn apply(
     steps: &[Step],
     instance: &Instance,
 ) -> Result<(), Failure> {
-    for (wanted, ..) in compared(section, instance).await? {
-        let Some(step) = steps.iter().find(|step| step.is_about(SECTION, &wanted.name)) else {
+    for (desired, ..) in compared(section, instance).await? {
+        let Some(step) = steps.iter().find(|step| step.is_about(SECTION, &desired.name)) else {
             continue;
         };
         if let PeriodicDeclared::NewerStands(version) =
-            instance.admin.declare_periodic(&wanted).await?
+            instance.admin.declare_periodic(&desired).await?
         {
-            let problem = format!("version {version} was declared meanwhile");
-            return Err(refused(SECTION, &wanted.name, problem));
+            let problem = format!("version {version} was declared concurrently");
+            return Err(invalid_entry(SECTION, &desired.name, problem));
         }
         if step.change == Change::Create {
-            instance.note(step, None).await?;
+            instance.record_ownership(step, None).await?;
         }
     }
     Ok(())

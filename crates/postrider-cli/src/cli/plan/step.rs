@@ -1,25 +1,23 @@
-//! One thing that differs between a file and the database.
-//!
-//! How it fails: it does not. Invariant: a step without differences is not made.
+//! A difference between a plan file and the database. Unchanged resources have no step.
 
 use serde::Serialize;
 use serde_json::{Map, Value};
 
 use crate::cli::output::{Output, Tone, safe};
 
-/// What `apply` does with a thing.
+/// The action that `apply` takes on a resource.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Change {
-    /// The database has nothing of this name yet.
+    /// The resource does not exist yet.
     Create,
-    /// It has, and something differs.
+    /// The resource exists and differs from the file.
     Update,
-    /// The file made it and no longer has it.
+    /// The file created the resource and no longer lists it.
     Delete,
 }
 
-/// What `apply` makes, changes or deletes.
+/// A resource that `apply` creates, updates or deletes.
 #[derive(Debug, Serialize)]
 pub(in crate::cli) struct Step {
     /// The section of the file.
@@ -30,7 +28,7 @@ pub(in crate::cli) struct Step {
     /// The endpoint or watch to delete.
     #[serde(skip)]
     pub(super) id: Option<i64>,
-    /// What differs.
+    /// The fields that differ.
     fields: Vec<Difference>,
 }
 
@@ -38,23 +36,23 @@ pub(in crate::cli) struct Step {
 #[derive(Debug, Serialize)]
 struct Difference {
     field: String,
-    /// What the database has; null for something new.
+    /// The value in the database; null for a new resource.
     now: Value,
-    /// What the file says.
+    /// The value in the file.
     then: Value,
 }
 
 impl Step {
-    /// Compares what is there with what is wanted, both as JSON objects. `None` when they are
-    /// alike. Of something new only what is said is told, not what has its default of nothing.
+    /// Compares the current and desired state as JSON objects, and returns `None` if they are
+    /// equal. For a new resource, null fields are omitted.
     pub(super) fn between(
         section: &'static str,
         name: &str,
         now: Option<&impl Serialize>,
         then: &impl Serialize,
     ) -> Option<Self> {
-        let (is_new, now) = (now.is_none(), now.map(flat).unwrap_or_default());
-        let then = flat(then);
+        let (is_new, now) = (now.is_none(), now.map(flatten).unwrap_or_default());
+        let then = flatten(then);
         let mut fields: Vec<Difference> = then
             .iter()
             .filter(|(field, _)| *field != "name")
@@ -65,9 +63,9 @@ impl Step {
                 then: value.clone(),
             })
             .collect();
-        let gone =
+        let removed =
             now.iter().filter(|(field, value)| !then.contains_key(*field) && !value.is_null());
-        fields.extend(gone.map(|(field, value)| Difference {
+        fields.extend(removed.map(|(field, value)| Difference {
             field: field.clone(),
             now: value.clone(),
             then: Value::Null,
@@ -77,18 +75,18 @@ impl Step {
         differs.then(|| Self { section, name: name.to_owned(), change, id: None, fields })
     }
 
-    /// The step for what the file made and no longer has.
+    /// Creates the step that deletes a resource.
     pub(super) fn delete(section: &'static str, name: &str, id: Option<i64>) -> Self {
         Self { section, name: name.to_owned(), change: Change::Delete, id, fields: Vec::new() }
     }
 
-    /// Whether it makes or changes the thing of this name.
+    /// Returns whether this step creates or updates the named resource.
     pub(super) fn is_about(&self, section: &str, name: &str) -> bool {
         self.change != Change::Delete && self.section == section && self.name == name
     }
 
-    /// The step for people: its name, and below it what differs.
-    pub(super) fn told(&self, output: Output) -> String {
+    /// Formats the step as the resource name, followed by one line per difference.
+    pub(super) fn render(&self, output: Output) -> String {
         let (sign, tone) = match self.change {
             Change::Create => ("+", Tone::Good),
             Change::Update => ("~", Tone::Busy),
@@ -108,8 +106,8 @@ impl Step {
     }
 }
 
-/// The fields of a value, those of objects within it by their path, such as `policy.queue`.
-fn flat(value: &impl Serialize) -> Map<String, Value> {
+/// Flattens a value into fields with dotted paths, such as `policy.queue`.
+fn flatten(value: &impl Serialize) -> Map<String, Value> {
     fn add(path: &str, value: Value, fields: &mut Map<String, Value>) {
         match value {
             Value::Object(inner) => {
@@ -124,7 +122,7 @@ fn flat(value: &impl Serialize) -> Map<String, Value> {
         }
     }
     let mut fields = Map::new();
-    // What is compared are declarations, whose keys are texts.
+    // Serialization cannot fail: declarations only have string keys.
     add("", serde_json::to_value(value).unwrap_or_default(), &mut fields);
     fields
 }
@@ -138,18 +136,18 @@ mod tests {
     const PLAIN: Output = Output { json: false, colors: false };
 
     #[test]
-    fn only_what_differs_is_told() {
+    fn only_differences_are_shown() {
         let now = json!({"name": "a", "version": 1, "policy": {"queue": "x", "tries": 2}});
         let then = json!({"name": "a", "version": 1, "policy": {"queue": "y", "tries": 2}});
         let step = Step::between("subscriptions", "a", Some(&now), &then).expect("they differ");
-        assert_eq!(step.told(PLAIN), "~ subscriptions a\n    policy.queue  \"x\" -> \"y\"\n");
+        assert_eq!(step.render(PLAIN), "~ subscriptions a\n    policy.queue  \"x\" -> \"y\"\n");
         assert!(Step::between("subscriptions", "a", Some(&now), &now).is_none());
         let step = Step::between("types", "a", None::<&Value>, &json!({"x": null, "y": 1}));
-        assert_eq!(step.expect("it is new").told(PLAIN), "+ types a\n    y  1\n");
+        assert_eq!(step.expect("it is new").render(PLAIN), "+ types a\n    y  1\n");
     }
 
     #[test]
-    fn a_field_that_goes_is_a_difference() {
+    fn a_removed_field_is_a_difference() {
         let (now, then) = (json!({"waits": {"list": [1]}}), json!({"waits": {"base": 2}}));
         let step = Step::between("x", "a", Some(&now), &then).expect("they differ");
         assert_eq!(step.fields.len(), 2, "{step:?}");

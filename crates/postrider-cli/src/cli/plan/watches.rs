@@ -1,7 +1,6 @@
-//! The section `watches`: tables whose changes are events.
+//! The `watches` section: tables whose changes are recorded as events.
 //!
-//! How it fails: [`Failure`] for what cannot be watched. Invariant: a watch that records as the
-//! file says is left alone, so that applying a file again locks no table.
+//! An active watch that matches the file is left alone, so reapplying a file locks no tables.
 
 use postrider::ErrorKind;
 use postrider::admin::{Applied, Watch, WatchInfo, WatchState};
@@ -9,56 +8,56 @@ use postrider::admin::{Applied, Watch, WatchInfo, WatchState};
 use super::file::File;
 use super::instance::Instance;
 use super::step::{Change, Step};
-use crate::cli::fail::Failure;
+use crate::cli::failure::Failure;
 
 pub(super) const SECTION: &str = "watches";
 
-/// Whether a watch is the one that the file means.
-fn is_meant(wanted: &Watch, info: &WatchInfo) -> bool {
-    [&info.declared.table, &info.full_name].contains(&&wanted.table)
-        && info.declared.event_type == wanted.event_type
+/// Returns whether a stored watch has the declared table and event type.
+fn is_same_watch(desired: &Watch, info: &WatchInfo) -> bool {
+    [&info.declared.table, &info.full_name].contains(&&desired.table)
+        && info.declared.event_type == desired.event_type
 }
 
-/// The name of a watch among the steps: a table may have several.
+/// Returns the step name. It includes the event type because a table can have several watches.
 fn name(table: &str, event_type: &str) -> String {
     format!("{table} {event_type}")
 }
 
-/// The watches that differ from what the database has, with what that is.
+/// Returns the declared watches that differ from the database, each with its current state.
 fn differing<'a>(section: &'a [Watch], known: &[WatchInfo]) -> Vec<(&'a Watch, Option<Watch>)> {
-    let compare = |wanted: &'a Watch| {
-        let found = known.iter().find(|info| is_meant(wanted, info));
+    let compare = |desired: &'a Watch| {
+        let found = known.iter().find(|info| is_same_watch(desired, info));
         let now = found.filter(|info| info.state == WatchState::Active).map(|info| Watch {
-            // Without columns all that there are are watched, and stay so.
-            columns: wanted.columns.as_ref().and(info.declared.columns.clone()),
-            table: wanted.table.clone(),
+            // If the file lists no columns, the watch keeps the columns that it has.
+            columns: desired.columns.as_ref().and(info.declared.columns.clone()),
+            table: desired.table.clone(),
             ..info.declared.clone()
         });
-        (now.as_ref() != Some(wanted)).then_some((wanted, now))
+        (now.as_ref() != Some(desired)).then_some((desired, now))
     };
     section.iter().filter_map(compare).collect()
 }
 
 pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, Failure> {
     let known = instance.admin.watches().await?;
-    let has = |made: &Applied| {
-        let info = known.iter().find(|info| Some(i64::from(info.id)) == made.id);
-        info.is_some_and(|info| file.watches.iter().any(|wanted| is_meant(wanted, info)))
+    let has = |owned: &Applied| {
+        let info = known.iter().find(|info| Some(i64::from(info.id)) == owned.id);
+        info.is_some_and(|info| file.watches.iter().any(|desired| is_same_watch(desired, info)))
     };
-    let mut steps = instance.gone(SECTION, has);
-    for (wanted, now) in differing(&file.watches, &known) {
-        match instance.admin.watch_preview(wanted).await {
-            // The file declares it before.
+    let mut steps = instance.removed(SECTION, has);
+    for (desired, now) in differing(&file.watches, &known) {
+        match instance.admin.watch_preview(desired).await {
+            // The same file declares the type, and types are applied first.
             Err(error)
                 if error.kind() == ErrorKind::UndeclaredType
-                    && file.types.contains_key(&wanted.event_type) => {}
+                    && file.types.contains_key(&desired.event_type) => {}
             Err(error) => {
-                return Err(Failure::from(error).prefixed(format!("{SECTION}.{}: ", wanted.table)));
+                return Err(Failure::from(error).prefixed(format!("{SECTION}.{}: ", desired.table)));
             }
             Ok(_) => {}
         }
-        let name = name(&wanted.table, &wanted.event_type);
-        steps.extend(Step::between(SECTION, &name, now.as_ref(), wanted));
+        let name = name(&desired.table, &desired.event_type);
+        steps.extend(Step::between(SECTION, &name, now.as_ref(), desired));
     }
     Ok(steps)
 }
@@ -69,14 +68,14 @@ pub(super) async fn apply(
     instance: &Instance,
 ) -> Result<(), Failure> {
     let known = instance.admin.watches().await?;
-    for (wanted, _) in differing(section, &known) {
-        let id = instance.admin.watch(wanted).await?;
-        let name = name(&wanted.table, &wanted.event_type);
+    for (desired, _) in differing(section, &known) {
+        let id = instance.admin.watch(desired).await?;
+        let name = name(&desired.table, &desired.event_type);
         let step = steps.iter().find(|step| step.is_about(SECTION, &name));
-        // One that was lost is made again, and is still whose it was.
-        let is_new = !known.iter().any(|info| is_meant(wanted, info));
+        // Recreating a lost watch does not change its owner.
+        let is_new = !known.iter().any(|info| is_same_watch(desired, info));
         if let Some(step) = step.filter(|step| is_new && step.change == Change::Create) {
-            instance.note(step, Some(id.into())).await?;
+            instance.record_ownership(step, Some(id.into())).await?;
         }
     }
     Ok(())

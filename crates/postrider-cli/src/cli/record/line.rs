@@ -1,6 +1,4 @@
-//! Events of NDJSON.
-//!
-//! How it fails: with the field that breaks a rule. Invariant: data keep their digits.
+//! Parses NDJSON lines into events. Errors name the invalid field, and numbers keep their digits.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +8,7 @@ use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 use uuid::Uuid;
 
-use crate::cli::fail::Failure;
+use crate::cli::failure::Failure;
 use crate::cli::ndjson::Item;
 
 /// One line.
@@ -32,13 +30,13 @@ struct Line {
     occurred_at: Option<String>,
 }
 
-/// An event beside its state or its receipt, as `events show` and a pull give it.
+/// An event wrapped with its state or receipt, as returned by `events show` or a pull.
 #[derive(Debug, Deserialize)]
 struct Wrapped {
     event: Line,
 }
 
-/// Reads an event that a person wrote or that Postrider printed.
+/// Reads an event, either handwritten or printed by Postrider.
 pub(super) fn read(record: &JsonRecord<'_>) -> Result<NewEvent, Failure> {
     let line = record.parse().or_else(|error| match record.parse() {
         Ok(Wrapped { event }) if event.seq.is_some() => Ok(event),
@@ -49,7 +47,7 @@ pub(super) fn read(record: &JsonRecord<'_>) -> Result<NewEvent, Failure> {
     event(line).map_err(Failure::operation)
 }
 
-/// Like [`read`], but leaves the id to the database.
+/// Reads an event and drops its id, so that the database assigns a new one.
 pub(super) fn read_without_id(record: &JsonRecord<'_>) -> Result<NewEvent, Failure> {
     Ok(NewEvent { id: None, ..read(record)? })
 }
@@ -67,7 +65,7 @@ impl Item for NewEvent {
     }
 }
 
-/// Reads an id, and says what one looks like in our words.
+/// Deserializes an id, with an example UUID in the error message.
 fn id<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Uuid>, D::Error> {
     let text = Option::<String>::deserialize(from)?;
     let id = text.map(|text| super::parse_id(&text)).transpose();
@@ -83,10 +81,10 @@ fn event(line: Line) -> Result<NewEvent, Invalid> {
         (Some(data), None, None) => event.raw_json(data),
         (None, Some(body), Some(content_type)) => match unhex(&body) {
             Some(body) => event.bytes(content_type, body)?,
-            None => return invalid("body", "is not written in base 16"),
+            None => return invalid("body", "is not valid hex"),
         },
-        (None, Some(_), None) => return invalid("content_type", "is missing beside the body"),
-        (_, None, Some(_)) => return invalid("body", "is missing beside content_type"),
+        (None, Some(_), None) => return invalid("content_type", "is required with body"),
+        (_, None, Some(_)) => return invalid("body", "is required with content_type"),
         (None, None, None) => event,
     };
     if let Some(key) = line.key {
@@ -127,25 +125,25 @@ mod tests {
         read(&records.next_record().map_err(Failure::operation)?.expect("a record"))
     }
 
-    fn refused(line: &str) -> String {
+    fn error_for(line: &str) -> String {
         parse(line.as_bytes()).expect_err(line).message().to_owned()
     }
 
     #[test]
     fn a_bad_line_says_what_is_wrong_with_it() {
-        assert_eq!(refused(r#"{"type":"a.b"}"#), "missing field `subject`");
-        assert!(refused(r#"{"type":"a.b","subject":"s","x":1}"#).contains("unknown field `x`"));
+        assert_eq!(error_for(r#"{"type":"a.b"}"#), "missing field `subject`");
+        assert!(error_for(r#"{"type":"a.b","subject":"s","x":1}"#).contains("unknown field `x`"));
         for other in ["5", r#"["a.b", "s"]"#] {
-            assert!(refused(other).starts_with("expected a JSON object"));
+            assert!(error_for(other).starts_with("expected a JSON object"));
         }
-        let id = refused(r#"{"type":"a.b","subject":"s","id":"7"}"#);
+        let id = error_for(r#"{"type":"a.b","subject":"s","id":"7"}"#);
         assert!(id.starts_with("id: a UUID looks like"), "{id}");
         let dated = r#"{"type":"a","subject":"s","occurred_at":"2020-01-01T00:00:00Z"}"#;
-        assert!(refused(dated).starts_with("occurred_at: is always the time of recording"));
-        assert!(refused(r#"{"type":"a..b","subject":"s"}"#).contains("empty segment"));
-        assert!(refused(r#"{"type":"a","subject":"s","body":"ff"}"#).contains("content_type"));
+        assert!(error_for(dated).starts_with("occurred_at: is always the time of recording"));
+        assert!(error_for(r#"{"type":"a..b","subject":"s"}"#).contains("empty segment"));
+        assert!(error_for(r#"{"type":"a","subject":"s","body":"ff"}"#).contains("content_type"));
         let odd = r#"{"type":"a","subject":"s","body":"f","content_type":"a/b"}"#;
-        assert!(refused(odd).contains("base 16"));
+        assert!(error_for(odd).contains("valid hex"));
     }
 
     #[test]

@@ -1,8 +1,6 @@
-//! Sinks on the command line: their settings, what there is to set, and whether a broker would take
-//! events.
+//! `postrider subscriptions sinks` and `check`. Each sink describes its own settings.
 //!
-//! How it fails: exit code 2 for a sink or setting that there is not, 1 for a sink that takes
-//! nothing. Invariant: what help and errors say of settings comes from the sinks themselves.
+//! An unknown sink or setting exits with code 2, a sink that cannot accept events with code 1.
 
 use std::process::ExitCode;
 
@@ -10,32 +8,32 @@ use postrider::{SettingKind, SinkKind, SinkType};
 use serde::Serialize;
 
 use crate::cli::context::Context;
-use crate::cli::fail::Failure;
+use crate::cli::failure::Failure;
 use crate::cli::output::Table;
 
 pub(super) const SINKS_HELP: &str = "\
-Each subscription names one with --sink, and its settings with --set NAME=VALUE.
-A template holds fields of the event: {id}, {tenant}, {type}, {subject}, {key}.
+Choose a subscription's sink with --sink and configure it with --set NAME=VALUE.
+Templates can use these event fields: {id}, {tenant}, {type}, {subject}, {key}.
 
 Examples:
   postrider subscriptions sinks
   postrider subscriptions sinks nats";
 
 pub(super) const CHECK_HELP: &str = "\
-Connects from this machine, with the settings of the subscription, and sends
-nothing. Exit code 1 when the sink would not take events.
+Connects from this machine with the subscription's settings, without sending any
+events. Exits with code 1 if the sink cannot accept events.
 
 Example:
   postrider subscriptions check orders.out";
 
-/// Which sinks to tell of.
+/// Arguments of `subscriptions sinks`.
 #[derive(Debug, clap::Args)]
 pub(in crate::cli) struct SinksArgs {
-    /// Only this one, with its settings.
+    /// Show only this sink, with its settings.
     sink: Option<SinkKind>,
 }
 
-/// A sink as it is told of.
+/// The description of a sink.
 #[derive(Debug, Serialize)]
 struct Sink {
     sink: &'static str,
@@ -43,7 +41,7 @@ struct Sink {
     settings: Vec<Setting>,
 }
 
-/// One of its settings.
+/// The description of a sink setting.
 #[derive(Debug, Serialize)]
 struct Setting {
     name: &'static str,
@@ -53,29 +51,29 @@ struct Setting {
     help: &'static str,
 }
 
-/// The answer to a check.
+/// The result of `subscriptions check`.
 #[derive(Debug, Serialize)]
-struct Checked<'a> {
+struct CheckResult<'a> {
     name: &'a str,
     takes_events: bool,
     found: String,
 }
 
-/// Reads `NAME=VALUE`.
+/// Parses `NAME=VALUE`.
 pub(super) fn pair(text: &str) -> Result<(String, String), String> {
-    // The text itself may hold a password and is not repeated.
-    let (name, value) = text.split_once('=').ok_or("it looks like NAME=VALUE")?;
+    // The error omits the text, which may contain a password.
+    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
     Ok((name.to_owned(), value.to_owned()))
 }
 
 pub(super) fn list(args: &SinksArgs, context: &Context) -> Result<ExitCode, Failure> {
     let all = postrider_sinks::all();
-    let wanted = |sink: &&SinkType| args.sink.is_none_or(|wanted| sink.kind == wanted);
-    let sinks: Vec<Sink> = all.iter().filter(wanted).map(told).collect();
-    if let (Some(wanted), true) = (args.sink, sinks.is_empty()) {
+    let selected = |sink: &&SinkType| args.sink.is_none_or(|selected| sink.kind == selected);
+    let sinks: Vec<Sink> = all.iter().filter(selected).map(describe).collect();
+    if let (Some(selected), true) = (args.sink, sinks.is_empty()) {
         let known: Vec<&str> = all.iter().map(|sink| sink.kind.as_str()).collect();
-        let message = format!("this program was built without a sink `{}`", wanted.as_str());
-        return Err(Failure::usage(message).hint(format!("it has {}", known.join(", "))));
+        let message = format!("this program was built without the `{}` sink", selected.as_str());
+        return Err(Failure::usage(message).hint(format!("available sinks: {}", known.join(", "))));
     }
     context.output.print(&sinks, |sinks| {
         let mut text = String::new();
@@ -97,16 +95,16 @@ fn settings(sink: &Sink, context: &Context) -> String {
         let cells = [setting.name, &setting.value, default, setting.help];
         table.row(cells.map(str::to_owned));
     }
-    format!("\n{}", table.render("it has no settings"))
+    format!("\n{}", table.render("this sink has no settings"))
 }
 
-fn told(sink: &SinkType) -> Sink {
+fn describe(sink: &SinkType) -> Sink {
     let setting = |setting: &postrider::Setting| Setting {
         name: setting.name,
         value: match setting.kind {
             SettingKind::Url(schemes) => format!("{}://…", schemes.join("://… or ")),
             SettingKind::Secret => "secret".to_owned(),
-            SettingKind::Number(least, most) => format!("{least} to {most}"),
+            SettingKind::Number(min, max) => format!("{min} to {max}"),
             SettingKind::Flag => "true or false".to_owned(),
             SettingKind::Choice(words) => words.join(" or "),
             SettingKind::Template => "template".to_owned(),
@@ -126,9 +124,10 @@ pub(super) async fn check(name: &str, context: &Context) -> Result<ExitCode, Fai
         Err(error) if error.kind() == postrider::ErrorKind::Sink => (false, error.to_string()),
         Err(error) => return Err(error.into()),
     };
-    let checked = Checked { name, takes_events, found };
+    let checked = CheckResult { name, takes_events, found };
     let word = if takes_events { "ok" } else { "problem" };
-    let line = |checked: &Checked<'_>| format!("{}: {}", context.output.word(word), checked.found);
+    let line =
+        |checked: &CheckResult<'_>| format!("{}: {}", context.output.word(word), checked.found);
     context.output.print(&checked, line)?;
     Ok(if takes_events { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }

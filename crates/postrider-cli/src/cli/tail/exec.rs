@@ -1,8 +1,8 @@
 //! Runs a command for an event.
 //!
-//! How it fails: a command that cannot be started, fails or is killed means "try again", with the
-//! end of its standard error as the reason; 65 means "never". Invariant: a command that runs too
-//! long, is called off, or whose `tail` was killed is ended with everything it started.
+//! The job is retried if the command cannot start, fails or is killed, and discarded on exit
+//! code 65. The end of standard error becomes the reason. On timeout or cancellation, or if `tail`
+//! is killed, the command's whole process group is killed.
 
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::{ExitStatus, Stdio};
@@ -17,15 +17,15 @@ use tokio::process::{Child, ChildStderr, Command};
 
 use super::guard;
 
-/// The exit code for input that will never do: EX_DATAERR of sysexits.h.
+/// The exit code for permanently invalid input: EX_DATAERR in sysexits.h.
 const DATA_ERROR: i32 = 65;
-/// Runs the command once a line has come: if this process is killed before, it never starts.
+/// Waits for a line before running the command, so that it never starts if this process dies first.
 const WAIT: &str = r#"read -r go && exec sh -c "$1""#;
 /// How much of the end of standard error is kept as the reason.
 const REASON_BYTES: usize = 2 * 1024;
-/// How long to read standard error after the command has ended: a process that it left behind may
-/// hold it open for ever.
-const READ_ON: Duration = Duration::from_millis(200);
+/// How long to keep reading standard error after the command exits. A background process could hold
+/// it open forever.
+const STDERR_GRACE: Duration = Duration::from_millis(200);
 
 /// Runs `command` for one delivery.
 pub(super) async fn run(command: Arc<str>, delivery: Delivery) -> Outcome {
@@ -34,18 +34,18 @@ pub(super) async fn run(command: Arc<str>, delivery: Delivery) -> Outcome {
         Ok((status, reason)) => {
             let ended = match (status.code(), status.signal()) {
                 (Some(code), _) => format!("exit code {code}"),
-                (None, signal) => format!("ended by signal {}", signal.unwrap_or_default()),
+                (None, signal) => format!("killed by signal {}", signal.unwrap_or_default()),
             };
             let reason = match reason.trim() {
                 "" => ended,
-                said => format!("{ended}: {said}"),
+                stderr => format!("{ended}: {stderr}"),
             };
             match status.code() {
                 Some(DATA_ERROR) => Outcome::Discard(reason),
                 _ => Outcome::Retry(reason),
             }
         }
-        Err(error) => Outcome::Retry(format!("the command cannot be run: {error}")),
+        Err(error) => Outcome::Retry(format!("cannot run the command: {error}")),
     }
 }
 
@@ -59,19 +59,19 @@ async fn attempt(command: &str, delivery: &Delivery) -> std::io::Result<(ExitSta
         .env("POSTRIDER_EVENT_ATTEMPT", delivery.attempt.to_string())
         .stdin(Stdio::piped())
         .stderr(Stdio::piped())
-        // A group of its own: Ctrl-C reaches us and not the command, which may finish its work.
+        // A separate process group keeps Ctrl-C from the command, so that it can finish.
         .process_group(0)
         .spawn()?;
     let mut group = Group::of(&child);
     if let Some(group) = group.0 {
-        guard::begun(group)?;
+        guard::register(group)?;
     }
     let (stdin, stderr) = (child.stdin.take(), child.stderr.take());
     let line = serde_json::to_vec(event)?;
     let writing = async {
         if let Some(mut stdin) = stdin {
             let _ = stdin.write_all(b"go\n").await;
-            // A command need not read it, and closes the pipe then.
+            // The command may close the pipe without reading the event.
             let _ = stdin.write_all(&line).await;
             let _ = stdin.write_all(b"\n").await;
         }
@@ -86,18 +86,18 @@ async fn attempt(command: &str, delivery: &Delivery) -> std::io::Result<(ExitSta
         let mut waiting = std::pin::pin!(waiting);
         tokio::select! {
             status = &mut waiting => {
-                let _ = tokio::time::timeout(READ_ON, &mut reading).await;
+                let _ = tokio::time::timeout(STDERR_GRACE, &mut reading).await;
                 status?
             }
             () = &mut reading => waiting.await?,
         }
     };
     group.ended();
-    // PostgreSQL's texts hold no NUL.
+    // PostgreSQL text cannot contain NUL.
     Ok((status, String::from_utf8_lossy(&reason).replace('\0', "\u{fffd}")))
 }
 
-/// Passes standard error on and keeps its end.
+/// Forwards the command's standard error and keeps its last bytes.
 async fn read_tail(stderr: Option<ChildStderr>, kept: &mut Vec<u8>) {
     let Some(mut stderr) = stderr else { return };
     let mut buffer = vec![0; 8 * 1024];
@@ -105,15 +105,15 @@ async fn read_tail(stderr: Option<ChildStderr>, kept: &mut Vec<u8>) {
         if length == 0 {
             return;
         }
-        // Our own standard error may be closed; the command's words are kept all the same.
+        // Keep the output even if our own standard error is closed.
         let _ = tokio::io::stderr().write_all(&buffer[..length]).await;
         kept.extend_from_slice(&buffer[..length]);
-        let over = kept.len().saturating_sub(REASON_BYTES);
-        kept.drain(..over);
+        let excess = kept.len().saturating_sub(REASON_BYTES);
+        kept.drain(..excess);
     }
 }
 
-/// The processes of a command, killed when dropped before the command has ended.
+/// A command's process group, which is killed if dropped before the command exits.
 struct Group(Option<Pid>);
 
 impl Group {
@@ -121,10 +121,10 @@ impl Group {
         Self(child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw))
     }
 
-    /// The command has ended by itself; what it left in the background is its own affair.
+    /// Releases the group after the command exits, leaving any background processes running.
     fn ended(&mut self) {
         if let Some(group) = self.0.take() {
-            guard::ended(group);
+            guard::unregister(group);
         }
     }
 }
@@ -133,7 +133,7 @@ impl Drop for Group {
     fn drop(&mut self) {
         if let Some(group) = self.0 {
             let _ = killpg(group, Signal::SIGKILL);
-            guard::ended(group);
+            guard::unregister(group);
         }
     }
 }

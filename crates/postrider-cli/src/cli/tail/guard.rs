@@ -1,12 +1,12 @@
-//! The guard: ends the commands of a process that was killed.
+//! A guard process that kills running commands if this process dies.
 //!
-//! What it is: a small shell process that is told through a socket which groups of processes run.
-//! Nobody else holds the other end, so it closes with this process, however that ends; the guard
-//! then kills what still runs. A death signal of the parent would not do: it comes when the thread
-//! that started the command ends, reaches the shell alone, and is known on Linux only.
+//! The guard is a small shell script that learns the running process groups through a socket. Only
+//! this process holds the other end, so the socket closes however this process exits, and the guard
+//! then kills the remaining groups. A parent-death signal would not work: it fires when the
+//! spawning thread exits, reaches only the shell, and exists only on Linux.
 //!
-//! How it fails: a guard that is gone is replaced when the next command starts. Invariant: a
-//! command does nothing before the guard knows its group.
+//! A command does not start until the guard knows its group. A dead guard is replaced when the next
+//! command starts.
 
 use std::collections::BTreeSet;
 use std::io::{self, Write as _};
@@ -19,7 +19,7 @@ use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use tokio::process::Command;
 
-/// What the guard runs. It keeps the groups as `/12/34/`.
+/// The guard's script. It stores the groups as `/12/34/`.
 const SCRIPT: &str = r#"trap '' HUP INT TERM
 running=/
 while read -r word group; do
@@ -35,7 +35,7 @@ for group in $running; do
   test -z "$group" || kill -s KILL -- "-$group"
 done"#;
 
-/// The groups whose commands run, and the way to the guard.
+/// The running process groups and the socket to the guard.
 struct Watched {
     running: BTreeSet<Pid>,
     guard: Option<UnixStream>,
@@ -47,64 +47,64 @@ fn watched() -> MutexGuard<'static, Watched> {
     WATCHED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// A command of this group is about to start.
+/// Registers a process group before its command starts.
 ///
 /// # Errors
-/// When there is no guard and none can be started.
-pub(super) fn begun(group: Pid) -> io::Result<()> {
+/// Fails if no guard is running and none can be started.
+pub(super) fn register(group: Pid) -> io::Result<()> {
     let mut watched = watched();
     watched.running.insert(group);
-    if watched.tell("begun", group) {
+    if watched.send("begun", group) {
         return Ok(());
     }
     watched.guard = Some(start()?);
     let running: Vec<Pid> = watched.running.iter().copied().collect();
-    match running.into_iter().all(|group| watched.tell("begun", group)) {
+    match running.into_iter().all(|group| watched.send("begun", group)) {
         true => Ok(()),
         false => Err(io::ErrorKind::BrokenPipe.into()),
     }
 }
 
-/// The command of this group has ended.
-pub(super) fn ended(group: Pid) {
+/// Unregisters a process group after its command has exited.
+pub(super) fn unregister(group: Pid) {
     let mut watched = watched();
     watched.running.remove(&group);
-    // A guard that is gone need not know.
-    watched.tell("ended", group);
+    // A dead guard does not need the update.
+    watched.send("ended", group);
 }
 
-/// Kills every command that runs, with everything it started.
+/// Kills the process groups of all running commands.
 pub(super) fn kill_all() {
     for group in &watched().running {
-        // It may have ended in this very moment.
+        // The group may have just exited.
         let _ = killpg(*group, Signal::SIGKILL);
     }
 }
 
 impl Watched {
-    /// Returns whether there is a guard that was told.
-    fn tell(&mut self, word: &str, group: Pid) -> bool {
+    /// Sends a message to the guard, and returns whether that succeeded.
+    fn send(&mut self, word: &str, group: Pid) -> bool {
         let Some(guard) = &mut self.guard else { return false };
-        let is_told = guard.write_all(format!("{word} {group}\n").as_bytes()).is_ok();
-        if !is_told {
+        let is_sent = guard.write_all(format!("{word} {group}\n").as_bytes()).is_ok();
+        if !is_sent {
             self.guard = None;
         }
-        is_told
+        is_sent
     }
 }
 
-/// Starts a guard and returns the way to it.
+/// Starts a guard and returns the socket to it.
 fn start() -> io::Result<UnixStream> {
-    let (ours, its) = UnixStream::pair()?;
-    // One that hangs must hold nobody up.
+    let (ours, theirs) = UnixStream::pair()?;
+    // A hung guard must not block this process.
     ours.set_nonblocking(true)?;
     Command::new("sh")
         .args(["-c", SCRIPT])
         .current_dir("/")
-        .stdin(OwnedFd::from(its))
+        .stdin(OwnedFd::from(theirs))
         .stdout(Stdio::null())
         .stderr(Stdio::null())
-        // Signals to our group are not for it.
+        // Signals sent to our process group must not reach the guard.
         .process_group(0)
         .spawn()?;
     Ok(ours)

@@ -1,8 +1,7 @@
 //! Prints events as NDJSON, each line flushed before its event counts as handled.
 //!
-//! How it fails: when standard output is closed or full, the first error is kept, the event goes
-//! back without an attempt used, and whoever waits in [`Printer::failed`] is told. Invariant: lines
-//! never mix.
+//! Lines never interleave. If a write fails, the first error is stored, the job is snoozed without
+//! using an attempt, and [`Printer::failed`] completes.
 
 use std::io;
 use std::sync::Mutex;
@@ -13,8 +12,8 @@ use postrider::{Event, Outcome};
 use tokio::io::{AsyncWriteExt as _, Stdout};
 use tokio::sync::Notify;
 
-/// When an event that could not be printed is due again: this process is on its way out by then.
-const AGAIN_AFTER: Duration = Duration::from_secs(1);
+/// How long to snooze an event that could not be printed. This process is shutting down by then.
+const SNOOZE: Duration = Duration::from_secs(1);
 
 /// Standard output and its first error.
 #[derive(Debug)]
@@ -48,9 +47,9 @@ impl Printer {
         match written.await {
             Ok(()) => Outcome::Done(None),
             Err(error) => {
-                self.kept().get_or_insert(error);
+                self.first_error().get_or_insert(error);
                 self.failed.notify_one();
-                Outcome::Snooze(AGAIN_AFTER)
+                Outcome::Snooze(SNOOZE)
             }
         }
     }
@@ -60,12 +59,12 @@ impl Printer {
         self.failed.notified().await;
     }
 
-    /// Why printing failed, if it did.
+    /// Takes the first write error, if any.
     pub(super) fn failure(&self) -> Option<io::Error> {
-        self.kept().take()
+        self.first_error().take()
     }
 
-    fn kept(&self) -> std::sync::MutexGuard<'_, Option<io::Error>> {
+    fn first_error(&self) -> std::sync::MutexGuard<'_, Option<io::Error>> {
         self.error.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 }

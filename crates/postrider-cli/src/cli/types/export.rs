@@ -1,7 +1,7 @@
 //! `postrider types export`: the declared types as AsyncAPI 3 or as a Markdown catalogue.
 //!
-//! How it fails: as every command. Invariants: what is printed is the document alone, so it can go
-//! into a file; a description may have the marks of Markdown, but neither HTML nor links.
+//! Only the document is printed, so the output can be redirected to a file. Descriptions may use
+//! Markdown formatting, but HTML and links are escaped.
 
 mod draft7;
 
@@ -13,25 +13,25 @@ use postrider::{Check, Exposure};
 use serde_json::{Map, Value, json};
 
 use crate::cli::context::Context;
-use crate::cli::fail::Failure;
+use crate::cli::failure::Failure;
 
 const EXPORT_HELP: &str = "\
 Examples:
   postrider types export > events.md
   postrider types export --format asyncapi --external > asyncapi.json";
 
-/// Which document to print.
+/// Arguments of `types export`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXPORT_HELP)]
 pub(in crate::cli) struct Args {
-    /// A catalogue for people, or AsyncAPI 3 as JSON for tools.
+    /// The output format: a Markdown catalogue, or AsyncAPI 3 as JSON.
     #[arg(long, default_value = "markdown", value_parser = ["markdown", "asyncapi"])]
     #[arg(ignore_case = true)]
     format: String,
-    /// Only the types whose events may leave the instance: what customers may know of.
+    /// Only external types, for a catalogue that you can share with customers.
     #[arg(long)]
     external: bool,
-    /// What the document is called.
+    /// The document title.
     #[arg(long, default_value = "Events")]
     title: String,
 }
@@ -43,12 +43,12 @@ pub(in crate::cli) async fn run(args: &Args, context: &Context) -> Result<ExitCo
         "asyncapi" => json_for_terminal(&format!("{:#}", asyncapi(&args.title, &types))),
         _ => markdown(&args.title, &types),
     };
-    // It is a document already, so `--json` makes a text of it.
+    // With `--json`, the document is printed as a JSON string.
     context.output.print(&document, Clone::clone)?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// A channel, a message and an operation for each type.
+/// Builds an AsyncAPI document with a channel, a message and an operation for each type.
 fn asyncapi(title: &str, types: &[TypeInfo]) -> Value {
     let (mut channels, mut operations, mut messages) = (Map::new(), Map::new(), Map::new());
     let mut schemas = Map::new();
@@ -56,11 +56,11 @@ fn asyncapi(title: &str, types: &[TypeInfo]) -> Value {
         let name = &info.name;
         let message = json!({"$ref": format!("#/components/messages/{name}")});
         channels.insert(name.clone(), json!({"address": name, "messages": {name: message}}));
-        let within = format!("#/channels/{name}");
+        let channel = format!("#/channels/{name}");
         let operation = json!({
             "action": "send",
-            "channel": {"$ref": within},
-            "messages": [{"$ref": format!("{within}/messages/{name}")}],
+            "channel": {"$ref": channel},
+            "messages": [{"$ref": format!("{channel}/messages/{name}")}],
         });
         operations.insert(name.clone(), operation);
         let mut message = json!({
@@ -77,7 +77,7 @@ fn asyncapi(title: &str, types: &[TypeInfo]) -> Value {
         }
         messages.insert(name.clone(), message);
     }
-    // The document changes when a declaration does, and then alone.
+    // Derive the version from the declarations, so that it changes only when they do.
     let version = types.iter().map(|info| i64::from(info.version)).sum::<i64>();
     json!({
         "asyncapi": "3.0.0",
@@ -89,34 +89,34 @@ fn asyncapi(title: &str, types: &[TypeInfo]) -> Value {
     })
 }
 
-/// A table of contents, then a chapter for each type.
+/// Builds a Markdown catalogue with a table of contents and a section for each type.
 fn markdown(title: &str, types: &[TypeInfo]) -> String {
-    // Who declares a type must not get scripts into the page that somebody makes of this: by HTML,
-    // nor by a link, whose address stands after its text or in a line of its own.
-    let harmless =
+    // A description must not inject scripts into the rendered page, whether through HTML, inline
+    // links or link reference definitions.
+    let escape =
         |text: &str| text.replace('<', "&lt;").replace("](", "]&#40;").replace("]:", "]&#58;");
-    let mut text = format!("# {title}\n\n| type | exposure | what it tells |\n|---|---|---|\n");
+    let mut text = format!("# {title}\n\n| type | exposure | description |\n|---|---|---|\n");
     for info in types {
-        let told = harmless(&info.description).replace('|', "\\|").replace('\n', " ");
+        let description = escape(&info.description).replace('|', "\\|").replace('\n', " ");
         // Headings lose their dots when they become anchors.
         let anchor = info.name.to_lowercase().replace('.', "");
         let exposure = info.exposure.as_str();
-        text.push_str(&format!("| [{}](#{anchor}) | {exposure} | {told} |\n", info.name));
+        text.push_str(&format!("| [{}](#{anchor}) | {exposure} | {description} |\n", info.name));
     }
     for info in types {
         text.push_str(&format!("\n## {}\n", info.name));
         if !info.description.is_empty() {
-            text.push_str(&format!("\n{}\n", harmless(&info.description)));
+            text.push_str(&format!("\n{}\n", escape(&info.description)));
         }
         if let Some(schema) = &info.schema {
-            let broken = match info.check {
+            let enforcement = match info.check {
                 Check::Off => "is not checked",
-                Check::Warn => "is checked, with a warning",
-                Check::Enforce => "always holds",
+                Check::Warn => "is checked, but violations only cause a warning",
+                Check::Enforce => "is enforced",
             };
             let schema = json_for_terminal(&format!("{schema:#}"));
             text.push_str(&format!(
-                "\nThe schema of its data {broken}:\n\n```json\n{schema}\n```\n"
+                "\nThe payload schema {enforcement}:\n\n```json\n{schema}\n```\n"
             ));
         }
     }
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn every_reference_of_the_document_leads_somewhere() {
+    fn every_reference_resolves() {
         let document = asyncapi("Shop", &[placed()]);
         let mut found = 0;
         let mut open = vec![&document];
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn the_catalogue_has_a_line_and_a_chapter_for_each_type() {
+    fn the_catalogue_has_a_row_and_a_section_for_each_type() {
         let text = markdown("Shop", &[placed()]);
         assert!(text.contains("| [order.placed](#orderplaced) | external | Placed \\| paid. |"));
         assert!(
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn a_description_brings_no_html_into_the_catalogue() {
+    fn html_in_descriptions_is_escaped() {
         let description = "**New**: <script>alert(1)</script>".to_owned();
         let text = markdown("Shop", &[TypeInfo { description, ..placed() }]);
         assert_eq!(text.matches("**New**: &lt;script>alert(1)&lt;/script>").count(), 2, "{text}");
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn a_description_brings_no_link_into_the_catalogue() {
+    fn links_in_descriptions_are_escaped() {
         let description = "[a](javascript:alert(1)) or [b]\n\n[b]: javascript:alert(2)".to_owned();
         let text = markdown("Shop", &[TypeInfo { description, ..placed() }]);
         assert_eq!(text.matches("[a]&#40;javascript:alert(1)) or [b]").count(), 2, "{text}");

@@ -1,2 +1,2 @@
--- What the broker has. $1 ids of events, in the order of their arrival.
+-- Stores the events that the broker received. $1 event ids, in arrival order.
 insert into postrider_demo_shop.arrived (event_id) select unnest($1::uuid[])

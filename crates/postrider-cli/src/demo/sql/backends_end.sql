@@ -1,4 +1,4 @@
--- Ends what is left of the demo's connections, so that nothing holds its schemas.
--- $1 a pattern of their application_name.
+-- Terminates the demo's remaining connections, so that none holds locks on its schemas. $1 an
+-- application_name pattern.
 select pg_terminate_backend(pid) from pg_stat_activity
 where application_name like $1 and pid <> pg_backend_pid()

@@ -1,4 +1,4 @@
--- Both schemas of the demo, marked as its own.
+-- Creates the demo's two schemas with their marker comment.
 create schema postrider_demo;
 comment on schema postrider_demo is 'Made by `postrider demo`; dropped at its end.';
 create schema postrider_demo_shop;

@@ -1,6 +1,6 @@
--- The jobs that are running in one worker, by its leases. $1 the name of the session; the newest of
--- that name counts, because a worker that was too slow to renew its lease opens another. Indexes:
--- lease_of_session, job_pkey. No row: there is no such session.
+-- Lists a worker's running jobs from its leases. $1 the session name. Uses the newest session with
+-- that name, because a worker that misses a lease renewal opens a new one. Indexes:
+-- lease_of_session, job_pkey. No row: the session does not exist.
 select s.id, array(
   select j.id from postrider_demo.lease l
   cross join unnest(l.job_ids) held(id)

@@ -1,2 +1,2 @@
--- Whether this session may run the demo in this database: one at a time. Held until it ends.
+-- Tries to take the session-level lock that allows one demo per database.
 select pg_try_advisory_lock(hashtextextended('postrider demo', 0))

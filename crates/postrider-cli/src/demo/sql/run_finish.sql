@@ -1,2 +1,2 @@
--- Notes the end of the run, the first time only.
+-- Sets the run's end time, unless it is already set.
 update postrider_demo_shop.run set finished_at = clock_timestamp() where finished_at is null

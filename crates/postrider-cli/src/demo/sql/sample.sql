@@ -1,5 +1,5 @@
--- What the live view shows. Counting the finished jobs takes longer the more there are; the view
--- looks less often then.
+-- Counts for the live view. Counting finished jobs slows down as they accumulate, and the view then
+-- polls less often.
 select (select count(*) from postrider_demo.owed) as owed,
   (select count(*) from postrider_demo.fanout_failure) as failed_fanouts,
   (select count(*) from postrider_demo.job) as jobs,

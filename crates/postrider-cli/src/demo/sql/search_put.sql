@@ -1,5 +1,5 @@
--- `search.index`: the order as it is now. A job that was overtaken by a newer one changes nothing.
--- $1 order. Indexes: customer_order_pkey, search_row_pkey. No row: the order is gone or newer is there.
+-- Copies an order's current state for `search.index`. $1 order. Changes nothing if the order is
+-- gone or the copy is up to date. Indexes: customer_order_pkey, search_row_pkey.
 insert into postrider_demo_shop.search_row as s (order_id, status, amount_cents, revision)
 select id, status, amount_cents, revision from postrider_demo_shop.customer_order where id = $1
 on conflict (order_id) do update

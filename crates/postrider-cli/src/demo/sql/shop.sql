@@ -1,6 +1,5 @@
--- The shop's own schema, apart from Postrider's: its orders, its journal of what it really committed,
--- and what the subscribers wrote. Only primary keys that the shop itself needs: `ledger` and `audit`
--- have none, so that an event that is handled twice shows.
+-- The shop's schema: its orders, a journal of committed events, and the subscribers' output.
+-- `ledger` and `audit` have no primary key, so that an event handled twice shows up.
 create table postrider_demo_shop.customer_order (
   id bigint primary key,
   status text not null,
@@ -8,8 +7,7 @@ create table postrider_demo_shop.customer_order (
   revision integer not null
 );
 
--- One row for each recorded event, written by the same transaction, so that it is there exactly when
--- the event must be. This is the verdict's witness.
+-- One row per event, written in the event's transaction. The verdict's source of truth.
 create table postrider_demo_shop.journal (
   event_id uuid primary key,
   order_id bigint not null,
@@ -20,7 +18,7 @@ create table postrider_demo_shop.journal (
   xact xid8 not null default pg_current_xact_id()
 );
 
--- Events whose transaction was rolled back, noted afterwards. They must not be anywhere else.
+-- Rolled-back events, logged after the rollback. They must not appear anywhere else.
 create table postrider_demo_shop.abandoned (
   event_id uuid primary key,
   order_id bigint not null
@@ -42,7 +40,7 @@ create table postrider_demo_shop.ledger (
   worker text not null
 );
 
--- Written by `audit`, one row for each attempt that it got to the end of.
+-- Written by `audit`: one row per attempt that ran to the end.
 create table postrider_demo_shop.audit (
   event_id uuid not null,
   attempt integer not null,
@@ -50,7 +48,7 @@ create table postrider_demo_shop.audit (
   worker text not null
 );
 
--- Written by the partners: one row for each webhook that came, whether they took it or not.
+-- Written by the partners: one row per webhook received, accepted or not.
 create table postrider_demo_shop.webhook (
   partner text not null,
   event_id uuid not null,
@@ -58,12 +56,12 @@ create table postrider_demo_shop.webhook (
   taken boolean not null
 );
 
--- What is at the broker of --sink, once for each time that it arrived.
+-- One row per message that the --sink broker received, duplicates included.
 create table postrider_demo_shop.arrived (
   event_id uuid not null
 );
 
--- Worker processes that were killed, with the jobs that were running in them when they died.
+-- Killed workers and the jobs that they were running.
 create table postrider_demo_shop.kill (
   worker text not null,
   session_id uuid not null,

@@ -12,14 +12,14 @@ with j as materialized (
 ), subscription as (
   select id, name from postrider_demo.subscription where deleted_at is null
 ), row_change as materialized (
-  -- What the database recorded by itself, one for each step of an order.
+  -- Events from the watched table, one per order change.
   select e.seq, e.id as event_id, (e.data #>> '{key,id}')::bigint as order_id,
     (e.data #>> '{new,revision}')::integer as revision
   from postrider_demo.event e where e.type = 'order.row.changed'
 ), killed as (
   select k.session_id, unnest(k.job_ids) as job_id from postrider_demo_shop.kill k
 ),
--- Committed, but some subscriber that should have got the event never handled it.
+-- Committed, but never handled by one of its subscribers.
 lost_events as (
   select count(*) as n from j
   left join postrider_demo.event e on e.id = j.event_id
@@ -39,7 +39,7 @@ lost_events as (
   where f.seq is null or not f.subscription_ids @> array(
     select s.id from subscription s where s.name = 'search.index')
 ),
--- Committed, but not at the broker, where there is one.
+-- Committed, but missing from the broker, if there is one.
 lost_on_the_way as (
   select count(*) as n from j
   where exists (select from subscription s where s.name = 'broker')
@@ -51,7 +51,7 @@ stale_rows as (
   left join postrider_demo_shop.search_row s on s.order_id = o.id
   where (s.status, s.amount_cents, s.revision) is distinct from (o.status, o.amount_cents, o.revision)
 ),
--- Found somewhere, though its transaction was rolled back or never was.
+-- Present, although no committed transaction recorded it.
 phantom_events as (
   select count(*) as n from postrider_demo.event e
   where not exists (select from j where j.event_id = e.id) and e.type <> 'order.row.changed'
@@ -68,8 +68,8 @@ phantom_events as (
   select count(*) as n from postrider_demo_shop.search_row s
   where not exists (select from j where j.order_id = s.order_id)
 ),
--- More than one delivery of one event to one subscription, or to one endpoint: by the jobs, by the fan-out's own record,
--- and by the attempts that the audit saw: two jobs would each have a first one.
+-- Duplicate deliveries of an event to a subscription or endpoint. Detected in the jobs, in the
+-- fan-out records, and in the audit log, where two jobs would each log a first attempt.
 job_twins as (
   select coalesce(sum(n - 1), 0)::bigint as n from (
     select count(*) as n from job where origin = 'fanout'
@@ -79,8 +79,9 @@ job_twins as (
 ), recorded_twins as (
   select count(*) as n from postrider_demo.fanout f
   where cardinality(f.subscription_ids) <> (select count(distinct id) from unnest(f.subscription_ids) id)
-), -- A process that lost its lease stops its handlers and gives the attempts back unused: an audit that
--- was written by then has the number of the next one, which is no second job.
+),
+-- A process that loses its lease stops its handlers and releases their attempts. An audit row
+-- written before that shares its attempt number with the next run, and is not a duplicate job.
 released as (
   select e.id as event_id, t.attempt, count(*) as n
   from postrider_demo.job_attempt t
@@ -93,7 +94,7 @@ released as (
     select event_id, attempt, count(*) as n from postrider_demo_shop.audit group by event_id, attempt) g
   left join released r on r.event_id = g.event_id and r.attempt = g.attempt
 ),
--- Each paid order has one row of its amount in the ledger, and nothing else is there.
+-- The ledger must hold exactly one row per paid order, with the right amount.
 ledger_mismatch as (
   select count(*) as n from (
     select order_id, sum(amount_cents) as amount from j where type = 'order.paid' group by order_id) paid
@@ -102,8 +103,9 @@ ledger_mismatch as (
     from postrider_demo_shop.ledger group by order_id) booked using (order_id)
   where booked.entries is distinct from 1 or booked.amount is distinct from paid.amount
 ),
--- Each partner took every event of the orders that it follows, the shop's and those of the watched rows,
--- got no other, and could verify all. One that was cut off by a kill may have come twice, with the same id.
+-- Each partner must accept every event of the orders it follows (row changes included), receive no
+-- others, and verify every signature. A webhook interrupted by a kill may arrive twice with the
+-- same id.
 due as (
   select e.description as partner, t.event_id
   from (select order_id, event_id from j union all select order_id, event_id from row_change) t
@@ -117,7 +119,7 @@ due as (
 )
 select (select count(*) from j) as recorded,
   (select count(*) from postrider_demo_shop.abandoned) as rolled_back,
-  -- Each step is two events.
+  -- Each order change produces two events.
   (select count(*) / 2 from postrider_demo.fanout where not skipped) as fanned_out,
   (select count(*) from job where origin = 'fanout') as jobs,
   (select count(*) from job where state = 'completed') as handled,

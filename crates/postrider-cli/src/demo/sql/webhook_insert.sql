@@ -1,3 +1,3 @@
--- A webhook that came to a partner. $1 the partner, $2 the event, $3 whether its signature verifies,
--- $4 whether the partner took it.
+-- Logs a received webhook. $1 partner, $2 event, $3 whether the signature is valid, $4 whether the
+-- partner accepted it.
 insert into postrider_demo_shop.webhook (partner, event_id, genuine, taken) values ($1, $2, $3, $4)

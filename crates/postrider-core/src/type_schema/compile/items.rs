@@ -1,17 +1,16 @@
-//! Keywords about the items of a list, and about how many of something there are.
+//! Keywords for array items, lengths and counts.
 //!
-//! How it fails: as [`super`]. Invariant: what no JSON path can count is
-//! measured beside it, or refused.
+//! Counts that a JSON path cannot express are measured separately in SQL, or rejected.
 
 use serde_json::{Map, Value};
 
-use super::{Compiler, Place, whole};
+use super::{Compiler, Location, parse_count};
 use crate::Invalid;
-use crate::type_schema::path::{at_least, holds};
+use crate::type_schema::path::{at_least, satisfied};
 use crate::type_schema::{Measured, Rule};
 
-/// The longest text that a regular expression may measure: these get slow. Only texts within
-/// `anyOf` and its like are measured so.
+/// The limit for lengths that are checked by regular expression, which is slow for long strings. It
+/// applies only within alternatives such as `anyOf`.
 const REGEX_LENGTH_MAX: u32 = 255;
 
 impl Compiler<'_> {
@@ -20,54 +19,54 @@ impl Compiler<'_> {
         keyword: &str,
         value: &Value,
         all: &Map<String, Value>,
-        place: &Place,
+        loc: &Location,
     ) -> Result<(), Invalid> {
-        let at = &place.at;
+        let at = &loc.at;
         match (keyword, value) {
             ("prefixItems", Value::Array(schemas)) => {
                 let mut schemas = schemas.iter().enumerate();
-                schemas.try_for_each(|(number, schema)| self.add(schema, &place.item(number)))
+                schemas.try_for_each(|(number, schema)| self.add(schema, &loc.item(number)))
             }
-            ("prefixItems", _) => Err(place.refused("`prefixItems` is no list")),
+            ("prefixItems", _) => Err(loc.error("`prefixItems` must be an array")),
             ("items", Value::Array(_)) => {
-                Err(place.refused("`items` is a list, which is called `prefixItems` now"))
+                Err(loc.error("`items` as an array is now called `prefixItems`"))
             }
             ("items", _) => {
                 let first = all.get("prefixItems").and_then(Value::as_array).map_or(0, Vec::len);
-                let (those, longer) = match first {
+                let (range, longer) = match first {
                     0 => ("[*]".to_owned(), String::new()),
                     _ => (format!("[{first} to last]"), format!(" && @.size() > {first}")),
                 };
-                let texts = place.texts.as_ref();
-                let texts =
-                    texts.map(|texts| format!("{texts} ? (@.type() == \"array\"{longer}){those}"));
-                let item = place.filtered(keyword, "@", texts);
-                self.each(value, &item, &format!("{at}{those}"), None)
+                let selector = loc.selector.as_ref();
+                let selector = selector
+                    .map(|selector| format!("{selector} ? (@.type() == \"array\"{longer}){range}"));
+                let item = loc.filtered(keyword, "@", selector);
+                self.each(value, &item, &format!("{at}{range}"), None)
             }
             _ => {
                 if all.get("minContains").and_then(Value::as_u64) == Some(0) {
                     return Ok(());
                 }
-                let item = place.inner(keyword);
-                let broken = self.broken(value, &Place { at: "@".to_owned(), ..item })?;
-                let found = format!("exists({at}[*] ? ({}))", holds("@", &broken));
+                let item = loc.inner(keyword);
+                let violation = self.violation(value, &Location { at: "@".to_owned(), ..item })?;
+                let found = format!("exists({at}[*] ? ({}))", satisfied("@", &violation));
                 let path = format!("{at}.type() == \"array\" && !{found}");
-                self.rule(place, "contain an item that it lacks", path);
+                self.rule(loc, "contain an item that matches `contains`", path);
                 Ok(())
             }
         }
     }
 
-    /// Rules for every value that a path yields and a condition lets through. Each stays one, so
-    /// that it can be told by itself.
+    /// Adds rules for every value that the path `from` yields and the condition `only` accepts. The
+    /// rules stay separate, so that an error can name the violated one.
     pub(super) fn each(
         &mut self,
         schema: &Value,
-        value: &Place,
+        value: &Location,
         from: &str,
         only: Option<&str>,
     ) -> Result<(), Invalid> {
-        for rule in self.part().whole(schema, value)? {
+        for rule in self.subcompiler().compile(schema, value)? {
             let path = match (rule.length, only) {
                 (Some(_), _) => rule.path,
                 (None, None) => format!("exists({from} ? ({}))", rule.path),
@@ -78,23 +77,23 @@ impl Compiler<'_> {
         Ok(())
     }
 
-    /// What PostgreSQL counts beside the paths: fields, and items that are there twice.
+    /// Adds a rule that is counted in SQL: the number of properties or of duplicate items.
     pub(super) fn measure(
         &mut self,
         keyword: &str,
         value: &Value,
-        place: &Place,
+        loc: &Location,
     ) -> Result<(), Invalid> {
         let (length, of, must) = match (keyword, value) {
             ("uniqueItems", Value::Bool(false)) => return Ok(()),
             ("uniqueItems", Value::Bool(true)) => {
-                ((0, 0), Measured::Array, "have no item twice".to_owned())
+                ((0, 0), Measured::Array, "have no duplicate items".to_owned())
             }
             ("uniqueItems", _) => {
-                return Err(place.refused("`uniqueItems` is neither true nor false"));
+                return Err(loc.error("`uniqueItems` must be true or false"));
             }
             ("minProperties", _) => {
-                let count = whole(keyword, value, place)?;
+                let count = parse_count(keyword, value, loc)?;
                 (
                     (count, u32::MAX / 4),
                     Measured::Object,
@@ -102,30 +101,30 @@ impl Compiler<'_> {
                 )
             }
             _ => {
-                let count = whole(keyword, value, place)?;
+                let count = parse_count(keyword, value, loc)?;
                 ((0, count), Measured::Object, format!("have at most {count} properties"))
             }
         };
-        let Some(texts) = &place.texts else {
-            return Err(place.refused(format!(
+        let Some(selector) = &loc.selector else {
+            return Err(loc.error(format!(
                 "`{keyword}` is not checked within alternatives such as `anyOf` or `not`"
             )));
         };
-        let (at, path) = (place.pointer.clone(), texts.clone());
+        let (at, path) = (loc.pointer.clone(), selector.clone());
         self.push(Rule { at, must, path, length: Some(length), of });
         Ok(())
     }
 
-    /// Only what `contains` says without it.
+    /// Accepts only a `minContains` of 0 or 1, which `contains` already handles.
     pub(super) fn count_contained(
         &mut self,
         keyword: &str,
         value: &Value,
-        place: &Place,
+        loc: &Location,
     ) -> Result<(), Invalid> {
         match (keyword, value.as_u64()) {
             ("minContains", Some(0 | 1)) => Ok(()),
-            _ => Err(place.refused(format!(
+            _ => Err(loc.error(format!(
                 "`{keyword}` is not checked by Postrider, except a `minContains` of 0 or 1"
             ))),
         }
@@ -135,39 +134,40 @@ impl Compiler<'_> {
         &mut self,
         keyword: &str,
         value: &Value,
-        place: &Place,
+        loc: &Location,
     ) -> Result<(), Invalid> {
-        let count = whole(keyword, value, place)?;
-        let at = &place.at;
+        let count = parse_count(keyword, value, loc)?;
+        let at = &loc.at;
         let (length, must) = match keyword {
             "minItems" => {
                 let path = format!("{at}.size() < {count}");
-                self.rule(place, format!("have at least {count} items"), path);
+                self.rule(loc, format!("have at least {count} items"), path);
                 return Ok(());
             }
             "maxItems" => {
                 let path = format!("{at}.size() > {count}");
-                self.rule(place, format!("have at most {count} items"), path);
+                self.rule(loc, format!("have at most {count} items"), path);
                 return Ok(());
             }
             "minLength" => ((count, u32::MAX / 4), format!("be at least {count} characters long")),
             _ => ((0, count), format!("be at most {count} characters long")),
         };
-        if let Some(texts) = &place.texts {
-            let (pointer, path) = (place.pointer.clone(), texts.clone());
+        if let Some(selector) = &loc.selector {
+            let (pointer, path) = (loc.pointer.clone(), selector.clone());
             let length = Some(length);
             self.push(Rule { at: pointer, must, path, length, of: Measured::Text });
             return Ok(());
         }
         if count >= REGEX_LENGTH_MAX {
-            let problem = format!("`{keyword}` within alternatives is {REGEX_LENGTH_MAX} at most");
-            return Err(place.refused(problem));
+            let problem =
+                format!("`{keyword}` within alternatives must be below {REGEX_LENGTH_MAX}");
+            return Err(loc.error(problem));
         }
         let path = match keyword {
             "minLength" => format!("!({})", at_least(at, count)),
             _ => at_least(at, count + 1),
         };
-        self.rule(place, must, path);
+        self.rule(loc, must, path);
         Ok(())
     }
 }

@@ -1,7 +1,6 @@
-//! What an endpoint asks for, as the API takes it.
+//! Request bodies for creating and updating endpoints. The library validates the values.
 //!
-//! How it fails: it does not; the administration checks the values. Invariant: what a change leaves
-//! out stays as it is, and what it sets to null goes back to its default.
+//! Invariant: an update leaves omitted fields unchanged, and null resets a nullable field.
 
 use std::collections::BTreeMap;
 
@@ -14,39 +13,39 @@ use utoipa::ToSchema;
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewEndpoint {
-    /// Where the webhooks go: http or https.
+    /// The http or https URL that receives the webhooks.
     #[schema(example = "https://example.com/hooks", max_length = 4096)]
     url: String,
-    /// The types it wants, 1 to 100 globs.
+    /// The event types to receive, as 1 to 100 globs.
     #[schema(value_type = Vec<String>, example = json!(["order.**"]))]
     types: Globs,
-    /// Its owner: it gets the events of this tenant.
+    /// The tenant that owns the endpoint, and whose events it receives.
     #[serde(default)]
     pub(super) tenant: String,
     /// How its webhooks are signed.
     #[serde(default)]
     pub(super) signing: Signing,
-    /// A secret that was made elsewhere. Without it one is made here.
+    /// Your own secret. One is generated if omitted.
     pub(super) secret: Option<String>,
     #[serde(default)]
     description: String,
-    /// The subjects it wants, in which `*` stands for any text; empty for all.
+    /// The subjects to receive, where `*` matches any text. An empty list matches all.
     #[serde(default)]
     subjects: Vec<String>,
     /// A PostgreSQL JSON path over the event.
     filter: Option<String>,
-    /// Headers that go along with each request. Their values are never told again.
+    /// Headers sent with each request. Their values are never returned.
     #[serde(default)]
     headers: BTreeMap<String, String>,
     #[serde(default)]
     format: BodyFormat,
-    /// Statuses after which a delivery is given up at once, besides 410.
+    /// Response statuses that discard a delivery immediately, in addition to 410.
     #[serde(default)]
     permanent_statuses: Vec<i16>,
-    /// How many requests are open at once across all processes. Defaults to 1.
+    /// The limit on concurrent requests across all processes. Defaults to 1.
     #[schema(minimum = 1, maximum = 50)]
     running_max: Option<i32>,
-    /// How many requests start within a time.
+    /// The rate limit for requests.
     rate: Option<Rate>,
 }
 
@@ -67,7 +66,7 @@ impl NewEndpoint {
     }
 }
 
-/// What to change about an endpoint. What is left out stays as it is.
+/// Changes to an endpoint. Omitted fields stay unchanged.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct EndpointChange {
@@ -76,29 +75,29 @@ pub(super) struct EndpointChange {
     types: Option<Globs>,
     description: Option<String>,
     subjects: Option<Vec<String>>,
-    /// Null for none.
-    #[serde(default, deserialize_with = "named")]
+    /// Null removes the filter.
+    #[serde(default, deserialize_with = "nullable")]
     #[schema(value_type = Option<String>)]
     filter: Option<Option<String>>,
-    /// All of them: those that are not named go.
+    /// Replaces all headers.
     headers: Option<BTreeMap<String, String>>,
     format: Option<BodyFormat>,
     permanent_statuses: Option<Vec<i16>>,
     #[schema(minimum = 1, maximum = 50)]
     running_max: Option<i32>,
     /// Null for no limit.
-    #[serde(default, deserialize_with = "named")]
+    #[serde(default, deserialize_with = "nullable")]
     #[schema(value_type = Option<Rate>)]
     rate: Option<Option<Rate>>,
 }
 
 impl EndpointChange {
-    /// All headers, if they are to be others.
+    /// Takes the replacement headers, if there are any.
     pub(super) fn headers(&mut self) -> Option<BTreeMap<String, String>> {
         self.headers.take().map(lowercase)
     }
 
-    /// Puts everything else into the settings.
+    /// Applies every change except the headers.
     pub(super) fn apply(self, settings: &mut EndpointSettings) {
         put(&mut settings.url, self.url);
         put(&mut settings.types, self.types);
@@ -112,18 +111,20 @@ impl EndpointChange {
     }
 }
 
-fn put<T>(place: &mut T, value: Option<T>) {
+fn put<T>(target: &mut T, value: Option<T>) {
     if let Some(value) = value {
-        *place = value;
+        *target = value;
     }
 }
 
-/// Tells what is null from what is left out.
-fn named<'de, T: Deserialize<'de>, D: Deserializer<'de>>(from: D) -> Result<Option<T>, D::Error> {
+/// Distinguishes a null field from an omitted one.
+fn nullable<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
+    from: D,
+) -> Result<Option<T>, D::Error> {
     T::deserialize(from).map(Some)
 }
 
-/// The names of headers mean the same in any case.
+/// Lowercases header names, which are case-insensitive.
 fn lowercase(headers: BTreeMap<String, String>) -> BTreeMap<String, String> {
     headers.into_iter().map(|(name, value)| (name.to_ascii_lowercase(), value)).collect()
 }

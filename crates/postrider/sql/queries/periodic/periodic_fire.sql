@@ -37,7 +37,7 @@ with due as materialized (
     last_state = case when t.job_id is null then p.last_state end,
     last_finished_at = case when t.job_id is null then p.last_finished_at end,
     last_error = case when not exists (select from kind)
-        then format('the kind %s is not declared, so its ticks pass', p.kind)
+        then format('the kind %s is not declared, so its ticks are skipped', p.kind)
       when t.job_id is null then p.last_error end
   from due d left join (select tick_at, job_id from ticks order by job_id desc limit 1) t on true
   where p.id = d.id

@@ -1,7 +1,6 @@
-//! The server: whether it takes writes, its clock, its connections, and who holds vacuum back.
+//! Checks of the server: writability, clock, connections, locks and the vacuum horizon.
 //!
-//! How it fails: it does not; it judges what was asked. Invariant: what an unprivileged role cannot
-//! see is said to be unseen.
+//! If an unprivileged role cannot see everything, a finding says so.
 
 use std::time::Duration;
 
@@ -14,42 +13,42 @@ use crate::store::{Connections, Holder, Locks, ServerInfo};
 
 /// Clocks further apart than this confuse people who compare logs; Postrider uses the database's.
 const CLOCK_DIFFERENCE: Duration = Duration::from_secs(1);
-/// The oldest server that Postrider works with.
+/// The oldest supported server version.
 const OLDEST_SERVER: i32 = 140_000;
-/// From this part of the connections on they may run out at the next start of some service.
+/// At this level of usage, starting one more service may exhaust the connections.
 const MANY_CONNECTIONS_PERCENT: i64 = 80;
 
-pub(super) fn server(look: &ServerInfo) -> Finding {
-    if look.in_recovery {
-        let advice = "this is a standby: name the primary in the database URL";
-        return Finding::problem("server", "the server is in recovery and takes no writes", advice);
+pub(super) fn server(info: &ServerInfo) -> Finding {
+    if info.in_recovery {
+        let advice = "this is a standby: point the database URL at the primary";
+        return Finding::problem("server", "the server is in recovery and is read-only", advice);
     }
-    if look.read_only {
+    if info.read_only {
         let advice = "find out why default_transaction_read_only is on for this server, database \
-                      or role: applications cannot record";
+                      or role: applications cannot record events";
         return Finding::problem("server", "transactions are read-only here", advice);
     }
-    if look.number < OLDEST_SERVER {
-        let advice = "Postrider is written for PostgreSQL 14 and later";
-        return Finding::problem("server", format!("version {} is too old", look.version), advice);
+    if info.number < OLDEST_SERVER {
+        let advice = "Postrider requires PostgreSQL 14 or later";
+        return Finding::problem("server", format!("version {} is too old", info.version), advice);
     }
-    Finding::ok("server", "takes writes")
+    Finding::ok("server", "accepts writes")
 }
 
-pub(super) fn clock(look: &ServerInfo, before: OffsetDateTime, after: OffsetDateTime) -> Finding {
-    // The answer was made somewhere between the two readings, so that much is no difference.
-    let apart = if look.now < before {
-        before - look.now
-    } else if look.now > after {
-        look.now - after
+pub(super) fn clock(info: &ServerInfo, before: OffsetDateTime, after: OffsetDateTime) -> Finding {
+    // The server read its clock between our two readings, so any time in that range is in sync.
+    let skew = if info.now < before {
+        before - info.now
+    } else if info.now > after {
+        info.now - after
     } else {
         time::Duration::ZERO
     };
-    let ms = i64::try_from(apart.whole_milliseconds()).unwrap_or(i64::MAX);
-    let side = if look.now < before { "ahead of" } else { "behind" };
-    let finding = if apart > CLOCK_DIFFERENCE {
+    let ms = i64::try_from(skew.whole_milliseconds()).unwrap_or(i64::MAX);
+    let side = if info.now < before { "ahead of" } else { "behind" };
+    let finding = if skew > CLOCK_DIFFERENCE {
         let found = format!("this machine is {} {side} the server", duration(ms));
-        let advice = "let NTP set both clocks; all times in Postrider are the server's";
+        let advice = "synchronize both clocks with NTP; Postrider always uses the server's time";
         Finding::warning("clock", found, advice)
     } else {
         Finding::ok("clock", format!("this machine and the server differ by {ms} ms"))
@@ -57,20 +56,20 @@ pub(super) fn clock(look: &ServerInfo, before: OffsetDateTime, after: OffsetDate
     finding.number("difference_ms", ms)
 }
 
-/// What is found when the server refuses a connection because there are too many.
+/// Reports that the server refused to connect because it has too many connections.
 pub(super) fn no_connection(error: &Error) -> Finding {
-    let advice = "end connections that nobody needs, raise max_connections or the limit of the \
-                  role or the database, or lower pool sizes; engines wait and go on";
+    let advice = "close unused connections, raise max_connections or the limit of the role or \
+                  database, or lower pool sizes; engines wait for a free connection";
     Finding::problem("connections", error.to_string(), advice)
 }
 
-/// One finding for each limit of the role's or the database's own.
-pub(super) fn limits(look: &Connections, role: &str) -> Vec<Finding> {
-    let limits = [("role", look.of_role, role), ("database", look.of_database, "")];
+/// Returns one finding for each connection limit set on the role or the database.
+pub(super) fn limits(info: &Connections, role: &str) -> Vec<Finding> {
+    let limits = [("role", info.of_role, role), ("database", info.of_database, "")];
     let found = limits.into_iter().filter_map(|(kind, limit, name)| {
         let (used, most) = limit?;
-        let whose = if name.is_empty() { "this database" } else { name };
-        let found = format!("{used} of the {most} that {whose} may have are in use");
+        let owner = if name.is_empty() { "this database" } else { name };
+        let found = format!("{used} of the {most} allowed for {owner} are in use");
         let finding = if used >= most {
             let advice = format!(
                 "alter {kind} … connection limit, or lower pool sizes: engines wait for each \
@@ -85,12 +84,12 @@ pub(super) fn limits(look: &Connections, role: &str) -> Vec<Finding> {
     found.collect()
 }
 
-pub(super) fn connections(look: &Connections) -> Finding {
-    let Connections { most, used, working, listening, locking, .. } = *look;
-    let own = format!("{working} work, {listening} listen, {locking} hold locks");
-    let found = format!("{used} of {most} are in use; of Postrider's own, {own}");
+pub(super) fn connections(info: &Connections) -> Finding {
+    let Connections { most, used, working, listening, locking, .. } = *info;
+    let own = format!("{working} working, {listening} listening, {locking} holding locks");
+    let found = format!("{used} of {most} are in use; Postrider has {own}");
     let finding = if used >= most {
-        let advice = "raise max_connections, lower pool sizes, or put a pooler in between";
+        let advice = "raise max_connections, lower pool sizes, or add a connection pooler";
         Finding::problem("connections", found, advice)
     } else if used * 100 >= most * MANY_CONNECTIONS_PERCENT {
         let advice = "raise max_connections or lower pool sizes before they run out";
@@ -105,16 +104,16 @@ pub(super) fn connections(look: &Connections) -> Finding {
         .number("most", most)
 }
 
-/// Whether the server has room for the locks of so many days.
-pub(super) fn locks(look: &Locks) -> Finding {
-    let Locks { of_statement, connections, capacity } = *look;
+/// Checks that the server's lock table is large enough for all daily partitions.
+pub(super) fn locks(info: &Locks) -> Finding {
+    let Locks { of_statement, connections, capacity } = *info;
     let found = format!(
-        "a statement over all days of events may take {of_statement}, and the server has room for \
-         {capacity}"
+        "a statement over all event partitions may take {of_statement} locks, and the server has \
+         room for {capacity}"
     );
     let finding = if of_statement.saturating_mul(connections.max(1)) * 2 > capacity {
         let advice = "raise max_locks_per_transaction and restart the server, or keep events for \
-                      fewer days: connections that begin together may fail for want of locks";
+                      fewer days: connections that start at the same time may run out of locks";
         Finding::warning("locks", found, advice)
     } else {
         Finding::ok("locks", found)
@@ -124,26 +123,26 @@ pub(super) fn locks(look: &Locks) -> Finding {
 
 pub(super) fn notifications(usage: f64) -> Finding {
     let found = format!("the notification queue is {:.0} % full", usage * 100.0);
-    let advice = "a session that listens sits in an old transaction: find it in pg_stat_activity \
+    let advice = "a listening session is stuck in a long transaction: find it in pg_stat_activity \
                   and end it";
     let finding = if usage < 0.25 {
         Finding::ok("notifications", found)
     } else if usage < 0.5 {
         Finding::warning("notifications", found, advice)
     } else {
-        // From here on writers do not notify any more.
-        let found = format!("{found}; events are found by sweeps only");
+        // At this level, producers stop sending notifications.
+        let found = format!("{found}; events are found only by polling");
         Finding::problem("notifications", found, advice)
     };
     finding.number("used_percent", (usage * 1000.0).round() / 10.0)
 }
 
-/// One finding for each who holds the horizon back for long.
+/// Returns one finding for each long-lived holder of the vacuum horizon.
 pub(super) fn horizon(holders: &[Holder], limit: Duration) -> Vec<Finding> {
     let held: Vec<Finding> =
         holders.iter().filter(|holder| holder.holds_for(limit)).map(held).collect();
     if held.is_empty() {
-        return vec![Finding::ok("vacuum horizon", "nobody holds it back for long")];
+        return vec![Finding::ok("vacuum horizon", "nothing has held it back for long")];
     }
     held
 }
@@ -153,7 +152,7 @@ fn held(holder: &Holder) -> Finding {
     let (who, advice) = match holder.kind.as_str() {
         "session" => {
             let application = if application.is_empty() { "no name" } else { application };
-            let query = holder.query_ms.map(|ms| format!(", query since {}", duration(ms)));
+            let query = holder.query_ms.map(|ms| format!(", query started {} ago", duration(ms)));
             let who =
                 format!("session {name} ({application}, {detail}{})", query.unwrap_or_default());
             let advice = format!(
@@ -171,9 +170,7 @@ fn held(holder: &Holder) -> Finding {
         "slot" => {
             let quoted = name.replace('\'', "''");
             let advice = match detail.as_str() {
-                "active" => {
-                    "its standby has a long query (hot_standby_feedback): end that there".to_owned()
-                }
+                "active" => "end the long query on its standby (hot_standby_feedback)".to_owned(),
                 _ => format!(
                     "bring its standby back, or: select pg_drop_replication_slot('{quoted}')"
                 ),
@@ -187,7 +184,7 @@ fn held(holder: &Holder) -> Finding {
         }
     };
     let since = holder.held_ms.map(|ms| format!(" for {}", duration(ms))).unwrap_or_default();
-    let found = format!("held{since} by {who}, {transactions} transactions back");
+    let found = format!("held{since} by {who}, {transactions} transactions behind");
     let finding = Finding::warning("vacuum horizon", found, advice);
     let finding = finding.number("transactions", *transactions).number("holder", name.as_str());
     let finding = finding.number("kind", holder.kind.as_str());
@@ -197,13 +194,13 @@ fn held(holder: &Holder) -> Finding {
     }
 }
 
-/// Whether other roles' sessions are shown, without which a holder may go unseen.
-pub(super) fn sight(look: &ServerInfo) -> Finding {
-    if look.sees_all_sessions {
-        return Finding::ok("sight", "sessions of every role are shown");
+/// Checks that other roles' sessions are visible; otherwise a horizon holder may be missed.
+pub(super) fn visibility(info: &ServerInfo) -> Finding {
+    if info.sees_all_sessions {
+        return Finding::ok("sight", "sessions of all roles are visible");
     }
-    let role = &look.role;
-    let found = format!("sessions of other roles are hidden from {role}, long transactions too");
+    let role = &info.role;
+    let found = format!("{role} cannot see the sessions or long transactions of other roles");
     Finding::warning("sight", found, format!("as a superuser: grant pg_monitor to {role}"))
 }
 
@@ -220,15 +217,15 @@ mod tests {
     }
 
     #[test]
-    fn connections_are_a_warning_from_four_fifths_on_and_a_problem_when_none_is_left() {
+    fn connection_usage_is_a_warning_at_80_percent_and_a_problem_at_100() {
         for (used, level) in [(79, Level::Ok), (80, Level::Warning), (100, Level::Problem)] {
-            let look = Connections { most: 100, used, ..Connections::default() };
-            assert_eq!(connections(&look).level, level, "{used}");
+            let info = Connections { most: 100, used, ..Connections::default() };
+            assert_eq!(connections(&info).level, level, "{used}");
         }
     }
 
     #[test]
-    fn a_slot_and_a_standby_are_judged_by_transactions_and_named_with_what_to_do() {
+    fn slots_and_standbys_are_reported_by_transaction_age_with_advice() {
         let holder = |kind: &str, detail: &str, transactions| Holder {
             kind: kind.into(),
             name: "it's".into(),
@@ -238,13 +235,13 @@ mod tests {
             held_ms: None,
             query_ms: None,
         };
-        let look = |holder: Holder| horizon(&[holder], Duration::from_secs(300)).remove(0);
-        assert_eq!(look(holder("slot", "not in use", 99_999)).level, Level::Ok);
-        let slot = look(holder("slot", "not in use", 100_000));
+        let check = |holder: Holder| horizon(&[holder], Duration::from_secs(300)).remove(0);
+        assert_eq!(check(holder("slot", "not in use", 99_999)).level, Level::Ok);
+        let slot = check(holder("slot", "not in use", 100_000));
         assert_eq!(slot.level, Level::Warning);
         let advice = slot.advice.unwrap_or_default();
         assert!(advice.ends_with("select pg_drop_replication_slot('it''s')"), "{advice}");
-        let standby = look(holder("standby", "streaming", 100_000));
+        let standby = check(holder("standby", "streaming", 100_000));
         assert!(standby.found.contains("feedback of standby replica"), "{}", standby.found);
     }
 }

@@ -33,7 +33,7 @@ impl File<'_> {
         let items =
             T::pem_slice_iter(decode_pem(&bytes).as_bytes()).collect::<Result<Vec<T>, _>>().ok();
         let items = items.filter(|items| !items.is_empty());
-        items.ok_or_else(|| self.error(format!("it holds no {item}, or a malformed one")))
+        items.ok_or_else(|| self.error(format!("it contains no {item}, or a malformed one")))
     }
 }
 
@@ -112,7 +112,7 @@ fn hashed_lists(directory: &Path) -> Result<Vec<PathBuf>, Error> {
             paths.push(path);
         }
     }
-    if paths.is_empty() { Err(unusable(&"it holds no revocation list")) } else { Ok(paths) }
+    if paths.is_empty() { Err(unusable(&"it contains no revocation list")) } else { Ok(paths) }
 }
 
 /// The client certificate with its key, if there is one.
@@ -150,7 +150,7 @@ fn read_identity(parameters: &Parameters, path: &Path) -> Result<CertifiedKey, E
         .ok()
         .or_else(|| PrivateKeyDer::try_from(bytes.as_slice()).ok())
         .and_then(|key| rustls::crypto::ring::sign::any_supported_type(&key).ok())
-        .ok_or_else(|| file.error("it holds no RSA, P-256, P-384 or Ed25519 private key"))?;
+        .ok_or_else(|| file.error("it contains no RSA, P-256, P-384 or Ed25519 private key"))?;
     // rustls has this check too, but it rejects version 1 certificates.
     if key.public_key().is_some_and(|public| *public != *certificate.public_key) {
         let hint = "name the key that the certificate was issued for";

@@ -132,7 +132,7 @@ impl Sorted {
     pub(super) fn noted(&self, refusal: &Error) -> Self {
         let note = not_stored(&refusal.to_string());
         let said = |error: &Option<String>| {
-            error.as_ref().map(|_| format!("what the handler said cannot be stored: {refusal}"))
+            error.as_ref().map(|_| format!("the handler's result cannot be stored: {refusal}"))
         };
         let completed = self.completed.iter().map(|(lease, output)| {
             let note = output.as_ref().and_then(|_| note.clone());
@@ -176,7 +176,7 @@ fn sort_retry(attempt: &Finished, error: &str, sorted: &mut Sorted) {
 fn sort_unreached(attempt: &Finished, reason: &Unreached, so_far: Duration, sorted: &mut Sorted) {
     let wait = reason.wait(&attempt.policy.backoff, attempt.budget.step, so_far, chance());
     let Some(wait) = wait else {
-        let error = format!("it reached nobody for five days: {}", reason.error);
+        let error = format!("unreachable for five days: {}", reason.error);
         return sort_failed(attempt, storable(&error), sorted);
     };
     sorted.pending.push(again(attempt, micros(wait), "unreached", Some(storable(&reason.error))));

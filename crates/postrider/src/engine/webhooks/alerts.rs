@@ -74,7 +74,7 @@ pub(crate) fn kind() -> Kind<()> {
         timeout_ms: 60_000,
         ..Policy::default()
     };
-    Kind::named(ALERT).expect("the name is good").policy(policy)
+    Kind::named(ALERT).expect("the name is valid").policy(policy)
 }
 
 /// Creates the handler that sends alerts to `listener`.
@@ -88,7 +88,7 @@ pub(crate) fn handler(webhooks: Webhooks, listener: Arc<Listener>) -> Handler {
 async fn send(webhooks: &Webhooks, listener: &Listener, transition: &Transition) -> Outcome {
     let Some(cause) = AlertCause::parse(&transition.cause) else {
         // A newer program may know the cause.
-        return Outcome::Retry(format!("alerts know no cause `{}` here", transition.cause));
+        return Outcome::Retry(format!("unknown alert cause `{}`", transition.cause));
     };
     let payload = Payload {
         alert_id: transition.alert_id,
@@ -115,9 +115,9 @@ async fn send(webhooks: &Webhooks, listener: &Listener, transition: &Transition)
     match judge(&called, &[], Duration::ZERO, SystemTime::now()) {
         Verdict::Delivered => Outcome::Done(None),
         // A requested delay also uses an attempt, so an alert cannot be postponed forever.
-        Verdict::Again(error)
-        | Verdict::Slower(error)
-        | Verdict::Unreached(_, error)
+        Verdict::Retry(error)
+        | Verdict::Overloaded(error)
+        | Verdict::Unreachable(_, error)
         | Verdict::After(_, error) => Outcome::Retry(error),
         Verdict::Never { error, .. } => Outcome::Discard(error),
     }

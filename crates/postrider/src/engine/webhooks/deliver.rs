@@ -49,7 +49,7 @@ impl Deliverer {
 
     async fn deliver(&self, delivery: Delivery) -> Outcome {
         let Some(id) = delivery.context.key.as_deref().and_then(|key| key.parse().ok()) else {
-            return Outcome::Discard("the job names no endpoint".into());
+            return Outcome::Discard("the job has no endpoint".into());
         };
         let endpoint = match self.loader.load(id).await {
             Ok(Lookup::Ready(endpoint)) => endpoint,
@@ -103,17 +103,17 @@ impl Deliverer {
         });
         let outcome = match verdict {
             // A disabled or deleted endpoint gets no retry.
-            Verdict::Again(error)
-            | Verdict::Slower(error)
-            | Verdict::Unreached(_, error)
+            Verdict::Retry(error)
+            | Verdict::Overloaded(error)
+            | Verdict::Unreachable(_, error)
             | Verdict::After(_, error)
                 if is_over =>
             {
                 Outcome::Discard(error)
             }
             Verdict::Delivered => return Outcome::Done(sent.report),
-            Verdict::Again(error) | Verdict::Slower(error) => Outcome::Retry(error),
-            Verdict::Unreached(wait, error) => {
+            Verdict::Retry(error) | Verdict::Overloaded(error) => Outcome::Retry(error),
+            Verdict::Unreachable(wait, error) => {
                 // Set only here, so this cannot fail.
                 let _ = delivery.context.unreached.set(wait);
                 Outcome::Retry(error)
@@ -164,9 +164,9 @@ impl Deliverer {
             Verdict::Never { error, gone: true } => {
                 return self.store.give_endpoint_up(id, error).await;
             }
-            Verdict::After(wait, error) | Verdict::Unreached(wait, error) => (error, *wait),
-            Verdict::Slower(error) => (error, SLOW_DOWN),
-            Verdict::Again(error) | Verdict::Never { error, .. } => (error, Duration::ZERO),
+            Verdict::After(wait, error) | Verdict::Unreachable(wait, error) => (error, *wait),
+            Verdict::Overloaded(error) => (error, SLOW_DOWN),
+            Verdict::Retry(error) | Verdict::Never { error, .. } => (error, Duration::ZERO),
         };
         self.failed(kind, id, error, pause, is_requested).await
     }

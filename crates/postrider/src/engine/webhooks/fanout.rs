@@ -52,7 +52,10 @@ pub(crate) async fn run(
             }
             Err(error) => {
                 bounds.forget();
-                tracing::warn!(error = &error as &dyn std::error::Error, "an expansion failed");
+                tracing::warn!(
+                    error = &error as &dyn std::error::Error,
+                    "an endpoint fan-out failed"
+                );
                 if size == ONE && !error.is_transient() && error.kind() != ErrorKind::Busy {
                     put_off(&store, &error).await;
                 }

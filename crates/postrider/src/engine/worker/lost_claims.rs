@@ -49,7 +49,7 @@ impl Worker {
         self.lost_again_at = self.answer_lost.then(|| Instant::now() + ONCE_MORE);
         self.answer_lost = false;
         if jobs > 0 {
-            tracing::warn!(jobs, "the answer of a claim was lost; its jobs are pending again");
+            tracing::warn!(jobs, "a claim's response was lost; its jobs are pending again");
         }
         Ok(())
     }

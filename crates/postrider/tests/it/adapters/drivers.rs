@@ -1,4 +1,4 @@
-//! The same work in a transaction of each driver.
+//! Runs the same operations in a transaction of each driver.
 
 use postrider::Transaction;
 

@@ -1,4 +1,4 @@
-//! Endpoints in trouble are alerts, and alerts are told to a webhook of the operator.
+//! Failing endpoints raise alerts, and alerts are sent to the operator's webhook.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -31,7 +31,7 @@ async fn told(operator: &Receiver, count: usize) -> Vec<Request> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_lost_endpoint_is_an_alert_that_the_operators_webhook_is_told_of_until_it_takes_it() {
+async fn a_lost_endpoint_alert_is_sent_to_the_operators_webhook_until_accepted() {
     let mut stage = Stage::new().await;
     // Does not take the first that it hears of the endpoint.
     let is_first = Arc::new(AtomicBool::new(true));
@@ -60,7 +60,7 @@ async fn a_lost_endpoint_is_an_alert_that_the_operators_webhook_is_told_of_until
     let (raised, about) = (body(&seen[0]), lost.endpoint.id.to_string());
     assert_eq!((&raised["type"], &raised["data"]["about"]), (&json!(RAISED), &json!(about)));
     let found = raised["data"]["found"].as_str().unwrap();
-    assert!(found.contains("is disabled: the receiver answered 410"), "{found}");
+    assert!(found.contains("is disabled: the receiver returned 410"), "{found}");
     // What a person disabled is no news.
     let admin = stage.fixture.admin().await;
     let standing = admin.alerts(false).await.unwrap();
@@ -102,7 +102,7 @@ async fn alerts_of_two_databases_have_ids_of_their_own_and_say_where_they_are_fr
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nobody_is_told_as_long_as_no_process_tells() {
+async fn no_alert_is_sent_unless_a_process_is_configured_to_send_it() {
     let mut stage = Stage::new().await;
     let receiver = Receiver::answering(|_| 410).await;
     stage.endpoint(&receiver).await;
@@ -119,7 +119,7 @@ async fn nobody_is_told_as_long_as_no_process_tells() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_webhook_for_alerts_that_cannot_be_is_refused() {
+async fn an_invalid_alert_webhook_is_rejected() {
     let refused = |url: &str, secret: &str| {
         let error = super::webhooks().tell_alerts(url, secret).unwrap_err();
         error.field().unwrap().to_owned()

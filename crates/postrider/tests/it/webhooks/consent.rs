@@ -1,4 +1,4 @@
-//! Receivers are asked whether they agree, where the instance does so.
+//! The consent handshake with receivers, on instances that enable it.
 
 use postrider::webhook::{EndpointSettings, Signing};
 use postrider::{ErrorKind, Rate};

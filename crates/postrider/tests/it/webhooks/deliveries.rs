@@ -1,4 +1,4 @@
-//! From a recorded event to a receiver, and what is kept of it.
+//! Delivery from a recorded event to a receiver, and the delivery log.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use super::Stage;
 use super::receiver::{Receiver, status};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_event_reaches_its_endpoint_signed_and_the_log_tells_of_it() {
+async fn an_event_reaches_its_endpoint_signed_and_is_logged() {
     let mut stage = Stage::new().await;
     let receiver = Receiver::answering(|_| 200).await;
     let created = stage.endpoint(&receiver).await;
@@ -63,7 +63,7 @@ async fn a_failed_attempt_is_kept_with_what_came_back_and_the_next_has_the_same_
     let log = stage.endpoints.deliveries(created.endpoint.id, &filter).await.unwrap().items;
     let detail = stage.endpoints.delivery(log[0].id).await.unwrap();
     let [failed, done] = detail.attempts.try_into().unwrap();
-    assert_eq!(failed.error.as_deref(), Some("the receiver answered 500"));
+    assert_eq!(failed.error.as_deref(), Some("the receiver returned 500"));
     let report: serde_json::Value = serde_json::from_str(failed.report.unwrap().get()).unwrap();
     assert_eq!(report["body"], "no\u{fffd}\u{fffd}");
     assert_eq!((&report["status"], &report["response"]["x-why"]), (&500.into(), &"so".into()));
@@ -114,7 +114,7 @@ async fn the_body_is_a_cloud_event_when_the_endpoint_asks_and_bytes_are_bytes() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_belongs_to_another_tenant_is_not_there() {
+async fn another_tenants_data_is_not_found() {
     let stage = Stage::new().await;
     let receiver = Receiver::answering(|_| 200).await;
     let created = stage.endpoint(&receiver).await;

@@ -1,4 +1,4 @@
-//! Creating and changing endpoints, and what is refused.
+//! Creating, updating and validating endpoints.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use super::Stage;
 use super::receiver::Receiver;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_cannot_work_is_refused_by_its_field_and_changes_nothing() {
+async fn invalid_input_is_rejected_by_field_and_changes_nothing() {
     let stage = Stage::new().await;
     let good = || EndpointSettings::new("https://example.com/hooks", ["a.*"]).unwrap();
     let url = |url: &str| EndpointSettings { url: url.into(), ..good() };
@@ -45,7 +45,7 @@ async fn what_cannot_work_is_refused_by_its_field_and_changes_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_change_keeps_what_it_does_not_name_and_what_waits_goes_to_the_new_url() {
+async fn an_update_keeps_omitted_fields_and_pending_deliveries_use_the_new_url() {
     let mut stage = Stage::new().await;
     let [before, after] = [Receiver::answering(|_| 500).await, Receiver::answering(|_| 200).await];
     let created = stage
@@ -69,7 +69,7 @@ async fn a_change_keeps_what_it_does_not_name_and_what_waits_goes_to_the_new_url
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn sealed_headers_go_to_another_server_only_when_they_are_given_anew() {
+async fn encrypted_headers_go_to_another_server_only_if_supplied_again() {
     let mut stage = Stage::new().await;
     let [own, other] = [Receiver::answering(|_| 200).await, Receiver::answering(|_| 200).await];
     let secret = |settings: &mut EndpointSettings| {
@@ -145,7 +145,7 @@ async fn the_limits_of_an_endpoint_are_those_of_its_lane_until_they_are_taken_ba
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_endpoint_that_is_deleted_while_it_is_left_alone_leaves_no_lane_behind() {
+async fn an_endpoint_deleted_while_on_hold_leaves_no_lane_behind() {
     let stage = Stage::new().await;
     let receiver = Receiver::answering(|_| 503).await;
     let settings = |settings: &mut EndpointSettings| {

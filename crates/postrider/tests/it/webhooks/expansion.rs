@@ -43,7 +43,7 @@ pub(super) async fn fan_out(stage: &mut Stage) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_process_that_looked_before_another_made_deliveries_makes_none_of_them_again() {
+async fn a_process_with_a_stale_read_creates_no_duplicate_deliveries() {
     let mut stage = Stage::new().await;
     let receiver = Receiver::answering(|_| 200).await;
     for _ in 0..5 {

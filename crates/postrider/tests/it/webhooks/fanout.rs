@@ -7,7 +7,7 @@ use super::Stage;
 use super::receiver::Receiver;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_endpoint_gets_what_its_globs_subjects_filter_and_tenant_say_and_why_not_can_be_asked() {
+async fn endpoints_match_by_glob_subject_filter_and_tenant_and_mismatches_are_explained() {
     let mut stage = Stage::new().await;
     let receiver = Receiver::answering(|_| 200).await;
     let wants =

@@ -1,4 +1,4 @@
-//! Endpoints that fail: the schedule, holding, warnings, the end, and coming back.
+//! Failing endpoints: the retry schedule, holds, warnings, disabling and recovery.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU16, Ordering};
@@ -116,7 +116,7 @@ async fn a_receiver_that_puts_everything_off_for_ever_uses_no_attempt_and_is_dis
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_event_that_is_put_off_again_and_again_comes_ever_more_seldom_and_not_for_ever() {
+async fn a_repeatedly_deferred_event_backs_off_and_eventually_stops() {
     let mut stage = Stage::new().await;
     let receiver = Receiver::with(async |_, _| with_headers(429, "retry-after: 1\r\n")).await;
     stage.endpoint(&receiver).await;
@@ -151,7 +151,7 @@ async fn a_receiver_that_is_gone_is_disabled_at_once_and_what_waits_is_discarded
     engine.shutdown().await;
     assert_eq!(receiver.seen().len(), 1);
     let endpoint = stage.endpoints.get(created.endpoint.id).await.unwrap();
-    assert_eq!(endpoint.disabled_reason.as_deref(), Some("the receiver answered 410"));
+    assert_eq!(endpoint.disabled_reason.as_deref(), Some("the receiver returned 410"));
     let discarded = "select count(*) from postrider.job_history where state = 'discarded'";
     assert_eq!(stage.fixture.count(discarded).await, 20);
 }

@@ -1,4 +1,4 @@
-//! A process that sends webhooks and is killed, or has another clock.
+//! A webhook sender that is killed or has a skewed clock.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A receiver in another language, with the official library, as a process of its own.
+//! A Python receiver that uses the official library, in a separate process.
 
 use std::process::Stdio;
 use std::sync::{Arc, Mutex};

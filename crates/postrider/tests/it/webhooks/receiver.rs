@@ -1,4 +1,4 @@
-//! A receiver that remembers what it got and answers as a test says.
+//! A test receiver that stores requests and sends scripted responses.
 
 use std::collections::BTreeMap;
 use std::future::Future;

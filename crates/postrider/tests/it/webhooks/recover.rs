@@ -1,4 +1,4 @@
-//! Sending again: one delivery, what was given up, what was missed.
+//! Resending single deliveries, discarded deliveries and missed events.
 
 use std::time::Duration;
 
@@ -63,7 +63,7 @@ async fn one_delivery_is_sent_again_whatever_became_of_it() {
     let deliveries =
         async || stage.endpoints.deliveries(id, &DeliveryFilter::default()).await.unwrap().items;
     let discarded = deliveries().await.remove(0);
-    assert_eq!(discarded.last_error.as_deref(), Some("the receiver answered 404"));
+    assert_eq!(discarded.last_error.as_deref(), Some("the receiver returned 404"));
     let result = stage.endpoints.redeliver(discarded.id).await.unwrap();
     assert_eq!(result, Recalled::Retried(Retried::Revived));
     stage.fixture.wait_finished().await;

@@ -1,4 +1,4 @@
-//! Secrets at rest: sealed, rotated, wrapped anew.
+//! Secrets at rest: encryption, rotation and rewrapping.
 
 use std::time::Duration;
 
@@ -57,7 +57,7 @@ async fn during_a_rotation_both_secrets_sign_and_after_it_the_new_one_alone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn secrets_are_wrapped_anew_while_they_are_used_and_the_old_key_can_go() {
+async fn secrets_are_rewrapped_while_in_use_and_the_old_key_can_be_removed() {
     let mut stage = Stage::new().await;
     let receiver = Receiver::answering(|_| 200).await;
     let client = || Client::new(Guard::default().allow("127.0.0.1").unwrap());
@@ -107,7 +107,7 @@ async fn an_endpoint_whose_master_key_is_missing_is_seen_to_fail_and_goes_on_whe
     let endpoint = stage.endpoints.get(id).await.unwrap();
     assert_eq!(endpoint.state, EndpointState::Failing);
     let error = endpoint.last_error.unwrap();
-    assert!(error.contains("sealed under the master key"), "{error}");
+    assert!(error.contains("encrypted with the master key"), "{error}");
     stage.webhooks = right;
     let engine = stage.engine().await;
     engine.advance_clock(Duration::from_secs(301));

@@ -1,0 +1,66 @@
+//! Reads a response, up to a size limit.
+//!
+//! The body is limited to [`KEPT_BYTES_MAX`] both before and after decompression. A body that is
+//! interrupted before the limit is a [`Failure`].
+
+use std::io::Read;
+
+use http::response::Parts;
+use http::{HeaderMap, header};
+use http_body_util::BodyExt;
+use hyper::body::Incoming;
+
+use crate::Failure;
+
+/// The maximum number of bytes read from a response body.
+pub const KEPT_BYTES_MAX: usize = 16 * 1024;
+
+/// An HTTP response.
+#[derive(Debug, Clone)]
+pub struct Answer {
+    /// The status code.
+    pub status: u16,
+    /// The headers.
+    pub headers: HeaderMap,
+    /// The start of the body, decompressed if it was gzipped.
+    pub body: Vec<u8>,
+    /// Whether the body was truncated.
+    pub is_cut: bool,
+}
+
+impl Answer {
+    /// Reads the body up to the limit and leaves the rest unread.
+    pub(crate) async fn read(parts: Parts, mut incoming: Incoming) -> Result<Self, Failure> {
+        let (mut body, mut is_cut) = (Vec::new(), false);
+        while let Some(frame) = incoming.frame().await {
+            let frame = frame.map_err(|error| Failure::of(&error))?;
+            let Some(data) = frame.data_ref() else { continue };
+            let remaining = KEPT_BYTES_MAX - body.len();
+            body.extend_from_slice(&data[..data.len().min(remaining)]);
+            if data.len() > remaining {
+                is_cut = true;
+                break;
+            }
+        }
+        let encoding = parts.headers.get(header::CONTENT_ENCODING);
+        if encoding.is_some_and(|encoding| encoding.as_bytes().eq_ignore_ascii_case(b"gzip")) {
+            (body, is_cut) = decompress(&body, is_cut);
+        }
+        Ok(Self { status: parts.status.as_u16(), headers: parts.headers, body, is_cut })
+    }
+}
+
+/// Decompresses up to the limit. Returns the input unchanged if it is not gzip.
+fn decompress(compressed: &[u8], is_cut: bool) -> (Vec<u8>, bool) {
+    let mut body = Vec::new();
+    let limit = KEPT_BYTES_MAX as u64 + 1;
+    // On an error, keep the bytes decompressed so far.
+    let is_complete =
+        flate2::read::GzDecoder::new(compressed).take(limit).read_to_end(&mut body).is_ok();
+    if body.is_empty() && !is_complete {
+        return (compressed.to_vec(), is_cut);
+    }
+    let is_cut = is_cut || !is_complete || body.len() > KEPT_BYTES_MAX;
+    body.truncate(KEPT_BYTES_MAX);
+    (body, is_cut)
+}

@@ -1,0 +1,173 @@
+//! Signed portal links, and the tenant sessions that they grant.
+//!
+//! Returns 403 for an expired or altered link. Invariants: a session can access only its tenant's
+//! endpoints; every link expires.
+
+use std::time::Duration;
+
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use postrider::admin::{Admin, Via};
+use postrider::webhook::Endpoints;
+use serde::{Deserialize, Serialize};
+use time::OffsetDateTime;
+use utoipa::ToSchema;
+
+use super::hashing::{Purpose, hex, unhex_text};
+use super::{Keys, Path, Problem, Web, check_tenant};
+
+/// The minimum and maximum lifetime of a link.
+const LIFETIMES: (Duration, Duration) =
+    (Duration::from_secs(60), Duration::from_secs(7 * 24 * 60 * 60));
+
+/// The maximum number of endpoints that a tenant can create in the portal.
+const ENDPOINTS_MAX: i64 = 50;
+
+/// A tenant authenticated by a portal link.
+pub struct PortalSession {
+    tenant: String,
+    token: String,
+    until: OffsetDateTime,
+    now: OffsetDateTime,
+    admin: Admin,
+    web: Web,
+}
+
+/// A link to a tenant's portal.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct PortalLink {
+    /// Anyone with this URL can manage the tenant's endpoints.
+    pub url: String,
+    /// When the link expires.
+    #[serde(with = "time::serde::rfc3339")]
+    pub expires_at: OffsetDateTime,
+}
+
+impl PortalLink {
+    /// Creates a link under `address` and records that in the audit log.
+    pub async fn new(
+        admin: &Admin,
+        keys: &Keys,
+        address: &str,
+        tenant: &str,
+        lifetime: Duration,
+    ) -> Result<Self, Problem> {
+        if !(LIFETIMES.0..=LIFETIMES.1).contains(&lifetime) {
+            return Err(Problem::invalid("lifetime", "lifetime: must be 1 minute to 7 days"));
+        }
+        check_tenant(tenant)?;
+        let expires_at = admin.now().await? + lifetime;
+        let expires_at = expires_at.replace_nanosecond(0).unwrap_or(expires_at);
+        admin.note("portal.link", &format!("tenant/{tenant}")).await?;
+        let token = sign(keys, tenant, expires_at.unix_timestamp());
+        let url = format!("{}/portal/{token}/endpoints", address.trim_end_matches('/'));
+        Ok(Self { url, expires_at })
+    }
+}
+
+/// Builds a link's token from its expiry, its tenant and a signature.
+fn sign(keys: &Keys, tenant: &str, until: i64) -> String {
+    let claim = format!("{until}-{}", hex(tenant.as_bytes()));
+    let signature = hex(&keys.hash(Purpose::Portal, &claim));
+    format!("{claim}-{signature}")
+}
+
+/// Returns a token's tenant and expiry if its signature is valid.
+fn verify(keys: &Keys, token: &str) -> Option<(String, i64)> {
+    let (claim, signature) = token.rsplit_once('-')?;
+    let (until, tenant) = claim.split_once('-')?;
+    keys.is_hash(Purpose::Portal, claim, signature).then_some(())?;
+    Some((unhex_text(tenant)?, until.parse().ok()?))
+}
+
+/// The path parameter that holds a link's token.
+#[derive(Deserialize)]
+struct LinkPath {
+    token: String,
+}
+
+impl FromRequestParts<Web> for PortalSession {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, web: &Web) -> Result<Self, Problem> {
+        let Path(LinkPath { token }) = Path::from_request_parts(parts, web).await?;
+        let reject = |detail: &str| {
+            Problem::forbidden(detail).hint("ask whoever gave you the link for a new one")
+        };
+        let (tenant, until) = verify(web.keys(), &token)
+            .ok_or_else(|| reject("this link is incomplete or invalid"))?;
+        let now = web.admin().now().await?;
+        let until = OffsetDateTime::from_unix_timestamp(until).unwrap_or(now);
+        if until <= now {
+            return Err(reject("this link has expired"));
+        }
+        let admin = web.admin().on_behalf_of(&format!("tenant {tenant}"), Via::Portal);
+        Ok(Self { tenant, token, until, now, admin, web: web.clone() })
+    }
+}
+
+impl PortalSession {
+    /// Returns a handle restricted to the tenant's endpoints.
+    pub fn endpoints(&self) -> Endpoints {
+        let endpoints = self.admin.endpoints(self.web.webhooks());
+        endpoints.of_tenant(&*self.tenant).of_portal(ENDPOINTS_MAX)
+    }
+
+    /// Returns the tenant.
+    pub fn tenant(&self) -> &str {
+        &self.tenant
+    }
+
+    /// Returns the path of the tenant's endpoint list.
+    pub fn base(&self) -> String {
+        format!("/portal/{}/endpoints", self.token)
+    }
+
+    /// Returns the database's time at the start of the request.
+    pub fn now(&self) -> OffsetDateTime {
+        self.now
+    }
+
+    /// Returns when the link expires.
+    pub fn until(&self) -> OffsetDateTime {
+        self.until
+    }
+
+    /// Returns the shared server state.
+    pub fn web(&self) -> &Web {
+        &self.web
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_link_is_bound_to_its_tenant_expiry_and_instance() {
+        let keys = Keys::new(vec![1; 32]);
+        for tenant in ["", "acme", "a-b/c d", "ünï"] {
+            let signed = sign(&keys, tenant, 1_700_000_000);
+            assert_eq!(
+                verify(&keys, &signed),
+                Some((tenant.to_owned(), 1_700_000_000)),
+                "{signed}"
+            );
+            assert!(
+                signed.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-'),
+                "{signed}"
+            );
+            assert_eq!(verify(&Keys::new(vec![2; 32]), &signed), None);
+        }
+        let signed = sign(&keys, "acme", 1_700_000_000);
+        let other = sign(&keys, "evil", 1_700_000_000);
+        let (_, signature) = signed.rsplit_once('-').unwrap();
+        let (claim, _) = other.rsplit_once('-').unwrap();
+        let later = signed.replacen("17", "18", 1);
+        for invalid in
+            [format!("{claim}-{signature}"), later, String::new(), "-".into(), "1-61-".into()]
+        {
+            assert_eq!(verify(&keys, &invalid), None, "{invalid}");
+        }
+    }
+}

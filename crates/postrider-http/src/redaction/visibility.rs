@@ -1,0 +1,189 @@
+//! Applies redaction for one caller to events, jobs and their results, in both the panel and the
+//! API.
+//!
+//! Redacting a list of jobs loads their payloads, which can fail with a database error. Invariant:
+//! Postrider's own webhook delivery errors are shown unchanged; all other errors, including those
+//! of endpoint filters, may quote a payload and are redacted.
+
+use std::sync::Arc;
+
+use postrider::admin::{
+    Admin, EventDetail, EventSummary, HeldKey, JobDetail, JobSummary, PeriodicInfo, Role,
+    SubscriptionInfo,
+};
+use postrider::webhook::{DELIVERY, Delivered};
+
+use super::{Hidden, MASK, Redaction};
+use crate::Problem;
+use crate::settings::Settings;
+
+/// The prefix of filter errors, in which PostgreSQL quotes the offending value.
+const FILTER_ERROR_PREFIX: &str = "filter: ";
+
+/// The redaction that applies to one caller.
+#[derive(Clone)]
+pub struct Visibility(Option<Arc<Settings>>);
+
+impl Visibility {
+    /// Returns full visibility, which tenants have for their own deliveries.
+    pub fn whole() -> Self {
+        Self(None)
+    }
+
+    /// Returns the visibility of a role.
+    pub(crate) fn of(role: Role, settings: Arc<Settings>) -> Self {
+        let is_whole = role == Role::Admin || settings.redaction.0.is_empty();
+        Self((!is_whole).then_some(settings))
+    }
+
+    /// Returns whether nothing is masked.
+    pub(crate) fn is_whole(&self) -> bool {
+        self.0.is_none()
+    }
+
+    fn rules(&self) -> Option<&Redaction> {
+        self.0.as_ref().map(|settings| &settings.redaction)
+    }
+
+    /// Redacts an event.
+    pub fn event(&self, mut detail: EventDetail) -> EventDetail {
+        let Some(rules) = self.rules() else { return detail };
+        let hidden = detail.event.as_ref().map(|event| rules.hidden_in_event(event));
+        let hidden = hidden.unwrap_or_else(Hidden::unknown);
+        if let Some(event) = &mut detail.event {
+            rules.mask_event(event);
+        }
+        if let Some(failure) = &mut detail.failure {
+            redact_error(&mut failure.last_error, &hidden);
+        }
+        detail
+    }
+
+    /// Masks the errors of listed events entirely, since their payloads are not loaded.
+    pub fn events(&self, events: &mut [EventSummary]) {
+        if !self.is_whole() {
+            events
+                .iter_mut()
+                .for_each(|event| redact_error(&mut event.last_error, &Hidden::unknown()));
+        }
+    }
+
+    /// Redacts a job.
+    pub fn job(&self, mut job: JobDetail) -> JobDetail {
+        let Some(rules) = self.rules() else { return job };
+        let hidden = hidden_in(rules, &job);
+        if let Some(event) = &mut job.event {
+            rules.mask_event(event);
+        }
+        if let Some(arguments) = &mut job.arguments {
+            *arguments = rules.masked(arguments, &Hidden::default());
+        }
+        let is_delivery = job.summary.subscription == DELIVERY;
+        if let Some(output) = &mut job.output {
+            // The output of a completed delivery is the report of its last attempt.
+            *output = match is_delivery {
+                true => rules.masked_report(output, &hidden),
+                false => rules.nested().masked(output, &hidden),
+            };
+        }
+        for attempt in &mut job.attempts {
+            if let Some(report) = &mut attempt.report {
+                *report = rules.masked_report(report, &hidden);
+            }
+            if !is_own(&job.summary.subscription, attempt.error.as_deref()) {
+                redact_error(&mut attempt.error, &hidden);
+            }
+        }
+        if !is_own(&job.summary.subscription, job.summary.last_error.as_deref()) {
+            redact_error(&mut job.summary.last_error, &hidden);
+        }
+        job
+    }
+
+    /// Redacts the errors of listed jobs.
+    pub async fn jobs(&self, admin: &Admin, jobs: &mut [JobSummary]) -> Result<(), Problem> {
+        let is_other =
+            |job: &&mut JobSummary| !is_own(&job.subscription, job.last_error.as_deref());
+        let others = jobs.iter_mut().filter(is_other);
+        self.errors(admin, others.map(|job| (job.id, &mut job.last_error)).collect()).await
+    }
+
+    /// Masks the filter errors of listed deliveries entirely, since their payloads are not loaded.
+    pub fn deliveries(&self, deliveries: &mut [Delivered]) {
+        if self.is_whole() {
+            return;
+        }
+        for delivered in deliveries {
+            if !is_own(DELIVERY, delivered.last_error.as_deref()) {
+                redact_error(&mut delivered.last_error, &Hidden::unknown());
+            }
+        }
+    }
+
+    /// Redacts the errors of held keys.
+    pub async fn keys(&self, admin: &Admin, keys: &mut [HeldKey]) -> Result<(), Problem> {
+        let is_other = |key: &&mut HeldKey| !is_own(&key.subscription, key.reason.as_deref());
+        let of_jobs = keys.iter_mut().filter(is_other);
+        let errors = of_jobs.filter_map(|key| Some((key.job_id?, &mut key.reason)));
+        self.errors(admin, errors.collect()).await
+    }
+
+    /// Removes from each error the values that are masked in its job's payload.
+    async fn errors(
+        &self,
+        admin: &Admin,
+        mut errors: Vec<(i64, &mut Option<String>)>,
+    ) -> Result<(), Problem> {
+        errors.retain(|(_, error)| error.is_some());
+        let Some(rules) = self.rules().filter(|_| !errors.is_empty()) else { return Ok(()) };
+        let jobs: Vec<i64> = errors.iter().map(|(job, _)| *job).collect();
+        let payloads = admin.job_payloads(&jobs).await?;
+        for (job, error) in errors {
+            let payload = payloads.get(&job).map(|parts| parts.iter().map(|part| &**part));
+            let hidden = payload.map_or_else(Hidden::unknown, |parts| rules.hidden_in(parts));
+            redact_error(error, &hidden);
+        }
+        Ok(())
+    }
+
+    /// Redacts a periodic job.
+    pub fn periodic(&self, mut info: PeriodicInfo) -> PeriodicInfo {
+        if let Some(rules) = self.rules() {
+            redact_error(&mut info.last_error, &rules.hidden_in([&*info.arguments]));
+            info.arguments = rules.masked(&info.arguments, &Hidden::default());
+        }
+        info
+    }
+
+    /// Masks a subscription's filter error, which may quote any event.
+    pub fn subscription(&self, mut info: SubscriptionInfo) -> SubscriptionInfo {
+        if !self.is_whole() {
+            redact_error(&mut info.filter_error, &Hidden::unknown());
+        }
+        info
+    }
+}
+
+/// Returns the values that are masked in a job's arguments and event.
+fn hidden_in(rules: &Redaction, job: &JobDetail) -> Hidden {
+    let arguments = rules.hidden_in(job.arguments.as_deref());
+    match (&job.event, job.summary.event_seq) {
+        (Some(event), _) => arguments.and(rules.hidden_in_event(event)),
+        // The event has expired, but the job's results remain.
+        (None, Some(_)) => Hidden::unknown(),
+        (None, None) => arguments,
+    }
+}
+
+/// Returns whether Postrider itself wrote this error about a webhook delivery.
+fn is_own(subscription: &str, error: Option<&str>) -> bool {
+    subscription == DELIVERY && !error.is_some_and(|error| error.starts_with(FILTER_ERROR_PREFIX))
+}
+
+fn redact_error(error: &mut Option<String>, hidden: &Hidden) {
+    if let Some(error) = error {
+        // A filter error may quote only part of a value, which a search would miss.
+        let is_whole = error.starts_with(FILTER_ERROR_PREFIX) && !hidden.is_empty();
+        *error = if is_whole { MASK.to_owned() } else { hidden.redact(error) };
+    }
+}

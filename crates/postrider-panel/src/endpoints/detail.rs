@@ -1,0 +1,140 @@
+//! The endpoint page: health, deliveries and settings.
+//!
+//! Invariant: viewers see no action buttons.
+
+use axum::response::Html;
+use maud::{Markup, html};
+use postrider::webhook::{Endpoint, EndpointState};
+use postrider_http::{Path, Problem};
+use serde::Deserialize;
+
+use super::{EndpointContext, EndpointUser, Id, log};
+use crate::display;
+use crate::parts::{ButtonStyle, button, facts, state, time, time_or_none};
+use crate::query::PageQuery;
+
+/// An endpoint is disabled after this many days without a successful delivery.
+const DISABLE_AFTER_DAYS: i64 = 5;
+
+/// The query parameters that filter the deliveries.
+#[derive(Debug, Default, Deserialize)]
+pub(super) struct Params {
+    #[serde(default)]
+    pub(super) state: String,
+    pub(super) before: Option<i64>,
+    did: Option<String>,
+}
+
+pub(super) async fn page<U: EndpointUser>(
+    user: U,
+    Path(Id { id }): Path<Id>,
+    PageQuery(params): PageQuery<Params>,
+) -> Result<Html<String>, Problem> {
+    let ctx = user.context().await?.with_flash(params.did.as_deref());
+    let endpoint = ctx.endpoints.get(id).await?;
+    let deliveries = log::read(&ctx, id, &params).await?;
+    let body = html! {
+        div .top {
+            (ctx.crumb(None, &id.to_string()))
+            h1 { (display::truncate(&endpoint.url, 120)) }
+            span #state data-live { (state(endpoint.state.as_str())) }
+            @if ctx.may_act() { (actions(&ctx, &endpoint)) }
+        }
+        @if !endpoint.description.is_empty() { p .lead { (endpoint.description) } }
+        section #trouble data-live { (warning(&ctx, &endpoint)) }
+        section #deliveries data-live { (log::view(&ctx, id, &params, &deliveries)) }
+        div .two {
+            section { div .head { h2 { "Receives" } }
+                div .paper .pad { (selection(&ctx, &endpoint)) } }
+            section { div .head { h2 { "Delivery settings" } }
+                div .paper .pad { (delivery_settings(&ctx, &endpoint)) } }
+        }
+    };
+    Ok(ctx.page(&format!("Endpoint {id}"), &body))
+}
+
+fn actions(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
+    let at = |rest: &str| ctx.at(endpoint.id, rest);
+    let is_disabled = endpoint.state == EndpointState::Disabled;
+    html! {
+        div .acts {
+            (button(ctx.csrf(), &at("/test"), "Send a test", ButtonStyle::Plain, ""))
+            @if is_disabled {
+                (button(ctx.csrf(), &at("/enable"), "Enable", ButtonStyle::Primary, ""))
+            } @else {
+                a .button href=(at("/again")) { "Send again…" }
+                (button(ctx.csrf(), &at("/disable"), "Disable", ButtonStyle::Danger, ""))
+            }
+            a .button href=(at("/edit")) { "Edit…" }
+            a .button href=(at("/secret")) { "Rotate secret…" }
+            a .button href=(at("/delete")) { "Delete…" }
+        }
+    }
+}
+
+/// Renders the warning for a failing or disabled endpoint.
+fn warning(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
+    let error = endpoint.last_error.as_deref().unwrap_or("no error was recorded");
+    let ends = endpoint.failing_since.map(|since| since + time::Duration::days(DISABLE_AFTER_DAYS));
+    html! {
+        @match (endpoint.state, endpoint.failing_since, ends) {
+            (EndpointState::Disabled, ..) => ul .alerts { li {
+                strong { "This endpoint is disabled: "
+                    (endpoint.disabled_reason.as_deref().unwrap_or_default()) }
+                p { "Its waiting deliveries were discarded. Fix the cause, enable the endpoint, \
+                     then resend the events it missed." }
+            } },
+            (EndpointState::Failing, Some(since), Some(ends)) => ul .alerts {
+                li .mild[endpoint.warned_percent < 90] {
+                    strong { "Started failing " (time(since, ctx.now())) ": " (error) }
+                    p {
+                        "Deliveries keep being retried. Unless one succeeds, the endpoint will be \
+                         disabled "
+                        (time(ends, ctx.now()))
+                        @if endpoint.warned_percent > 0 {
+                            "; over " (endpoint.warned_percent) "% of the grace period has passed"
+                        }
+                        "."
+                    }
+                }
+            },
+            _ => {},
+        }
+    }
+}
+
+fn selection(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
+    facts([
+        ("Types", html! { code { (endpoint.types.to_texts().join(" ")) } }),
+        (
+            "Subjects",
+            html! { @if endpoint.subjects.is_empty() { "all" }
+            @else { code { (endpoint.subjects.join(" ")) } } },
+        ),
+        ("Filter", html! { @if let Some(filter) = &endpoint.filter { code { (filter) } } }),
+        ("Tenant", html! { @if ctx.sees_tenants() { (endpoint.tenant) } }),
+        ("Body", html! { (super::form::format_label(endpoint.format)) }),
+    ])
+}
+
+fn delivery_settings(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
+    let signing = if endpoint.public_key.is_some() { "ed25519 (v1a)" } else { "HMAC-SHA256 (v1)" };
+    facts([
+        ("URL", html! { code { (endpoint.url) } }),
+        ("Signed with", html! { (signing) }),
+        ("Public key", html! { @if let Some(key) = &endpoint.public_key { code { (key) } } }),
+        ("Old secret expires", time_or_none(endpoint.old_secret_expires_at, ctx.now())),
+        ("Custom headers", html! { (endpoint.header_names.join(", ")) }),
+        (
+            "Concurrency",
+            html! { (display::many(endpoint.running_max.into(), "request", "requests")) },
+        ),
+        (
+            "Rate limit",
+            html! { @if let Some(rate) = endpoint.rate {
+            (rate.jobs) " in " (display::span(rate.per_ms)) } },
+        ),
+        ("Consent given", time_or_none(endpoint.consented_at, ctx.now())),
+        ("Created", time(endpoint.created_at, ctx.now())),
+    ])
+}

@@ -1,0 +1,55 @@
+//! Flash messages: an action redirects with a code, and the next page shows its message.
+//!
+//! Unknown codes are ignored. Invariant: text from the URL is never displayed, so a crafted link
+//! cannot inject a message.
+
+use axum::http::StatusCode;
+use axum::http::header::LOCATION;
+use axum::response::{IntoResponse as _, Response};
+
+/// The codes and their messages.
+const MESSAGES: &[(&str, &str)] = &[
+    ("requeued", "The event was requeued with its attempts reset."),
+    ("skipped", "The event was skipped and will not be delivered."),
+    ("not-poisoned", "Nothing was changed: the event is no longer failing or poisoned."),
+    ("due-now", "The job is due now."),
+    ("was-due", "Nothing was changed: the job was already due."),
+    ("revived", "The job is pending again, with a full set of attempts."),
+    ("conflict", "Nothing was changed: the job is running or completed."),
+    ("event-gone", "Nothing was changed: the event has expired, so there is nothing to run."),
+    ("subscription-deleted", "Nothing was changed: the job's subscription was deleted."),
+    ("cancelled", "The job was cancelled and will not run."),
+    (
+        "asked-to-stop",
+        "The job is running. Its worker was asked to stop it, which takes a few seconds.",
+    ),
+    ("already-finished", "Nothing was changed: the job has already finished."),
+    ("run", "A job was enqueued outside the schedule."),
+    ("kind-gone", "Nothing was enqueued: the job kind was deleted."),
+    ("paused", "Paused."),
+    ("resumed", "Resumed."),
+    ("released", "The key was released."),
+    ("enabled", "The endpoint was enabled. Missed events are not resent automatically."),
+    ("disabled", "The endpoint was disabled, and its waiting deliveries were discarded."),
+    ("changed", "The endpoint was updated. Waiting deliveries use the new settings."),
+    ("deleted", "The endpoint was deleted."),
+    ("sent-now", "The delivery is due now."),
+    ("sent-again", "The event will be sent again as a new delivery."),
+    ("not-wanted", "Nothing was sent: the endpoint is disabled or no longer matches this event."),
+    ("is-running", "Nothing was changed: the delivery is running."),
+    ("subscribed", "The subscription was created. It receives events fanned out from now on."),
+    ("limits", "The thresholds were saved and apply to every process."),
+];
+
+/// Returns the message for a code.
+pub(super) fn message(code: &str) -> Option<&'static str> {
+    MESSAGES.iter().find(|(known, _)| *known == code).map(|(_, message)| *message)
+}
+
+/// Redirects to `path`, which then shows the message for `code`.
+pub(super) fn redirect(path: &str, code: &'static str) -> Response {
+    debug_assert!(message(code).is_some(), "`{code}` has no message");
+    let separator = if path.contains('?') { '&' } else { '?' };
+    let next = format!("{path}{separator}did={code}");
+    (StatusCode::SEE_OTHER, [(LOCATION, next)]).into_response()
+}

@@ -1,0 +1,118 @@
+//! The page of held keys, whose jobs wait after a permanent failure or a manual pause.
+//!
+//! Returns 404 for a key that is no longer held.
+
+use axum::Form;
+use axum::response::{Html, Response};
+use maud::{Markup, html};
+use postrider::admin::{Held, HeldKey, KeyRef, Release};
+use postrider_http::{As, Operator, Problem, Viewer};
+use serde::Deserialize;
+
+use super::frame::{Frame, Section};
+use super::parts::{Table, empty_state, state, time};
+use super::query::PageQuery;
+use super::{FlashQuery, display, flash, subscriptions};
+
+/// The number of keys shown, longest held first. Each has a form per action, and the page must stay
+/// below 60 kB.
+const SHOWN: usize = 40;
+
+pub(super) async fn page(
+    caller: As<Viewer>,
+    PageQuery(did): PageQuery<FlashQuery>,
+) -> Result<Html<String>, Problem> {
+    let mut held = caller.admin().held_keys(None).await?;
+    caller.visibility().keys(caller.admin(), &mut held).await?;
+    let frame = Frame::of(&caller).await?.with_flash(did.code());
+    let body = html! {
+        div .top { h1 { "Held keys" } }
+        div #keys data-live { (list(&frame, &held)) }
+    };
+    Ok(frame.page(Section::Keys, "Held keys", &body))
+}
+
+fn list(frame: &Frame, held: &[HeldKey]) -> Markup {
+    if held.is_empty() {
+        return empty_state(
+            "No held keys",
+            "In an ordered subscription, a delivery that fails permanently blocks later \
+             deliveries with the same key. The key is held here until you retry or skip that \
+             delivery.",
+            &[],
+        );
+    }
+    let mut table = Table::new(&["Key", "State", "Reason", "Waiting", "Since", ""]);
+    for key in held.iter().take(SHOWN) {
+        table.row([
+            html! { (if key.key.is_empty() { &key.tenant } else { &key.key }) span .sub {
+            a href=(subscriptions::path(&key.subscription)) { (key.subscription) }
+            @if !key.tenant.is_empty() && !key.key.is_empty() { ", tenant " (key.tenant) } } },
+            state(key.held.as_str()),
+            html! { span {
+            (display::truncate(key.reason.as_deref().unwrap_or_default(), 200))
+            @if let Some(id) = key.job_id {
+                span .sub { a href=(format!("/jobs/{id}")) { "Job " (id) } } } } },
+            html! { (display::count(key.waiting)) },
+            time(key.since, frame.now),
+            html! { @if frame.may_act { (actions(frame, key)) } },
+        ]);
+    }
+    let more = held.len().saturating_sub(SHOWN);
+    html! {
+        div .paper .rows { (table.render("Held keys, longest held first")) }
+        @if more > 0 { p .soft { (display::many(i64::try_from(more).unwrap_or(0), "more", "more"))
+            ": " code { "postrider keys list" } } }
+    }
+}
+
+fn actions(frame: &Frame, key: &HeldKey) -> Markup {
+    let has_failed = matches!(key.held, Held::Blocked | Held::Parked);
+    let button = |word: &str, text: &str| {
+        html! {
+            form .plain method="post" action="/keys/release" {
+                input type="hidden" name="csrf" value=(frame.csrf);
+                input type="hidden" name="subscription" value=(key.subscription);
+                input type="hidden" name="tenant" value=(key.tenant);
+                input type="hidden" name="key" value=(key.key);
+                button name="release" value=(word) { (text) span .unseen { " " (key.key) } }
+            }
+        }
+    };
+    html! {
+        (button("retry", if has_failed { "Retry" } else { "Release" }))
+        @if has_failed { (button("skip", "Skip")) }
+    }
+}
+
+/// The form for releasing a key.
+#[derive(Debug, Deserialize)]
+pub(super) struct ReleaseForm {
+    subscription: String,
+    #[serde(default)]
+    tenant: String,
+    #[serde(default)]
+    key: String,
+    release: ReleaseMode,
+}
+
+/// What to do with the failed delivery.
+#[derive(Debug, Clone, Copy, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum ReleaseMode {
+    Retry,
+    Skip,
+}
+
+pub(super) async fn release(
+    caller: As<Operator>,
+    Form(form): Form<ReleaseForm>,
+) -> Result<Response, Problem> {
+    let ReleaseForm { subscription, tenant, key, release } = &form;
+    let release = match release {
+        ReleaseMode::Retry => Release::Retry,
+        ReleaseMode::Skip => Release::Skip,
+    };
+    caller.admin().release_key(KeyRef { subscription, tenant, key }, release).await?;
+    Ok(flash::redirect("/keys", "released"))
+}

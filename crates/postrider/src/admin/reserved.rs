@@ -1,0 +1,33 @@
+//! The subscription and job kind names that are reserved for Postrider.
+//!
+//! Declaring, handling or scheduling one fails with [`Invalid`], and the SQL function `enqueue`
+//! rejects the same names. Only Postrider creates these jobs, so its handlers can trust them.
+
+use crate::Invalid;
+
+/// The reserved names.
+const NAMES: [&str; 3] = ["webhook.alert", "webhook.delivery", "webhook.fanout"];
+
+/// Rejects a reserved name in `field`.
+pub(crate) fn reject(field: &'static str, name: &str) -> Result<(), Invalid> {
+    if NAMES.contains(&name) {
+        return Err(Invalid::new(
+            field,
+            format!("`{name}` is reserved for Postrider's own use; choose another name"),
+        ));
+    }
+    Ok(())
+}
+
+#[cfg(all(test, feature = "webhook"))]
+mod tests {
+    use super::*;
+    use crate::webhook::{DELIVERY, FANOUT, alerts::ALERT};
+
+    #[test]
+    fn webhook_names_are_reserved_and_similar_names_are_not() {
+        assert_eq!(NAMES, [ALERT, DELIVERY, FANOUT]);
+        assert!(NAMES.iter().all(|name| reject("name", name).is_err()));
+        assert!(["webhook", "webhook.mine"].iter().all(|name| reject("name", name).is_ok()));
+    }
+}

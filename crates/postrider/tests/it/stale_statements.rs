@@ -1,0 +1,100 @@
+//! Prepared statements invalidated by deallocation, or by dropping and restoring the schema under a
+//! running engine. This costs one connection and a retry; the engine keeps running.
+
+use std::process::{Command, Stdio};
+
+use postrider::Part;
+use postrider_testkit::wait_until;
+
+use crate::fixture::{Fixture, PATIENCE, event_type};
+use crate::health::{wait_ill, wait_well};
+use crate::search_path::programs;
+use crate::support::{Seen, eager};
+
+/// Dumps the schema, drops it, and restores it once `between` is done. Its types have other numbers
+/// then.
+async fn restore(fixture: &Fixture, between: impl Future<Output = ()>) {
+    let Some(programs) = programs() else { panic!("pg_dump and pg_restore are needed") };
+    let run = |program: &str, arguments: &[&str]| {
+        let mut command = Command::new(programs.join(program));
+        command.args(arguments).arg("--dbname").arg(fixture.db.url()).stderr(Stdio::piped());
+        let done = command.output().unwrap();
+        assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
+    };
+    let file = std::env::temp_dir().join(format!("{}.dump", fixture.db.name()));
+    let path = file.to_str().unwrap();
+    run("pg_dump", &["--format=custom", "--schema=postrider", "--file", path]);
+    fixture.sql("set client_min_messages = warning; drop schema postrider cascade").await;
+    between.await;
+    run("pg_restore", &["--exit-on-error", "--single-transaction", path]);
+    std::fs::remove_file(file).unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_engine_goes_on_after_its_schema_was_dropped_and_restored() {
+    let mut fixture = Fixture::new().await;
+    let seen = Seen::default();
+    let engine = fixture
+        .engine()
+        .declare(event_type("a.b"))
+        .subscribe(eager("s", &["a.b"], 3), seen.handler())
+        .start()
+        .await
+        .unwrap();
+    for n in 1..=5 {
+        fixture.record("a.b", &format!("x{n}")).await;
+        seen.wait_for(n).await;
+    }
+    restore(&fixture, async {
+        wait_ill(&engine, Part::Claims).await;
+    })
+    .await;
+    for n in 6..=9 {
+        fixture.record("a.b", &format!("x{n}")).await;
+        seen.wait_for(n).await;
+    }
+    engine.maintain().await.unwrap();
+    wait_well(&engine).await;
+    engine.shutdown().await;
+    let retries = "select count(*) from postrider.job_attempt";
+    assert_eq!(fixture.count(retries).await, 0);
+    assert_eq!(fixture.count("select count(*) from postrider.fanout_failure").await, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_changed_result_type_costs_one_connection_and_causes_no_failure() {
+    let mut fixture = Fixture::new().await;
+    let seen = Seen::default();
+    let engine = fixture
+        .engine()
+        .declare(event_type("a.b"))
+        .subscribe(eager("s", &["a.b"], 3), seen.handler())
+        .start()
+        .await
+        .unwrap();
+    fixture.record("a.b", "x1").await;
+    seen.wait_for(1).await;
+    wait_well(&engine).await;
+    let processes = "select count(*) from pg_stat_activity
+        where datname = current_database() and application_name like 'postrider%'";
+    let before = fixture.count(processes).await;
+    // A column that claims return gets a type that was not there when these were prepared.
+    fixture
+        .sql(
+            "create domain postrider.count as integer;
+             alter table postrider.job alter column extra_attempts type postrider.count",
+        )
+        .await;
+    for n in 2..=4 {
+        fixture.record("a.b", &format!("x{n}")).await;
+        seen.wait_for(n).await;
+        let health = engine.health();
+        assert!(health.is_well(), "{:?}", health.troubles);
+    }
+    wait_until("connections are not made anew all the time", PATIENCE, async || {
+        let found = fixture.count(processes).await;
+        (found <= before + 2).then_some(()).ok_or(format!("{found}"))
+    })
+    .await;
+    engine.shutdown().await;
+}

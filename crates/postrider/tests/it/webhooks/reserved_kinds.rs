@@ -1,0 +1,70 @@
+//! Webhook job kinds are reserved: users cannot declare, handle or enqueue them.
+
+use postrider::{Delivery, ErrorKind, Job, Kind, NewJob, Periodic, Subscription};
+
+use super::Stage;
+use super::receiver::Receiver;
+
+const OWN: [&str; 3] = ["webhook.alert", "webhook.delivery", "webhook.fanout"];
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_reserved_kind_is_rejected_through_every_interface() {
+    let mut stage = Stage::new().await;
+    let receiver = Receiver::answering(|_| 200).await;
+    // So that the kinds are there.
+    stage.endpoint(&receiver).await;
+    let admin = stage.fixture.admin().await;
+    let before = stage.fixture.texts("select s::text from postrider.subscription s").await;
+    for name in OWN {
+        let is_own = |error: postrider::Error| {
+            assert_eq!(error.kind(), ErrorKind::Invalid, "{name}: {error}");
+            assert!(error.to_string().contains("Postrider's own"), "{name}: {error}");
+        };
+        let job = NewJob::new(name).unwrap().key("1");
+        let client = &mut stage.fixture.client;
+        is_own(stage.fixture.recorder.enqueue(client, &job).await.unwrap_err());
+        let jobs = [job.clone(), job.clone()];
+        is_own(stage.fixture.recorder.enqueue_many(client, &jobs).await.unwrap_err());
+        let kind = || Kind::<()>::named(name).unwrap().version(9);
+        is_own(admin.declare_kind(kind()).await.unwrap_err());
+        let subscription = || Subscription::new(name, ["a.b"]).unwrap().version(9);
+        is_own(admin.create_subscription(&subscription()).await.unwrap_err());
+        is_own(admin.declare_subscriptions(&[subscription()]).await.unwrap_err());
+        let nightly = Periodic::new("nightly", name, "0 0 1 1 *").unwrap();
+        is_own(admin.declare_periodic(&nightly).await.unwrap_err());
+        let engine = stage.fixture.engine().handle(kind(), async |_: Job<()>| ());
+        is_own(engine.start().await.err().unwrap());
+        let engine = stage.fixture.engine().subscribe(subscription(), async |_: Delivery| ());
+        is_own(engine.start().await.err().unwrap());
+    }
+    assert_eq!(stage.fixture.count("select count(*) from postrider.job").await, 0);
+    let after = stage.fixture.texts("select s::text from postrider.subscription s").await;
+    assert_eq!(after, before);
+    // A name like these is anybody's.
+    admin.declare_kind(Kind::<()>::named("webhook.mine").unwrap()).await.unwrap();
+    admin.enqueue(&NewJob::new("webhook.mine").unwrap()).await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_delivery_without_an_event_ends_with_its_first_attempt() {
+    let stage = Stage::new().await;
+    let receiver = Receiver::answering(|_| 200).await;
+    stage.endpoint(&receiver).await;
+    // As earlier versions let anybody enqueue it.
+    let enqueue = "with job as (
+          insert into postrider.job
+            (due_at, created_at, subscription_id, origin, priority, tenant, arguments, key, lane_id)
+          select now(), now(), s.id, 'enqueue', 2, '', '{}', '1',
+            postrider.lane_of(s.id, s.lane_by, '', '1')
+          from postrider.subscription s where s.name = 'webhook.delivery'
+          returning subscription_id, lane_id, due_at)
+        insert into postrider.lane_call (subscription_id, lane_id, due_at) select * from job";
+    stage.fixture.sql(enqueue).await;
+    let engine = stage.engine().await;
+    stage.fixture.wait_finished().await;
+    engine.shutdown().await;
+    let ended = "select state || ' ' || attempt || ' ' || last_error from postrider.job_history";
+    let expected = "discarded 1 wrong type of job for this handler; expected: delivery";
+    assert_eq!(stage.fixture.texts(ended).await, [expected]);
+    assert!(receiver.seen().is_empty());
+}
