@@ -2,14 +2,13 @@
 //!
 //! Each migration is one transaction, under the schema's advisory lock, so a failed one leaves
 //! nothing behind. Its lock requests block other sessions only briefly. Nothing is granted to
-//! PUBLIC, and functions are only replaced by a newer revision. A schema newer than this program is
-//! rejected with [`ErrorKind::Schema`].
+//! PUBLIC, and functions are only replaced by a newer revision.
 //!
-//! The first released program starts only if the `migration` table ends at its own version, and a
-//! deployment must be able to roll back to it. Migrations are additive, so it works on a later
-//! schema. Migrations after `LAST_IN_TABLE` are therefore recorded in
-//! `function_set.schema_version`, which that program does not read. The schema version is the
-//! greater of the two.
+//! Migrations only add, so a deployment can roll back to an older program. Programs reject a
+//! version above their own in the `migration` table or in `function_set.schema_version`, so these
+//! stay at 26 and 32, and later migrations are recorded in `function_set.applied_version`. A
+//! migration that older programs cannot run on must raise `schema_version` itself; they then fail
+//! with [`ErrorKind::Schema`].
 //!
 //! Building an index in a migration's SQL would block writers, so indexes are listed in
 //! `Migration::indexes` instead; see `migrate/index.rs`.
@@ -91,11 +90,15 @@ const MIGRATIONS: &[Migration<'static>] = &[
         }],
         ..migration!(32, "attempts_anew", "0032_attempts_anew")
     },
+    migration!(33, "applied_version", "0033_applied_version"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released
 /// program, which rejects a schema with later rows in that table.
 const LAST_IN_TABLE: i32 = 26;
+
+/// The last migration recorded in `function_set.schema_version`.
+const LAST_IN_SCHEMA_VERSION: i32 = 32;
 
 /// How long [`apply`] waits for locks held by other sessions.
 pub const PATIENCE: Duration = Duration::from_secs(300);
@@ -127,7 +130,7 @@ const GRANTS: &str = concat!(
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 17;
+const FUNCTIONS_REVISION: i32 = 18;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
@@ -135,11 +138,11 @@ const FUNCTIONS_HASH: u64 = 0x017b_c8de_6468_dd2a;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
-const LAST_RELEASED: i32 = 31;
+const LAST_RELEASED: i32 = 32;
 
 /// The [`crate::schema::fnv1a`] hash of the migrations up to [`LAST_RELEASED`].
 #[cfg(test)]
-const RELEASED_HASH: u64 = 0x914a_a6b7_80a2_e3c1;
+const RELEASED_HASH: u64 = 0xa11e_016f_a125_e7dd;
 
 /// How many days of partitions are created in advance.
 pub(crate) const PARTITION_DAYS_AHEAD: i32 = 7;
@@ -154,11 +157,11 @@ pub enum Status {
         /// The last migration applied.
         version: i32,
     },
-    /// The schema is up to date.
+    /// The schema is up to date, or newer and still compatible with this program.
     Current,
-    /// A newer program migrated the schema to `version`.
+    /// A newer program migrated the schema in a way that this program cannot run on.
     Ahead {
-        /// The last migration applied.
+        /// The version that a program needs.
         version: i32,
     },
 }
@@ -179,7 +182,7 @@ pub async fn status(client: &Client, schema: &Schema) -> Result<Status, Error> {
     if !exists {
         return Ok(Status::Missing);
     }
-    let text = schema.render(include_str!("../sql/migrate/version.sql"));
+    let text = schema.render(&version_query(version()));
     let row = only_row(client, &text).await?;
     let (found, revision): (i32, i32) = (row.try_get("version")?, row.try_get("revision")?);
     Ok(match found.cmp(&version()) {
@@ -192,7 +195,7 @@ pub async fn status(client: &Client, schema: &Schema) -> Result<Status, Error> {
     })
 }
 
-/// Rejects a schema that is missing, older or newer than this program.
+/// Rejects a schema that is missing, outdated or too new for this program.
 ///
 /// # Errors
 /// [`ErrorKind::Schema`] with a hint on what to do, or any error of [`status`].
@@ -218,7 +221,7 @@ pub async fn require_current(client: &Client, schema: &Schema) -> Result<(), Err
 /// processes at once. Returns the names of the migrations applied.
 ///
 /// # Errors
-/// [`ErrorKind::Schema`] when the schema is newer than this program; [`ErrorKind::Database`] when
+/// [`ErrorKind::Schema`] when the schema needs a newer program; [`ErrorKind::Database`] when
 /// a migration fails or cannot get a lock within [`PATIENCE`]. That migration is rolled back;
 /// earlier ones stay applied.
 pub async fn apply(client: &mut Client, schema: &Schema) -> Result<Vec<String>, Error> {
@@ -248,6 +251,11 @@ async fn only_row<C: GenericClient + Sync>(client: &C, text: &str) -> Result<Row
     rows.into_iter().next().ok_or_else(none)
 }
 
+/// Returns the query for the schema's version, as a program with migrations up to `last` sees it.
+fn version_query(last: i32) -> String {
+    include_str!("../sql/migrate/version.sql").replace("{last}", &last.to_string())
+}
+
 /// Builds the error for a schema that a newer program migrated.
 pub(crate) fn newer(schema: &Schema, found: i32) -> Error {
     let message = format!(
@@ -265,7 +273,11 @@ fn record_applied(migration: &Migration<'_>, schema: &Schema) -> String {
     } else {
         include_str!("../sql/migrate/note_later.sql")
     };
-    let text = text.replace("{version}", &migration.version.to_string());
+    let column = match migration.version {
+        ..=LAST_IN_SCHEMA_VERSION => "schema_version",
+        _ => "applied_version",
+    };
+    let text = text.replace("{column}", column).replace("{version}", &migration.version.to_string());
     schema.render(&text.replace("{name}", migration.name))
 }
 

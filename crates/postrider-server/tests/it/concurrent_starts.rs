@@ -35,7 +35,7 @@ async fn eight_processes_that_migrate_at_once_half_of_them_through_a_pooler_all_
         let program = Program::empty().await;
         let pooler = Pooler::start(&program.db.url(), 2, 0).await;
         let applied = eight_at_once(&program, &pooler).await;
-        let steps = "select schema_version::bigint from postrider.function_set";
+        let steps = "select applied_version::bigint from postrider.function_set";
         let steps = program.count(steps).await;
         assert!(steps > 1);
         // Each step once, and the functions once.

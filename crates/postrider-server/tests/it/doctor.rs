@@ -61,7 +61,7 @@ async fn a_schema_of_another_version_is_a_problem_and_says_which() {
     let report = examine(&program).await;
     expect(&report, "schema", "problem", &["at version 99", "newer than this program"]);
     let none = "delete from postrider.migration;
-        update postrider.function_set set schema_version = null";
+        update postrider.function_set set schema_version = null, applied_version = null";
     program.client.batch_execute(none).await.unwrap();
     let report = examine(&program).await;
     expect(&report, "schema", "problem", &["at version 0", "postrider migrate"]);

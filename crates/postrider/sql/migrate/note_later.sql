@@ -1,2 +1,2 @@
--- Records a migration where the first release does not look for it.
-update {schema}.function_set set schema_version = {version};
+-- Records a migration where it does not keep older programs from starting.
+update {schema}.function_set set {column} = {version};

@@ -50,7 +50,7 @@ fn guarded(schema: &Schema, what: &str, is_missing: &str, text: &str) -> String 
 
 fn statement(schema: &Schema, template: &str, text: &str, values: &[(&str, &str)]) -> String {
     let (outer, inner) = quotes(text);
-    let version_query = include_str!("../../sql/migrate/version.sql");
+    let version_query = super::version_query(version());
     let lines = version_query.lines().filter(|line| !line.starts_with("--")).map(str::trim);
     let mut statement = template
         .replace("{version_query}", &lines.collect::<Vec<_>>().join(" "))

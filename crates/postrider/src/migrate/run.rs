@@ -12,7 +12,7 @@ use tokio_postgres::{Client, Row, SimpleQueryMessage, Transaction};
 
 use super::{
     FUNCTIONS_REVISION, GRANTS, Migration, PARTITION_DAYS_AHEAD, functions, newer, only_row,
-    partitions, record_applied,
+    partitions, record_applied, version_query,
 };
 use crate::connect::Settings;
 use crate::{Error, ErrorKind, Schema};
@@ -70,7 +70,7 @@ pub(crate) async fn apply(
     let last = migrations.last().map_or(0, |migration| migration.version);
     run.with_retries(Work::Begin, last).await?;
     let found =
-        run.query(&schema.render(include_str!("../../sql/migrate/version.sql")), &[]).await?;
+        run.query(&schema.render(&version_query(last)), &[]).await?;
     let found: i32 = found.first().map_or(Ok(0), |row| row.try_get("version"))?;
     let mut applied = Vec::new();
     // A concurrent run may apply one first, so each transaction checks the version again.
@@ -96,11 +96,11 @@ pub(crate) async fn apply(
     Ok(applied)
 }
 
-async fn version<C>(client: &C, schema: &Schema) -> Result<i32, Error>
+async fn version<C>(client: &C, schema: &Schema, last: i32) -> Result<i32, Error>
 where
     C: tokio_postgres::GenericClient + Sync,
 {
-    let text = schema.render(include_str!("../../sql/migrate/version.sql"));
+    let text = schema.render(&version_query(last));
     Ok(only_row(client, &text).await?.try_get("version")?)
 }
 
@@ -193,7 +193,7 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
             Work::Begin => schema.render(include_str!("../../sql/migrate/begin.sql")),
             Work::Statement(statement) => statement.to_owned(),
             Work::Migration(migration) => {
-                let found = version(&transaction, schema).await?;
+                let found = version(&transaction, schema, last).await?;
                 if found > last {
                     return Err(newer(schema, found));
                 }
@@ -203,7 +203,7 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
                 schema.render(migration.text) + &record_applied(migration, schema)
             }
             Work::Functions => {
-                let text = schema.render(include_str!("../../sql/migrate/version.sql"));
+                let text = schema.render(&version_query(last));
                 let row = only_row(&transaction, &text).await?;
                 let (found, revision): (i32, i32) =
                     (row.try_get("version")?, row.try_get("revision")?);

@@ -192,16 +192,22 @@ async fn the_status_tells_missing_from_behind_from_current_from_ahead() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn later_migrations_are_recorded_where_the_first_release_does_not_look() {
+async fn later_migrations_lock_out_older_programs_only_if_they_say_so() {
     let db = TestDatabase::create().await;
     let mut client = connect(&db).await;
     let schema = Schema::default();
     migrate::apply(&mut client, &schema).await.unwrap();
-    let sql = "select m.version, f.schema_version
+    let sql = "select m.version, f.schema_version, f.applied_version
         from postrider.function_set f, (select max(version) as version from postrider.migration) m";
     let row = client.query_one(sql, &[]).await.unwrap();
-    let noted: (i32, Option<i32>) = (row.get(0), row.get(1));
-    assert_eq!(noted, (26, Some(migrate::version())));
+    let noted: (i32, i32, i32) = (row.get(0), row.get(1), row.get(2));
+    assert_eq!(noted, (26, 32, migrate::version()));
+    let newer = "update postrider.function_set set applied_version = 999, revision = 999";
+    client.batch_execute(newer).await.unwrap();
+    assert_eq!(migrate::status(&client, &schema).await.unwrap(), Status::Current);
+    assert!(migrate::apply(&mut client, &schema).await.unwrap().is_empty());
+    client.batch_execute(&migrate::print(&schema)).await.unwrap();
+    assert_eq!(client.query_one(sql, &[]).await.unwrap().get::<_, i32>(2), 999);
     client.batch_execute("update postrider.function_set set schema_version = 999").await.unwrap();
     let status = migrate::status(&client, &schema).await.unwrap();
     assert_eq!(status, Status::Ahead { version: 999 });
