@@ -277,7 +277,8 @@ fn record_applied(migration: &Migration<'_>, schema: &Schema) -> String {
         ..=LAST_IN_SCHEMA_VERSION => "schema_version",
         _ => "applied_version",
     };
-    let text = text.replace("{column}", column).replace("{version}", &migration.version.to_string());
+    let text =
+        text.replace("{column}", column).replace("{version}", &migration.version.to_string());
     schema.render(&text.replace("{name}", migration.name))
 }
 

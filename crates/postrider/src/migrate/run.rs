@@ -69,8 +69,7 @@ pub(crate) async fn apply(
     let mut run = Run { client, schema, settings, timeout, progress };
     let last = migrations.last().map_or(0, |migration| migration.version);
     run.with_retries(Work::Begin, last).await?;
-    let found =
-        run.query(&schema.render(&version_query(last)), &[]).await?;
+    let found = run.query(&schema.render(&version_query(last)), &[]).await?;
     let found: i32 = found.first().map_or(Ok(0), |row| row.try_get("version"))?;
     let mut applied = Vec::new();
     // A concurrent run may apply one first, so each transaction checks the version again.

@@ -122,23 +122,32 @@ async fn jobs_of_a_fan_out_whose_answer_was_lost_run_with_no_attempt_used() {
     fixture.record("a.b", "first").await;
     fixture.wait_finished().await;
     let other = fixture.db.client().await;
-    other
-        .batch_execute("begin; lock table postrider.fanout in access exclusive mode")
-        .await
-        .unwrap();
-    fixture.record("a.b", "second").await;
-    let blocked = "select pid from pg_stat_activity where datname = current_database()
+    // Only a fan-out that may start jobs locks `lease`. Which kind runs depends on the worker.
+    let blocked = "select pid, exists (select from pg_locks l
+            where l.pid = a.pid and l.relation = 'postrider.lease'::regclass)
+        from pg_stat_activity a where datname = current_database()
         and wait_event_type = 'Lock' and query like '-- Fan-out of a batch%'";
-    let pid = postrider_testkit::wait_until("a fan-out waits for the lock", PATIENCE, async || {
-        let row = fixture.client.query_opt(blocked, &[]).await.unwrap();
-        row.map(|row| row.get::<_, i32>(0)).ok_or("none does".to_owned())
-    })
-    .await;
+    let mut events = 1;
+    let pid: i32 = loop {
+        other.batch_execute("begin; lock table postrider.fanout").await.unwrap();
+        fixture.record("a.b", "later").await;
+        events += 1;
+        let row = postrider_testkit::wait_until("a fan-out is blocked", PATIENCE, async || {
+            fixture.client.query_opt(blocked, &[]).await.unwrap().ok_or("none is".to_owned())
+        })
+        .await;
+        if row.get(1) {
+            break row.get(0);
+        }
+        assert!(events < 20, "no fan-out tried to start its job");
+        other.batch_execute("rollback").await.unwrap();
+        fixture.wait_finished().await;
+    };
     // What the fan-out would have committed is there, and the relay never hears of it.
     other.batch_execute(SILENT_START).await.unwrap();
     fixture.client.execute("select pg_terminate_backend($1)", &[&pid]).await.unwrap();
     other.batch_execute("commit").await.unwrap();
-    seen.wait_for(2).await;
+    seen.wait_for(events).await;
     fixture.wait_finished().await;
     engine.shutdown().await;
     assert!(seen.runs().iter().all(|run| run.attempt == 1), "{:?}", seen.runs());

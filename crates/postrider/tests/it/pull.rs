@@ -237,7 +237,12 @@ async fn waiting_events_become_ordered_when_their_subscription_does() {
     let out = out.version(2).in_order(OnFailure::Park).sink(SinkKind::Pull, Settings::default());
     admin.declare_subscriptions(&[out]).await.unwrap();
     for subject in ["k:1", "k:2"] {
-        let pulled = admin.pull("out", &request(5)).await.unwrap();
+        // A pull returns nothing while the engine is moving the jobs into their lane.
+        let pulled = wait_until("an event is pulled", PATIENCE, async || {
+            let pulled = admin.pull("out", &request(5)).await.unwrap();
+            (!pulled.is_empty()).then_some(pulled).ok_or("none was".to_owned())
+        })
+        .await;
         assert_eq!(subjects(&pulled), [subject]);
         admin.acknowledge(&[pulled[0].receipt]).await.unwrap();
     }
