@@ -105,17 +105,17 @@ impl Admin {
     ) -> Result<Left, Error> {
         let deadline = tokio::time::Instant::now() + timeout;
         let newest = self.store.newest_seq().await?;
-        let mut last_job = self.store.last_job_id().await?;
+        // The last job is only known once the events have created theirs.
+        let mut last_job = None;
         loop {
-            let (events, jobs) =
-                self.store.left_of((subscription, queue), (newest, last_job), COUNT_MAX).await?;
+            let cutoff = (newest, last_job.unwrap_or(i64::MAX));
+            let (events, jobs) = self.store.left_of((subscription, queue), cutoff, COUNT_MAX).await?;
             let left = Left { events: Count::of(events), jobs: Count::of(jobs) };
             if left.is_nothing() || tokio::time::Instant::now() >= deadline {
                 return Ok(left);
             }
-            if events > 0 {
-                // Also wait for the jobs that these events will create.
-                last_job = self.store.last_job_id().await?;
+            if events == 0 && last_job.is_none() {
+                last_job = Some(self.store.last_job_id().await?);
             }
             tokio::time::sleep(DRAIN_POLL_INTERVAL).await;
         }

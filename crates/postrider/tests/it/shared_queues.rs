@@ -282,3 +282,19 @@ async fn a_paused_queue_starts_nothing_until_it_is_resumed_and_a_drain_says_what
     engine.shutdown().await;
     assert_eq!(seen.runs().len(), ran + 1);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_drain_waits_for_the_jobs_of_events_that_were_owed_when_it_began() {
+    let fixture = Fixture::new().await;
+    let admin = fixture.admin().await;
+    let declaring = fixture.engine().declare(event_type("a.b"));
+    let declaring = declaring.subscribe(eager("s", &["a.b"], 3), Seen::default().handler());
+    declaring.start().await.unwrap().shutdown().await;
+    fixture.record_many("a.b", "x", 1).await;
+    // This engine fans the event out, but has no handler for its job.
+    let (left, relay) =
+        tokio::join!(admin.drain(None, None, Duration::from_secs(2)), fixture.engine().start());
+    relay.unwrap().shutdown().await;
+    let left = left.unwrap();
+    assert_eq!(left.events.at_least + left.jobs.at_least, 1);
+}
