@@ -134,7 +134,7 @@ const FUNCTIONS_REVISION: i32 = 18;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x017b_c8de_6468_dd2a;
+const FUNCTIONS_HASH: u64 = 0x7ff7_3c59_8f9a_c26f;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

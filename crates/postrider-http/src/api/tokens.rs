@@ -35,7 +35,6 @@ struct ListParams {
 /// A token to create.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(as = Wish)]
 struct CreateToken {
     /// The name of the token's holder, as shown in the audit log.
     #[schema(min_length = 1, max_length = 128)]

@@ -246,7 +246,8 @@ begin
     end;
   end loop;
   subject := coalesce(subject, relation::text);
-  data := coalesce(data, jsonb_build_object('op', op, 'values_left_out', true));
+  data := coalesce(data, jsonb_build_object('values_left_out', true,
+    'op', case op when 'INSERT' then 'created' when 'DELETE' then 'deleted' else 'updated' end));
 end
 $$;
 
