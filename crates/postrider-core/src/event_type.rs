@@ -108,30 +108,10 @@ pub enum Exposure {
     External,
 }
 
-impl Exposure {
-    /// The name used in SQL, JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Internal => "internal",
-            Self::External => "external",
-        }
-    }
-}
-
-impl std::str::FromStr for Exposure {
-    type Err = Invalid;
-
-    fn from_str(word: &str) -> Result<Self, Invalid> {
-        match word {
-            "internal" => Ok(Self::Internal),
-            "external" => Ok(Self::External),
-            _ => {
-                Err(Invalid::new("exposure", format!("is `{word}`; expected internal or external")))
-            }
-        }
-    }
-}
+crate::names!(pub Exposure parsed as "exposure" {
+    Internal = "internal",
+    External = "external",
+});
 
 /// A declaration of an event type.
 ///

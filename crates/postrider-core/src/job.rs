@@ -22,10 +22,17 @@ pub enum JobState {
     Cancelled,
 }
 
+crate::names!(pub JobState {
+    Pending = "pending",
+    Running = "running",
+    Completed = "completed",
+    Discarded = "discarded",
+    Cancelled = "cancelled",
+});
+
 impl JobState {
     /// All states, in lifecycle order.
-    pub const ALL: [Self; 5] =
-        [Self::Pending, Self::Running, Self::Completed, Self::Discarded, Self::Cancelled];
+    pub const ALL: [Self; 5] = Self::VARIANTS;
 
     /// Whether a job may move from this state to `next`.
     ///
@@ -58,18 +65,6 @@ impl JobState {
     #[must_use]
     pub fn is_final(self) -> bool {
         matches!(self, Self::Completed | Self::Discarded | Self::Cancelled)
-    }
-
-    /// The name used in SQL, JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Pending => "pending",
-            Self::Running => "running",
-            Self::Completed => "completed",
-            Self::Discarded => "discarded",
-            Self::Cancelled => "cancelled",
-        }
     }
 }
 

@@ -24,30 +24,11 @@ pub enum LaneBy {
     Subscription,
 }
 
-impl LaneBy {
-    /// The name used in SQL, JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Key => "key",
-            Self::Tenant => "tenant",
-            Self::Subscription => "subscription",
-        }
-    }
-}
-
-impl std::str::FromStr for LaneBy {
-    type Err = Invalid;
-
-    fn from_str(word: &str) -> Result<Self, Invalid> {
-        [Self::Key, Self::Tenant, Self::Subscription]
-            .into_iter()
-            .find(|by| by.as_str().eq_ignore_ascii_case(word))
-            .ok_or_else(|| {
-                Invalid::new("lanes", format!("`{word}` is not one of key, tenant, subscription"))
-            })
-    }
-}
+crate::names!(pub LaneBy parsed as "lanes" {
+    Key = "key",
+    Tenant = "tenant",
+    Subscription = "subscription",
+});
 
 /// What happens to an ordered key when its oldest delivery fails permanently.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -63,30 +44,11 @@ pub enum OnFailure {
     Skip,
 }
 
-impl OnFailure {
-    /// The name used in SQL, JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Block => "block",
-            Self::Park => "park",
-            Self::Skip => "skip",
-        }
-    }
-}
-
-impl std::str::FromStr for OnFailure {
-    type Err = Invalid;
-
-    fn from_str(word: &str) -> Result<Self, Invalid> {
-        [Self::Block, Self::Park, Self::Skip]
-            .into_iter()
-            .find(|action| action.as_str().eq_ignore_ascii_case(word))
-            .ok_or_else(|| {
-                Invalid::new("on_failure", format!("`{word}` is not one of block, park, skip"))
-            })
-    }
-}
+crate::names!(pub OnFailure parsed as "on_failure" {
+    Block = "block",
+    Park = "park",
+    Skip = "skip",
+});
 
 /// The rate limit of a lane. Up to `jobs` may start in a burst, and that allowance refills evenly
 /// over the period.

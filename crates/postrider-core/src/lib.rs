@@ -22,6 +22,7 @@ mod job;
 mod json;
 mod kind;
 mod lanes;
+mod names;
 mod new_job;
 mod outcome;
 mod policy;
@@ -46,6 +47,8 @@ pub use job::{JobState, Origin, Settled};
 pub use json::has_large_exponents;
 pub use kind::Kind;
 pub use lanes::{LANE_RUNNING_MAX, LaneBy, Lanes, OnFailure, Rate};
+#[doc(hidden)]
+pub use names::unknown_name;
 pub use new_job::{ARGUMENTS_BYTES_MAX, NewJob, Unique};
 pub use outcome::{HandlerError, IntoOutcome, Outcome};
 pub use policy::{Policy, Priority};

@@ -26,6 +26,13 @@ pub enum Priority {
     Bulk,
 }
 
+crate::names!(pub Priority parsed as "priority" {
+    High = "high",
+    Normal = "normal",
+    Low = "low",
+    Bulk = "bulk",
+});
+
 impl Priority {
     /// The number stored with the job: 1 goes first, 4 last.
     #[must_use]
@@ -36,28 +43,6 @@ impl Priority {
             Self::Low => 3,
             Self::Bulk => 4,
         }
-    }
-
-    /// The name used in SQL, JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::High => "high",
-            Self::Normal => "normal",
-            Self::Low => "low",
-            Self::Bulk => "bulk",
-        }
-    }
-}
-
-impl std::str::FromStr for Priority {
-    type Err = Invalid;
-
-    fn from_str(word: &str) -> Result<Self, Invalid> {
-        let all = [Self::High, Self::Normal, Self::Low, Self::Bulk];
-        all.into_iter().find(|priority| priority.as_str().eq_ignore_ascii_case(word)).ok_or_else(
-            || Invalid::new("priority", format!("`{word}` is not one of high, normal, low, bulk")),
-        )
     }
 }
 

@@ -34,28 +34,11 @@ pub enum Check {
     Enforce,
 }
 
-impl Check {
-    /// The name used in SQL, JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Off => "off",
-            Self::Warn => "warn",
-            Self::Enforce => "enforce",
-        }
-    }
-}
-
-impl std::str::FromStr for Check {
-    type Err = Invalid;
-
-    fn from_str(word: &str) -> Result<Self, Invalid> {
-        let all = [Self::Off, Self::Warn, Self::Enforce];
-        all.into_iter().find(|check| check.as_str().eq_ignore_ascii_case(word)).ok_or_else(|| {
-            Invalid::new("check", format!("`{word}` is not one of off, warn, enforce"))
-        })
-    }
-}
+crate::names!(pub Check parsed as "check" {
+    Off = "off",
+    Warn = "warn",
+    Enforce = "enforce",
+});
 
 /// A validated schema and its compiled rules.
 ///

@@ -25,28 +25,11 @@ pub enum CatchUp {
     All,
 }
 
-impl CatchUp {
-    /// Returns the name used in SQL, JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Skip => "skip",
-            Self::Once => "once",
-            Self::All => "all",
-        }
-    }
-}
-
-impl std::str::FromStr for CatchUp {
-    type Err = Invalid;
-
-    fn from_str(word: &str) -> Result<Self, Invalid> {
-        let all = [Self::Skip, Self::Once, Self::All];
-        all.into_iter()
-            .find(|catch_up| catch_up.as_str().eq_ignore_ascii_case(word))
-            .ok_or_else(|| Invalid::new("catch_up", format!("`{word}` is not skip, once or all")))
-    }
-}
+postrider_core::names!(pub CatchUp parsed as "catch_up" {
+    Skip = "skip",
+    Once = "once",
+    All = "all",
+});
 
 /// A job that is enqueued on a cron schedule.
 ///

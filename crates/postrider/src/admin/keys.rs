@@ -40,25 +40,16 @@ pub enum Held {
     Parked,
 }
 
-impl Held {
-    /// Returns the name used in SQL, JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Paused => "paused",
-            Self::Failing => "failing",
-            Self::Blocked => "blocked",
-            Self::Parked => "parked",
-        }
-    }
+postrider_core::names!(pub Held {
+    Paused = "paused",
+    Failing = "failing",
+    Blocked = "blocked",
+    Parked = "parked",
+});
 
+impl Held {
     fn parse(word: &str) -> Self {
-        match word {
-            "paused" => Self::Paused,
-            "failing" => Self::Failing,
-            "blocked" => Self::Blocked,
-            _ => Self::Parked,
-        }
+        Self::from_name(word).unwrap_or(Self::Parked)
     }
 }
 

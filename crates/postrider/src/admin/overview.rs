@@ -60,17 +60,11 @@ pub enum ProcessState {
     Lost,
 }
 
-impl ProcessState {
-    /// Returns the name used in text output and JSON.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Alive => "alive",
-            Self::Dead => "dead",
-            Self::Lost => "lost",
-        }
-    }
-}
+postrider_core::names!(pub ProcessState {
+    Alive = "alive",
+    Dead = "dead",
+    Lost = "lost",
+});
 
 /// A session, transaction, slot or standby that keeps vacuum from removing dead rows.
 #[derive(Debug, Clone, Serialize)]

@@ -24,18 +24,13 @@ pub enum DatabaseRole {
     Owner,
 }
 
-impl DatabaseRole {
-    /// Returns the role's name in the list of privileges.
-    fn as_str(self) -> &'static str {
-        match self {
-            Self::Producer => "producer",
-            Self::Consumer => "consumer",
-            Self::Engine => "engine",
-            Self::Operator => "operator",
-            Self::Owner => "owner",
-        }
-    }
-}
+postrider_core::names!(DatabaseRole {
+    Producer = "producer",
+    Consumer = "consumer",
+    Engine = "engine",
+    Operator = "operator",
+    Owner = "owner",
+});
 
 /// Returns the statements that set up `name` as a role of this kind, creating the role if it does
 /// not exist. With `make`, also runs them atomically.

@@ -32,10 +32,22 @@ pub enum Part {
     Listener,
 }
 
+postrider_core::names!(pub Part {
+    Relay = "relay",
+    Claims = "claims",
+    Settles = "settles",
+    Lease = "lease",
+    Rescue = "rescue",
+    Housekeeping = "housekeeping",
+    Alerts = "alerts",
+    Endpoints = "endpoints",
+    Listener = "listener",
+});
+
 impl Part {
     /// Every part.
     pub fn all() -> impl Iterator<Item = Self> {
-        Self::ALL.into_iter().chain([Self::Endpoints])
+        Self::VARIANTS.into_iter()
     }
 
     /// Every part except [`Part::Endpoints`]; see [`Part::all`].
@@ -49,23 +61,6 @@ impl Part {
         Self::Alerts,
         Self::Listener,
     ];
-
-    /// Its name: `relay`, `claims`, `settles`, `lease`, `rescue`, `housekeeping`, `alerts`,
-    /// `endpoints`, `listener`.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Relay => "relay",
-            Self::Claims => "claims",
-            Self::Settles => "settles",
-            Self::Lease => "lease",
-            Self::Rescue => "rescue",
-            Self::Housekeeping => "housekeeping",
-            Self::Alerts => "alerts",
-            Self::Endpoints => "endpoints",
-            Self::Listener => "listener",
-        }
-    }
 }
 
 impl fmt::Display for Part {

@@ -1,13 +1,10 @@
 //! Access tokens and their roles.
 
 use std::fmt;
-use std::str::FromStr;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
-
-use crate::Invalid;
 
 /// What the holder of a token may do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -26,22 +23,17 @@ pub enum Role {
     Consumer,
 }
 
+postrider_core::names!(pub Role parsed as "role" {
+    Viewer = "viewer",
+    Operator = "operator",
+    Admin = "admin",
+    Producer = "producer",
+    Consumer = "consumer",
+});
+
 impl Role {
     /// Every role.
-    pub const ALL: [Self; 5] =
-        [Self::Viewer, Self::Operator, Self::Admin, Self::Producer, Self::Consumer];
-
-    /// Returns the name used in SQL, JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Viewer => "viewer",
-            Self::Operator => "operator",
-            Self::Admin => "admin",
-            Self::Producer => "producer",
-            Self::Consumer => "consumer",
-        }
-    }
+    pub const ALL: [Self; 5] = Self::VARIANTS;
 
     /// Returns whether this role includes `other`.
     ///
@@ -63,19 +55,6 @@ impl Role {
 impl fmt::Display for Role {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.as_str())
-    }
-}
-
-impl FromStr for Role {
-    type Err = Invalid;
-
-    fn from_str(word: &str) -> Result<Self, Invalid> {
-        Self::ALL.into_iter().find(|role| role.as_str().eq_ignore_ascii_case(word)).ok_or_else(
-            || {
-                let known = Self::ALL.map(Self::as_str).join(", ");
-                Invalid::new("role", format!("`{word}` is not one of {known}"))
-            },
-        )
     }
 }
 

@@ -34,39 +34,25 @@ pub enum AlertCause {
     PinnedEvents,
 }
 
+postrider_core::names!(pub AlertCause {
+    Backlog = "backlog",
+    OldBacklog = "old_backlog",
+    PoisonedEvents = "poisoned_events",
+    DiscardedJobs = "discarded_jobs",
+    DisabledEndpoint = "disabled_endpoint",
+    FailingEndpoint = "failing_endpoint",
+    HeldSnapshot = "held_snapshot",
+    NotificationQueue = "notification_queue",
+    PinnedEvents = "pinned_events",
+});
+
 impl AlertCause {
     /// Every cause.
-    pub const ALL: [Self; 9] = [
-        Self::Backlog,
-        Self::OldBacklog,
-        Self::PoisonedEvents,
-        Self::DiscardedJobs,
-        Self::DisabledEndpoint,
-        Self::FailingEndpoint,
-        Self::HeldSnapshot,
-        Self::NotificationQueue,
-        Self::PinnedEvents,
-    ];
-
-    /// Returns the name used in SQL and JSON.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Backlog => "backlog",
-            Self::OldBacklog => "old_backlog",
-            Self::PoisonedEvents => "poisoned_events",
-            Self::DiscardedJobs => "discarded_jobs",
-            Self::DisabledEndpoint => "disabled_endpoint",
-            Self::FailingEndpoint => "failing_endpoint",
-            Self::HeldSnapshot => "held_snapshot",
-            Self::NotificationQueue => "notification_queue",
-            Self::PinnedEvents => "pinned_events",
-        }
-    }
+    pub const ALL: [Self; 9] = Self::VARIANTS;
 
     /// Parses the name of a cause.
     pub(crate) fn parse(word: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|cause| cause.as_str() == word)
+        Self::from_name(word)
     }
 
     /// Returns the suggested fix. `is_sink` distinguishes an unreachable sink from a failing

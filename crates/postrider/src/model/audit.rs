@@ -20,19 +20,13 @@ pub enum Via {
     Program,
 }
 
-impl Via {
-    /// Returns the name used in the audit log.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Cli => "cli",
-            Self::Api => "api",
-            Self::Panel => "panel",
-            Self::Portal => "portal",
-            Self::Program => "program",
-        }
-    }
-}
+postrider_core::names!(pub Via {
+    Cli = "cli",
+    Api = "api",
+    Panel = "panel",
+    Portal = "portal",
+    Program = "program",
+});
 
 /// An entry of the audit log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

@@ -26,40 +26,22 @@ pub enum EventState {
     Skipped,
 }
 
+postrider_core::names!(pub EventState parsed as "state" {
+    Owed = "owed",
+    Failing = "failing",
+    Poisoned = "poisoned",
+    FannedOut = "fanned_out",
+    Skipped = "skipped",
+});
+
 impl EventState {
     /// Every state.
-    pub const ALL: [Self; 5] =
-        [Self::Owed, Self::Failing, Self::Poisoned, Self::FannedOut, Self::Skipped];
-
-    /// Returns the name used in SQL, JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Owed => "owed",
-            Self::Failing => "failing",
-            Self::Poisoned => "poisoned",
-            Self::FannedOut => "fanned_out",
-            Self::Skipped => "skipped",
-        }
-    }
+    pub const ALL: [Self; 5] = Self::VARIANTS;
 }
 
 impl fmt::Display for EventState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.as_str())
-    }
-}
-
-impl FromStr for EventState {
-    type Err = Invalid;
-
-    fn from_str(word: &str) -> Result<Self, Invalid> {
-        Self::ALL.into_iter().find(|state| state.as_str().eq_ignore_ascii_case(word)).ok_or_else(
-            || {
-                let known = Self::ALL.map(Self::as_str).join(", ");
-                Invalid::new("state", format!("`{word}` is not one of {known}"))
-            },
-        )
     }
 }
 

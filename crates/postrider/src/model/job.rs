@@ -1,14 +1,13 @@
 //! Jobs as operators see them: states, filters, and the results of actions.
 
 use std::fmt;
-use std::str::FromStr;
 
 use serde::Serialize;
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use crate::{Event, Invalid, JobState};
+use crate::{Event, JobState};
 
 /// A job's state as shown to users: a pending job with a due time in the future is scheduled or,
 /// after a failed attempt, retryable.
@@ -32,31 +31,19 @@ pub enum JobView {
     Cancelled,
 }
 
+postrider_core::names!(pub JobView parsed as "state" {
+    Pending = "pending",
+    Scheduled = "scheduled",
+    Retryable = "retryable",
+    Running = "running",
+    Completed = "completed",
+    Discarded = "discarded",
+    Cancelled = "cancelled",
+});
+
 impl JobView {
     /// Every state.
-    pub const ALL: [Self; 7] = [
-        Self::Pending,
-        Self::Scheduled,
-        Self::Retryable,
-        Self::Running,
-        Self::Completed,
-        Self::Discarded,
-        Self::Cancelled,
-    ];
-
-    /// Returns the name used in JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Pending => "pending",
-            Self::Scheduled => "scheduled",
-            Self::Retryable => "retryable",
-            Self::Running => "running",
-            Self::Completed => "completed",
-            Self::Discarded => "discarded",
-            Self::Cancelled => "cancelled",
-        }
-    }
+    pub const ALL: [Self; 7] = Self::VARIANTS;
 
     /// Returns the state that is stored.
     #[must_use]
@@ -74,19 +61,6 @@ impl JobView {
 impl fmt::Display for JobView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.as_str())
-    }
-}
-
-impl FromStr for JobView {
-    type Err = Invalid;
-
-    fn from_str(word: &str) -> Result<Self, Invalid> {
-        Self::ALL.into_iter().find(|view| view.as_str().eq_ignore_ascii_case(word)).ok_or_else(
-            || {
-                let known = Self::ALL.map(Self::as_str).join(", ");
-                Invalid::new("state", format!("`{word}` is not one of {known}"))
-            },
-        )
     }
 }
 

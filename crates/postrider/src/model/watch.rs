@@ -1,6 +1,5 @@
 //! Watched tables: their declaration and their state.
 
-use postrider_core::Invalid;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
@@ -19,29 +18,12 @@ pub enum Include {
     Both,
 }
 
-impl Include {
-    /// Returns the name used in SQL, JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::None => "none",
-            Self::New => "new",
-            Self::Old => "old",
-            Self::Both => "both",
-        }
-    }
-}
-
-impl std::str::FromStr for Include {
-    type Err = Invalid;
-
-    fn from_str(word: &str) -> Result<Self, Invalid> {
-        let all = [Self::None, Self::New, Self::Old, Self::Both];
-        all.into_iter().find(|include| include.as_str().eq_ignore_ascii_case(word)).ok_or_else(
-            || Invalid::new("include", format!("`{word}` is not one of: none, new, old, both")),
-        )
-    }
-}
+postrider_core::names!(pub Include parsed as "include" {
+    None = "none",
+    New = "new",
+    Old = "old",
+    Both = "both",
+});
 
 /// A table whose changes are recorded as events.
 ///
@@ -144,40 +126,15 @@ pub enum WatchState {
     Gone,
 }
 
-impl WatchState {
-    /// Returns the name used in SQL, JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Active => "active",
-            Self::Renamed => "renamed",
-            Self::Nullable => "nullable",
-            Self::Partial => "partial",
-            Self::Disabled => "disabled",
-            Self::Lost => "lost",
-            Self::Gone => "gone",
-        }
-    }
-}
-
-impl std::str::FromStr for WatchState {
-    type Err = Invalid;
-
-    fn from_str(word: &str) -> Result<Self, Invalid> {
-        let all = [
-            Self::Active,
-            Self::Renamed,
-            Self::Nullable,
-            Self::Partial,
-            Self::Disabled,
-            Self::Lost,
-            Self::Gone,
-        ];
-        all.into_iter()
-            .find(|state| state.as_str().eq_ignore_ascii_case(word))
-            .ok_or_else(|| Invalid::new("state", format!("`{word}` is not a watch state")))
-    }
-}
+postrider_core::names!(pub WatchState parsed as "state" {
+    Active = "active",
+    Renamed = "renamed",
+    Nullable = "nullable",
+    Partial = "partial",
+    Disabled = "disabled",
+    Lost = "lost",
+    Gone = "gone",
+});
 
 /// A watch and its status.
 #[derive(Debug, Clone, Serialize)]

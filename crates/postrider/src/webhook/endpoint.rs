@@ -53,26 +53,19 @@ pub enum BodyFormat {
     Structured,
 }
 
-impl BodyFormat {
-    /// Returns the name used in SQL, JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Standard => "standard",
-            Self::Binary => "binary",
-            Self::Structured => "structured",
-        }
-    }
-}
+postrider_core::names!(pub BodyFormat {
+    Standard = "standard",
+    Binary = "binary",
+    Structured = "structured",
+});
 
 impl std::str::FromStr for BodyFormat {
     type Err = String;
 
     fn from_str(word: &str) -> Result<Self, String> {
-        [Self::Standard, Self::Binary, Self::Structured]
-            .into_iter()
-            .find(|format| format.as_str().eq_ignore_ascii_case(word))
-            .ok_or_else(|| format!("`{word}` is not one of standard, binary, structured"))
+        Self::from_name(word).ok_or_else(|| {
+            format!("`{word}` is not one of {}", Self::VARIANTS.map(Self::as_str).join(", "))
+        })
     }
 }
 
@@ -294,17 +287,11 @@ pub enum EndpointState {
     Disabled,
 }
 
-impl EndpointState {
-    /// Returns the name used in JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Healthy => "healthy",
-            Self::Failing => "failing",
-            Self::Disabled => "disabled",
-        }
-    }
-}
+postrider_core::names!(pub EndpointState {
+    Healthy = "healthy",
+    Failing = "failing",
+    Disabled = "disabled",
+});
 
 #[cfg(test)]
 mod tests {
