@@ -46,6 +46,7 @@ pub(crate) mod reserved;
 mod roles;
 mod subscriptions;
 mod types;
+mod waiting;
 mod watches;
 
 use std::fmt;
@@ -89,6 +90,7 @@ pub use crate::model::page::{PAGE_MAX, Page, PageAfter};
 pub use crate::model::periodic::{PeriodicDeclared, PeriodicInfo, PeriodicRun};
 pub use crate::model::request_key::RequestKey;
 pub use crate::model::subscription::{Lag, SubscriptionInfo};
+pub use crate::model::waiting::{WaitReason, Waiting};
 pub use crate::model::watch::{Include, Watch, WatchInfo, WatchState};
 use crate::store::Store;
 use crate::{Database, Error, MasterKeys, Schema, migrate};

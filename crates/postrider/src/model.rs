@@ -20,4 +20,5 @@ pub(crate) mod request_key;
 pub(crate) mod sample;
 pub(crate) mod session;
 pub(crate) mod subscription;
+pub(crate) mod waiting;
 pub(crate) mod watch;

@@ -209,6 +209,7 @@ statements! {
         (INT8, INT8, TEXT_ARRAY, TEXT, BOOL, TEXT, TEXT, TEXT, INT8, INT8);
     job_payloads: ["job/job_payloads"] (INT8_ARRAY, INT4);
     job_retry: ["job/job_retry"] (INT8, INT8);
+    job_waiting: ["subscription/subscription_handled", "job/job_waiting"] (INT8_ARRAY, INT8);
     rescue_jobs: ["job/rescue_jobs"] (INT4, INT8, INT8);
     rescue_check: ["job/rescue_check"] (INT8);
     settle_completed: [

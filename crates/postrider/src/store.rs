@@ -36,6 +36,7 @@ mod job_bulk;
 mod job_claim;
 mod job_rescue;
 mod job_settle;
+mod job_waiting;
 mod lane;
 mod lease;
 mod maintenance;

@@ -119,6 +119,7 @@ const CASES: &[Case] = &[
     ),
     // Not hot, but asked for with millions of jobs: what waits is counted up to a limit, by index.
     ("subscription_lag", "1000, 0, '{1,2,3}'", &["job_due"]),
+    ("job_waiting", "'{1,2,3}', 0", &["job_pkey", "lane_pkey", "job_place_in_lane"]),
     ("pull_held", "'{1,2}', '{1,1}', '{{S},{S}}', 'pull'", &["job_pkey"]),
     ("record_key_forget", "1000, 0", &["record_key_age", "record_key_pkey"]),
 ];

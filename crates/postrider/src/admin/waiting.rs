@@ -1,0 +1,25 @@
+//! What pending jobs are waiting for: the one explanation behind all job, event and delivery views.
+
+use std::collections::HashMap;
+
+use super::Admin;
+use crate::Error;
+use crate::model::waiting::Waiting;
+
+/// The maximum number of jobs per statement.
+const BATCH: usize = 1_000;
+
+impl Admin {
+    /// Returns what each of these jobs is waiting for and until when, by job id. Running, finished
+    /// and unknown jobs are omitted. Costs a few index probes per job, whatever the backlog.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn waiting(&self, jobs: &[i64]) -> Result<HashMap<i64, Waiting>, Error> {
+        let mut waiting = HashMap::new();
+        for batch in jobs.chunks(BATCH) {
+            waiting.extend(self.store.waiting(batch).await?);
+        }
+        Ok(waiting)
+    }
+}

@@ -1,0 +1,214 @@
+//! What a pending job is waiting for, and until when.
+//!
+//! Several things can delay a job at once. A hold that only an operator can lift is reported first,
+//! then the delay that ends last, then what keeps a due job from starting. The sentences quote no
+//! errors, keys or payloads, so they need no redaction.
+
+use std::fmt;
+
+use serde::Serialize;
+use time::OffsetDateTime;
+
+use super::duration::duration;
+
+/// Why a pending job has not started.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum WaitReason {
+    /// Its subscription was deleted, so the job will be cancelled.
+    Deleted,
+    /// Its subscription or kind is paused.
+    Paused,
+    /// Its queue is paused.
+    QueuePaused,
+    /// Its key is paused, or held by a job that failed permanently.
+    HeldKey,
+    /// Its endpoint is failing, so deliveries are held until the next probe.
+    FailingEndpoint,
+    /// Its broker or receiver could not be reached.
+    Unreachable,
+    /// It failed, and its backoff has not elapsed.
+    Backoff,
+    /// It is scheduled for later.
+    Scheduled,
+    /// No running process handles it.
+    NoHandler,
+    /// An earlier job with the same key must finish first.
+    Order,
+    /// Its lane is at its rate limit.
+    RateLimit,
+    /// Its lane is at its concurrency limit.
+    LaneLimit,
+    /// Its queue is at its concurrency limit.
+    QueueLimit,
+    /// It is due, and a client has to pull it.
+    Pull,
+    /// It is due, and the next free worker takes it.
+    Worker,
+}
+
+impl WaitReason {
+    /// Returns whether the job is likely to keep waiting until an operator acts.
+    #[must_use]
+    pub fn needs_operator(self) -> bool {
+        matches!(self, Self::Paused | Self::QueuePaused | Self::HeldKey | Self::NoHandler)
+    }
+}
+
+/// What a pending job is waiting for. Displays as its sentence.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct Waiting {
+    /// The reason.
+    pub reason: WaitReason,
+    /// The earliest time at which the wait ends, if that is known.
+    #[serde(with = "time::serde::rfc3339::option")]
+    pub until: Option<OffsetDateTime>,
+    /// The job that this job is waiting behind.
+    pub behind_job_id: Option<i64>,
+    /// The reason and the remaining time in words, such as `next retry in 5 min`.
+    pub sentence: String,
+}
+
+impl fmt::Display for Waiting {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.sentence)
+    }
+}
+
+impl Waiting {
+    fn new(reason: WaitReason, sentence: String) -> Self {
+        Self { reason, until: None, behind_job_id: None, sentence }
+    }
+
+    fn behind(self, job: i64) -> Self {
+        Self { behind_job_id: Some(job), ..self }
+    }
+}
+
+/// The state of a pending job, its subscription, its queue and its lane.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct PendingJob<'a> {
+    pub(crate) now: OffsetDateTime,
+    pub(crate) due_at: OffsetDateTime,
+    pub(crate) was_tried: bool,
+    pub(crate) is_unreached: bool,
+    pub(crate) subscription: &'a str,
+    pub(crate) sink: &'a str,
+    pub(crate) queue: &'a str,
+    pub(crate) lane_by: Option<&'a str>,
+    pub(crate) is_deleted: bool,
+    pub(crate) is_paused: bool,
+    pub(crate) is_queue_paused: bool,
+    pub(crate) is_handled: bool,
+    /// The queue's limit, if it is reached.
+    pub(crate) full_queue: Option<i32>,
+    /// The lane's limit, if it is reached.
+    pub(crate) full_lane: Option<i32>,
+    pub(crate) held: Option<&'a str>,
+    pub(crate) held_until: Option<OffsetDateTime>,
+    /// The other job whose failure holds the lane.
+    pub(crate) held_by: Option<i64>,
+    /// When the lane's rate next allows a job.
+    pub(crate) token_at: Option<OffsetDateTime>,
+    /// The first job of an ordered lane, unless it is this job.
+    pub(crate) head: Option<i64>,
+}
+
+impl PendingJob<'_> {
+    /// Picks the reason that matters most.
+    pub(crate) fn waiting(&self) -> Waiting {
+        self.hold().or_else(|| self.delay()).unwrap_or_else(|| self.when_due())
+    }
+
+    fn is_webhook(&self) -> bool {
+        self.sink == "webhook" || self.subscription == "webhook.delivery"
+    }
+
+    /// Names what the jobs of the lane have in common.
+    fn lane(&self) -> &str {
+        match self.lane_by {
+            _ if self.is_webhook() => "the endpoint",
+            Some("key") => "its key",
+            Some("tenant") => "its tenant",
+            _ => self.subscription,
+        }
+    }
+
+    fn until(&self, reason: WaitReason, text: &str, at: OffsetDateTime) -> Waiting {
+        let left = duration((at - self.now).whole_seconds().max(1).saturating_mul(1_000));
+        Waiting { until: Some(at), ..Waiting::new(reason, format!("{text} in {left}")) }
+    }
+
+    /// Finds a hold that has no end time.
+    fn hold(&self) -> Option<Waiting> {
+        let (name, queue) = (self.subscription, self.queue);
+        let (reason, sentence) = if self.is_deleted {
+            (WaitReason::Deleted, format!("{name} was deleted, so the job will be cancelled"))
+        } else if self.is_paused {
+            (WaitReason::Paused, format!("paused until {name} is resumed"))
+        } else if self.is_queue_paused {
+            (WaitReason::QueuePaused, format!("paused until the queue {queue} is resumed"))
+        } else if self.held == Some("paused") {
+            (WaitReason::HeldKey, format!("paused until {} is released", self.lane()))
+        } else {
+            let job = self.held_by?;
+            let sentence = match self.held? {
+                "blocked" => format!("held until the failing job {job} succeeds or is skipped"),
+                _ => format!("held until the discarded job {job} is retried or skipped"),
+            };
+            return Some(Waiting::new(WaitReason::HeldKey, sentence).behind(job));
+        };
+        Some(Waiting::new(reason, sentence))
+    }
+
+    /// Finds the delay that ends last.
+    fn delay(&self) -> Option<Waiting> {
+        if let Some(probe) = self.held_until.filter(|at| *at > self.now.max(self.due_at)) {
+            let text = "the endpoint is failing; one delivery will be tried";
+            return Some(self.until(WaitReason::FailingEndpoint, text, probe));
+        }
+        let (reason, text) = match (self.is_unreached, self.was_tried) {
+            (true, _) if self.is_webhook() => {
+                (WaitReason::Unreachable, "the receiver was unreachable; next retry")
+            }
+            (true, _) => (WaitReason::Unreachable, "the sink was unreachable; next retry"),
+            (false, true) => (WaitReason::Backoff, "next retry"),
+            (false, false) => (WaitReason::Scheduled, "scheduled to run"),
+        };
+        (self.due_at > self.now).then(|| self.until(reason, text, self.due_at))
+    }
+
+    /// Finds what keeps a due job from starting.
+    fn when_due(&self) -> Waiting {
+        let (lane, queue, is_pulled) = (self.lane(), self.queue, self.sink == "pull");
+        if !self.is_handled && !is_pulled {
+            let what = if self.is_webhook() { "webhooks" } else { self.subscription };
+            let sentence = format!("no running process handles {what}");
+            return Waiting::new(WaitReason::NoHandler, sentence);
+        }
+        if let Some(job) = self.head {
+            let sentence = format!("waiting for job {job}, which is first in line for its key");
+            return Waiting::new(WaitReason::Order, sentence).behind(job);
+        }
+        if let Some(at) = self.token_at.filter(|at| *at > self.now) {
+            let text = format!("{lane} is at its rate limit; the next job may start");
+            return self.until(WaitReason::RateLimit, &text, at);
+        }
+        let (reason, sentence) = match (self.full_lane, self.full_queue) {
+            (Some(max), _) => {
+                (WaitReason::LaneLimit, format!("{lane} is at its limit of {max} at a time"))
+            }
+            (None, Some(max)) => (
+                WaitReason::QueueLimit,
+                format!("the queue {queue} is at its limit of {max} at a time"),
+            ),
+            _ if is_pulled => (WaitReason::Pull, "waiting for a client to pull it".to_owned()),
+            _ => (WaitReason::Worker, "waiting for a free worker".to_owned()),
+        };
+        Waiting::new(reason, sentence)
+    }
+}

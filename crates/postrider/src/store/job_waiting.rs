@@ -1,0 +1,42 @@
+//! Table `job`: what keeps pending jobs from starting.
+
+use std::collections::HashMap;
+
+use tokio_postgres::Row;
+
+use super::{Param, Store};
+use crate::Error;
+use crate::model::waiting::{PendingJob, Waiting};
+
+impl Store {
+    /// What each of these jobs is waiting for. Omits jobs that are not pending.
+    pub(crate) async fn waiting(&self, jobs: &[i64]) -> Result<HashMap<i64, Waiting>, Error> {
+        let params: &[Param<'_>] = &[&jobs, &self.clock.shift()];
+        let rows = self.query(&self.statements.job_waiting, params).await?;
+        rows.iter().map(|row| Ok((row.try_get("id")?, pending(row)?.waiting()))).collect()
+    }
+}
+
+fn pending(row: &Row) -> Result<PendingJob<'_>, Error> {
+    Ok(PendingJob {
+        now: row.try_get("now")?,
+        due_at: row.try_get("due_at")?,
+        was_tried: row.try_get("was_tried")?,
+        is_unreached: row.try_get("is_unreached")?,
+        subscription: row.try_get("subscription")?,
+        sink: row.try_get("sink")?,
+        queue: row.try_get("queue")?,
+        lane_by: row.try_get("lane_by")?,
+        is_deleted: row.try_get("is_deleted")?,
+        is_paused: row.try_get("is_paused")?,
+        is_queue_paused: row.try_get("is_queue_paused")?,
+        is_handled: row.try_get("is_handled")?,
+        full_queue: row.try_get("full_queue")?,
+        full_lane: row.try_get("full_lane")?,
+        held: row.try_get("held")?,
+        held_until: row.try_get("held_until")?,
+        held_by: row.try_get("held_by")?,
+        token_at: row.try_get("token_at")?,
+        head: row.try_get("head")?,
+    })
+}
