@@ -71,6 +71,13 @@ impl<A> Kind<A> {
         self
     }
 
+    /// Hands the jobs to pull clients instead of handlers. Every consumer token can then pull them.
+    #[must_use]
+    pub fn for_pull(mut self) -> Self {
+        self.declared.sink = SinkKind::Pull;
+        self
+    }
+
     /// The name.
     #[must_use]
     pub fn name(&self) -> &str {

@@ -24,6 +24,9 @@ struct NewKind {
     /// The name.
     #[schema(example = "mail.receipt", max_length = 128)]
     name: String,
+    /// Who runs its jobs; `handler` by default.
+    #[serde(default)]
+    sink: JobSink,
     /// How its jobs are run.
     #[serde(default)]
     policy: Policy,
@@ -31,6 +34,17 @@ struct NewKind {
     #[schema(minimum = 1, default = 1)]
     #[serde(default = "super::types::first")]
     version: i32,
+}
+
+/// Who runs the jobs of a kind.
+#[derive(Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+enum JobSink {
+    /// Handlers in an engine, or `postrider tail`.
+    #[default]
+    Handler,
+    /// Pull clients with a consumer token.
+    Pull,
 }
 
 /// Declare a job kind
@@ -42,5 +56,6 @@ async fn declare(
     Body(new): Body<NewKind>,
 ) -> Result<Json<KindDeclared>, Problem> {
     let kind = Kind::<Value>::named(new.name)?.policy(new.policy).version(new.version);
+    let kind = if new.sink == JobSink::Pull { kind.for_pull() } else { kind };
     Ok(Json(caller.admin().declare_kind(kind).await?))
 }

@@ -28,6 +28,7 @@ Programs that handle a job kind declare it automatically at startup.
 
 Examples:
   postrider jobs declare mail.receipt
+  postrider jobs declare mail.receipt --sink pull
   postrider jobs declare report.build --queue slow --max-attempts 5 --backoff 5s,5m,2h
   postrider jobs declare mail.receipt --lanes tenant --running 5";
 
@@ -37,6 +38,9 @@ Examples:
 pub(in crate::cli) struct DeclareArgs {
     /// A unique name: letters, digits, `.`, `_` and `-`.
     name: String,
+    /// Who runs the jobs: handlers and `tail`, or pull clients with a consumer token.
+    #[arg(long, default_value = "handler", value_parser = ["handler", "pull"])]
+    sink: String,
     /// The queue to run the jobs in. Jobs in a queue share its concurrency limit.
     #[arg(long, default_value = "default")]
     queue: String,
@@ -73,6 +77,7 @@ pub(super) async fn declare(args: DeclareArgs, context: &Context) -> Result<Exit
     policy.check().map_err(Failure::usage)?;
     let kind = Kind::<()>::named(args.name).map_err(Failure::usage)?;
     let kind = kind.policy(policy).version(args.version);
+    let kind = if args.sink == "pull" { kind.for_pull() } else { kind };
     let result = context.admin().await?.declare_kind(kind).await?;
     let outcome = match result {
         KindDeclared::Declared => Ok(format!("declared {name}")),
