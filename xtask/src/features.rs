@@ -1,4 +1,4 @@
-//! Checks that the library compiles without warnings under different feature sets.
+//! Checks that crates compile without warnings under different feature sets.
 //!
 //! Reruns the all-features compiler command without the disabled features and their optional
 //! crates, so no dependency is rebuilt. This cannot detect reliance on a dependency's feature that
@@ -12,30 +12,51 @@ use anyhow::{Context as _, ensure};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// The crate whose features are checked.
-const LIBRARY: &str = "postrider";
+/// The feature sets to check for each crate. Other features only add to code that these share.
+const FEATURE_SETS: [(&str, &[&str]); 3] = [
+    (
+        "postrider",
+        &[
+            "",
+            "tokio-postgres",
+            "sqlx",
+            "diesel-async",
+            "sea-orm",
+            "engine",
+            "engine,sqlx",
+            "webhook",
+        ],
+    ),
+    ("postrider-sinks", &["", "trial", "default"]),
+    ("postrider-cli", &[""]),
+];
 
-/// The feature sets to check. Other features only add to code that all of these share.
-const FEATURE_SETS: [&str; 8] =
-    ["", "tokio-postgres", "sqlx", "diesel-async", "sea-orm", "engine", "engine,sqlx", "webhook"];
-
-/// Checks each feature set, using the library found in `artifacts`.
+/// Checks each feature set, using the libraries found in `artifacts`.
 ///
 /// # Errors
 ///
 /// If the compiler emits a warning.
 pub(crate) async fn run(artifacts: &[Artifact]) -> anyhow::Result<()> {
-    announce("feature sets of the library");
+    announce("feature sets");
+    for (name, choices) in FEATURE_SETS {
+        check(artifacts, name, choices).await?;
+    }
+    Ok(())
+}
+
+/// Compiles the crate `name` with each of the feature sets in `choices`.
+async fn check(artifacts: &[Artifact], name: &str, choices: &[&str]) -> anyhow::Result<()> {
     let is_library =
-        |artifact: &&Artifact| !artifact.is_program && artifact.package.ends_with(LIBRARY);
-    let library = artifacts.iter().find(is_library).context("the library is not built")?;
+        |artifact: &&Artifact| !artifact.is_program && artifact.package.ends_with(name);
+    let library = artifacts.iter().find(is_library);
+    let library = library.with_context(|| format!("{name} is not built"))?;
     let recorded = Recorded::of(&library.path)?;
     let metadata = tidy::metadata().await?;
     let packages = metadata["packages"].as_array().into_iter().flatten();
-    let package = packages.into_iter().find(|package| package["name"] == LIBRARY);
-    let package = package.context("the library is not a workspace member")?;
+    let package = packages.into_iter().find(|package| package["name"] == name);
+    let package = package.with_context(|| format!("{name} is not a workspace member"))?;
     let mut failed = Vec::new();
-    for choice in FEATURE_SETS {
+    for choice in choices {
         let chosen = FeatureSet::of(package, choice);
         let arguments = recorded.only(|option, value| match option {
             "--cfg" => chosen.has_feature(value),
@@ -52,7 +73,7 @@ pub(crate) async fn run(artifacts: &[Artifact]) -> anyhow::Result<()> {
             failed.push(choice);
         }
     }
-    ensure!(failed.is_empty(), "the library does not compile with {failed:?}");
+    ensure!(failed.is_empty(), "{name} does not compile with {failed:?}");
     Ok(())
 }
 

@@ -8,6 +8,8 @@ mod completions;
 mod config;
 mod context;
 mod deliveries;
+#[cfg(feature = "demo")]
+mod demo;
 mod doctor;
 mod endpoints;
 mod events;
@@ -48,7 +50,7 @@ use context::{Context, Global};
 use failure::Failure;
 use postrider_http::Pages;
 
-use crate::{bench, demo, telemetry};
+use crate::telemetry;
 
 const AFTER_HELP: &str = "\
 Start here:
@@ -65,16 +67,15 @@ Exit codes: 0 success, 1 a negative result or a failed operation (including an
 invalid NDJSON line), 2 invalid usage, configuration or command-line input, 3
 database unreachable.";
 
-const BENCH_HELP: &str = "\
-Exits with code 1 if a target is missed.
-
-Examples:
-  postrider bench write
-  postrider bench drain --rounds 9 --json | tail -1 | jq .metrics";
+/// Returns the end of the help, without the demo if this build lacks it.
+fn after_help() -> String {
+    let applies = |line: &&str| cfg!(feature = "demo") || !line.contains("postrider demo");
+    AFTER_HELP.split_inclusive('\n').filter(applies).collect()
+}
 
 /// Transactional outbox, event bus and delivery engine on PostgreSQL.
 #[derive(Debug, Parser)]
-#[command(name = "postrider", version, after_help = AFTER_HELP)]
+#[command(name = "postrider", version, after_help = after_help())]
 #[command(max_term_width = 100)]
 struct Cli {
     #[command(flatten)]
@@ -86,6 +87,7 @@ struct Cli {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Run a demo shop that records events, kills a worker and loses nothing.
+    #[cfg(feature = "demo")]
     Demo(demo::Args),
     /// Run a development server on a private PostgreSQL; data persists between runs.
     Up(up::Args),
@@ -150,8 +152,8 @@ enum Command {
     Completions(completions::Args),
     /// Benchmark against hand-written SQL on the same server and report ratios. Uses a private
     /// server unless a database is given.
-    #[command(after_help = BENCH_HELP)]
-    Bench(bench::Args),
+    #[cfg(feature = "demo")]
+    Bench(postrider_demo::bench::Args),
 }
 
 /// Runs the command line and returns the exit code. `serve`, `up` and `bench` serve `pages`.
@@ -178,19 +180,14 @@ pub fn main(pages: Pages) -> ExitCode {
         }
     };
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    if let (Command::Demo(_) | Command::Bench(_), Some(url)) = (&cli.command, cli.global.url())
-        && let Err(failure) = postrider::Database::new(url).map_err(Failure::from)
-    {
-        return failure.report();
-    }
     let has_database_flag = matches.value_source("database_url") == Some(ValueSource::CommandLine);
     // These commands create their own runtime or need none.
     let command = match cli.command {
-        Command::Demo(args) => return demo::main(args),
+        #[cfg(feature = "demo")]
+        Command::Demo(args) => return demo::run(args, &cli.global),
         Command::Completions(args) => return completions::run(&args),
-        Command::Bench(args) => {
-            return bench::main(&args, cli.global.url(), cli.global.json, pages);
-        }
+        #[cfg(feature = "demo")]
+        Command::Bench(args) => return demo::bench(&args, &cli.global, pages),
         Command::Up(_) if has_database_flag => return up::database_url_rejected().report(),
         command => command,
     };
@@ -245,7 +242,9 @@ fn reparse_serve_args(config: &Config) -> Result<(context::Global, serve::Args),
 
 async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     match command {
-        Command::Demo(_) | Command::Bench(_) | Command::Completions(_) => Ok(ExitCode::SUCCESS),
+        #[cfg(feature = "demo")]
+        Command::Demo(_) | Command::Bench(_) => Ok(ExitCode::SUCCESS),
+        Command::Completions(_) => Ok(ExitCode::SUCCESS),
         Command::Up(args) => Box::pin(up::run(args, context)).await,
         Command::Serve(args) => Box::pin(serve::run(args, context)).await,
         Command::Migrate(args) => migrate::run(args, context).await,

@@ -24,16 +24,6 @@ impl DatabaseUrl {
             false => Database::new(&self.text),
         }
     }
-
-    /// Passes the URL to a child through its environment, because any user can read a command line.
-    pub(crate) fn pass_to(&self, command: &mut tokio::process::Command) {
-        command.env("DATABASE_URL", &self.text);
-        for (name, _) in std::env::vars_os() {
-            if self.is_private && name.as_encoded_bytes().starts_with(b"PG") {
-                command.env_remove(name);
-            }
-        }
-    }
 }
 
 impl From<&str> for DatabaseUrl {

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 /// For each crate, what it may depend on within the workspace. A crate that is not listed may
 /// depend on all others.
-const ALLOWED: [(&str, &[&str]); 12] = [
+const ALLOWED: [(&str, &[&str]); 13] = [
     ("postrider-core", &[]),
     ("postrider", &["postrider-core", "postrider-http-client", "postrider-webhook"]),
     ("postrider-sinks", &["postrider-core", "postrider-tls"]),
@@ -19,12 +19,23 @@ const ALLOWED: [(&str, &[&str]); 12] = [
     ("postrider-http", &["postrider"]),
     ("postrider-panel", &["postrider", "postrider-http"]),
     (
-        "postrider-cli",
+        "postrider-demo",
         &[
             "postrider",
             "postrider-embedded",
             "postrider-http",
             "postrider-http-client",
+            "postrider-sinks",
+            "postrider-webhook",
+        ],
+    ),
+    (
+        "postrider-cli",
+        &[
+            "postrider",
+            "postrider-demo",
+            "postrider-embedded",
+            "postrider-http",
             "postrider-sinks",
             "postrider-tls",
             "postrider-webhook",

@@ -77,7 +77,7 @@ impl Partners {
     ) -> Result<Self, Failure> {
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let address = listener.local_addr()?;
-        let admin = Admin::connect(&db.database("setup")?, &db.schema()).await?;
+        let admin = Admin::connect(&db.database("setup"), &db.schema()).await?;
         let endpoints = admin.endpoints(&webhooks(db.master_key())?);
         let mut secrets = HashMap::new();
         for name in ["prompt", "shaky", "slow"] {
@@ -89,7 +89,7 @@ impl Partners {
             let secret = VerifyingSecret::parse(&created.secret);
             secrets.insert(name, secret.map_err(|error| Failure::new(error.to_string()))?);
         }
-        let client = db.database("partners")?.connect().await?;
+        let client = db.database("partners").connect().await?;
         let insert = client.prepare(include_str!("sql/webhook_insert.sql")).await?;
         let (tally, view, refused) = (Arc::clone(tally), view.clone(), Mutex::default());
         let has_recovered = AtomicBool::new(false);

@@ -9,7 +9,6 @@ use tokio_postgres::Client;
 
 use super::BenchError;
 use super::load::Script;
-use crate::database_url::DatabaseUrl;
 
 const SCHEMA: &str = "postrider_bench";
 
@@ -24,8 +23,8 @@ pub(crate) struct BenchDb {
 impl BenchDb {
     /// Uses the given database or starts a private server, and recreates the tables.
     pub(crate) async fn new(url: Option<&str>) -> Result<Self, BenchError> {
-        let (server, url) = match url {
-            Some(url) => (None, url.into()),
+        let (server, database) = match url {
+            Some(url) => (None, Database::new(url)?),
             None => {
                 let options = ServerOptions::new()
                     .setting("shared_buffers", "512MB")
@@ -33,11 +32,11 @@ impl BenchDb {
                     .setting("checkpoint_timeout", "15min");
                 let server =
                     PrivateServer::start(options).await.map_err(BenchError::from_display)?;
-                let url = DatabaseUrl::private(&server);
-                (Some(server), url)
+                let database = Database::without_environment(&server.url())?;
+                (Some(server), database)
             }
         };
-        let database = url.database()?.pool_size(16);
+        let database = database.pool_size(16);
         let mut client = database.connect().await?;
         let schema = Schema::new(SCHEMA)?;
         client.batch_execute("set client_min_messages = error").await?;

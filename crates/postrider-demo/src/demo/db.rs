@@ -16,7 +16,6 @@ use tokio_postgres::Client;
 use super::failure::Failure;
 use super::orders::{ROW_CHANGED, declared_types};
 use super::view::View;
-use crate::database_url::DatabaseUrl;
 
 /// Postrider's schema, also hard-coded in the SQL files.
 pub(super) const ENGINE_SCHEMA: &str = "postrider_demo";
@@ -27,7 +26,8 @@ const MARK: &str = "Made by `postrider demo`; dropped at its end.";
 
 /// The database of a run.
 pub(super) struct DemoDb {
-    url: DatabaseUrl,
+    url: String,
+    database: Database,
     /// The `application_name` prefix of this run's connections.
     run: String,
     /// Encrypts the partners' endpoint secrets.
@@ -46,12 +46,12 @@ impl DemoDb {
     pub(super) async fn prepare(&self, view: &View) -> Result<(), Failure> {
         self.check(view).await?;
         self.is_ours.store(true, Ordering::Release);
-        let mut client = self.database("setup")?.connect().await?;
+        let mut client = self.database("setup").connect().await?;
         client.batch_execute(include_str!("sql/drop.sql")).await?;
         client.batch_execute(include_str!("sql/create.sql")).await?;
         migrate::apply(&mut client, &self.schema()).await?;
         client.batch_execute(include_str!("sql/shop.sql")).await?;
-        let admin = Admin::connect(&self.database("setup")?, &self.schema()).await?;
+        let admin = Admin::connect(&self.database("setup"), &self.schema()).await?;
         admin.declare_types(&declared_types().map_err(Error::from)?).await?;
         let orders = Watch::new(format!("{SHOP_SCHEMA}.customer_order"), ROW_CHANGED, "order:{id}");
         let columns = ["status", "amount_cents", "revision"];
@@ -72,8 +72,8 @@ impl DemoDb {
     /// Finds or starts PostgreSQL.
     pub(super) async fn find(url: Option<&str>, keep: bool, view: &View) -> Result<Self, Failure> {
         let run = format!("postrider-demo-{}", &uuid::Uuid::new_v4().simple().to_string()[..8]);
-        let (url, server) = match url {
-            Some(url) => (url.into(), None),
+        let (url, database, server) = match url {
+            Some(url) => (url.to_owned(), Database::new(url)?, None),
             None => {
                 view.print("No database URL given; looking for PostgreSQL on this machine.");
                 let server = PrivateServer::start(ServerOptions::new()).await?;
@@ -83,13 +83,14 @@ impl DemoDb {
                     "Started a private PostgreSQL {version} (from {programs}); it will be removed \
                      when the demo ends."
                 ));
-                (DatabaseUrl::private(&server), Some(server))
+                (server.url(), Database::without_environment(&server.url())?, Some(server))
             }
         };
         let client =
-            url.database()?.with_application_name(format!("{run}-control")).connect().await?;
+            database.clone().with_application_name(format!("{run}-control")).connect().await?;
         Ok(Self {
             url,
+            database,
             run,
             master_key: MasterKeys::generate().to_string(),
             client,
@@ -118,7 +119,7 @@ impl DemoDb {
             return Err(Failure::configuration(message, hint));
         }
         if self.private_url().is_none() {
-            let location = self.url.database()?.place();
+            let location = self.database.place();
             view.print(&format!(
                 "Using the schemas {ENGINE_SCHEMA} and {SHOP_SCHEMA} in the database {location}."
             ));
@@ -142,13 +143,20 @@ impl DemoDb {
     }
 
     /// Returns a database handle whose connections are named after this run and `part`.
-    pub(super) fn database(&self, part: &str) -> Result<Database, Failure> {
-        Ok(self.url.database()?.with_application_name(self.application(part)))
+    pub(super) fn database(&self, part: &str) -> Database {
+        self.database.clone().with_application_name(self.application(part))
     }
 
-    /// Returns the URL to pass to worker processes.
-    pub(super) fn url(&self) -> &DatabaseUrl {
-        &self.url
+    /// Passes the URL to a worker in its environment, because any user can read a command line.
+    pub(super) fn pass_to(&self, command: &mut tokio::process::Command) {
+        command.env("DATABASE_URL", &self.url);
+        // The user's `PG*` variables do not apply to a private server.
+        let is_private = self.private_url().is_some();
+        for (name, _) in std::env::vars_os() {
+            if is_private && name.as_encoded_bytes().starts_with(b"PG") {
+                command.env_remove(name);
+            }
+        }
     }
 
     /// Returns the `application_name` for the connections of `part`.

@@ -81,7 +81,7 @@ impl Supervisor {
     async fn spawn(&self, number: usize, generation: u32) -> Result<Worker, Failure> {
         let name = format!("worker-{number}.{generation}");
         let mut command = Command::new(std::env::current_exe()?);
-        self.db.url().pass_to(&mut command);
+        self.db.pass_to(&mut command);
         let mut child = command
             .args(["demo", "--worker", &name, "--seed", &self.seed.to_string()])
             .env(APPLICATION_NAME, self.db.application(&name))

@@ -25,10 +25,7 @@ not found or the configuration is invalid, 3 the database is unreachable.";
 /// Options of the demo.
 #[derive(Debug, clap::Args)]
 #[command(after_help = MORE_HELP)]
-pub(crate) struct Args {
-    /// Database to use, such as postgres://user:password@localhost/shop.
-    #[arg(long, value_name = "URL", env = "DATABASE_URL", hide_env_values = true)]
-    pub(super) database_url: Option<crate::database_url::DatabaseUrl>,
+pub struct Args {
     /// Events to record; the demo ends when all are handled [default: 2000, at a slow rate].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100_000_000))]
     pub(super) events: Option<u32>,

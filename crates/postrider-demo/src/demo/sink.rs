@@ -26,7 +26,7 @@ pub(super) async fn open(args: &Args, db: &DemoDb, view: &View) -> Result<Option
     let policy = Policy { max_attempts: 50, backoff, ..Policy::default() };
     let new = Subscription::new(NAME, ["order.*"]).map_err(Error::from)?.policy(policy);
     let new = new.sink(broker.sink.kind, broker.trial.settings());
-    let admin = Admin::connect(&db.database("setup")?, &db.schema()).await?;
+    let admin = Admin::connect(&db.database("setup"), &db.schema()).await?;
     // The given URL may contain a password.
     let admin = admin.with_master_keys(Some(MasterKeys::parse(db.master_key())?));
     admin.with_sinks([broker.sink.clone()]).create_subscription(&new).await?;

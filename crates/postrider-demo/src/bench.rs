@@ -24,8 +24,34 @@ use std::process::ExitCode;
 
 use postrider_embedded::BrokerKind;
 use postrider_http::Pages;
+use tracing_subscriber::filter::Targets;
+use tracing_subscriber::{Layer, Registry};
 
 use self::db::BenchDb;
+
+/// The text that `--help` prints below the options.
+const MORE_HELP: &str = "\
+Exits with code 1 if a target is missed.
+
+Examples:
+  postrider bench write
+  postrider bench drain --rounds 9 --json | tail -1 | jq .metrics";
+
+/// A tracing layer that exports spans.
+pub type Exporter = Box<dyn Layer<Registry> + Send + Sync>;
+
+/// The parts of the surrounding program whose cost the panel benchmark measures.
+#[derive(Debug, Clone, Copy)]
+pub struct Program {
+    /// The panel's pages.
+    pub pages: Pages,
+    /// Creates the layer that posts spans to a URL.
+    pub export_spans: fn(&str) -> Result<Exporter, String>,
+    /// Returns the filter that selects the exported spans.
+    pub span_filter: fn() -> Targets,
+    /// Sends the remaining spans.
+    pub flush_spans: fn(),
+}
 
 /// What to measure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -60,7 +86,8 @@ pub(crate) enum Kind {
 
 /// Benchmark options.
 #[derive(Debug, clap::Args)]
-pub(crate) struct Args {
+#[command(after_help = MORE_HELP)]
+pub struct Args {
     /// What to measure.
     kind: Kind,
     /// Number of rounds; each runs both sides [default: 5, or 1 for the slow `held` and `backlog`].
@@ -103,15 +130,14 @@ struct Settings {
     events: Option<i64>,
     holder: Holder,
     concurrency: usize,
-    /// Serves the panel's pages.
-    pages: Pages,
+    program: Program,
 }
 
 /// Runs one benchmark, on a private server if `url` is `None`.
-pub(crate) fn main(args: &Args, url: Option<&str>, json: bool, pages: Pages) -> ExitCode {
+pub fn main(args: &Args, url: Option<&str>, json: bool, program: Program) -> ExitCode {
     let runtime = tokio::runtime::Runtime::new();
     let outcome = match runtime {
-        Ok(runtime) => runtime.block_on(run(args, url, pages)),
+        Ok(runtime) => runtime.block_on(run(args, url, program)),
         Err(error) => Err(BenchError::from_display(error)),
     };
     match outcome {
@@ -126,7 +152,11 @@ pub(crate) fn main(args: &Args, url: Option<&str>, json: bool, pages: Pages) -> 
     }
 }
 
-async fn run(args: &Args, url: Option<&str>, pages: Pages) -> Result<report::Report, BenchError> {
+async fn run(
+    args: &Args,
+    url: Option<&str>,
+    program: Program,
+) -> Result<report::Report, BenchError> {
     let usual = if matches!(args.kind, Kind::Held | Kind::Backlog) { 1 } else { 5 };
     let settings = Settings {
         rounds: args.rounds.unwrap_or(usual).into(),
@@ -134,7 +164,7 @@ async fn run(args: &Args, url: Option<&str>, pages: Pages) -> Result<report::Rep
         events: args.events,
         holder: args.holder,
         concurrency: args.concurrency.into(),
-        pages,
+        program,
     };
     let db = BenchDb::new(url).await?;
     let report = match args.kind {

@@ -24,8 +24,7 @@ use super::db::BenchDb;
 use super::panel::{fetch, serve};
 use super::report::median;
 use super::rounds::{DRAIN_RATE, FILL_JOBS, order, quotient};
-use super::{BenchError, Settings};
-use crate::telemetry::{self, Spans};
+use super::{BenchError, Program, Settings};
 
 const TRACE_EVENTS: &str = include_str!("../../bench/ours/trace_events.sql");
 /// The subscription for which `FILL_JOBS` creates jobs.
@@ -47,7 +46,7 @@ pub(super) async fn relative_rate(
     let noop = async |_: Delivery| ();
     db.engine()?.subscribe(subscription, noop).start().await?.shutdown().await;
     let (collector, received) = collector().await?;
-    let spans = Switch::install(collector).await?;
+    let spans = Switch::install(settings.program, collector).await?;
     let mut drains = Vec::new();
     for round in 0..settings.rounds {
         let mut rates = [0.0; 2];
@@ -60,7 +59,9 @@ pub(super) async fn relative_rate(
         drains.push(json!({"drain_without": without, "drain_with_telemetry": with}));
     }
     // Flush the remaining spans.
-    tokio::task::spawn_blocking(telemetry::flush).await.map_err(BenchError::from_display)?;
+    tokio::task::spawn_blocking(settings.program.flush_spans)
+        .await
+        .map_err(BenchError::from_display)?;
     if received.load(Ordering::Relaxed) == 0 {
         return Err(BenchError::new("no span reached the collector, so nothing was compared"));
     }
@@ -85,7 +86,8 @@ async fn drain(
     let subscription = Subscription::new(NAME, ["order.placed"])?;
     let engine = db.engine()?.queue("default", settings.concurrency);
     let engine = engine.subscribe(subscription, async |_: Delivery| ()).start().await?;
-    let server = if is_watched { Some(serve(db, settings.pages, &engine).await?) } else { None };
+    let server =
+        if is_watched { Some(serve(db, settings.program.pages, &engine).await?) } else { None };
     admin.resume_subscription(NAME).await?;
     let done = db.until_false("select exists (select from {schema}.job)", LIMIT);
     match server {
@@ -130,23 +132,26 @@ async fn collector() -> Result<(String, Arc<AtomicUsize>), BenchError> {
 }
 
 /// Enables or disables a span exporter like the one in `serve`.
-struct Switch(reload::Handle<Targets, Registry>);
+struct Switch {
+    filter: reload::Handle<Targets, Registry>,
+    exported: Targets,
+}
 
 impl Switch {
     /// Installs the exporter for this process, initially disabled.
-    async fn install(collector: String) -> Result<Self, BenchError> {
+    async fn install(program: Program, collector: String) -> Result<Self, BenchError> {
         // The exporter's client starts its own runtime, which is not allowed on an async thread.
         let url = format!("{collector}/v1/traces");
-        let spans = tokio::task::spawn_blocking(move || Spans::to(&url)).await;
+        let spans = tokio::task::spawn_blocking(move || (program.export_spans)(&url)).await;
         let spans = spans.map_err(BenchError::from_display)?.map_err(BenchError::new)?;
         let (filter, switch) = reload::Layer::<Targets, Registry>::new(Targets::new());
         let subscriber = tracing_subscriber::registry().with(spans.with_filter(filter));
         subscriber.try_init().map_err(BenchError::from_display)?;
-        Ok(Self(switch))
+        Ok(Self { filter: switch, exported: (program.span_filter)() })
     }
 
     fn turn(&self, is_on: bool) -> Result<(), BenchError> {
-        let sent = if is_on { Spans::sent() } else { Targets::new() };
-        self.0.reload(sent).map_err(BenchError::from_display)
+        let sent = if is_on { self.exported.clone() } else { Targets::new() };
+        self.filter.reload(sent).map_err(BenchError::from_display)
     }
 }

@@ -51,7 +51,7 @@ struct Ending {
 
 impl Connection {
     async fn open(db: &DemoDb) -> Result<Self, Failure> {
-        let client = db.database("shop")?.connect().await?;
+        let client = db.database("shop").connect().await?;
         Ok(Self {
             recorder: Recorder::new(&db.schema()),
             order_insert: client.prepare(include_str!("sql/order_insert.sql")).await?,

@@ -64,7 +64,7 @@ pub(crate) async fn panel(db: &BenchDb, settings: &Settings) -> Result<Report, B
     let jobs = settings.events.unwrap_or(5_000_000);
     db.script(FILL_PANEL, &[("n", jobs)]).run_once(&db.client).await?;
     let engine = db.engine()?.start().await?;
-    let server = serve(db, settings.pages, &engine).await?;
+    let server = serve(db, settings.program.pages, &engine).await?;
     let (mut slowest, mut slowest_list, mut largest) = (0.0_f64, 0.0_f64, 0.0_f64);
     let mut rounds = Vec::new();
     for path in PAGES.iter().chain(&LISTS).copied() {

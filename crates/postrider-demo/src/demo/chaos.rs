@@ -69,7 +69,7 @@ struct Held {
 impl Chaos {
     /// Performs the planned kills, stopping early if all work is done.
     pub(super) async fn run(self) -> Result<(), Failure> {
-        let client = self.db.database("chaos")?.connect().await?;
+        let client = self.db.database("chaos").connect().await?;
         // Alternate, starting with worker 2, so that each is both victim and rescuer.
         let mut victim = 1;
         let mut misses = 0;

@@ -1,10 +1,10 @@
 //! `postrider demo`: a small shop records events, a worker is killed, and a verdict checks the
 //! results.
 //!
-//! This process runs the shop ([`producer`]), the webhook receivers ([`partners`]), the live
-//! display ([`monitor`], [`view`]) and the fault injection ([`chaos`]). The subscribers run in
-//! separate processes ([`supervisor`], [`worker`]). [`db`] finds or starts PostgreSQL, and
-//! [`verdict`] checks the outcome.
+//! This process runs the shop (`producer`), the webhook receivers (`partners`), the live
+//! display (`monitor`, `view`) and the fault injection (`chaos`). The subscribers run in
+//! separate processes (`supervisor`, `worker`). `db` finds or starts PostgreSQL, and
+//! `verdict` checks the outcome.
 //!
 //! The exit code is 1 if a guarantee was violated or the demo could not finish, 2 if there is no
 //! PostgreSQL or a schema name is taken, and 3 if the database is unreachable. However the demo
@@ -37,7 +37,7 @@ use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-pub(crate) use args::Args;
+pub use args::Args;
 use chaos::{Chaos, Tally};
 use db::DemoDb;
 use failure::Failure;
@@ -68,13 +68,13 @@ const CHAOS: &[i64] = &[20, 50, 80];
 /// How long cleanup waits for cancelled tasks to release the database.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Runs the demo, one of its workers, or its verdict.
-pub(crate) fn main(args: Args) -> ExitCode {
+/// Runs the demo, one of its workers, or its verdict. Starts a private server without `url`.
+pub fn main(args: Args, url: Option<&str>) -> ExitCode {
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return Failure::from(error).report(),
     };
-    let result = runtime.block_on(dispatch(args));
+    let result = runtime.block_on(dispatch(args, url));
     // Do not wait for a read of standard input, which may block forever.
     runtime.shutdown_background();
     match result {
@@ -84,8 +84,7 @@ pub(crate) fn main(args: Args) -> ExitCode {
     }
 }
 
-async fn dispatch(args: Args) -> Result<bool, Failure> {
-    let url = args.database_url.as_deref().filter(|url| !url.trim().is_empty());
+async fn dispatch(args: Args, url: Option<&str>) -> Result<bool, Failure> {
     let view = View::new();
     if let Some(name) = &args.worker {
         return worker::run(url.unwrap_or_default(), name, args.seed).await;
@@ -136,7 +135,7 @@ async fn run_scenario(args: &Args, db: &Arc<DemoDb>, view: &View) -> Result<Verd
     let supervisor = Supervisor::start(db.clone(), view.clone(), args.seed, WORKERS).await?;
     let supervisor = Arc::new(Mutex::new(supervisor));
     run_workload(args, db, view, &supervisor, tally).await?;
-    let client = db.database("verdict")?.connect().await?;
+    let client = db.database("verdict").connect().await?;
     client.execute(include_str!("demo/sql/run_finish.sql"), &[]).await?;
     if let Some(supervisor) = Arc::into_inner(supervisor) {
         supervisor.into_inner().stop().await;
@@ -171,7 +170,7 @@ async fn run_workload(
     tasks.spawn(async { chaos.run().await.map_err(|failure| failure.while_doing("killing")) });
     let limit = args.give_up_after.map_or(60.0 + target as f64 / 100.0, f64::from);
     let mut monitor = Monitor {
-        client: db.database("watch")?.connect().await?,
+        client: db.database("watch").connect().await?,
         progress: progress.clone(),
         supervisor: supervisor.clone(),
         tally,
@@ -254,7 +253,7 @@ async fn close(db: &Arc<DemoDb>) -> Result<(), Failure> {
 }
 
 async fn recheck(args: &Args, db: &DemoDb) -> Result<bool, Failure> {
-    let verdict = Verdict::take(&db.database("verdict")?.connect().await?).await?;
+    let verdict = Verdict::take(&db.database("verdict").connect().await?).await?;
     print_verdict(args, &verdict);
     Ok(verdict.violations(args.chaos).is_empty())
 }

@@ -1,0 +1,45 @@
+//! Connects `demo` and `bench`, which live in `postrider-demo`, to the global options.
+
+use std::process::ExitCode;
+
+use postrider::Database;
+use postrider_demo::bench::{self, Program};
+use postrider_demo::demo;
+use postrider_http::Pages;
+
+use super::context::Global;
+use super::failure::Failure;
+use crate::database_url::DatabaseUrl;
+use crate::telemetry::{self, Spans};
+
+#[derive(Debug, clap::Args)]
+#[group(skip)]
+pub(super) struct Args {
+    /// Database to use, such as postgres://user:password@localhost/shop.
+    #[arg(long, value_name = "URL", env = "DATABASE_URL", hide_env_values = true)]
+    database_url: Option<DatabaseUrl>,
+    #[command(flatten)]
+    options: demo::Args,
+}
+
+/// Runs the demo.
+pub(super) fn run(args: Args, global: &Global) -> ExitCode {
+    if let Some(Err(error)) = global.url().map(Database::new) {
+        return Failure::from(error).report();
+    }
+    demo::main(args.options, args.database_url.as_deref().filter(|url| !url.trim().is_empty()))
+}
+
+/// Runs one benchmark.
+pub(super) fn bench(args: &bench::Args, global: &Global, pages: Pages) -> ExitCode {
+    if let Some(Err(error)) = global.url().map(Database::new) {
+        return Failure::from(error).report();
+    }
+    let program = Program {
+        pages,
+        export_spans: |url| Ok(Box::new(Spans::to(url)?)),
+        span_filter: Spans::sent,
+        flush_spans: telemetry::flush,
+    };
+    bench::main(args, global.url(), global.json, program)
+}

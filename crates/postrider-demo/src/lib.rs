@@ -1,0 +1,8 @@
+//! The `demo` and `bench` commands of the `postrider` program.
+//!
+//! Both use only public interfaces, and the program builds without them. In a user's database or
+//! broker they remove what they created, and nothing else.
+
+pub mod bench;
+mod broker;
+pub mod demo;
