@@ -14,6 +14,7 @@ mod caller;
 mod color;
 mod cookie;
 mod declared_schedule;
+mod error_page;
 mod hashing;
 mod health;
 mod idempotency;
@@ -42,6 +43,7 @@ pub use base_path::BasePath;
 pub use caller::{Administrator, As, Operator, RequiredRole, Viewer};
 pub use color::Color;
 pub use declared_schedule::{DeclaredSchedule, Tick};
+pub use error_page::PortalContext;
 pub use hashing::{Keys, Purpose, new_token};
 pub use input::{Path, Query};
 pub use limits::Framed;
@@ -74,7 +76,7 @@ pub struct Pages {
     pub router: fn() -> Router<Web>,
     /// Builds the tenant portal's routes.
     pub portal: fn(&Web) -> Router<Web>,
-    /// Renders a problem as a page.
+    /// Renders a problem as a page of the panel or, if it has a [`PortalContext`], of the portal.
     pub problem: fn(&Problem) -> Response,
 }
 
@@ -83,7 +85,7 @@ fn router(web: &Web, pages: Pages) -> Router {
     let panel = (pages.router)()
         .merge(session::router())
         .layer(middleware::from_fn_with_state(web.clone(), origin::check_form))
-        .layer(middleware::from_fn_with_state(pages, session::show_problems));
+        .layer(middleware::from_fn(session::redirect_to_sign_in));
     let routes = Router::new()
         .merge(api::router())
         .merge(panel)
@@ -95,6 +97,7 @@ fn router(web: &Web, pages: Pages) -> Router {
         .layer(middleware::from_fn(origin::check))
         .layer(middleware::from_fn(limits::apply))
         .layer(CatchPanicLayer::custom(limits::panicked))
+        .layer(middleware::from_fn_with_state((web.clone(), pages), error_page::render))
         .layer(middleware::from_fn(limits::set_headers))
 }
 

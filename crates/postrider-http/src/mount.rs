@@ -10,7 +10,7 @@ use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
 use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE, LOCATION};
-use axum::http::{HeaderMap, Uri};
+use axum::http::{HeaderMap, StatusCode, Uri};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse as _, Response};
 use tower::ServiceExt as _;
@@ -34,6 +34,47 @@ struct Paths {
 impl Paths {
     fn of(web: &Web) -> Self {
         Self { base: web.base_path(), portal: web.settings().portal.address.base_path() }
+    }
+}
+
+/// A part of the server with its own error format.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Area {
+    /// Everything that programs read, including metrics, health checks and assets.
+    Api,
+    Panel,
+    Portal,
+}
+
+/// The target of a failed request.
+#[derive(Debug, Clone)]
+pub(super) struct Location {
+    pub(super) area: Area,
+    pub(super) base: BasePath,
+    /// The URI without the base path.
+    pub(super) uri: Uri,
+}
+
+impl Location {
+    fn new(base: BasePath, uri: Uri) -> Self {
+        let area = match uri.path().split('/').nth(1) {
+            Some("v1" | "metrics" | "health" | "assets") => Area::Api,
+            Some("portal") => Area::Portal,
+            _ => Area::Panel,
+        };
+        Self { area, base, uri }
+    }
+
+    /// Locates a request to which no route responded.
+    pub(super) fn unrouted(web: &Web, uri: Uri, headers: &HeaderMap) -> Self {
+        let paths = Paths::of(web);
+        match split(&paths, &uri) {
+            Some((base, rest)) => Self::new(base, rest),
+            None if paths.portal.strip(uri.path()).is_some() => {
+                Self { area: Area::Portal, base: paths.portal, uri }
+            }
+            None => Self::new(implied_base_path(&paths, uri.path(), headers), uri),
+        }
     }
 }
 
@@ -92,17 +133,29 @@ fn forwarded_prefix(headers: &HeaderMap) -> Option<BasePath> {
     path.parse().ok()
 }
 
-/// Adds the base path to the redirect and the links of a response.
+/// Applies the base path to a routed request, and notes the location of an error.
 async fn add_base_path(State(web): State<Web>, mut request: Request, next: Next) -> Response {
     let base = match request.extensions().get::<BasePath>() {
         Some(stripped) => stripped.clone(),
         None => implied_base_path(&Paths::of(&web), request.uri().path(), request.headers()),
     };
-    if base.is_root() {
-        return next.run(request).await;
+    if !base.is_root() {
+        request.extensions_mut().insert(base.clone());
     }
-    request.extensions_mut().insert(base.clone());
-    let (mut parts, body) = next.run(request).await.into_parts();
+    let uri = request.uri().clone();
+    let mut response = prefix_response(next.run(request).await, &base).await;
+    if response.status() >= StatusCode::BAD_REQUEST {
+        response.extensions_mut().insert(Location::new(base, uri));
+    }
+    response
+}
+
+/// Adds the base path to the redirect and the links of a response.
+pub(super) async fn prefix_response(response: Response, base: &BasePath) -> Response {
+    if base.is_root() {
+        return response;
+    }
+    let (mut parts, body) = response.into_parts();
     if let Some(path) = parts.headers.get(LOCATION).map(|location| location.as_bytes().to_vec())
         && path.starts_with(b"/")
         && let Ok(location) = [base.to_string().into_bytes(), path].concat().try_into()
@@ -118,7 +171,7 @@ async fn add_base_path(State(web): State<Web>, mut request: Request, next: Next)
         return Problem::bug("a rendered page could not be read").into_response();
     };
     parts.headers.remove(CONTENT_LENGTH);
-    Response::from_parts(parts, Body::from(prefix_links(&String::from_utf8_lossy(&page), &base)))
+    Response::from_parts(parts, Body::from(prefix_links(&String::from_utf8_lossy(&page), base)))
 }
 
 /// Templates escape every `"` in content, so `="/` can only be the start of an attribute value.

@@ -80,6 +80,12 @@ fn verify(keys: &Keys, token: &str) -> Option<(String, i64)> {
     Some((unhex_text(tenant)?, until.parse().ok()?))
 }
 
+/// Returns the path of the endpoint list, if `path` begins with a correctly signed link.
+pub(super) fn base_of(keys: &Keys, path: &str) -> Option<String> {
+    let token = path.strip_prefix("/portal/")?.split('/').next()?;
+    verify(keys, token).map(|_| format!("/portal/{token}/endpoints"))
+}
+
 /// The path parameter that holds a link's token.
 #[derive(Deserialize)]
 struct LinkPath {

@@ -10,6 +10,8 @@ use postrider::{Blame, Error, ErrorKind};
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::PortalContext;
+
 /// The log target, which log filters refer to.
 const LOG: &str = "postrider::http::problem";
 
@@ -44,6 +46,8 @@ pub(crate) struct ProblemBody {
     /// How many seconds to wait before retrying.
     #[serde(skip)]
     retry_after_s: Option<u64>,
+    #[serde(skip)]
+    portal: Option<PortalContext>,
 }
 
 impl Problem {
@@ -58,6 +62,7 @@ impl Problem {
             field: None,
             location: None,
             retry_after_s: None,
+            portal: None,
         }))
     }
 
@@ -113,6 +118,28 @@ impl Problem {
     pub(crate) fn retry_after(mut self, seconds: u64) -> Self {
         self.0.retry_after_s = Some(seconds);
         self
+    }
+
+    /// Removes the details that are meant for the operator: causes on the server, and hints, which
+    /// name commands and settings. The hint for a rejected link is written for tenants.
+    pub(crate) fn for_tenant(mut self, portal: PortalContext) -> Self {
+        if self.status().is_server_error() {
+            // Errors without a field were logged when they became problems.
+            if self.0.field.take().is_some() {
+                tracing::error!(target: LOG, error = self.detail(), "a portal request failed");
+            }
+            "the request failed on our side".clone_into(&mut self.0.detail);
+            self.0.hint = Some("try again later, and contact support if it keeps failing".into());
+        } else if self.status() != StatusCode::FORBIDDEN {
+            self.0.hint = None;
+        }
+        self.0.portal = Some(portal);
+        self
+    }
+
+    /// Returns the portal in which the problem occurred, if any.
+    pub fn portal(&self) -> Option<&PortalContext> {
+        self.0.portal.as_ref()
     }
 
     /// Returns the HTTP status.

@@ -6,9 +6,9 @@
 use std::time::Duration;
 
 use axum::extract::{Request, State};
-use axum::http::header::{ACCEPT, LOCATION, ORIGIN, SET_COOKIE};
+use axum::http::header::{LOCATION, ORIGIN, SET_COOKIE};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, StatusCode, Uri};
+use axum::http::{StatusCode, Uri};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
@@ -18,8 +18,9 @@ use serde::Deserialize;
 
 use super::base_path::is_dot_segment;
 use super::caller::{actor, holder_of};
+use super::error_page::wants_page;
 use super::hashing::{self, Purpose};
-use super::{Pages, Problem, Query, Web, cookie};
+use super::{Problem, Query, Web, cookie};
 
 /// How long a session lasts: a working day.
 const LIFETIME: Duration = Duration::from_secs(12 * 3600);
@@ -105,11 +106,6 @@ fn with_next(path: &str, next: &str) -> String {
     format!("{path}?next={next}")
 }
 
-fn wants_page(headers: &HeaderMap) -> bool {
-    let accept = headers.get(ACCEPT).and_then(|kinds| kinds.to_str().ok());
-    accept.is_some_and(|kinds| kinds.contains("text/html"))
-}
-
 /// Returns `path` if it is local, and `/` otherwise, to prevent open redirects.
 fn local_path(path: &str) -> String {
     let is_local = path.starts_with('/')
@@ -119,22 +115,15 @@ fn local_path(path: &str) -> String {
     if is_local { path.to_owned() } else { "/".to_owned() }
 }
 
-/// Renders problems as pages for browsers, and redirects unauthenticated users to sign in.
-pub(super) async fn show_problems(
-    State(pages): State<Pages>,
-    request: Request,
-    next: Next,
-) -> Response {
-    let wants_page = wants_page(request.headers());
-    let (path, is_safe) = (request.uri().to_string(), request.method().is_safe());
+/// Redirects unauthenticated browsers to the sign-in page.
+pub(super) async fn redirect_to_sign_in(request: Request, next: Next) -> Response {
+    let may_redirect = wants_page(request.headers()) && request.method().is_safe();
+    let uri = request.uri().clone();
     let response = next.run(request).await;
-    let Some(problem) = response.extensions().get::<Problem>().filter(|_| wants_page) else {
-        return response;
-    };
-    if problem.status() == StatusCode::UNAUTHORIZED && is_safe {
-        return redirect(&with_next(SIGN_IN, &path), &[]);
+    if may_redirect && response.status() == StatusCode::UNAUTHORIZED {
+        return redirect(&with_next(SIGN_IN, &uri.to_string()), &[]);
     }
-    (pages.problem)(problem)
+    response
 }
 
 #[cfg(test)]

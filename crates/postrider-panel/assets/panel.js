@@ -3,9 +3,10 @@
 // until a later refresh.
 "use strict";
 const EVERY_MS = 5000;
-const button = document.querySelector("#live");
+const controls = document.querySelector("#live");
 let paused = sessionStorage.getItem("paused") === "yes";
 let busy = false;
+let stale = false;
 
 function isInUse(part) {
   const selected = getSelection();
@@ -18,7 +19,8 @@ async function refresh() {
   busy = true;
   try {
     const response = await fetch(location.href, { headers: { accept: "text/html" } });
-    if (!response.ok || response.redirected) return;
+    stale = !response.ok || response.redirected;
+    if (stale || paused) return;
     const fresh = new DOMParser().parseFromString(await response.text(), "text/html");
     for (const part of document.querySelectorAll("[data-live]")) {
       const next = fresh.getElementById(part.id);
@@ -26,19 +28,25 @@ async function refresh() {
     }
   } catch {
     // The server is unreachable. Keep the page and retry at the next refresh.
+    stale = true;
   } finally {
     busy = false;
+    show();
   }
 }
 
 function show() {
-  button.textContent = paused ? "Live updates paused" : "Live updates on";
-  button.setAttribute("aria-pressed", String(paused));
+  const [status, button] = controls.children;
+  const [text, tone] = paused ? ["Paused", "busy"] : stale ? ["Out of date", "bad"] : ["Live", "good"];
+  // Screen readers announce every write.
+  if (status.textContent !== text) status.textContent = text;
+  status.className = `state ${tone}`;
+  button.textContent = paused ? "Resume updates" : "Pause updates";
 }
 
-if (button && document.querySelector("[data-live]")) {
-  button.hidden = false;
-  button.addEventListener("click", () => {
+if (controls && document.querySelector("[data-live]")) {
+  controls.hidden = false;
+  controls.querySelector("button").addEventListener("click", () => {
     paused = !paused;
     sessionStorage.setItem("paused", paused ? "yes" : "no");
     show();

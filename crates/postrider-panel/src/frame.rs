@@ -75,40 +75,58 @@ impl Frame {
 
     /// Renders a complete page.
     pub(super) fn page(&self, current: Section, title: &str, body: &Markup) -> Html<String> {
-        let page = html! {
-            (head(title))
-            body {
-                a .skip href="#main" { "Skip to content" }
-                div .frame {
-                    header .side {
-                        (brand())
-                        nav aria-label="Main" { ul { @for (to, path, text) in SECTIONS { li {
-                            a href=(path) aria-current=[(to == current).then_some("page")] {
-                                (text)
-                                @if to == Section::Alerts && self.alerts > 0 {
-                                    span .flag { (self.alerts) span .unseen { " active" } }
-                                }
-                            }
-                        } } } }
-                        div .who {
-                            button #live .quiet hidden type="button" { "Live updates on" }
-                            @if self.has_token {
-                                span { "Signed in as " (self.name) }
-                                (button(&self.csrf, "/sign-out", "Sign out",
-                                    ButtonStyle::Plain, ""))
-                            }
+        let account = html! { @if self.has_token {
+            span .name { "Signed in as " (self.name) }
+            (button(&self.csrf, "/sign-out", "Sign out", ButtonStyle::Plain, ""))
+        } };
+        let body = html! {
+            @if let Some(did) = self.did { p .said role="status" { (did) } }
+            (body)
+        };
+        layout(title, &navigation(Some(current), self.alerts), &account, &body)
+    }
+}
+
+/// Renders a page with navigation, for a request whose user is unknown.
+pub(super) fn anonymous(title: &str, body: &Markup) -> Html<String> {
+    layout(title, &navigation(None, 0), &html! {}, body)
+}
+
+fn navigation(current: Option<Section>, alerts: usize) -> Markup {
+    html! {
+        nav aria-label="Main" { ul { @for (to, path, text) in SECTIONS { li {
+            a href=(path) aria-current=[(Some(to) == current).then_some("page")] {
+                (text)
+                @if to == Section::Alerts && alerts > 0 {
+                    span .flag { (alerts) span .unseen { " active" } }
+                }
+            }
+        } } } }
+    }
+}
+
+fn layout(title: &str, navigation: &Markup, account: &Markup, body: &Markup) -> Html<String> {
+    finish(html! {
+        (head(title))
+        body {
+            a .skip href="#main" { "Skip to content" }
+            div .frame {
+                header .side {
+                    (brand())
+                    (navigation)
+                    div .who {
+                        div #live hidden {
+                            span .state role="status" {}
+                            button type="button" { "Pause updates" }
                         }
-                    }
-                    main #main tabindex="-1" {
-                        @if let Some(did) = self.did { p .said role="status" { (did) } }
-                        (body)
+                        (account)
                     }
                 }
-                script src=(assets::SCRIPT.path()) defer {}
+                main #main tabindex="-1" { (body) }
             }
-        };
-        finish(page)
-    }
+            script src=(assets::SCRIPT.path()) defer {}
+        }
+    })
 }
 
 /// Finishes a page. Names and subjects are user input, so characters that would reorder or hide the

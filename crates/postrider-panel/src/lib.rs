@@ -12,6 +12,7 @@ mod bulk;
 mod chart;
 mod display;
 mod endpoints;
+mod error_page;
 mod event;
 mod events;
 mod flash;
@@ -30,17 +31,17 @@ mod subscriptions;
 use axum::Router;
 use axum::extract::State;
 use axum::http::request::Parts;
-use axum::response::{Html, IntoResponse as _, Response};
+use axum::response::Html;
 use axum::routing::{get, post};
 use maud::html;
-use postrider_http::{Pages, Problem, Query, Web};
+use postrider_http::{Pages, Query, Web};
 use serde::Deserialize;
 
 /// The maximum number of events or jobs scanned for a page whose filter has no index.
 const SCAN_MAX: i64 = 50_000;
 
 /// The panel and the tenant portal.
-pub const PAGES: Pages = Pages { router, portal: portal::router, problem };
+pub const PAGES: Pages = Pages { router, portal: portal::router, problem: error_page::render };
 
 /// Builds the panel's routes.
 fn router() -> Router<Web> {
@@ -114,16 +115,4 @@ async fn sign_in(
         }
     };
     frame::standalone("Sign in", &body)
-}
-
-/// Renders a problem as a page.
-fn problem(problem: &Problem) -> Response {
-    let title = problem.status().canonical_reason().unwrap_or("Problem");
-    let body = html! {
-        h1 { (title) }
-        p { (display::sentence(problem.detail())) }
-        @if let Some(hint) = problem.hinted() { p .soft { (display::sentence(hint)) } }
-        a .button href="/" { "Go to the overview" }
-    };
-    (problem.status(), frame::standalone(title, &body)).into_response()
 }

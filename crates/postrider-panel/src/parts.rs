@@ -54,9 +54,10 @@ impl Table {
                 } } }
                 tbody { @for row in &self.rows { tr { @for (index, name) in &shown {
                     @let cell = &row[*index];
-                    @if *index == 0 { th scope="row" { (cell) } }
+                    @let class = has_long_word(cell).then_some("long");
+                    @if *index == 0 { th scope="row" class=[class] { (cell) } }
                     @else if name.is_empty() { td .acts { (cell) } }
-                    @else { td data-label=(name) { (cell) } }
+                    @else { td class=[class] data-label=(name) { (cell) } }
                 } } } }
             }
         }
@@ -66,6 +67,24 @@ impl Table {
     pub(super) fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }
+}
+
+/// Returns whether a cell needs line breaks within words. Allowing them in every cell would let one
+/// long text squeeze the other columns to a few letters.
+fn has_long_word(cell: &Markup) -> bool {
+    const WORD_MAX: usize = 16;
+    let texts = cell.0.split('<').filter_map(|part| part.rsplit('>').next());
+    texts.flat_map(|text| text.split(' ')).any(|word| word.len() > WORD_MAX)
+}
+
+/// Renders a message, with the parts between backticks as code.
+pub(super) fn prose(text: &str) -> Markup {
+    if !text.matches('`').count().is_multiple_of(2) {
+        return html! { (text) };
+    }
+    html! { @for (index, part) in text.split('`').enumerate() {
+        @if index.is_multiple_of(2) { (part) } @else { code { (part) } }
+    } }
 }
 
 /// Renders a state badge. Its colour only reinforces the text.
@@ -204,6 +223,19 @@ mod tests {
         let text = table.render("<b>").0;
         assert!(text.contains("&lt;script&gt;") && text.contains("&lt;b&gt;"), "{text}");
         assert!(!text.contains("<script>"), "{text}");
+    }
+
+    #[test]
+    fn only_visible_text_counts_as_a_long_word() {
+        let long = "https://example.com/hooks";
+        assert!(has_long_word(&html! { a href="/" { (long) } }));
+        assert!(!has_long_word(&html! { a href=(long) { "several rather short words" } }));
+    }
+
+    #[test]
+    fn paired_backticks_become_code() {
+        assert_eq!(prose("no `<b>` here").0, "no <code>&lt;b&gt;</code> here");
+        assert_eq!(prose("one ` only").0, "one ` only");
     }
 
     #[test]

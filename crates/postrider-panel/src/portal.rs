@@ -4,7 +4,7 @@
 //! panel's pages, restricted to one tenant; only sites that the operator allows can embed it.
 
 use axum::extract::{Request, State};
-use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
+use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use axum::http::{HeaderValue, StatusCode};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{Html, IntoResponse as _, Response};
@@ -12,13 +12,13 @@ use axum::routing::get;
 use axum::{Extension, Router};
 use maud::{Markup, html};
 use postrider_http::{
-    Color, Framed, Origin, Portal, PortalSession, Problem, Visibility, Web, WebAddress,
+    Color, Framed, Origin, Portal, PortalContext, PortalSession, Problem, Visibility, Web, WebAddress,
 };
 use time::OffsetDateTime;
 
 use super::endpoints::{self, EndpointContext, EndpointUser};
 use super::query::IgnoreUnknown;
-use super::{assets, display, flash, frame};
+use super::{assets, flash, frame};
 
 /// The default brand name.
 const NAME: &str = "Webhooks";
@@ -108,15 +108,13 @@ async fn style(State(web): State<Web>) -> Response {
     (headers, text).into_response()
 }
 
-/// Renders problems as portal pages, and sets which sites may embed them.
 async fn frame_pages(State(web): State<Web>, request: Request, next: Next) -> Response {
-    let accept = request.headers().get(ACCEPT).and_then(|kinds| kinds.to_str().ok());
-    let wants_page = accept.is_some_and(|kinds| kinds.contains("text/html"));
-    let portal = web.settings().portal.clone();
-    let mut response = next.run(request).await;
-    if let Some(problem) = response.extensions().get::<Problem>().filter(|_| wants_page) {
-        response = problem_page(&portal, problem);
-    }
+    let response = next.run(request).await;
+    allow_frames(&web.settings().portal, response)
+}
+
+/// Sets which sites may embed a response.
+fn allow_frames(portal: &Portal, mut response: Response) -> Response {
     if !portal.frames.is_empty() {
         let sites: Vec<&str> = portal.frames.iter().map(Origin::as_str).collect();
         let policy = Framed::policy(&sites.join(" "));
@@ -128,18 +126,21 @@ async fn frame_pages(State(web): State<Web>, request: Request, next: Next) -> Re
     response
 }
 
-fn problem_page(portal: &Portal, problem: &Problem) -> Response {
-    let title = problem.status().canonical_reason().unwrap_or("Problem");
-    // Other hints mention commands that tenants cannot run.
-    let is_bad_link = problem.status() == StatusCode::FORBIDDEN;
+/// Renders an error message under the operator's brand.
+pub(super) fn error_page(
+    portal: &PortalContext,
+    status: StatusCode,
+    title: &str,
+    message: &Markup,
+) -> Response {
+    // An expired link leads nowhere.
+    let base = portal.base.as_deref().filter(|_| status != StatusCode::FORBIDDEN);
     let page = html! {
-        (head(portal, title))
-        body { main .lone { (brand(portal, None)) div .paper {
-            h1 { (title) }
-            p { (display::sentence(problem.detail())) }
-            @if let Some(hint) = problem.hinted().filter(|_| is_bad_link) {
-                p .soft { (display::sentence(hint)) } }
+        (head(&portal.settings, title))
+        body { main .lone { (brand(&portal.settings, base)) div .paper {
+            (message)
+            @if let Some(base) = base { a .button href=(base) { "Go to your endpoints" } }
         } } }
     };
-    (problem.status(), frame::finish(page)).into_response()
+    allow_frames(&portal.settings, (status, frame::finish(page)).into_response())
 }

@@ -51,7 +51,7 @@ pub(crate) const FILL: &str = r#"
         now() + interval '1 day');"#;
 
 /// The pages that a reader may come to, on the instance that is filled as above.
-const PAGES: [&str; 17] = [
+pub(crate) const PAGES: [&str; 17] = [
     "/",
     "/?span=week",
     "/events",
@@ -230,6 +230,11 @@ async fn a_page_follows_what_happens_and_can_be_used_with_the_keyboard_alone() {
         text.contains("order:live").then_some(()).ok_or(text)
     })
     .await;
+    for (status, button) in [("Paused", "Resume updates"), ("Live", "Pause updates")] {
+        browser.run("document.querySelector('#live button').click()").await;
+        assert_eq!(browser.text("#live .state").await, status);
+        assert_eq!(browser.text("#live button").await, button);
+    }
     browser.open("/periodic").await;
     // The first stop leads past the places to the content.
     assert_eq!(browser.tab().await, "Skip to content");

@@ -1,0 +1,54 @@
+//! The error page: what went wrong, and where to go next.
+//!
+//! Invariant: rendering needs no database, because the database may be the cause.
+
+use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Response};
+use maud::{Markup, html};
+use postrider_http::Problem;
+
+use super::parts::prose;
+use super::{display, frame, portal};
+
+/// Renders a problem as a page of the panel or the portal.
+pub(super) fn render(problem: &Problem) -> Response {
+    let (status, message) = (problem.status(), message(problem));
+    if let Some(portal) = problem.portal() {
+        return portal::error_page(portal, status, title(status), &message);
+    }
+    let overview = html! { a .button href="/" { "Go to the overview" } };
+    let page = match status {
+        StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN | StatusCode::TOO_MANY_REQUESTS => {
+            let body = html! { (message) a .button href="/sign-in" { "Sign in" } " " (overview) };
+            frame::standalone(title(status), &body)
+        }
+        _ => {
+            let body = html! { div .paper .none { (message) (overview) } };
+            frame::anonymous(title(status), &body)
+        }
+    };
+    (status, page).into_response()
+}
+
+fn title(status: StatusCode) -> &'static str {
+    match status {
+        StatusCode::UNAUTHORIZED => "Not signed in",
+        StatusCode::FORBIDDEN => "Access denied",
+        StatusCode::NOT_FOUND => "Not found",
+        StatusCode::METHOD_NOT_ALLOWED => "This address cannot be opened directly",
+        StatusCode::CONFLICT => "Not possible right now",
+        StatusCode::TOO_MANY_REQUESTS => "Too many requests",
+        StatusCode::SERVICE_UNAVAILABLE => "Service unavailable",
+        _ if status.is_client_error() => "Invalid request",
+        _ => "Something went wrong",
+    }
+}
+
+fn message(problem: &Problem) -> Markup {
+    html! {
+        p .status-code { "Error " (problem.status().as_u16()) }
+        h1 { (title(problem.status())) }
+        p { (prose(&display::sentence(problem.detail()))) }
+        @if let Some(hint) = problem.hinted() { p .soft { (prose(&display::sentence(hint))) } }
+    }
+}
