@@ -3,6 +3,8 @@
 //! Errors are shown as pages that do not link to the panel. Invariants: the portal reuses the
 //! panel's pages, restricted to one tenant; only sites that the operator allows can embed it.
 
+mod catalogue;
+
 use axum::extract::{Request, State};
 use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use axum::http::{HeaderValue, StatusCode};
@@ -12,7 +14,8 @@ use axum::routing::get;
 use axum::{Extension, Router};
 use maud::{Markup, html};
 use postrider_http::{
-    Color, Framed, Origin, Portal, PortalContext, PortalSession, Problem, Visibility, Web, WebAddress,
+    Color, Framed, Origin, Portal, PortalContext, PortalSession, Problem, Visibility, Web,
+    WebAddress,
 };
 use time::OffsetDateTime;
 
@@ -37,31 +40,53 @@ pub(super) struct Frame {
 
 impl EndpointUser for PortalSession {
     async fn context(self) -> Result<EndpointContext, Problem> {
-        let frame = Frame {
-            portal: self.web().settings().portal.clone(),
-            base: self.base(),
-            tenant: self.tenant().to_owned(),
-            now: self.now(),
-            until: self.until(),
-            did: None,
-        };
+        let frame = Frame::of(&self);
         Ok(EndpointContext::in_portal(self.endpoints(), self.base(), frame, Visibility::whole()))
     }
 }
 
 impl Frame {
+    fn of(session: &PortalSession) -> Self {
+        Self {
+            portal: session.web().settings().portal.clone(),
+            base: session.base(),
+            tenant: session.tenant().to_owned(),
+            now: session.now(),
+            until: session.until(),
+            did: None,
+        }
+    }
+
+    /// Returns the path of the event type catalogue.
+    pub(super) fn catalogue(&self) -> String {
+        format!("{}/types", self.base.trim_end_matches("/endpoints"))
+    }
+
     pub(super) fn with_flash(mut self, did: Option<&str>) -> Self {
         self.did = did.and_then(flash::message);
         self
     }
 
+    /// Renders an endpoint page.
     pub(super) fn page(&self, title: &str, body: &Markup) -> Html<String> {
+        self.page_in(&self.base, title, body)
+    }
+
+    /// Renders a page in the section with the path `current`.
+    fn page_in(&self, current: &str, title: &str, body: &Markup) -> Html<String> {
+        let sections = [(self.base.clone(), "Endpoints"), (self.catalogue(), "Event types")];
         let page = html! {
             (head(&self.portal, title))
             body {
                 a .skip href="#main" { "Skip to content" }
                 main #main .portal tabindex="-1" {
-                    header { (brand(&self.portal, Some(&self.base))) }
+                    header {
+                        (brand(&self.portal, Some(&self.base)))
+                        nav aria-label="Main" { ul .tabs { @for (path, text) in sections { li {
+                            a href=(path) aria-current=[(path == current).then_some("page")] {
+                                (text) }
+                        } } } }
+                    }
                     @if let Some(did) = self.did { p .said role="status" { (did) } }
                     (body)
                     footer .soft { "This link expires " (super::parts::time(self.until, self.now))
@@ -94,6 +119,8 @@ fn brand(portal: &Portal, base: Option<&str>) -> Markup {
 pub(super) fn router(web: &Web) -> Router<Web> {
     Router::new()
         .nest("/portal/{token}/endpoints", endpoints::pages::<PortalSession, PortalSession>())
+        .route("/portal/{token}/types", get(catalogue::list))
+        .route("/portal/{token}/types/{name}", get(catalogue::detail))
         .layer(from_fn_with_state(web.clone(), frame_pages))
         // Applications that embed the portal add parameters of their own to its link.
         .layer(Extension(IgnoreUnknown))

@@ -25,6 +25,8 @@ mod applied;
 mod audit;
 mod bulk;
 #[cfg(feature = "webhook")]
+mod catalogue;
+#[cfg(feature = "webhook")]
 mod deliveries;
 mod doctor;
 #[cfg(feature = "webhook")]

@@ -130,6 +130,7 @@ statements! {
 
     type_declare: ["event_type/type_declare"]
         (TEXT_ARRAY, TEXT_ARRAY, TEXT_ARRAY, INT4_ARRAY, JSONB_ARRAY, TEXT_ARRAY, JSONB_ARRAY);
+    type_external: ["event_type/type_external"] (TEXT, TEXT, TEXT, INT8);
     type_list: ["event_type/type_list"] ();
     type_page: ["event_type/type_page"] (TEXT, INT8);
 

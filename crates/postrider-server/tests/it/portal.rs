@@ -11,7 +11,7 @@ use crate::http::{Served, told};
 use crate::program::Program;
 
 /// Makes a link for a tenant and returns its path.
-async fn link(served: &Served, tenant: &str) -> String {
+pub(crate) async fn link(served: &Served, tenant: &str) -> String {
     let (status, link) =
         told(served.post("/v1/portal/links", "", &json!({ "tenant": tenant })).await).await;
     assert_eq!(status, StatusCode::CREATED, "{link}");
@@ -234,6 +234,9 @@ async fn a_tenant_makes_an_endpoint_and_repeats_a_delivery_by_hand() {
     let mut barriers = Vec::new();
     for path in ["", "/new", "/1", "/1/edit"] {
         barriers.extend(browser.barriers(&format!("{base}{path}")).await);
+    }
+    for path in ["/types", "/types/order.placed", "/nothing"] {
+        barriers.extend(browser.barriers(&base.replace("/endpoints", path)).await);
     }
     assert!(barriers.is_empty(), "{barriers:#?}");
     browser.close().await;

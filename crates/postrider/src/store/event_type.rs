@@ -44,6 +44,19 @@ impl Store {
         self.query(&self.statements.type_page, params).await?.iter().map(stored_type).collect()
     }
 
+    /// The external types that contain `search`, by name: those after a name, or with a name.
+    #[cfg(feature = "webhook")]
+    pub(crate) async fn external_types(
+        &self,
+        after: Option<&str>,
+        name: Option<&str>,
+        search: &str,
+        limit: i64,
+    ) -> Result<Vec<StoredType>, Error> {
+        let params: &[Param<'_>] = &[&after, &name, &search, &limit];
+        self.query(&self.statements.type_external, params).await?.iter().map(stored_type).collect()
+    }
+
     /// Declares types in chunks and returns the new or changed types. The caller holds the routing
     /// lock.
     pub(super) async fn declare_types(

@@ -285,6 +285,7 @@ const NOT_HOT: &[&str] = &[
     "token_list",
     "token_revoke",
     "type_declare",
+    "type_external",
     "type_list",
     "type_page",
     "watch_again",
