@@ -28,10 +28,14 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::{Layer, Registry};
 
 use self::db::BenchDb;
+use crate::broker::Broker;
+use crate::signals::Signals;
 
 /// The text that `--help` prints below the options.
 const MORE_HELP: &str = "\
-Exits with code 1 if a target is missed.
+In a given database, creates and later drops the schemas postrider_bench and
+ceiling. It never touches a schema that it did not create. Exits with code 1 if
+a target is missed.
 
 Examples:
   postrider bench write
@@ -166,28 +170,60 @@ async fn run(
         concurrency: args.concurrency.into(),
         program,
     };
-    let db = BenchDb::new(url).await?;
-    let report = match args.kind {
-        Kind::Write => rounds::write(&db, &settings).await?,
-        Kind::Fanout => rounds::fanout(&db, &settings).await?,
-        Kind::Drain => rounds::drain(&db, &settings).await?,
-        Kind::Latency => latency::latency(&db, &settings).await?,
-        Kind::Held => Box::pin(endurance::held(&db, &settings)).await?,
-        Kind::Backlog => endurance::backlog(&db, &settings).await?,
-        Kind::Panel => Box::pin(panel::panel(&db, &settings)).await?,
+    let mut signals = Signals::new().map_err(BenchError::from_display)?;
+    let interrupted = || BenchError::new("interrupted");
+    let mut db = tokio::select! {
+        db = BenchDb::open(url) => db?,
+        () = signals.any() => return Err(interrupted()),
+    };
+    let mut broker = None;
+    let report = tokio::select! {
+        report = Box::pin(measure(args, &settings, &mut db, &mut broker)) => report,
+        () = signals.any() => Err(interrupted()),
+    };
+    let close = async {
+        if let Some(broker) = broker {
+            broker.close().await;
+        }
+        db.close().await
+    };
+    let closed = tokio::select! {
+        closed = close => closed,
+        () = signals.any() => Err(interrupted()),
+    };
+    report.and_then(|report| closed.map(|()| report))
+}
+
+/// Runs the chosen benchmark. Leaves its broker in `broker`, so that the caller can clean up even
+/// after cancelling this future.
+async fn measure(
+    args: &Args,
+    settings: &Settings,
+    db: &mut BenchDb,
+    broker: &mut Option<Broker>,
+) -> Result<report::Report, BenchError> {
+    db.create_tables().await?;
+    match args.kind {
+        Kind::Write => rounds::write(db, settings).await,
+        Kind::Fanout => rounds::fanout(db, settings).await,
+        Kind::Drain => rounds::drain(db, settings).await,
+        Kind::Latency => latency::latency(db, settings).await,
+        Kind::Held => Box::pin(endurance::held(db, settings)).await,
+        Kind::Backlog => endurance::backlog(db, settings).await,
+        Kind::Panel => Box::pin(panel::panel(db, settings)).await,
         Kind::Sink => {
             let kind =
                 args.sink.ok_or_else(|| BenchError::new("this benchmark requires --sink"))?;
-            Box::pin(sink::sink(&db, &settings, kind, args.sink_url.as_deref())).await?
+            let found = Broker::find(kind, args.sink_url.as_deref()).await;
+            let broker = broker.insert(found.map_err(BenchError::new)?);
+            Box::pin(sink::sink(db, settings, broker)).await
         }
-        Kind::Hotkey => lanes::hotkey(&db, &settings).await?,
-        Kind::Ordered => lanes::ordered(&db, &settings).await?,
-        Kind::Tenants => Box::pin(lanes::tenants(&db, &settings)).await?,
-        Kind::Webhook => webhook::webhook(&db, &settings).await?,
-        Kind::Watch => watch::watch(&db, &settings).await?,
-    };
-    db.close().await?;
-    Ok(report)
+        Kind::Hotkey => lanes::hotkey(db, settings).await,
+        Kind::Ordered => lanes::ordered(db, settings).await,
+        Kind::Tenants => Box::pin(lanes::tenants(db, settings)).await,
+        Kind::Webhook => webhook::webhook(db, settings).await,
+        Kind::Watch => watch::watch(db, settings).await,
+    }
 }
 
 /// Why a bench could not run.

@@ -1,16 +1,22 @@
 //! The broker used by the demo and the benchmarks: either the user's, or a private one that stops
 //! with this process.
 
-use postrider::{SinkKind, SinkType};
+use std::time::Duration;
+
+use postrider::SinkType;
 use postrider_embedded::{BrokerKind, PrivateBroker};
 use postrider_sinks::trial::{self, Trial};
 use uuid::Uuid;
+
+/// The timeout for deleting the destination.
+const DELETE_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// A broker with a uniquely named destination.
 pub(crate) struct Broker {
     pub(crate) sink: SinkType,
     pub(crate) trial: Box<dyn Trial>,
-    _private: Option<PrivateBroker>,
+    destination: String,
+    private: Option<PrivateBroker>,
 }
 
 /// Parses a sink name as a broker kind.
@@ -28,9 +34,8 @@ pub(crate) fn parse(word: &str) -> Result<BrokerKind, String> {
 impl Broker {
     /// Connects to the broker at `url`, or starts a private one.
     pub(crate) async fn find(kind: BrokerKind, url: Option<&str>) -> Result<Self, String> {
-        let known = SinkKind::ALL.into_iter().find(|known| known.as_str() == kind.name());
         let mut sinks = postrider_sinks::all().into_iter();
-        let Some(sink) = sinks.find(|sink| Some(sink.kind) == known) else {
+        let Some(sink) = sinks.find(|sink| sink.kind.as_str() == kind.name()) else {
             let (name, build) = (kind.name(), "cargo run --release --features");
             return Err(format!(
                 "this program was built without `{name}`; try {build} {name} -- …"
@@ -45,6 +50,20 @@ impl Broker {
         };
         let name = format!("postrider-{}", Uuid::new_v4().simple());
         let trial = trial::open(sink.kind, &url, &name).await.map_err(|error| error.to_string())?;
-        Ok(Self { sink, trial, _private: private })
+        Ok(Self { sink, trial, destination: name, private })
+    }
+
+    /// Deletes the destination from the user's broker, or stops the private one. A failure is only
+    /// a warning, because the run's result still holds.
+    pub(crate) async fn close(self) {
+        if self.private.is_some() {
+            return;
+        }
+        let problem = match tokio::time::timeout(DELETE_TIMEOUT, self.trial.delete()).await {
+            Ok(Ok(())) => return,
+            Ok(Err(error)) => self.trial.settings().scrub(&error.to_string()),
+            Err(_) => "timed out".to_owned(),
+        };
+        eprintln!("warning: could not delete `{}` from the broker: {problem}", self.destination);
     }
 }

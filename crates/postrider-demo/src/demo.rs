@@ -8,8 +8,8 @@
 //!
 //! The exit code is 1 if a guarantee was violated or the demo could not finish, 2 if there is no
 //! PostgreSQL or a schema name is taken, and 3 if the database is unreachable. However the demo
-//! ends, it stops its workers and, unless `--keep` is set, removes the private server and the
-//! schemas.
+//! ends, it stops its workers and deletes its destination on the broker. Unless `--keep` is set, it
+//! also removes the private server and the schemas.
 
 mod args;
 mod chaos;
@@ -21,7 +21,6 @@ mod partners;
 mod producer;
 mod progress;
 mod rng;
-mod signals;
 mod sink;
 mod stats;
 mod supervisor;
@@ -45,11 +44,13 @@ use monitor::Monitor;
 use partners::Partners;
 use progress::Progress;
 use rng::Rng;
-use signals::Signals;
 use stats::Stats;
 use supervisor::Supervisor;
 use verdict::Verdict;
 use view::{View, counted};
+
+use crate::broker::Broker;
+use crate::signals::Signals;
 
 /// The default number of events.
 const EVENTS: u32 = 2_000;
@@ -106,8 +107,9 @@ async fn run(args: &Args, url: Option<&str>, view: &View) -> Result<bool, Failur
         db = DemoDb::find(url, args.keep, view) => Arc::new(db?),
         () = signals.any() => return Err(Failure::new("interrupted")),
     };
+    let mut broker = None;
     let outcome = tokio::select! {
-        outcome = run_scenario(args, &db, view) => outcome,
+        outcome = run_scenario(args, &db, view, &mut broker) => outcome,
         () = signals.any() => Err(Failure::new("interrupted")),
     };
     view.leave();
@@ -119,19 +121,28 @@ async fn run(args: &Args, url: Option<&str>, view: &View) -> Result<bool, Failur
         }
     }
     tokio::select! {
-        closed = close(&db) => closed?,
+        closed = close(&db, broker) => closed?,
         // After a second signal, the private server's watchdog finishes the cleanup.
         () = signals.any() => return Err(Failure::new("interrupted while cleaning up")),
     }
     Ok(outcome?.violations(args.chaos).is_empty())
 }
 
-/// Runs the shop, workers, chaos and monitor to completion and returns the verdict.
-async fn run_scenario(args: &Args, db: &Arc<DemoDb>, view: &View) -> Result<Verdict, Failure> {
+/// Runs the shop, workers, chaos and monitor to completion and returns the verdict. Leaves the
+/// broker in `broker`, so that the caller can clean up even after cancelling this future.
+async fn run_scenario(
+    args: &Args,
+    db: &Arc<DemoDb>,
+    view: &View,
+    broker: &mut Option<Broker>,
+) -> Result<Verdict, Failure> {
     db.prepare(view).await?;
     let tally = Arc::new(Tally::default());
     let _partners = Partners::open(db, view, &tally).await?;
-    let broker = sink::open(args, db, view).await?;
+    *broker = sink::find(args).await?;
+    if let Some(broker) = broker {
+        sink::subscribe(broker, args, db, view).await?;
+    }
     let supervisor = Supervisor::start(db.clone(), view.clone(), args.seed, WORKERS).await?;
     let supervisor = Arc::new(Mutex::new(supervisor));
     run_workload(args, db, view, &supervisor, tally).await?;
@@ -140,7 +151,7 @@ async fn run_scenario(args: &Args, db: &Arc<DemoDb>, view: &View) -> Result<Verd
     if let Some(supervisor) = Arc::into_inner(supervisor) {
         supervisor.into_inner().stop().await;
     }
-    if let Some(broker) = &broker {
+    if let Some(broker) = broker {
         sink::store_received(broker, &client).await?;
     }
     Verdict::take(&client).await
@@ -243,11 +254,14 @@ async fn all(tasks: &mut JoinSet<Result<(), Failure>>) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Closes the database once cancelled tasks and workers have released it.
-async fn close(db: &Arc<DemoDb>) -> Result<(), Failure> {
+/// Cleans up the broker and the database, once cancelled tasks and workers have released them.
+async fn close(db: &Arc<DemoDb>, broker: Option<Broker>) -> Result<(), Failure> {
     let deadline = Instant::now() + RELEASE_TIMEOUT;
     while Arc::strong_count(db) > 1 && Instant::now() < deadline {
         tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+    if let Some(broker) = broker {
+        broker.close().await;
     }
     db.close().await.map_err(|failure| failure.while_doing("cleaning up"))
 }

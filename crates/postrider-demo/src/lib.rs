@@ -6,3 +6,4 @@
 pub mod bench;
 mod broker;
 pub mod demo;
+mod signals;

@@ -23,6 +23,12 @@ pub trait Trial: Send + Sync {
 
     /// Returns the ids of the events received since the last call, in order.
     fn arrived(&self) -> BoxFuture<'_, Result<Vec<Uuid>, HandlerError>>;
+
+    /// Deletes the destination. The default does nothing, which suits a destination that ends with
+    /// its connection.
+    fn delete(&self) -> BoxFuture<'_, Result<(), HandlerError>> {
+        Box::pin(async { Ok(()) })
+    }
 }
 
 /// Creates a destination called `name` on the broker at `url`.

@@ -1,3 +1,4 @@
--- The table of the bare loop: a row is written with a notification, and claimed by deleting it.
+-- The latency baseline: a writer inserts a row and notifies, and a listener claims it by deleting
+-- it.
 drop table if exists ceiling.bare;
 create table ceiling.bare (id bigint primary key, at timestamptz not null default clock_timestamp());

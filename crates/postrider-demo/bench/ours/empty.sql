@@ -1,3 +1,3 @@
--- Both sides begin with empty tables.
+-- Empties the tables of both sides.
 truncate ceiling.orders, ceiling.events, ceiling.owed, ceiling.jobs;
 truncate {schema}.event, {schema}.owed, {schema}.fanout, {schema}.job, {schema}.job_history, {schema}.lease;

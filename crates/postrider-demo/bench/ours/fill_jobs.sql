@@ -1,4 +1,4 @@
--- Pending jobs of one subscription, each with its event. :n jobs.
+-- Creates :n pending jobs for the subscription `drain`, each with its event.
 truncate {schema}.event, {schema}.owed, {schema}.fanout, {schema}.job, {schema}.job_history, {schema}.lease;
 insert into {schema}.event (seq, occurred_at, id, tenant, type, subject, key, data)
 select nextval('{schema}.event_seq'), clock_timestamp(), gen_random_uuid(), '', 'order.placed', 'order:' || i, 'order:' || i, '{"a":1}'

@@ -1,5 +1,6 @@
--- Pending jobs of the subscription `lanes`: :n over :keys keys, in lanes in order if :ordered is 1, and
--- :hot more of one key of the tenant `hot`.
+-- Creates :n pending jobs spread over :keys keys, and :hot more for a single key of the tenant
+-- `hot`. They belong to the ordered subscription `lanes` if :ordered is 1, and otherwise to
+-- `loose`.
 truncate {schema}.event, {schema}.owed, {schema}.fanout, {schema}.job, {schema}.job_history, {schema}.lease, {schema}.lane, {schema}.lane_call;
 insert into {schema}.event (seq, occurred_at, id, tenant, type, subject, key, data)
 select nextval('{schema}.event_seq'), clock_timestamp(), gen_random_uuid(),

@@ -1,4 +1,4 @@
--- The ceiling's events as Postrider's, all of them owed. :n events.
+-- Creates :n owed events with the same contents as the baseline's.
 truncate {schema}.event, {schema}.owed, {schema}.fanout, {schema}.job, {schema}.job_history, {schema}.lease;
 insert into {schema}.event (seq, occurred_at, id, tenant, type, subject, key, data)
 select nextval('{schema}.event_seq'), clock_timestamp(), gen_random_uuid(), '',

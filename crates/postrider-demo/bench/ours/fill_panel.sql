@@ -1,5 +1,5 @@
--- An instance that has been busy: :n jobs of 40 subscriptions, a fifth of them unfinished, one in two
--- hundred discarded, and a fifth as many events. One subscription has half of what waits.
+-- Simulates a busy instance: :n jobs of 40 subscriptions, and one event per five jobs. A fifth of
+-- the jobs are pending, half of those in one subscription. One finished job in 200 was discarded.
 insert into {schema}.event_type (type) values ('order.placed') on conflict do nothing;
 insert into {schema}.subscription (name, globs, declared_globs, backoff, created_routing_version, queue)
 select 'sub' || s, '{order.placed}', '{order.placed}', '{"exponential":{"base_ms":2000,"max_ms":60000}}', 1,
@@ -22,7 +22,7 @@ select nextval('{schema}.job_id_seq'), 1 + n % (:n / 5), now(), now() + (n % 7 -
   case when n % 2 = 0 then 1 else 1 + n % 39 end, 'fanout', 2, '', n % 3,
   case when n % 3 > 0 then 'timeout after 30 s' end
 from generate_series(1, :n / 5) n;
--- A thousand endpoints; the first of them got a fiftieth as many deliveries as there are jobs.
+-- A thousand endpoints. The first has :n / 50 deliveries.
 insert into {schema}.subscription (name, source, globs, declared_globs, backoff, created_routing_version, queue,
   lane_by, lane_running_max)
 values ('webhook.delivery', 'enqueue', '{}', '{}', '{"exponential":{"base_ms":2000,"max_ms":60000}}', 1,
@@ -40,7 +40,7 @@ select nextval('{schema}.job_id_seq'), e.seq, e.occurred_at, now(), now(), now()
   case when e.seq % 200 > 0 then jsonb_build_object('status', 200, 'took_ms', 12) end
 from {schema}.event e, {schema}.subscription s
 where s.name = 'webhook.delivery' and e.seq <= :n / 50;
--- A thousand keys that wait for a person, with ten jobs behind each.
+-- A thousand parked keys, each with ten waiting jobs.
 update {schema}.subscription set lane_by = 'key', lane_running_max = 1, lane_on_failure = 'park' where name = 'sub40';
 insert into {schema}.lane (id, subscription_id, in_order, tenant, key, held, held_reason, held_job_id, held_at,
   held_until)

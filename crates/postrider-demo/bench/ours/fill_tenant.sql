@@ -1,4 +1,4 @@
--- :n pending jobs of the tenant `big`, in the lane of the subscription `fair`.
+-- Creates :n pending jobs of the tenant `big` for the subscription `fair`.
 truncate {schema}.event, {schema}.owed, {schema}.fanout, {schema}.job, {schema}.job_history, {schema}.lease, {schema}.lane, {schema}.lane_call;
 insert into {schema}.event (seq, occurred_at, id, tenant, type, subject, key, data)
 select nextval('{schema}.event_seq'), clock_timestamp(), gen_random_uuid(), 'big', 'order.placed', 'order:' || i, 'order:' || i, '{"a":1}'

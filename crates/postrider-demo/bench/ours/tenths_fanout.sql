@@ -1,4 +1,4 @@
--- The rate of the last tenth of the fan-outs over that of the first.
+-- The fan-out rate in the last tenth of the run, divided by the rate in the first tenth.
 with tenth as (
   select ntile(10) over (order by fanned_out_at) as part, fanned_out_at as at from {schema}.fanout
 ), rate as (

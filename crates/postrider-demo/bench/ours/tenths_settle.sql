@@ -1,4 +1,4 @@
--- The rate of the last tenth of the settles over that of the first.
+-- The settle rate in the last tenth of the run, divided by the rate in the first tenth.
 with tenth as (
   select ntile(10) over (order by finished_at) as part, finished_at as at from {schema}.job_history
 ), rate as (

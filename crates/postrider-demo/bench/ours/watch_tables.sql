@@ -1,5 +1,5 @@
--- Four tables that are alike: without a trigger, with one written by hand that records the same event,
--- watched, and watched by what statements name.
+-- Four identical tables: one without a trigger, one with a hand-written trigger that records the
+-- same event, one watched, and one watched with `named_only`.
 drop table if exists ceiling.bare, ceiling.by_hand, ceiling.watched, ceiling.named cascade;
 create table ceiling.bare (
   id bigint generated always as identity primary key, status text, amount int, note text);

@@ -1,5 +1,6 @@
 //! The benchmark database. Only the schemas `ceiling` (the hand-written baseline) and
-//! `postrider_bench` are touched.
+//! `postrider_bench` are touched, and only if they carry the marker comment. One benchmark runs per
+//! database at a time.
 
 use std::time::Duration;
 
@@ -11,18 +12,25 @@ use super::BenchError;
 use super::load::Script;
 
 const SCHEMA: &str = "postrider_bench";
+/// The comment that identifies the benchmark's schemas. Set by `create.sql`.
+const MARK: &str = "Created by `postrider bench`; dropped when it ends.";
+const DROP: &str = include_str!("../../bench/drop.sql");
 
 /// A database prepared for benchmarks. Owns the private server, if there is one.
 pub(crate) struct BenchDb {
     pub(crate) database: Database,
     pub(crate) client: Client,
     pub(crate) schema: Schema,
+    /// Holds the lock against other benchmarks, and stays idle so that it can always clean up.
+    control: Client,
+    /// The `application_name` prefix of this run's connections.
+    run: String,
     server: Option<PrivateServer>,
 }
 
 impl BenchDb {
-    /// Uses the given database or starts a private server, and recreates the tables.
-    pub(crate) async fn new(url: Option<&str>) -> Result<Self, BenchError> {
+    /// Uses the given database or starts a private server, and creates the empty schemas.
+    pub(crate) async fn open(url: Option<&str>) -> Result<Self, BenchError> {
         let (server, database) = match url {
             Some(url) => (None, Database::new(url)?),
             None => {
@@ -36,16 +44,28 @@ impl BenchDb {
                 (Some(server), database)
             }
         };
-        let database = database.pool_size(16);
-        let mut client = database.connect().await?;
-        let schema = Schema::new(SCHEMA)?;
-        client.batch_execute("set client_min_messages = error").await?;
-        client.batch_execute("drop schema if exists postrider_bench cascade").await?;
+        let run = format!("postrider-bench-{}", &uuid::Uuid::new_v4().simple().to_string()[..8]);
+        let database = database.pool_size(16).with_application_name(&run);
+        let (control, client) = (database.connect().await?, database.connect().await?);
+        check_ownership(&control).await?;
+        control.batch_execute(DROP).await?;
+        control.batch_execute(include_str!("../../bench/create.sql")).await?;
+        Ok(Self { database, client, schema: Schema::new(SCHEMA)?, control, run, server })
+    }
+
+    /// Creates the baseline's tables and Postrider's.
+    pub(crate) async fn create_tables(&mut self) -> Result<(), BenchError> {
+        self.client.batch_execute("set client_min_messages = error").await?;
         let ceiling = include_str!("../../bench/ceiling/schema.sql");
-        Script::new(ceiling, "", &[]).run_once(&client).await?;
-        client.batch_execute("reset search_path").await?;
-        migrate::apply(&mut client, &schema).await?;
-        Ok(Self { database, client, schema, server })
+        Script::new(ceiling, "", &[]).run_once(&self.client).await?;
+        self.client.batch_execute("reset search_path").await?;
+        migrate::apply(&mut self.client, &self.schema).await?;
+        Ok(())
+    }
+
+    /// Updates the planner statistics of Postrider's tables.
+    pub(crate) async fn analyze(&self) -> Result<(), BenchError> {
+        Ok(self.client.batch_execute(include_str!("../../bench/analyze.sql")).await?)
     }
 
     /// Returns an engine builder for the benchmark schema, with the event types declared.
@@ -83,12 +103,37 @@ impl BenchDb {
         }
     }
 
-    /// Drops the schemas and stops the private server, if there is one.
+    /// Ends this run's connections, drops the schemas and stops any private server.
     pub(crate) async fn close(self) -> Result<(), BenchError> {
-        self.client.batch_execute("drop schema if exists postrider_bench, ceiling cascade").await?;
+        let connections = format!("{}%", self.run);
+        self.control.execute(include_str!("../sql/backends_end.sql"), &[&connections]).await?;
+        self.control.batch_execute(DROP).await?;
         if let Some(server) = self.server {
             server.stop().await.map_err(BenchError::from_display)?;
         }
         Ok(())
     }
+}
+
+/// Checks that no other benchmark is running and that a benchmark created any existing schemas.
+async fn check_ownership(control: &Client) -> Result<(), BenchError> {
+    let lock = control.query_one(include_str!("../../bench/lock.sql"), &[]).await?;
+    if !lock.try_get::<_, bool>(0)? {
+        return Err(BenchError::new(
+            "another `postrider bench` is running in this database\n\
+             hint: wait for it to finish, or use another database",
+        ));
+    }
+    let names: &[&str] = &[SCHEMA, "ceiling"];
+    for row in control.query(include_str!("../sql/schemas.sql"), &[&names, &MARK]).await? {
+        let (name, is_ours): (&str, bool) = (row.try_get("name")?, row.try_get("ours")?);
+        if !is_ours {
+            return Err(BenchError::new(format!(
+                "the schema `{name}` exists in this database and is not marked as a benchmark's; \
+                 nothing was changed\n\
+                 hint: choose another database with --database-url, or rename that schema"
+            )));
+        }
+    }
+    Ok(())
 }

@@ -8,7 +8,6 @@ use std::time::{Duration, Instant};
 
 use postrider::admin::Admin;
 use postrider::{Event, EventType, NewEvent, Outcome, Payload, Recorder, Subscription};
-use postrider_embedded::BrokerKind;
 use postrider_sinks::{Answers, Outgoing, Sink};
 use serde_json::json;
 use serde_json::value::RawValue;
@@ -30,11 +29,9 @@ const LIMIT: Duration = Duration::from_secs(120);
 pub(crate) async fn sink(
     db: &BenchDb,
     settings: &Settings,
-    kind: BrokerKind,
-    url: Option<&str>,
+    broker: &Broker,
 ) -> Result<Report, BenchError> {
     let events = settings.events.unwrap_or(20_000);
-    let broker = Broker::find(kind, url).await.map_err(BenchError::new)?;
     let to = broker.trial.settings();
     let sink = broker.sink.open(&to)?;
     db.engine()?.declare(EventType::new(TYPE)?.external()).start().await?.shutdown().await;
@@ -51,7 +48,7 @@ pub(crate) async fn sink(
             rates[side] = match side {
                 0 => bare(&*sink, 1, time).await?,
                 1 => bare(&*sink, broker.sink.batch_max, time).await?,
-                _ => ours(db, &admin, &broker, events).await?,
+                _ => ours(db, &admin, broker, events).await?,
             };
         }
         let [bare, batched, ours] = rates;
@@ -128,7 +125,7 @@ async fn ours(
     }
     let waiting = format!("select (select count(*) from {{schema}}.job) < {events}");
     db.until_false(&waiting, LIMIT).await?;
-    db.client.batch_execute("analyze").await?;
+    db.analyze().await?;
     // Consume the other sides' messages, so that they are not counted.
     broker.trial.arrived().await.map_err(BenchError::from_display)?;
     let started = Instant::now();

@@ -161,7 +161,7 @@ async fn ours(
         "select (select count(*) from {{schema}}.job where key is not null) < {deliveries}"
     );
     db.until_false(&expanded, LIMIT).await?;
-    db.client.batch_execute("analyze").await?;
+    db.analyze().await?;
     let (started, received) =
         (Instant::now(), receiver.received.load(Ordering::Relaxed) + deliveries);
     admin.resume_subscription(DELIVERY).await?;

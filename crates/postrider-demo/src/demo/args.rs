@@ -47,7 +47,8 @@ pub struct Args {
     /// redis. A temporary broker is started from the binaries installed on this machine.
     #[arg(long, value_name = "NAME", value_parser = crate::broker::parse)]
     pub(super) sink: Option<BrokerKind>,
-    /// Use the broker at this URL instead of starting one.
+    /// Use the broker at this URL instead of starting one. The topic, stream or queue that the demo
+    /// creates there is deleted afterwards.
     #[arg(long, value_name = "URL", requires = "sink")]
     pub(super) sink_url: Option<String>,
     /// Keep the schemas for inspection, or keep the private server running until Ctrl-C.

@@ -133,7 +133,7 @@ impl DemoDb {
     /// Returns which of the two schemas exist, sorted, and whether the demo created each.
     async fn schemas(&self) -> Result<Vec<(String, bool)>, Failure> {
         let names: &[&str] = &[ENGINE_SCHEMA, SHOP_SCHEMA];
-        let rows = self.client.query(include_str!("sql/schemas.sql"), &[&names, &MARK]).await?;
+        let rows = self.client.query(include_str!("../sql/schemas.sql"), &[&names, &MARK]).await?;
         let mut found = Vec::new();
         for row in rows {
             found.push((row.try_get("name")?, row.try_get("ours")?));
@@ -191,7 +191,7 @@ impl DemoDb {
             };
         }
         let pattern = format!("{}-%", self.run);
-        self.client.execute(include_str!("sql/backends_end.sql"), &[&pattern]).await?;
+        self.client.execute(include_str!("../sql/backends_end.sql"), &[&pattern]).await?;
         if !self.keep && self.is_ours.load(Ordering::Acquire) {
             self.client.batch_execute(include_str!("sql/drop.sql")).await?;
         }

@@ -15,13 +15,22 @@ use crate::broker::Broker;
 /// The subscription name, also hard-coded in `verdict.sql`.
 const NAME: &str = "broker";
 
-/// Finds or starts the requested broker and creates its subscription.
-pub(super) async fn open(args: &Args, db: &DemoDb, view: &View) -> Result<Option<Broker>, Failure> {
+/// Finds or starts the requested broker.
+pub(super) async fn find(args: &Args) -> Result<Option<Broker>, Failure> {
     let Some(kind) = args.sink else { return Ok(None) };
     let found = Broker::find(kind, args.sink_url.as_deref()).await;
-    let broker = found.map_err(|problem| {
+    found.map(Some).map_err(|problem| {
         Failure::configuration(problem, "or pass the URL of a running broker with --sink-url")
-    })?;
+    })
+}
+
+/// Creates the subscription that delivers to the broker.
+pub(super) async fn subscribe(
+    broker: &Broker,
+    args: &Args,
+    db: &DemoDb,
+    view: &View,
+) -> Result<(), Failure> {
     let backoff = Backoff::Exponential { base_ms: 100, max_ms: 2_000 };
     let policy = Policy { max_attempts: 50, backoff, ..Policy::default() };
     let new = Subscription::new(NAME, ["order.*"]).map_err(Error::from)?.policy(policy);
@@ -31,9 +40,9 @@ pub(super) async fn open(args: &Args, db: &DemoDb, view: &View) -> Result<Option
     let admin = admin.with_master_keys(Some(MasterKeys::parse(db.master_key())?));
     admin.with_sinks([broker.sink.clone()]).create_subscription(&new).await?;
     let (name, where_from) =
-        (kind.name(), if args.sink_url.is_some() { "your" } else { "a private" });
+        (broker.sink.kind.as_str(), if args.sink_url.is_some() { "your" } else { "a private" });
     view.print(&format!("Every event is also sent to {where_from} {name} broker."));
-    Ok(Some(broker))
+    Ok(())
 }
 
 /// Stores the ids of the events that the broker received.

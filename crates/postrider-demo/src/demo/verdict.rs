@@ -145,6 +145,10 @@ impl Verdict {
             text.push_str(&format!("  {mark} {:>5}  {what}\n", n(number)));
         }
         match &self.violations(chaos)[..] {
+            [] if self.again_at_broker > 0 => text.push_str(
+                "\nNothing was lost and nothing was invented. The broker received duplicates, \
+                 which at-least-once\ndelivery allows: consumers recognize them by the event id.\n",
+            ),
             [] => text.push_str("\nNothing was lost, nothing was invented, nothing came twice.\n"),
             some => text.push_str(&format!("\nChecks failed: {}.\n", some.join("; "))),
         }
@@ -195,6 +199,14 @@ mod tests {
             assert_eq!(bad.violations(false).len(), 1, "{bad:?}");
             assert!(bad.text(false).contains("Checks failed"));
         }
+    }
+
+    #[test]
+    fn duplicates_at_the_broker_pass_but_are_not_denied() {
+        assert!(Verdict { at_broker: 10, ..good() }.text(false).contains("nothing came twice"));
+        let text = Verdict { at_broker: 10, again_at_broker: 2, ..good() }.text(false);
+        assert!(text.contains("The broker received duplicates"), "{text}");
+        assert!(!text.contains("nothing came twice") && !text.contains("Checks failed"), "{text}");
     }
 
     #[test]

@@ -34,9 +34,13 @@ impl Ended {
 
 /// Builds the command that runs the demo on a test database.
 pub(crate) fn demo(database: &TestDatabase, arguments: &str) -> Command {
+    program(database, &format!("demo {arguments}"))
+}
+
+/// Builds a command that runs the binary on a test database.
+pub(crate) fn program(database: &TestDatabase, arguments: &str) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_postrider"));
     command
-        .arg("demo")
         .args(arguments.split_whitespace())
         .env("DATABASE_URL", database.url())
         .stdin(Stdio::null())

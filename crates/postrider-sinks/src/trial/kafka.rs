@@ -80,4 +80,15 @@ impl Trial for Topic {
         let (reader, name) = (Arc::clone(&self.reader), self.name.clone());
         Box::pin(async move { tokio::task::spawn_blocking(move || reader.read(&name)).await? })
     }
+
+    fn delete(&self) -> BoxFuture<'_, Result<(), HandlerError>> {
+        Box::pin(async move {
+            let admin: AdminClient<DefaultClientContext> = self.reader.config.create()?;
+            let options = AdminOptions::new().operation_timeout(Some(RESPONSE_TIMEOUT));
+            for deleted in admin.delete_topics(&[&self.name], &options).await? {
+                deleted.map_err(|(_, problem)| problem.to_string())?;
+            }
+            Ok(())
+        })
+    }
 }

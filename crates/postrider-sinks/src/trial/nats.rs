@@ -58,4 +58,11 @@ impl Trial for Stream {
             Ok(ids)
         })
     }
+
+    fn delete(&self) -> BoxFuture<'_, Result<(), HandlerError>> {
+        Box::pin(async move {
+            self.context.delete_stream(&self.name).await?;
+            Ok(())
+        })
+    }
 }

@@ -2,7 +2,7 @@
 
 use crate::rabbitmq::link::Server;
 use amqprs::callbacks::DefaultChannelCallback;
-use amqprs::channel::{BasicGetArguments, Channel, QueueDeclareArguments};
+use amqprs::channel::{BasicGetArguments, Channel, QueueDeclareArguments, QueueDeleteArguments};
 use amqprs::connection::Connection;
 use amqprs::{FieldTable, FieldValue};
 use postrider_core::{BoxFuture, HandlerError, Settings, Uuid};
@@ -48,6 +48,13 @@ impl Trial for Queue {
                 ids.push(id(properties.message_id().map(String::as_str))?);
             }
             Ok(ids)
+        })
+    }
+
+    fn delete(&self) -> BoxFuture<'_, Result<(), HandlerError>> {
+        Box::pin(async move {
+            self.channel.queue_delete(QueueDeleteArguments::new(&self.name)).await?;
+            Ok(())
         })
     }
 }

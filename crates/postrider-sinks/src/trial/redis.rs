@@ -45,4 +45,11 @@ impl Trial for Stream {
             }
         })
     }
+
+    fn delete(&self) -> BoxFuture<'_, Result<(), HandlerError>> {
+        Box::pin(async move {
+            self.connection.commands.clone().del(&self.name).await?;
+            Ok(())
+        })
+    }
 }

@@ -23,3 +23,4 @@ mod restarts;
 mod server;
 mod sql;
 mod support;
+mod trial;

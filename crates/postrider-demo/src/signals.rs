@@ -1,21 +1,19 @@
-//! The signals that stop the demo. A signal that arrives between two waits is not lost.
+//! The signals that stop a run. A signal that arrives between two waits is not lost.
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use super::failure::Failure;
-
 /// Listeners for SIGINT, SIGTERM and SIGHUP.
-pub(super) struct Signals([Signal; 3]);
+pub(crate) struct Signals([Signal; 3]);
 
 impl Signals {
     /// Installs the handlers, so that these signals no longer terminate the process.
-    pub(super) fn new() -> Result<Self, Failure> {
+    pub(crate) fn new() -> std::io::Result<Self> {
         let [a, b, c] = [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()];
         Ok(Self([signal(a)?, signal(b)?, signal(c)?]))
     }
 
     /// Waits for the next signal.
-    pub(super) async fn any(&mut self) {
+    pub(crate) async fn any(&mut self) {
         let [a, b, c] = &mut self.0;
         tokio::select! {
             _ = a.recv() => {}
