@@ -5,6 +5,7 @@
 pub(crate) mod access;
 pub(crate) mod alert;
 pub(crate) mod applied;
+pub(crate) mod attempt;
 pub(crate) mod audit;
 pub(crate) mod awaited;
 pub(crate) mod bulk;

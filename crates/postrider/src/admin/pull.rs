@@ -20,6 +20,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::Admin;
+use crate::model::attempt::AttemptOutcome;
 use crate::store::{Claimed, Ended, Found, PendingAgain, Pullable, RetryState, micros};
 use crate::{Error, ErrorKind, Event, Invalid, JobLease, OnFailure, SinkKind};
 
@@ -235,10 +236,10 @@ impl Admin {
                 Ok(Found::Enqueued(_)) => "an enqueued job has no event to deliver".to_owned(),
                 Err(error) => error.to_string(),
             };
-            let (state, error) = ("discarded", Some(error));
+            let (outcome, error) = (AttemptOutcome::Discarded, Some(error));
             broken.push(Ended {
                 lease,
-                state,
+                outcome,
                 error,
                 may_be_settled: false,
                 report: None,
@@ -287,7 +288,7 @@ impl Admin {
     /// See [`Admin::acknowledge`].
     pub async fn return_unseen(&self, receipts: &[Receipt]) -> Result<Vec<Told>, Error> {
         let unseen = |lease, _: &RetryState| {
-            let (delay_us, outcome, may_be_settled) = (0, "unstarted", false);
+            let (delay_us, outcome, may_be_settled) = (0, AttemptOutcome::Unstarted, false);
             let (error, report, blocks) = (None, None, None);
             let pending =
                 PendingAgain { lease, delay_us, outcome, error, may_be_settled, report, blocks };
@@ -383,13 +384,14 @@ fn decide(lease: JobLease, retry: &RetryState, refusal: &Refusal) -> Returned {
     let lane_if = |then: OnFailure| in_order.filter(|(wanted, _)| is_last && *wanted == then);
     let blocks = lane_if(OnFailure::Block).map(|(_, lane)| lane);
     if is_last && blocks.is_none() {
-        let (state, parks) = ("discarded", lane_if(OnFailure::Park).map(|(_, lane)| lane));
-        return Returned::Ended(Ended { lease, state, error, may_be_settled, report, parks });
+        let (outcome, parks) =
+            (AttemptOutcome::Discarded, lane_if(OnFailure::Park).map(|(_, lane)| lane));
+        return Returned::Ended(Ended { lease, outcome, error, may_be_settled, report, parks });
     }
     let step = if is_last { i32::MAX } else { retry.budget.step };
     let by_policy = || retry.policy.backoff.delay(step, crate::jitter::chance());
     let delay_us = micros(refusal.delay.unwrap_or_else(by_policy).min(LEASE_MAX));
-    let outcome = "retry";
+    let outcome = AttemptOutcome::Retry;
     let pending = PendingAgain { lease, delay_us, outcome, error, may_be_settled, report, blocks };
     Returned::Retry(pending)
 }

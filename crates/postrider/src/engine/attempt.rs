@@ -19,6 +19,7 @@ use super::heartbeat::LeaseStatus;
 use super::prefetch::Prefetch;
 use super::unreached::Unreached;
 use crate::JobLease;
+use crate::model::attempt::AttemptOutcome;
 use crate::store::{AttemptBudget, ClaimPolicy, Claimed, InLane, Store};
 
 /// How long to wait for a stopped handler to exit. The wait applies if the handler awaits the stop
@@ -84,16 +85,16 @@ impl End {
         }
     }
 
-    /// The outcome's name in traces.
-    pub(crate) fn as_str(&self) -> &'static str {
+    /// Returns the outcome without its data.
+    pub(crate) fn outcome(&self) -> AttemptOutcome {
         match self {
-            Self::Outcome(Outcome::Done(_)) | Self::Duplicate => "completed",
-            Self::Outcome(Outcome::Retry(_)) => "retry",
-            Self::Outcome(Outcome::Discard(_)) => "discarded",
-            Self::Outcome(Outcome::Snooze(_)) => "snoozed",
-            Self::Unreached(_) => "unreached",
-            Self::Stopped => "stopped",
-            Self::Unstarted => "unstarted",
+            Self::Outcome(Outcome::Done(_)) | Self::Duplicate => AttemptOutcome::Completed,
+            Self::Outcome(Outcome::Retry(_)) => AttemptOutcome::Retry,
+            Self::Outcome(Outcome::Discard(_)) => AttemptOutcome::Discarded,
+            Self::Outcome(Outcome::Snooze(_)) => AttemptOutcome::Snoozed,
+            Self::Unreached(_) => AttemptOutcome::Unreached,
+            Self::Stopped => AttemptOutcome::Released,
+            Self::Unstarted => AttemptOutcome::Unstarted,
         }
     }
 }

@@ -3,9 +3,8 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use postrider_core::Outcome;
-
 use super::attempt::End;
+use crate::model::attempt::AttemptOutcome;
 
 /// The upper bounds of [`Counts::attempt_buckets`], in milliseconds.
 pub const ATTEMPT_BUCKETS_MS: [u64; 10] =
@@ -38,8 +37,10 @@ pub struct Counts {
 #[derive(Debug, Default)]
 pub(crate) struct Counters {
     fanned_out: AtomicU64,
-    /// Completed, failed, snoozed, stopped.
-    ended: [AtomicU64; 4],
+    completed: AtomicU64,
+    failed: AtomicU64,
+    snoozed: AtomicU64,
+    stopped: AtomicU64,
     duplicates: AtomicU64,
     buckets: [AtomicU64; 11],
     attempt_us: AtomicU64,
@@ -51,13 +52,15 @@ impl Counters {
     }
 
     pub(crate) fn ended(&self, end: &End, took: Duration) {
-        let index = match end {
-            End::Outcome(Outcome::Done(_)) | End::Duplicate => 0,
-            End::Outcome(Outcome::Retry(_) | Outcome::Discard(_)) | End::Unreached(_) => 1,
-            End::Outcome(Outcome::Snooze(_)) => 2,
-            End::Stopped | End::Unstarted => 3,
+        let counter = match end.outcome() {
+            AttemptOutcome::Completed => &self.completed,
+            AttemptOutcome::Retry | AttemptOutcome::Discarded | AttemptOutcome::Unreached => {
+                &self.failed
+            }
+            AttemptOutcome::Snoozed => &self.snoozed,
+            AttemptOutcome::Released | AttemptOutcome::Unstarted => &self.stopped,
         };
-        self.ended[index].fetch_add(1, Ordering::Relaxed);
+        counter.fetch_add(1, Ordering::Relaxed);
         self.duplicates.fetch_add(u64::from(matches!(end, End::Duplicate)), Ordering::Relaxed);
         let took_us = took.as_micros() as u64;
         let fits = |most: &u64| took_us <= most * 1000;
@@ -68,14 +71,13 @@ impl Counters {
 
     pub(crate) fn snapshot(&self) -> Counts {
         let value = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
-        let [completed, failed, snoozed, stopped] = self.ended.each_ref().map(value);
         Counts {
             fanned_out: value(&self.fanned_out),
-            completed,
+            completed: value(&self.completed),
             duplicates: value(&self.duplicates),
-            failed,
-            snoozed,
-            stopped,
+            failed: value(&self.failed),
+            snoozed: value(&self.snoozed),
+            stopped: value(&self.stopped),
             attempt_buckets: self.buckets.each_ref().map(value),
             attempt_ms: value(&self.attempt_us) / 1000,
         }
@@ -84,6 +86,8 @@ impl Counters {
 
 #[cfg(test)]
 mod tests {
+    use postrider_core::Outcome;
+
     use super::*;
 
     #[test]

@@ -102,7 +102,7 @@ impl Settler {
             }
             self.wakes.counters.ended(&attempt.end, attempt.took);
             // Close the span now: settling is not part of the attempt.
-            attempt.span.record("outcome", attempt.end.as_str());
+            attempt.span.record("outcome", attempt.end.outcome().trace_name());
             attempt.span = Span::none();
         }
         prefetch::end_broken(batch);

@@ -11,6 +11,7 @@ use tokio_postgres::types::Json;
 use uuid::Uuid;
 
 use super::{Param, Store};
+use crate::model::attempt::AttemptOutcome;
 use crate::sql::Statement;
 use crate::{Error, JobLease};
 
@@ -19,8 +20,8 @@ use crate::{Error, JobLease};
 pub(crate) struct PendingAgain {
     pub(crate) lease: JobLease,
     pub(crate) delay_us: i64,
-    /// `retry`, `snoozed`, `unreached`, `released` or `unstarted`.
-    pub(crate) outcome: &'static str,
+    /// Any outcome except the final ones, `Completed` and `Discarded`.
+    pub(crate) outcome: AttemptOutcome,
     pub(crate) error: Option<String>,
     /// Whether the handler may have settled the job itself, so a missing job is expected.
     pub(crate) may_be_settled: bool,
@@ -34,8 +35,8 @@ pub(crate) struct PendingAgain {
 #[derive(Debug, Clone)]
 pub(crate) struct Ended {
     pub(crate) lease: JobLease,
-    /// `discarded` or `cancelled`.
-    pub(crate) state: &'static str,
+    /// A final outcome, whose name is also the job's last state.
+    pub(crate) outcome: AttemptOutcome,
     pub(crate) error: Option<String>,
     /// Whether the handler may have settled the job itself, so a missing job is expected.
     pub(crate) may_be_settled: bool,
@@ -88,7 +89,7 @@ impl Store {
         let ids: Vec<i64> = back.iter().map(|job| job.lease.job_id).collect();
         let tokens: Vec<i64> = back.iter().map(|job| job.lease.token).collect();
         let delays: Vec<i64> = back.iter().map(|job| job.delay_us).collect();
-        let outcomes: Vec<&str> = back.iter().map(|job| job.outcome).collect();
+        let outcomes: Vec<&str> = back.iter().map(|job| job.outcome.as_str()).collect();
         let errors: Vec<Option<&str>> = back.iter().map(|job| job.error.as_deref()).collect();
         let (reports, shift) =
             (reports(back.iter().map(|job| job.report.as_deref())), self.clock.shift());
@@ -115,7 +116,7 @@ impl Store {
     ) -> Result<HashSet<i64>, Error> {
         let ids: Vec<i64> = ended.iter().map(|job| job.lease.job_id).collect();
         let tokens: Vec<i64> = ended.iter().map(|job| job.lease.token).collect();
-        let states: Vec<&str> = ended.iter().map(|job| job.state).collect();
+        let states: Vec<&str> = ended.iter().map(|job| job.outcome.as_str()).collect();
         let errors: Vec<Option<&str>> = ended.iter().map(|job| job.error.as_deref()).collect();
         let reports = reports(ended.iter().map(|job| job.report.as_deref()));
         let params: &[Param<'_>] =

@@ -22,6 +22,7 @@ use tokio_postgres::types::{FromSql, Json, Type};
 use super::event::event_with;
 use super::job_claim::{AttemptBudget, EnqueuedJob, policy};
 use super::{ClaimPolicy, Claimed, Found, InLane, Param, PendingAgain, Store, micros};
+use crate::model::attempt::AttemptOutcome;
 use crate::{Error, JobLease};
 
 /// The maximum bytes of large payloads per response, sized so a slow network beats the timeout.
@@ -258,7 +259,7 @@ fn as_it_was(row: &Row) -> Result<PendingAgain, Error> {
     Ok(PendingAgain {
         lease: JobLease { job_id: row.try_get("id")?, token: row.try_get("lease_token")? },
         delay_us: -micros(waited),
-        outcome: "unstarted",
+        outcome: AttemptOutcome::Unstarted,
         error: None,
         may_be_settled: false,
         report: None,

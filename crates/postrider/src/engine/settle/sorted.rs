@@ -13,6 +13,7 @@ use super::SNOOZE_MAX;
 use crate::engine::attempt::{End, Finished};
 use crate::engine::unreached::Unreached;
 use crate::jitter::chance;
+use crate::model::attempt::AttemptOutcome;
 use crate::store::{Ended, PendingAgain, micros};
 use crate::{Error, JobLease};
 
@@ -80,10 +81,14 @@ impl Sorted {
                 }
                 End::Outcome(Outcome::Snooze(wait)) => {
                     let delay_us = micros((*wait).min(SNOOZE_MAX));
-                    sorted.pending.push(again(attempt, delay_us, "snoozed", None));
+                    sorted.pending.push(again(attempt, delay_us, AttemptOutcome::Snoozed, None));
                 }
-                End::Stopped => sorted.pending.push(again(attempt, 0, "released", None)),
-                End::Unstarted => sorted.pending.push(again(attempt, 0, "unstarted", None)),
+                End::Stopped => {
+                    sorted.pending.push(again(attempt, 0, AttemptOutcome::Released, None));
+                }
+                End::Unstarted => {
+                    sorted.pending.push(again(attempt, 0, AttemptOutcome::Unstarted, None));
+                }
             }
         }
         sorted
@@ -169,7 +174,12 @@ fn sort_retry(attempt: &Finished, error: &str, sorted: &mut Sorted) {
         return sort_failed(attempt, storable(error), sorted);
     }
     let delay = attempt.policy.backoff.delay(attempt.budget.step, chance());
-    sorted.pending.push(again(attempt, micros(delay), "retry", Some(storable(error))));
+    sorted.pending.push(again(
+        attempt,
+        micros(delay),
+        AttemptOutcome::Retry,
+        Some(storable(error)),
+    ));
 }
 
 /// Reschedules an unreached job, or fails it permanently if the outage has lasted too long.
@@ -179,7 +189,12 @@ fn sort_unreached(attempt: &Finished, reason: &Unreached, so_far: Duration, sort
         let error = format!("unreachable for five days: {}", reason.error);
         return sort_failed(attempt, storable(&error), sorted);
     };
-    sorted.pending.push(again(attempt, micros(wait), "unreached", Some(storable(&reason.error))));
+    sorted.pending.push(again(
+        attempt,
+        micros(wait),
+        AttemptOutcome::Unreached,
+        Some(storable(&reason.error)),
+    ));
 }
 
 /// Discards a permanently failed job, unless its ordered lane is set to block on failure.
@@ -189,7 +204,7 @@ fn sort_failed(attempt: &Finished, error: String, sorted: &mut Sorted) {
     let parks = match then {
         Some((OnFailure::Block, lane)) => {
             let longest = attempt.policy.backoff.delay(i32::MAX, chance());
-            let again = again(attempt, micros(longest), "retry", Some(error));
+            let again = again(attempt, micros(longest), AttemptOutcome::Retry, Some(error));
             sorted.pending.push(PendingAgain { blocks: Some(lane), ..again });
             return;
         }
@@ -198,13 +213,20 @@ fn sort_failed(attempt: &Finished, error: String, sorted: &mut Sorted) {
     };
     let error = Some(error);
     let report = attempt.report.clone();
-    sorted.ended.push(Ended { lease, state: "discarded", error, may_be_settled, report, parks });
+    sorted.ended.push(Ended {
+        lease,
+        outcome: AttemptOutcome::Discarded,
+        error,
+        may_be_settled,
+        report,
+        parks,
+    });
 }
 
 fn again(
     attempt: &Finished,
     delay_us: i64,
-    outcome: &'static str,
+    outcome: AttemptOutcome,
     error: Option<String>,
 ) -> PendingAgain {
     let (lease, may_be_settled) = (attempt.lease, attempt.may_be_settled);
