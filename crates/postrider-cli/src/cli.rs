@@ -163,6 +163,8 @@ pub fn main(pages: Pages) -> ExitCode {
         eprint!("{}", Cli::command().render_help());
         return ExitCode::from(failure::USAGE);
     }
+    // Registers the names of the sinks, so that arguments and files can use them.
+    drop(postrider_sinks::all());
     let config = match Config::find(&Cli::command()) {
         Ok(config) => config,
         Err(failure) => return failure.report(),

@@ -29,6 +29,11 @@ impl Invalid {
     pub fn field(&self) -> &'static str {
         self.field
     }
+
+    /// Returns the message without the field, for a caller that names the field itself.
+    pub(crate) fn into_problem(self) -> String {
+        self.problem
+    }
 }
 
 impl fmt::Display for Invalid {

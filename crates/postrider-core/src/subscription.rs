@@ -6,76 +6,12 @@
 use serde::{Deserialize, Serialize};
 
 use crate::invalid::check_text;
-use crate::{Glob, Globs, Invalid, Lanes, OnFailure, Policy, Settings};
+use crate::{Glob, Globs, Invalid, Lanes, OnFailure, Policy, Settings, SinkKind};
 
 /// The maximum length of a subscription or queue name in bytes.
 pub const NAME_BYTES_MAX: usize = 128;
 /// The maximum number of globs per subscription.
 pub const GLOBS_MAX: usize = 100;
-
-/// Where the jobs of a subscription go.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(rename_all = "lowercase")]
-#[non_exhaustive]
-pub enum SinkKind {
-    /// A handler in a process that registered one, or a `tail`.
-    #[default]
-    Handler,
-    /// Signed HTTP requests to endpoints.
-    Webhook,
-    /// A Kafka topic.
-    Kafka,
-    /// A NATS JetStream subject.
-    Nats,
-    /// A RabbitMQ exchange.
-    Rabbitmq,
-    /// A Redis stream.
-    Redis,
-    /// An MQTT topic.
-    Mqtt,
-    /// A function in the same database.
-    Sql,
-    /// Clients that fetch over HTTP.
-    Pull,
-}
-
-impl SinkKind {
-    /// Every kind.
-    pub const ALL: [Self; 9] = [
-        Self::Handler,
-        Self::Webhook,
-        Self::Kafka,
-        Self::Nats,
-        Self::Rabbitmq,
-        Self::Redis,
-        Self::Mqtt,
-        Self::Sql,
-        Self::Pull,
-    ];
-
-    /// The name used in SQL, JSON and on the command line.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Handler => "handler",
-            Self::Webhook => "webhook",
-            Self::Kafka => "kafka",
-            Self::Nats => "nats",
-            Self::Rabbitmq => "rabbitmq",
-            Self::Redis => "redis",
-            Self::Mqtt => "mqtt",
-            Self::Sql => "sql",
-            Self::Pull => "pull",
-        }
-    }
-
-    /// Whether this sink sends events out of the instance, and so only receives external types.
-    #[must_use]
-    pub fn is_external(self) -> bool {
-        !matches!(self, Self::Handler | Self::Sql)
-    }
-}
 
 /// Where the jobs of a subscription come from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
@@ -87,17 +23,6 @@ pub enum Source {
     Events,
     /// Applications enqueue them: the subscription is a job kind.
     Enqueue,
-}
-
-impl std::str::FromStr for SinkKind {
-    type Err = Invalid;
-
-    fn from_str(word: &str) -> Result<Self, Invalid> {
-        Self::ALL
-            .into_iter()
-            .find(|sink| sink.as_str().eq_ignore_ascii_case(word))
-            .ok_or_else(|| Invalid::new("sink", format!("`{word}` is not a known sink")))
-    }
 }
 
 /// The declaration of a subscription.

@@ -13,21 +13,9 @@
 //! are reported as attempt outcomes, and the engine retries; the underlying clients never create
 //! duplicates themselves. Sinks connect lazily.
 
-#[cfg(any(
-    feature = "kafka",
-    feature = "mqtt",
-    feature = "nats",
-    feature = "rabbitmq",
-    feature = "redis"
-))]
+#[cfg(feature = "_broker")]
 mod broker_url;
-#[cfg(any(
-    feature = "kafka",
-    feature = "mqtt",
-    feature = "nats",
-    feature = "rabbitmq",
-    feature = "redis"
-))]
+#[cfg(feature = "_broker")]
 mod certificates;
 #[cfg(feature = "kafka")]
 mod kafka;
@@ -43,35 +31,29 @@ mod sql;
 #[cfg(feature = "trial")]
 pub mod trial;
 
-#[cfg(feature = "redis")]
-pub use self::redis::redis;
-#[cfg(feature = "kafka")]
-pub use kafka::kafka;
-#[cfg(feature = "mqtt")]
-pub use mqtt::mqtt;
-#[cfg(feature = "nats")]
-pub use nats::nats;
 use postrider_core::SinkType;
 /// The sink interface, for sending without an engine.
 pub use postrider_core::{Answers, Outgoing, Sink};
-#[cfg(feature = "rabbitmq")]
-pub use rabbitmq::rabbitmq;
 pub use sql::sql;
 
-/// Returns every sink that was compiled in.
-#[must_use]
-pub fn all() -> Vec<SinkType> {
-    vec![
-        #[cfg(feature = "kafka")]
-        kafka(),
-        #[cfg(feature = "mqtt")]
-        mqtt(),
-        #[cfg(feature = "nats")]
-        nats(),
-        #[cfg(feature = "rabbitmq")]
-        rabbitmq(),
-        #[cfg(feature = "redis")]
-        redis(),
-        sql(),
-    ]
+/// Exports the function `NAME::NAME` of each enabled sink, and defines [`all`]. The modules are
+/// declared above, because rustfmt skips modules that a macro declares.
+macro_rules! optional_sinks {
+    ($($feature:literal => $name:ident,)+) => {
+        $(#[cfg(feature = $feature)] pub use self::$name::$name;)+
+
+        /// Returns every sink that was compiled in.
+        #[must_use]
+        pub fn all() -> Vec<SinkType> {
+            vec![$(#[cfg(feature = $feature)] $name(),)+ sql()]
+        }
+    };
+}
+
+optional_sinks! {
+    "kafka" => kafka,
+    "mqtt" => mqtt,
+    "nats" => nats,
+    "rabbitmq" => rabbitmq,
+    "redis" => redis,
 }

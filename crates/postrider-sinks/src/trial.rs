@@ -35,6 +35,7 @@ pub trait Trial: Send + Sync {
 ///
 /// # Errors
 /// Fails if the broker is unreachable or this build does not support `kind`.
+#[cfg_attr(not(feature = "_broker"), expect(unused_variables, reason = "no broker is built in"))]
 pub async fn open(kind: SinkKind, url: &str, name: &str) -> Result<Box<dyn Trial>, HandlerError> {
     match kind {
         #[cfg(feature = "kafka")]
@@ -52,6 +53,7 @@ pub async fn open(kind: SinkKind, url: &str, name: &str) -> Result<Box<dyn Trial
 }
 
 /// Parses the event id from a message header.
+#[cfg(feature = "_broker")]
 fn id(text: Option<&str>) -> Result<Uuid, HandlerError> {
     text.and_then(|text| text.parse().ok()).ok_or_else(|| "a message has no valid event id".into())
 }

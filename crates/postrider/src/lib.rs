@@ -38,7 +38,8 @@ pub use postrider_core::{
     Backoff, Check, Event, EventType, Exposure, Glob, Globs, HandlerError, Headers, IntoOutcome,
     Invalid, JobState, Kind, LANE_RUNNING_MAX, LaneBy, Lanes, NewEvent, NewJob, OnFailure, Origin,
     Outcome, Payload, Policy, Priority, Rate, Setting, SettingKind, Settings, Settled, SinkKind,
-    SinkType, Source, Subscription, TraceContext, TypeName, TypeSchema, Unique, Uuid, input, text,
+    SinkName, SinkType, Source, Subscription, TraceContext, TypeName, TypeSchema, Unique, Uuid,
+    input, text,
 };
 pub use record::{
     Enqueued, JobArguments, JobLease, Recorder, Transaction, TransactionError, TypedEvent,

@@ -91,6 +91,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
         ..migration!(32, "attempts_anew", "0032_attempts_anew")
     },
     migration!(33, "applied_version", "0033_applied_version"),
+    migration!(34, "custom_sinks", "0034_custom_sinks"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released

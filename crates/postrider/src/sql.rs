@@ -331,7 +331,7 @@ statements! {
     subscription_globs: ["subscription/subscription_globs"] (INT4, TEXT_ARRAY);
     subscription_insert: ["subscription/subscription_insert"]
         (TEXT, TEXT_ARRAY, TEXT, TEXT, TEXT, BOOL, TEXT, INT4, JSONB, INT8, INT2, INT4, TEXT, INT4,
-         TEXT, INT4, INT8, JSONB);
+         TEXT, INT4, INT8, JSONB, TEXT);
     subscription_lag: ["subscription/subscription_lag"] (INT8, INT8, INT4_ARRAY);
     subscription_lanes_left: ["subscription/subscription_lanes_left"] (INT4, INT8, INT8);
     subscription_list: ["subscription/subscription_list"] ();
@@ -339,7 +339,7 @@ statements! {
     subscription_reseal: ["subscription/subscription_reseal"] (INT4, JSONB, JSONB);
     subscription_update: ["subscription/subscription_update"]
         (INT4, TEXT_ARRAY, TEXT, TEXT, TEXT, BOOL, TEXT, INT4, JSONB, INT8, INT2, INT4, TEXT, INT4,
-         TEXT, INT4, INT8, JSONB);
+         TEXT, INT4, INT8, JSONB, TEXT);
 
     watch_again: ["watch/watch_again"] (TEXT, TEXT);
     watch_end: ["watch/watch_end"] (TEXT, TEXT);

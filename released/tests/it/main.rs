@@ -5,6 +5,7 @@
 
 mod api;
 mod contract;
+mod custom_sinks;
 mod data;
 mod functions;
 mod help;

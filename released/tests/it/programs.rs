@@ -154,7 +154,7 @@ impl Program {
 }
 
 /// Reports a skipped test, or panics if skipping is not allowed, as in `cargo xtask ci`.
-fn skip(what: &str) {
+pub(crate) fn skip(what: &str) {
     let is_required = std::env::var_os("POSTRIDER_TEST_ALL").is_some_and(|set| !set.is_empty());
     assert!(!is_required, "missing: {what}");
     eprintln!("not run: {what}");

@@ -11,7 +11,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use postrider_core::SinkType;
+use postrider_core::{SinkKind, SinkType, Uuid};
 use tokio::time::Instant;
 
 use super::capacity::Queues;
@@ -75,6 +75,7 @@ impl Dispatchers {
     pub(crate) async fn follow(
         &mut self,
         store: &Store,
+        session: Uuid,
         queues: &mut Queues,
         changed: bool,
         every: Duration,
@@ -91,6 +92,10 @@ impl Dispatchers {
             let mut is_open = true;
             for kind in &mut self.kinds {
                 is_open &= kind.follow(&stored, queues, &self.ends, &self.calls);
+            }
+            if self.kinds.iter().any(|kind| matches!(kind.sink_type.kind, SinkKind::Custom(_))) {
+                let open = self.subscriptions().unwrap_or_default();
+                store.register_sinks(session, &open, &[]).await?;
             }
             self.version = Some(version);
             // A missing file may have appeared by then.

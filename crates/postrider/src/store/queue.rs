@@ -33,6 +33,18 @@ pub(crate) struct StoredQueue {
 }
 
 impl Store {
+    /// Records that a session serves the `open` sink subscriptions, if their sink is custom or
+    /// their queue is `limited`.
+    pub(crate) async fn register_sinks(
+        &self,
+        session: Uuid,
+        open: &[i32],
+        limited: &[&str],
+    ) -> Result<(), Error> {
+        self.query(&self.statements.registration_sinks, &[&session, &open, &limited]).await?;
+        Ok(())
+    }
+
     /// Updates and returns a session's shares of the limited or paused `queues`. `taken` is the
     /// number of jobs that the session runs in each queue, or that a pull wants. `sinks` lists the
     /// subscriptions with open sinks, if the session serves any kind of sink.
@@ -51,7 +63,7 @@ impl Store {
         if let Some(sinks) = sinks {
             let limited: Vec<&str> =
                 known.iter().map(|row| row.try_get("name")).collect::<Result<_, _>>()?;
-            self.query(&self.statements.registration_sinks, &[&session, &sinks, &limited]).await?;
+            self.register_sinks(session, sinks, &limited).await?;
         }
         let (lock, share) = (&self.statements.queues_lock, &self.statements.queues_share);
         let params: &[Param<'_>] =

@@ -12,7 +12,7 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 use uuid::Uuid;
 
-use self::rows::stored_subscription;
+use self::rows::{sink_columns, stored_subscription};
 use super::event_type::StoredType;
 use super::route::{Change, matched, matched_by};
 use super::{Param, PooledTransaction, Store};
@@ -205,7 +205,7 @@ impl Store {
         }
         let filter_before = known.and_then(|known| known.declared.filter.as_deref());
         self.check_filter(transaction, new.filter.as_deref(), filter_before).await?;
-        let (globs, sink) = (new.globs.to_texts(), new.sink.as_str());
+        let (globs, (sink, custom_sink)) = (new.globs.to_texts(), sink_columns(new.sink));
         let (backoff, policy) = (Json(&new.policy.backoff), &new.policy);
         let priority = policy.priority.number();
         let lanes = policy.lanes;
@@ -238,6 +238,7 @@ impl Store {
             &rate.map(|rate| rate.jobs),
             &rate.map(|rate| rate.per_ms),
             &settings,
+            &custom_sink,
         ];
         let rows = self.query_on(transaction, statement, params).await?;
         match (rows.first(), known) {

@@ -99,6 +99,11 @@ pub(crate) const VIOLATIONS: &[(&str, &str, &str)] = &[
         "update postrider.subscription
            set settings = jsonb_build_object('a', repeat('a', 100000))",
     ),
+    (
+        "subscription",
+        "custom_sink_is_well_formed",
+        "update postrider.subscription set custom_sink = 'a b'",
+    ),
     ("subscription", "sink_is_known", "update postrider.subscription set sink = 'pigeon'"),
     ("subscription", "attempts_are_bounded", "update postrider.subscription set max_attempts = 0"),
     (

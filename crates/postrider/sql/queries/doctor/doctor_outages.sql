@@ -2,7 +2,7 @@
 -- most recently tried jobs are due last, so a few entries suffice.
 -- $1 clock shift in microseconds, $2 maximum rows.
 -- Index: job_due, at most 100 entries per sink subscription and priority.
-select s.name, s.sink,
+select s.name, coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   (array_agg(j.last_error order by j.unreached_since))[1] as error,
   (extract(epoch from now() + $1 * interval '1 microsecond' - min(j.unreached_since))
     * 1000)::bigint as lasts_ms
@@ -11,6 +11,7 @@ cross join lateral (
   select j.unreached_since, j.last_error from {schema}.job j
   where j.subscription_id = s.id and j.priority = p.priority and j.state = 'pending'
   order by j.due_at desc, j.id desc limit 100) j
-where s.deleted_at is null and s.sink not in ('handler', 'pull', 'webhook')
+where s.deleted_at is null
+  and coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) not in ('handler', 'pull', 'webhook')
   and j.unreached_since is not null
-group by s.name, s.sink order by min(j.unreached_since) limit $2
+group by s.id order by min(j.unreached_since) limit $2

@@ -13,7 +13,8 @@ busy as materialized (
 )
 select j.id, now() + $2 * interval '1 microsecond' as now, j.due_at,
   j.attempt > 0 or j.last_error is not null as was_tried, j.unreached_since is not null as is_unreached,
-  s.name as subscription, s.sink, s.queue, s.lane_by, s.deleted_at is not null as is_deleted,
+  s.name as subscription, coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
+  s.queue, s.lane_by, s.deleted_at is not null as is_deleted,
   s.paused_at is not null as is_paused, q.paused_at is not null as is_queue_paused,
   s.id in (select h.id from handled h) as is_handled,
   case when q.running_max is not null and q.running_max <= (select b.jobs from busy b where b.queue = s.queue)

@@ -3,7 +3,8 @@
 -- and calls.
 -- Indexes: job_due, one probe per priority; with lanes, one probe each of lane_turn and
 -- lane_call_due. No row: not found.
-select s.id, s.sink, s.queue, s.lane_by is not null as has_lanes, s.lanes_change_up_to,
+select s.id, coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
+  s.queue, s.lane_by is not null as has_lanes, s.lanes_change_up_to,
   q.running_max is not null as has_limit,
   s.paused_at is null and q.paused_at is null and case when s.lane_by is null then exists (
     select from generate_series(1, 4) p(priority)

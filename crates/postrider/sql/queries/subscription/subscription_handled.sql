@@ -1,6 +1,6 @@
 -- First part: the subscriptions and kinds whose jobs a live process takes. Handlers register, a pull
 -- names its subscription in its session, and a process that delivers webhooks also fans them out.
--- Broker sinks do not register, so any engine counts for them.
+-- Custom sinks register too. Broker sinks do not, so any engine counts for them.
 -- Indexes: session_live, a_session_registers_once.
 with live as materialized (
   select o.id, o.name, o.version = 'pull' as is_pull from {schema}.session o
@@ -12,6 +12,7 @@ with live as materialized (
 ), handled as materialized (
   select s.id from {schema}.subscription s
   where s.deleted_at is null and case
+    when s.sink = 'webhook' and s.custom_sink is not null then s.id in (select r.id from registered r)
     when s.sink = 'webhook' then exists (select from registered r where r.name = 'webhook.delivery')
     when s.sink in ('handler', 'pull') then s.id in (select r.id from registered r)
       or 'pull ' || s.name in (select o.name from live o where o.is_pull)

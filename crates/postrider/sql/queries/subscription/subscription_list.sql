@@ -1,5 +1,6 @@
 -- Every live subscription, by name, with the globs that live sessions register for it.
-select s.id, s.name, s.source, s.globs, s.declared_globs, s.tenant, s.filter::text as filter, s.sink,
+select s.id, s.name, s.source, s.globs, s.declared_globs, s.tenant, s.filter::text as filter,
+  coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   s.coalesces, s.queue, s.max_attempts, s.backoff, s.timeout_ms, s.priority, s.version, s.lane_by,
   s.lane_running_max, s.lane_on_failure, s.lane_rate_jobs, s.lane_rate_per_ms, s.settings,
   s.created_at,

@@ -28,7 +28,7 @@ impl Worker {
         }
         let changed = self.wakes.has_changed();
         let every = self.config.poll;
-        self.dispatchers.follow(&self.store, &mut self.slots, changed, every).await?;
+        self.dispatchers.follow(&self.store, self.session, &mut self.slots, changed, every).await?;
         if !self.slots.is_known {
             self.refresh_shares().await?;
         }

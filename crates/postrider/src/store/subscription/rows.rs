@@ -1,4 +1,4 @@
-//! Decoding subscription rows. An invalid hand-edited value is an error.
+//! Encoding and decoding subscription rows. An invalid hand-edited value is an error.
 
 use postrider_core::{
     Backoff, Globs, Lanes, Policy, Priority, Rate, Settings, SinkKind, Source, Subscription,
@@ -8,6 +8,14 @@ use tokio_postgres::types::Json;
 
 use crate::Error;
 use crate::store::subscription::StoredSubscription;
+
+/// Returns the values of the columns `sink` and `custom_sink`; see `sql/README.md`.
+pub(super) fn sink_columns(sink: SinkKind) -> (&'static str, Option<&'static str>) {
+    match sink {
+        SinkKind::Custom(_) => (SinkKind::Webhook.as_str(), Some(sink.as_str())),
+        _ => (sink.as_str(), None),
+    }
+}
 
 fn stored_lanes(row: &Row) -> Result<Option<Lanes>, Error> {
     let Some(by) = row.try_get::<_, Option<&str>>("lane_by")? else { return Ok(None) };
@@ -47,7 +55,7 @@ pub(super) fn stored_subscription(row: &Row) -> Result<StoredSubscription, Error
             },
             tenant: row.try_get("tenant")?,
             filter: row.try_get("filter")?,
-            sink: sink.parse::<SinkKind>()?,
+            sink: sink.parse().or_else(|_| SinkKind::custom(sink))?,
             settings: row.try_get::<_, Json<Settings>>("settings")?.0,
             coalesce: row.try_get("coalesces")?,
             policy: Policy {
