@@ -22,6 +22,7 @@
 mod access;
 mod alerts;
 mod applied;
+pub(crate) mod attention;
 mod audit;
 mod bulk;
 #[cfg(feature = "webhook")]
@@ -29,6 +30,8 @@ mod catalogue;
 #[cfg(feature = "webhook")]
 mod deliveries;
 mod doctor;
+#[cfg(feature = "webhook")]
+mod endpoint_health;
 #[cfg(feature = "webhook")]
 mod endpoints;
 mod events;
@@ -76,6 +79,7 @@ pub use types::{Declaration, DeclaredType, TypeInfo};
 pub use crate::model::access::{Holder, NewToken, Role, TokenInfo};
 pub use crate::model::alert::{Alert, AlertCause, AlertLimits};
 pub use crate::model::applied::Applied;
+pub use crate::model::attention::{Attention, Concern, ConcernKind};
 pub use crate::model::audit::{AuditEntry, AuditFilter, Via};
 pub use crate::model::bulk::{BulkAction, JobSelection};
 pub use crate::model::count::{COUNT_MAX, Count};
@@ -88,6 +92,7 @@ pub use crate::model::event::{
 pub use crate::model::job::{
     Cancelled, JobAttempt, JobDetail, JobFilter, JobSummary, JobView, Retried,
 };
+pub use crate::model::job_search::{ErrorGroup, ErrorGroups, JobSearch, StateCount};
 pub use crate::model::page::{PAGE_MAX, Page, PageAfter};
 pub use crate::model::periodic::{PeriodicDeclared, PeriodicInfo, PeriodicRun};
 pub use crate::model::request_key::RequestKey;

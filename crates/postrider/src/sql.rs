@@ -52,14 +52,15 @@ statements! {
     token_list: ["access_token/token_list"] (INT8, INT8);
     token_revoke: ["access_token/token_revoke"] (TEXT, INT8);
 
-    alert_discarded: ["alert/alert_discarded"] (INT8, INT4);
-    alert_endpoints: ["alert/alert_endpoints"] (INT8);
+    alert_discarded: ["alert/alert_discarded"] (INT8, INT4, INT8);
+    alert_endpoints: ["alert/alert_endpoints"] (INT8, INT8, TEXT);
     alert_limits: ["alert/alert_limits"] ();
     alert_limits_set: ["alert/alert_limits_set"] (INT4, INT4, INT4, INT4, INT4, INT4);
     alert_list: ["alert/alert_list"] (BOOL, INT8);
     alert_note: ["alert/alert_note"] (TEXT_ARRAY, TEXT_ARRAY, JSONB_ARRAY, INT8);
     alert_page: ["alert/alert_page"] (BOOL, INT8, INT8);
     alert_pinned: ["alert/alert_pinned"] (INT8);
+    alert_stalled: ["subscription/subscription_handled", "alert/alert_stalled"] (INT8, INT8);
     alert_enqueue: ["alert/alert_enqueue"] (TEXT, INT8, INT8, TEXT, TEXT);
 
     applied_list: ["applied/applied_list"] (TEXT);
@@ -112,6 +113,9 @@ statements! {
     endpoint_secret_put: ["endpoint/endpoint_secret_put"]
         (INT8, INT8, TEXT, BYTEA, TEXT, INT8, INT8);
     endpoint_types_put: ["endpoint/endpoint_types_put"] (TEXT_ARRAY, TEXT_ARRAY);
+    endpoint_health: ["endpoint/endpoint_health"] (INT8, INT8);
+    endpoint_run_now: ["endpoint/endpoint_run_now"] (INT4, TEXT, TEXT, INT8, INT8);
+    endpoint_urls: ["endpoint/endpoint_urls"] (INT8_ARRAY);
     endpoint_warn: ["endpoint/endpoint_warn"] (INT8, INT2);
     endpoint_recovered: ["endpoint/endpoint_recovered"] (INT8, INT4, INT8);
 
@@ -201,13 +205,16 @@ statements! {
     claims_return: ["job/claims_return"] (UUID, INT8_ARRAY, INT8);
     job_attempts: ["job/job_attempts"] (INT8, INT8);
     job_cancel: ["job/job_cancel"] (INT8, TEXT, INT8);
+    job_counts: ["job/job_counts"] (INT8, TEXT, TEXT, INT8, INT8);
+    job_errors: ["job/job_list", "job/job_errors"]
+        (INT8, INT8, TEXT_ARRAY, TEXT, BOOL, TEXT, TEXT, TEXT, INT8, INT8, TEXT, TEXT, TEXT, TEXT);
     job_end: ["job/job_end"] (INT8);
     job_run_now: ["job/job_run_now"] (INT8, INT8);
     job_last_id: ["job/job_last_id"] ();
     job_scan_bound: ["job/job_scan_bound"] (INT8, TEXT_ARRAY, INT8);
     job_one: ["job/job_one", "job/job_page"] (INT8, INT8);
     job_page: ["job/job_list", "job/job_page"]
-        (INT8, INT8, TEXT_ARRAY, TEXT, BOOL, TEXT, TEXT, TEXT, INT8, INT8);
+        (INT8, INT8, TEXT_ARRAY, TEXT, BOOL, TEXT, TEXT, TEXT, INT8, INT8, TEXT, TEXT, TEXT, TEXT);
     job_payloads: ["job/job_payloads"] (INT8_ARRAY, INT4);
     job_retry: ["job/job_retry"] (INT8, INT8);
     job_waiting: ["subscription/subscription_handled", "job/job_waiting"] (INT8_ARRAY, INT8);

@@ -8,6 +8,7 @@
 
 mod access_token;
 mod alert;
+mod alert_causes;
 mod applied;
 mod audit;
 mod connection;
@@ -23,6 +24,8 @@ mod endpoint_health;
 #[cfg(feature = "webhook")]
 mod endpoint_lane;
 #[cfg(feature = "webhook")]
+mod endpoint_retry;
+#[cfg(feature = "webhook")]
 mod endpoint_settings;
 mod endpoint_type;
 mod event;
@@ -35,6 +38,7 @@ mod job;
 mod job_bulk;
 mod job_claim;
 mod job_rescue;
+mod job_search;
 mod job_settle;
 mod job_waiting;
 mod lane;

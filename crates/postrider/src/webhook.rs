@@ -22,6 +22,7 @@ pub(crate) mod verdict;
 use std::time::Duration;
 
 pub use endpoint::{BodyFormat, Endpoint, EndpointSettings, EndpointState, Signing};
+pub use health::EndpointHealth;
 pub use postrider_http_client::{CertificateFileError, Client, Guard};
 
 pub(crate) use change::Headers;

@@ -4,6 +4,7 @@
 //! the start are not affected. A batch never waits for a locked job, so it cannot deadlock with an
 //! application's transaction. Locked jobs are retried, and reported if they stay locked.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use serde::Serialize;
@@ -14,6 +15,8 @@ use crate::model::job::JobView;
 use crate::store::{Jobs, Store};
 use crate::{Error, ErrorKind, Invalid};
 
+/// The maximum number of jobs that can be selected by id.
+const IDS_MAX: usize = 200;
 /// How long to keep retrying jobs that other transactions have locked.
 const LOCKED_TIMEOUT: Duration = Duration::from_secs(5);
 /// The delay before the first retry of locked jobs; it doubles each time.
@@ -119,6 +122,43 @@ impl Admin {
         Ok(done)
     }
 
+    /// Applies an action to up to 200 jobs, one at a time. Unknown jobs and jobs in a state that
+    /// the action does not apply to are ignored; locked jobs are skipped and reported.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Invalid`] for too many ids. After [`ErrorKind::Database`] or
+    /// [`ErrorKind::Unreachable`], earlier jobs stay changed.
+    pub async fn change_jobs_by_id(
+        &self,
+        action: BulkAction,
+        ids: &[i64],
+    ) -> Result<BulkDone, Error> {
+        if ids.len() > IDS_MAX {
+            let message = format!("at most {IDS_MAX} jobs at a time; select more with a filter");
+            return Err(Invalid::new("ids", message).into());
+        }
+        let ids: BTreeSet<i64> = ids.iter().copied().collect();
+        let names: Vec<String> = ids.iter().map(i64::to_string).collect();
+        let store = self.store.acting(action.name(), format!("jobs {}", names.join(", ")));
+        let (any, mut done) = (JobSelection::default(), BulkDone { jobs: 0, left: 0 });
+        for (table, of_finished) in [(Jobs::Unfinished, false), (Jobs::Finished, true)] {
+            let states = names_in_table(action.states(), of_finished);
+            if states.is_empty() {
+                continue;
+            }
+            for id in &ids {
+                let range = (id.saturating_sub(1), *id);
+                let batch = store.bulk(table, (action, false), &any, &states, range).await?;
+                done.jobs += batch.changed;
+                done.left += i64::from(!batch.left.is_empty());
+            }
+        }
+        if done.jobs > 0 && matches!(action, BulkAction::Retry | BulkAction::Move { .. }) {
+            self.store.notify("due").await?;
+        }
+        Ok(done)
+    }
+
     async fn in_batches(
         &self,
         action: BulkAction,
@@ -134,9 +174,7 @@ impl Admin {
         // One audit entry covers all batches.
         let store = self.store.acting(action.name(), selection);
         for (table, of_finished) in [(Jobs::Unfinished, false), (Jobs::Finished, true)] {
-            let of_table = |view: &&JobView| view.stored().is_final() == of_finished;
-            let state_names: Vec<&str> =
-                states.iter().filter(of_table).map(|view| view.as_str()).collect();
+            let state_names = names_in_table(&states, of_finished);
             if state_names.is_empty() || (at.of_finished && !of_finished) {
                 continue;
             }
@@ -202,6 +240,12 @@ async fn retry_locked(
         *locked = remaining;
     }
     Ok(changed)
+}
+
+/// Names the finished or the unfinished states among `states`.
+fn names_in_table(states: &[JobView], of_finished: bool) -> Vec<&'static str> {
+    let of_table = states.iter().filter(|view| view.stored().is_final() == of_finished);
+    of_table.map(|view| view.as_str()).collect()
 }
 
 /// Returns the selected states, after checking that the action applies to them.

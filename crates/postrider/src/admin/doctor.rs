@@ -3,6 +3,7 @@
 //! It fails only when the database is unreachable; everything else is a [`Finding`]. Checks change
 //! nothing and read a bounded number of rows. Every warning or problem comes with advice.
 
+mod attention;
 mod backlog;
 mod connection;
 mod server;
@@ -210,6 +211,7 @@ async fn check_tables(admin: &Admin) -> Result<Vec<Finding>, Error> {
         backlog::filters(&subscriptions),
         backlog::sinks(&admin.store.outages().await?),
     ];
+    findings.extend(attention::findings(&admin.attention().await?.items));
     findings.extend(upkeep::autovacuum(&vacuumed, &admin.store.schema));
     findings.push(upkeep::partitions(&tables, &admin.store.schema));
     findings.push(upkeep::default_partitions(&tables));

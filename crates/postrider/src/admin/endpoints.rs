@@ -29,7 +29,7 @@ const TEST_TYPE: &str = "postrider.endpoint.test";
 pub struct Endpoints {
     pub(super) admin: Admin,
     pub(super) webhooks: Webhooks,
-    tenant: Option<String>,
+    pub(super) tenant: Option<String>,
     of_portal_max: Option<i64>,
 }
 
@@ -101,7 +101,7 @@ impl Endpoints {
     }
 
     /// Returns a store that audits a change to an endpoint.
-    fn acting(&self, action: &'static str, id: i64) -> Store {
+    pub(super) fn acting(&self, action: &'static str, id: i64) -> Store {
         self.admin.store.acting(action, format_args!("endpoint/{id}"))
     }
 
@@ -356,7 +356,8 @@ impl Endpoints {
     }
 
     /// Sends a signed test message immediately and returns the result. No event or delivery is
-    /// created. Also works for a disabled endpoint.
+    /// created. If the receiver accepts it, a failing endpoint becomes healthy and its waiting
+    /// deliveries are sent. A disabled endpoint can be tested, but stays disabled.
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] when the endpoint does not exist; [`ErrorKind::Configuration`] when
@@ -372,8 +373,12 @@ impl Endpoints {
         let content = Content::plain(format!("test_{test}"), TEST_TYPE, now, &data);
         let sent = self.webhooks.send(&endpoint, &content).await;
         let status = sent.called.as_ref().ok().map(|response| response.status);
+        let delivered = status.is_some_and(|status| (200..300).contains(&status));
+        if delivered {
+            self.test_succeeded(id).await?;
+        }
         Ok(TestSent {
-            delivered: status.is_some_and(|status| (200..300).contains(&status)),
+            delivered,
             status,
             failure: sent.called.err().map(|failure| failure.to_string()),
             report: sent.report,
@@ -450,7 +455,7 @@ fn already_existed() -> Error {
     Error::new(ErrorKind::Bug, "a newly created endpoint already existed")
 }
 
-fn not_found(id: i64) -> Error {
+pub(super) fn not_found(id: i64) -> Error {
     Error::new(ErrorKind::NotFound, format!("endpoint {id} does not exist"))
         .with_hint("see: postrider endpoints list")
 }

@@ -14,6 +14,7 @@ use crate::model::event::EventRef;
 use crate::model::job::{
     Cancelled, JobAttempt, JobDetail, JobFilter, JobSummary, JobView, Retried,
 };
+use crate::model::job_search::{ErrorGroups, JobSearch, StateCount};
 use crate::model::page::{Page, check_limit};
 use crate::store::FoundJob;
 use crate::{Awaited, Error, JobEnd, JobState};
@@ -30,9 +31,52 @@ impl Admin {
     /// # Errors
     /// [`crate::ErrorKind::Invalid`] for a limit out of range.
     pub async fn jobs(&self, filter: &JobFilter) -> Result<Page<JobSummary>, Error> {
+        self.search_jobs(filter, &JobSearch::default()).await
+    }
+
+    /// Returns a page of the jobs that match both the filter and the search, newest first.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Invalid`] for a limit out of range.
+    pub async fn search_jobs(
+        &self,
+        filter: &JobFilter,
+        search: &JobSearch,
+    ) -> Result<Page<JobSummary>, Error> {
         check_limit(filter.limit)?;
-        let (items, scanned_to) = self.store.jobs(filter).await?;
+        let (items, scanned_to) = self.store.jobs(filter, search).await?;
         Ok(Page::new(items, filter.limit, |job| job.id).or_from(scanned_to))
+    }
+
+    /// Groups the errors of the newest 1,000 matching jobs, and returns up to `filter.limit`
+    /// groups. The state defaults to discarded.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Invalid`] for a limit out of range.
+    pub async fn job_errors(
+        &self,
+        filter: &JobFilter,
+        search: &JobSearch,
+    ) -> Result<ErrorGroups, Error> {
+        check_limit(filter.limit)?;
+        let filter =
+            JobFilter { state: filter.state.or(Some(JobView::Discarded)), ..filter.clone() };
+        let mut groups = self.store.job_errors(&filter, search).await?;
+        groups.items.truncate(usize::try_from(filter.limit).unwrap_or(usize::MAX));
+        Ok(groups)
+    }
+
+    /// Counts the jobs in each state, optionally of one subscription or queue. A count stops at
+    /// 1,000 jobs, or after reading 5,000 rows, and is then a lower bound.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn job_counts(
+        &self,
+        subscription: Option<&str>,
+        queue: Option<&str>,
+    ) -> Result<Vec<StateCount>, Error> {
+        self.store.job_counts(subscription, queue).await
     }
 
     /// Returns the details of a job, or `None` if it does not exist.

@@ -1,4 +1,4 @@
-//! Alerts: their causes, their thresholds and their texts.
+//! Alerts: their causes and their thresholds.
 
 use std::fmt;
 
@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use time::OffsetDateTime;
 
-use super::duration::duration;
 use crate::{Error, ErrorKind};
 
 /// Why an alert is raised.
@@ -16,7 +15,8 @@ use crate::{Error, ErrorKind};
 pub enum AlertCause {
     /// Too many events are waiting for fan-out.
     Backlog,
-    /// An event has been waiting too long for fan-out.
+    /// An event has been waiting too long for fan-out or, if the alert is about a subscription,
+    /// its jobs for a handler or a held key.
     OldBacklog,
     /// Events are poisoned: their fan-out failed too often.
     PoisonedEvents,
@@ -55,17 +55,6 @@ impl AlertCause {
         Self::from_name(word)
     }
 
-    /// Returns the suggested fix. `is_sink` distinguishes an unreachable sink from a failing
-    /// endpoint, since the two share a cause.
-    pub(crate) fn advice_on(self, is_sink: bool) -> &'static str {
-        match self {
-            Self::FailingEndpoint if is_sink => {
-                "check why the sink is unreachable; its events wait for up to five days"
-            }
-            cause => cause.advice(),
-        }
-    }
-
     /// Returns the suggested fix.
     #[must_use]
     pub fn advice(self) -> &'static str {
@@ -78,7 +67,7 @@ impl AlertCause {
             Self::DisabledEndpoint => {
                 "contact its owner, then enable it and redeliver the missed events, or delete it"
             }
-            Self::FailingEndpoint => "contact its owner while deliveries are still being retried",
+            Self::FailingEndpoint => "fix the receiver or contact its owner, then send a test",
             Self::HeldSnapshot => "end it: until then, dead rows pile up and claims slow down",
             Self::NotificationQueue => {
                 "end the listening session that is stuck in a transaction: see `postrider doctor`"
@@ -92,14 +81,6 @@ impl fmt::Display for AlertCause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.as_str())
     }
-}
-
-/// A detected condition that raises an alert or keeps it active.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Condition {
-    pub(crate) cause: AlertCause,
-    pub(crate) about: String,
-    pub(crate) details: Map<String, Value>,
 }
 
 /// An alert.
@@ -128,60 +109,6 @@ pub struct Alert {
     /// When it was cleared; `None` while it is active.
     #[serde(with = "time::serde::rfc3339::option")]
     pub cleared_at: Option<OffsetDateTime>,
-}
-
-/// Describes an alert in one sentence, from its details.
-pub(crate) fn sentence(cause: AlertCause, about: &str, details: &Map<String, Value>) -> String {
-    let number = |name: &str| details.get(name).and_then(Value::as_i64).unwrap_or_default();
-    let count = |name: &str| {
-        let more = details.get("more").and_then(Value::as_bool).unwrap_or_default();
-        format!("{}{}", if more { "over " } else { "" }, number(name))
-    };
-    let text = |name: &str| details.get(name).and_then(Value::as_str).unwrap_or_default();
-    match cause {
-        AlertCause::Backlog => format!("{} events are waiting for fan-out", count("owed")),
-        AlertCause::OldBacklog => {
-            format!("an event has been waiting {} for fan-out", duration(number("owed_age_ms")))
-        }
-        AlertCause::PoisonedEvents => {
-            format!("{} poisoned: the fan-out keeps failing", events(&count("events")))
-        }
-        AlertCause::DiscardedJobs => format!("{about}: {} discarded", jobs(&count("jobs"))),
-        AlertCause::DisabledEndpoint => format!("endpoint {about} is disabled: {}", text("reason")),
-        AlertCause::FailingEndpoint if details.contains_key("sink") => {
-            let (sink, elapsed) = (text("sink"), duration(number("lasts_ms")));
-            format!(
-                "{about}: its {sink} sink has been unreachable for {elapsed}: {}",
-                text("reason")
-            )
-        }
-        AlertCause::FailingEndpoint => {
-            let (percent, error) = (number("percent"), text("reason"));
-            format!(
-                "endpoint {about} is failing, {percent} % of the way to being disabled: {error}"
-            )
-        }
-        AlertCause::HeldSnapshot => {
-            let since = details.get("held_ms").and_then(Value::as_i64);
-            let since = since.map(|ms| format!(" for {}", duration(ms))).unwrap_or_default();
-            let (who, age) = (text("who"), number("transactions"));
-            format!("{about} ({who}) holds vacuum back{since}, {age} transactions")
-        }
-        AlertCause::NotificationQueue => {
-            format!("the server's notification queue is {} % full", number("used_percent"))
-        }
-        AlertCause::PinnedEvents => {
-            format!("{} events are kept past their retention", count("events"))
-        }
-    }
-}
-
-fn events(count: &str) -> String {
-    if count == "1" { "1 event is".to_owned() } else { format!("{count} events are") }
-}
-
-fn jobs(count: &str) -> String {
-    if count == "1" { "1 job was".to_owned() } else { format!("{count} jobs were") }
 }
 
 /// The thresholds above which alerts are raised.

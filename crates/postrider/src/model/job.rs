@@ -152,6 +152,14 @@ pub struct JobSummary {
     pub last_error: Option<String>,
 }
 
+impl JobSummary {
+    /// Returns the last error, unless a later attempt completed the job.
+    #[must_use]
+    pub fn unresolved_error(&self) -> Option<&str> {
+        self.last_error.as_deref().filter(|_| self.state != JobView::Completed)
+    }
+}
+
 /// The details of a job.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

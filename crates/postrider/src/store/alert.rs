@@ -1,17 +1,15 @@
-//! Table `alert`: one row for each active alert, and the queries for their causes.
+//! Table `alert`: one row for each active alert, and the thresholds.
+
+use std::collections::HashSet;
 
 use serde_json::{Map, Value};
 
 use super::{Param, Store};
-use crate::model::alert::{Alert, AlertCause, AlertLimits, Condition, sentence};
+use crate::model::alert::{Alert, AlertCause, AlertLimits};
+use crate::model::attention::{Concern, ConcernKind};
 use crate::model::count::{COUNT_MAX, Count};
 use crate::{Error, ErrorKind};
 
-/// The maximum number of subscriptions reported for discarded jobs.
-const SUBSCRIPTIONS_MAX: i32 = 100;
-
-/// The maximum number of failing endpoints that get their own alert, newest first.
-const ENDPOINTS_MAX: i64 = 100;
 /// The maximum number of alert jobs per statement; the next check continues.
 #[cfg(feature = "webhook")]
 const ENQUEUE_MAX: i64 = 100;
@@ -52,39 +50,6 @@ impl Store {
         Ok(())
     }
 
-    /// The subscriptions and kinds that have discarded jobs, and how many.
-    pub(crate) async fn discarded(&self) -> Result<Vec<(String, Count)>, Error> {
-        let params: &[Param<'_>] = &[&COUNT_MAX, &SUBSCRIPTIONS_MAX];
-        let rows = self.query(&self.statements.alert_discarded, params).await?;
-        rows.iter()
-            .map(|row| Ok((row.try_get("subscription")?, Count::of(row.try_get("jobs")?))))
-            .collect()
-    }
-
-    /// The endpoints that were disabled for failing, or soon will be.
-    pub(crate) async fn lost_endpoints(&self) -> Result<Vec<Condition>, Error> {
-        let rows = self.query(&self.statements.alert_endpoints, &[&ENDPOINTS_MAX]).await?;
-        let wrong = |row: &tokio_postgres::Row| {
-            let percent: i16 = row.try_get("percent")?;
-            let is_over = percent == 100;
-            let text = |name: &str| row.try_get::<_, Option<String>>(name).map(Value::from);
-            Ok(Condition {
-                cause: match is_over {
-                    true => AlertCause::DisabledEndpoint,
-                    false => AlertCause::FailingEndpoint,
-                },
-                about: row.try_get::<_, i64>("id")?.to_string(),
-                details: Map::from_iter([
-                    ("url".to_owned(), text("url")?),
-                    ("tenant".to_owned(), text("tenant")?),
-                    ("reason".to_owned(), text("reason")?),
-                    ("percent".to_owned(), percent.into()),
-                ]),
-            })
-        };
-        rows.iter().map(wrong).collect()
-    }
-
     /// Enqueues a job for each transition not yet sent to the operator's webhook, provided a live
     /// process handles such jobs. Returns the number of jobs.
     #[cfg(feature = "webhook")]
@@ -100,9 +65,16 @@ impl Store {
         Ok(Count::of(row.try_get("events")?))
     }
 
-    /// Records the current problems and clears alerts not seen for a minute. Returns the changes.
-    pub(crate) async fn note_alerts(&self, wrong: &[Condition]) -> Result<Vec<Transition>, Error> {
-        let causes: Vec<&str> = wrong.iter().map(|wrong| wrong.cause.as_str()).collect();
+    /// Raises or refreshes the alerts of these concerns, and clears alerts not seen for a minute.
+    /// Returns the changes.
+    pub(crate) async fn note_alerts(&self, concerns: &[Concern]) -> Result<Vec<Transition>, Error> {
+        // Of concerns that would share an alert, the first gets it.
+        let mut seen = HashSet::new();
+        let wrong: Vec<&Concern> = concerns
+            .iter()
+            .filter(|one| one.raises_alert && seen.insert((one.kind.cause(), one.about.clone())))
+            .collect();
+        let causes: Vec<&str> = wrong.iter().map(|wrong| wrong.kind.cause().as_str()).collect();
         let abouts: Vec<&str> = wrong.iter().map(|wrong| wrong.about.as_str()).collect();
         let details: Vec<Value> =
             wrong.iter().map(|wrong| Value::Object(wrong.details.clone())).collect();
@@ -147,12 +119,13 @@ fn alert(row: &tokio_postgres::Row) -> Result<Alert, Error> {
         Value::Object(details) => details,
         _ => Map::new(),
     };
+    let kind = ConcernKind::of_alert(cause, &details);
     Ok(Alert {
         id: row.try_get("id")?,
         cause,
-        found: sentence(cause, &about, &details),
+        found: kind.sentence(&about, &details),
         about,
-        advice: cause.advice_on(details.contains_key("sink")),
+        advice: kind.advice(),
         details,
         raised_at: row.try_get("raised_at")?,
         seen_at: row.try_get("seen_at")?,

@@ -13,7 +13,7 @@ use crate::sql::Statement;
 use crate::webhook::{EndpointSettings, allowed_rate};
 
 /// The hold reason used here. An operator's hold takes precedence.
-const FAILING: &str = "failing";
+pub(super) const FAILING: &str = "failing";
 
 /// The endpoint settings that determine its lane.
 #[derive(Debug, Clone)]

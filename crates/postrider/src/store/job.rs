@@ -1,4 +1,4 @@
-//! Tables `job`, `job_history` and `job_attempt`: listing, retrying and cancelling jobs.
+//! Tables `job`, `job_history` and `job_attempt`: reading, retrying and cancelling jobs.
 //!
 //! Retrying a finished job holds the routing lock in share mode, which event retention relies on.
 
@@ -10,7 +10,7 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
 use super::{Param, PooledTransaction, Store};
-use crate::model::job::{JobAttempt, JobFilter, JobSummary, JobView, Retried};
+use crate::model::job::{JobAttempt, JobSummary, Retried};
 use crate::model::page::PAGE_MAX;
 use crate::{Error, ErrorKind, JobEnd, JobState};
 
@@ -41,43 +41,6 @@ impl Store {
             }
         }
         Ok(payloads)
-    }
-
-    /// A page of jobs, newest first, plus an extra row if another page follows. Also returns where
-    /// the scan stopped, if it was cut short.
-    pub(crate) async fn jobs(
-        &self,
-        filter: &JobFilter,
-    ) -> Result<(Vec<JobSummary>, Option<i64>), Error> {
-        let stored = filter.state.map(|view| vec![view.stored().as_str()]);
-        let (due, tried): (Option<&str>, Option<bool>) = match filter.state {
-            Some(JobView::Pending) => (Some("now"), None),
-            Some(JobView::Scheduled) => (Some("later"), Some(false)),
-            Some(JobView::Retryable) => (Some("later"), Some(true)),
-            _ => (None, None),
-        };
-        let scanned_to = match filter.look_max {
-            Some(most) if searches(filter) => {
-                let params: &[Param<'_>] = &[&filter.before, &stored, &most];
-                self.only_row(&self.statements.job_scan_bound, params).await?.try_get("down_to")?
-            }
-            _ => None,
-        };
-        let limit = filter.limit + 1;
-        let params: &[Param<'_>] = &[
-            &self.clock.shift(),
-            &filter.before,
-            &stored,
-            &due,
-            &tried,
-            &filter.subscription,
-            &filter.queue,
-            &filter.tenant,
-            &limit,
-            &scanned_to,
-        ];
-        let rows = self.query(&self.statements.job_page, params).await?;
-        Ok((rows.iter().map(summary).collect::<Result<_, Error>>()?, scanned_to))
     }
 
     /// Finds a job and its result.
@@ -194,17 +157,7 @@ impl Store {
     }
 }
 
-/// Whether the filter may match so few jobs that it needs a long scan. Running jobs are found
-/// through their leases instead.
-fn searches(filter: &JobFilter) -> bool {
-    use JobView::{Pending, Retryable, Running, Scheduled};
-    let is_part = matches!(filter.state, Some(Pending | Retryable | Scheduled));
-    let has_more =
-        filter.subscription.is_some() || filter.queue.is_some() || filter.tenant.is_some();
-    filter.state != Some(Running) && (is_part || has_more)
-}
-
-fn summary(row: &Row) -> Result<JobSummary, Error> {
+pub(super) fn summary(row: &Row) -> Result<JobSummary, Error> {
     Ok(JobSummary {
         id: row.try_get("id")?,
         state: row.try_get::<_, &str>("shown")?.parse()?,

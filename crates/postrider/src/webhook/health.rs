@@ -5,7 +5,10 @@
 
 use std::time::Duration;
 
+use serde::Serialize;
 use time::OffsetDateTime;
+
+use crate::model::count::Count;
 
 /// After this many consecutive failures, further deliveries are held instead of attempted.
 pub(crate) const FAILURES_TO_HOLD: i32 = 5;
@@ -17,6 +20,21 @@ pub(crate) const SLOW_DOWN: Duration = Duration::from_secs(5);
 const DISABLE_AFTER: Duration = Duration::from_secs(5 * 24 * 60 * 60);
 /// The minimum time between the first and the last failure before a warning or disabling.
 const FAILURE_SPAN_MIN: Duration = Duration::from_secs(12 * 60 * 60);
+
+/// An endpoint's failures and waiting deliveries.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct EndpointHealth {
+    /// The number of failed attempts since the last success.
+    pub failures: i32,
+    /// The number of waiting deliveries.
+    pub waiting: Count,
+    /// When the next delivery may start, which is in the past if one is due. Absent if none is
+    /// waiting or deliveries are paused.
+    #[serde(with = "time::serde::rfc3339::option")]
+    pub next_attempt_at: Option<OffsetDateTime>,
+}
 
 /// An endpoint's current run of failures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

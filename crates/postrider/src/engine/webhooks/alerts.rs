@@ -13,7 +13,8 @@ use serde_json::{Map, Value};
 use time::OffsetDateTime;
 
 use crate::engine::{Handler, Job};
-use crate::model::alert::{AlertCause, sentence};
+use crate::model::alert::AlertCause;
+use crate::model::attention::ConcernKind;
 use crate::webhook::alerts::{ALERT, Listener};
 use crate::webhook::verdict::{Verdict, judge};
 use crate::webhook::{Content, Webhooks};
@@ -90,12 +91,13 @@ async fn send(webhooks: &Webhooks, listener: &Listener, transition: &Transition)
         // A newer program may know the cause.
         return Outcome::Retry(format!("unknown alert cause `{}`", transition.cause));
     };
+    let concern = ConcernKind::of_alert(cause, &transition.details);
     let payload = Payload {
         alert_id: transition.alert_id,
         cause: &transition.cause,
         about: &transition.about,
-        found: sentence(cause, &transition.about, &transition.details),
-        advice: cause.advice_on(transition.details.contains_key("sink")),
+        found: concern.sentence(&transition.about, &transition.details),
+        advice: concern.advice(),
         details: &transition.details,
         raised_at: transition.raised_at,
         cleared_at: transition.cleared_at,

@@ -1,0 +1,59 @@
+-- Last part: active subscriptions whose jobs make no progress, with an example job.
+--   unhandled: jobs are due, but no process handles them and no client pulled within five minutes.
+--   held:      a job that failed permanently holds its key.
+--   failing:   one of the next jobs to become due has failed three times. Endpoints and unreachable
+--              sinks are reported separately.
+-- $1 clock shift in microseconds, $2 maximum rows of each.
+-- Indexes: job_due, at most 100 entries per subscription and priority; lane_held, at most 1,000 per
+-- subscription; lane_turn and lane_call_due, one probe.
+moment as materialized (
+  select now() + $1 * interval '1 microsecond' as at
+), active as materialized (
+  select s.id, s.name, s.sink, s.lane_by, s.lane_on_failure from {schema}.subscription s
+  left join {schema}.queue q on q.name = s.queue collate "C"
+  where s.deleted_at is null and s.paused_at is null and q.paused_at is null
+), unhandled as materialized (
+  select s.*, head.due_at from active s cross join lateral (
+    select j.due_at from generate_series(1, 4) p(priority) cross join lateral (
+      select j.due_at from {schema}.job j
+      where j.subscription_id = s.id and j.priority = p.priority and j.state = 'pending'
+        and j.due_at <= (select at from moment)
+      order by j.due_at, j.id limit 1) j
+    order by j.due_at limit 1) head
+  where s.id not in (select h.id from handled h)
+), stalled as (
+  (select 'unhandled' as stall, s.name, s.sink, s.due_at as since, null::bigint as job_id, null::text as error
+  from unhandled s
+  where 'pull ' || s.name not in (
+      select distinct o.name from {schema}.session o
+      where o.version = 'pull' and o.ended_at > (select at from moment) - interval '5 minutes')
+    -- A client that finds only held lanes opens no session.
+    and (s.lane_by is null or (select at from moment) >= least(
+      (select l.turn_at from {schema}.lane l where l.subscription_id = s.id and l.turn_at is not null
+       order by l.turn_at limit 1),
+      (select c.due_at from {schema}.lane_call c where c.subscription_id = s.id order by c.due_at limit 1)))
+  order by s.due_at limit $2)
+  union all
+  (select 'held', s.name, s.sink, l.held_at, l.held_job_id, l.held_reason
+  from active s cross join lateral (
+    select * from (
+      select l.held_at, l.held_job_id, l.held_reason from {schema}.lane l
+      where l.subscription_id = s.id and l.held is not null order by l.held_at limit 1000) l
+    where l.held_job_id is not null order by l.held_at limit 1) l
+  where s.lane_on_failure is not null
+  order by l.held_at limit $2)
+  union all
+  (select 'failing', s.name, s.sink, j.created_at, j.id, j.last_error
+  from active s cross join lateral (
+    select j.* from generate_series(1, 4) p(priority) cross join lateral (
+      select j.id, j.created_at, j.last_error, j.unreached_since, j.attempt - coalesce(j.attempts_before, 0) as failures
+      from {schema}.job j
+      where j.subscription_id = s.id and j.priority = p.priority and j.due_at > (select at from moment)
+      order by j.due_at, j.id limit 100) j
+    where j.failures >= 3 and j.unreached_since is null limit 1) j
+  where s.name <> 'webhook.delivery'
+  order by s.name limit $2)
+)
+select t.stall, t.name, t.sink, t.job_id, t.error,
+  (extract(epoch from (select at from moment) - t.since) * 1000)::bigint as lasts_ms
+from stalled t

@@ -1,0 +1,126 @@
+//! What needs attention: the one evaluation behind the overview, lists, alerts and the doctor.
+//!
+//! It reads the current state, so it needs no running engine. Every query is bounded.
+
+use std::time::Duration;
+
+use serde_json::json;
+
+use super::Admin;
+use crate::Error;
+use crate::model::alert::AlertLimits;
+use crate::model::attention::{Attention, Concern, ConcernKind};
+use crate::model::count::Count;
+use crate::store::{Backlog, Holder, Outage, Store};
+
+/// How long a sink may be unreachable before an alert is raised.
+const OUTAGE_MAX_MS: i64 = 5 * 60 * 1_000;
+/// How long a sink may be unreachable before its deliveries fail permanently.
+const OUTAGE_END_MS: i64 = 5 * 24 * 60 * 60 * 1_000;
+
+impl Admin {
+    /// Returns everything that needs attention now, most urgent first. Unlike [`Admin::alerts`], it
+    /// includes concerns that are too recent for an alert, and drops them as soon as they are
+    /// resolved.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn attention(&self) -> Result<Attention, Error> {
+        let backlog = self.store.backlog().await?;
+        let mut attention = Box::pin(examine(&self.store, &backlog)).await?;
+        let alerts = self.alerts(false).await?;
+        for concern in &mut attention.items {
+            let alert = alerts.iter().find(|alert| concern.has_raised(alert));
+            concern.raised_at = alert.map(|alert| alert.raised_at);
+        }
+        Ok(attention)
+    }
+}
+
+/// Finds all current concerns, most urgent first.
+pub(crate) async fn examine(store: &Store, backlog: &Backlog) -> Result<Attention, Error> {
+    let limits = store.alert_limits().await?;
+    let mut attention = Attention { items: of_backlog(backlog, &limits), ..Attention::default() };
+    let concerns = &mut attention.items;
+    for (concern, discards) in store.discarded().await? {
+        attention.discards.insert(concern.about.clone(), discards);
+        concerns.extend(over(discards.jobs, limits.discarded_max).then_some(concern));
+    }
+    concerns.extend(store.stalled(i64::from(limits.owed_age_max_s) * 1_000).await?);
+    concerns.extend(store.endpoint_concerns(None).await?);
+    concerns.extend(of_outages(&store.outages().await?));
+    concerns.extend(of_holders(&store.horizon_holders().await?, &limits));
+    concerns.extend(of_queue(store.server_info().await?.notification_queue_usage, &limits));
+    concerns.extend(of_pinned(store.pinned().await?, &limits));
+    concerns.sort_by_key(|concern| concern.kind);
+    Ok(attention)
+}
+
+/// Whether a count exceeds `limit`. A count that hit its cap exceeds every limit.
+fn over(count: Count, limit: i32) -> bool {
+    !count.exact || count.at_least > i64::from(limit)
+}
+
+fn of_backlog(backlog: &Backlog, limits: &AlertLimits) -> Vec<Concern> {
+    let mut found = Vec::new();
+    let Backlog { owed, poisoned, .. } = *backlog;
+    if over(owed, limits.owed_max) {
+        let details = json!({"owed": owed.at_least, "more": !owed.exact});
+        found.push(Concern::new(ConcernKind::Backlog, "", details));
+    }
+    let age_ms = backlog.oldest_age_ms.unwrap_or(0);
+    if age_ms > i64::from(limits.owed_age_max_s) * 1_000 {
+        found.push(Concern::new(ConcernKind::OldBacklog, "", json!({"owed_age_ms": age_ms})));
+    }
+    if over(poisoned, 0) {
+        let details = json!({"events": poisoned.at_least, "more": !poisoned.exact});
+        found.push(Concern::new(ConcernKind::PoisonedEvents, "", details));
+    }
+    found
+}
+
+fn of_holders(holders: &[Holder], limits: &AlertLimits) -> Vec<Concern> {
+    let limit = Duration::from_secs(u64::try_from(limits.held_max_s).unwrap_or(0));
+    let long = holders.iter().filter(|holder| holder.holds_for(limit));
+    long.map(|holder| {
+        let known = [holder.application.as_str(), holder.detail.as_str()];
+        let who: Vec<&str> = known.into_iter().filter(|text| !text.is_empty()).collect();
+        let details = json!({
+            "who": who.join(", "),
+            "held_ms": holder.held_ms,
+            "transactions": holder.transactions,
+        });
+        let about = format!("{} {}", holder.kind, holder.name);
+        Concern::new(ConcernKind::HeldSnapshot, &about, details)
+    })
+    .collect()
+}
+
+fn of_outages(outages: &[Outage]) -> Vec<Concern> {
+    outages
+        .iter()
+        .map(|outage| {
+            let details = json!({
+                "sink": outage.sink,
+                "reason": outage.error,
+                "lasts_ms": outage.lasts_ms,
+                "percent": outage.lasts_ms * 100 / OUTAGE_END_MS,
+            });
+            let concern = Concern::new(ConcernKind::UnreachableSink, &outage.subscription, details);
+            Concern { raises_alert: outage.lasts_ms > OUTAGE_MAX_MS, ..concern }
+        })
+        .collect()
+}
+
+fn of_queue(usage: f64, limits: &AlertLimits) -> Option<Concern> {
+    // `usage` is between 0 and 1, so the cast cannot overflow.
+    let percent = (usage * 100.0).round() as i64;
+    let details = json!({"used_percent": percent});
+    (percent > i64::from(limits.notifications_max_percent))
+        .then(|| Concern::new(ConcernKind::NotificationQueue, "", details))
+}
+
+fn of_pinned(pinned: Count, limits: &AlertLimits) -> Option<Concern> {
+    let details = json!({"events": pinned.at_least, "more": !pinned.exact});
+    over(pinned, limits.pinned_max).then(|| Concern::new(ConcernKind::PinnedEvents, "", details))
+}

@@ -1,0 +1,68 @@
+//! Checks of jobs, endpoints and alerts, from the same concerns as the overview.
+//!
+//! These are warnings, not problems: a deployment that depends on the doctor's exit code may be the
+//! one that brings the missing or repaired handler.
+
+use super::{Finding, NAMES_MAX};
+use crate::model::attention::{Concern, ConcernKind};
+
+/// The number of characters shown from a job's error.
+const ERROR_SHOWN: usize = 200;
+
+/// Each check's name, the concerns that it reports, and its text when there are none.
+const CHECKS: [(&str, &[ConcernKind], &str); 4] = [
+    ("handlers", &[ConcernKind::UnhandledJobs], "no jobs are waiting for a missing handler"),
+    (
+        "jobs",
+        &[ConcernKind::DiscardedJobs, ConcernKind::FailingJobs],
+        "no discarded or repeatedly failing jobs to report",
+    ),
+    ("held keys", &[ConcernKind::HeldKeys], "no key is held by a failed job"),
+    (
+        "endpoints",
+        &[ConcernKind::DisabledEndpoint, ConcernKind::FailingEndpoint],
+        "no endpoint is failing",
+    ),
+];
+
+pub(super) fn findings(concerns: &[Concern]) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for (check, kinds, passed) in CHECKS {
+        let found: Vec<_> = concerns.iter().filter(|one| kinds.contains(&one.kind)).collect();
+        findings.extend(found.iter().take(NAMES_MAX).map(|concern| finding(check, concern)));
+        if found.is_empty() {
+            findings.push(Finding::ok(check, passed));
+        } else if found.len() > NAMES_MAX {
+            let more = format!("and {} more", found.len() - NAMES_MAX);
+            findings.push(Finding::warning(check, more, "see: postrider alerts list"));
+        }
+    }
+    let raised = concerns.iter().filter(|concern| concern.raised_at.is_some()).count();
+    let alerts = match raised {
+        0 => Finding::ok("alerts", "no unresolved alerts"),
+        _ => {
+            Finding::warning("alerts", format!("{raised} unresolved"), "see: postrider alerts list")
+        }
+    };
+    findings.push(alerts.number("alerts", raised));
+    findings
+}
+
+fn finding(check: &'static str, concern: &Concern) -> Finding {
+    let about = concern.about.as_str();
+    let command = match concern.kind {
+        ConcernKind::DiscardedJobs => format!("jobs errors --subscription {about}"),
+        ConcernKind::FailingJobs => format!("jobs errors --state retryable --subscription {about}"),
+        ConcernKind::HeldKeys => format!("keys list {about}"),
+        ConcernKind::DisabledEndpoint => format!("endpoints enable {about}"),
+        ConcernKind::FailingEndpoint => format!("endpoints test {about}"),
+        _ => format!("jobs list --state pending --subscription {about}"),
+    };
+    let mut found = concern.found.clone();
+    if let Some(line) = concern.error.as_deref().and_then(|error| error.lines().next()) {
+        found.push_str(": ");
+        found.extend(line.chars().take(ERROR_SHOWN));
+    }
+    let advice = format!("{}: postrider {command}", concern.advice);
+    Finding::warning(check, found, advice).number("about", about)
+}

@@ -1,0 +1,286 @@
+//! Concerns: the things that need an operator's attention, and their texts.
+//!
+//! A concern that lasts is stored as an alert. Released programs reject unknown alert causes, so
+//! several kinds of concern share a cause and differ in their details. A job's error may quote its
+//! payload and alerts are never redacted, so it stays out of the sentence and the details.
+
+use std::collections::HashMap;
+
+use serde::Serialize;
+use serde_json::{Map, Value};
+use time::OffsetDateTime;
+
+use super::alert::{Alert, AlertCause};
+use super::count::Count;
+use super::duration::duration;
+use super::subscription::SubscriptionInfo;
+
+/// What is wrong, from the most to the least urgent.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum ConcernKind {
+    /// An event has been waiting too long for fan-out.
+    OldBacklog,
+    /// Too many events are waiting for fan-out.
+    Backlog,
+    /// The server's notification queue is filling up.
+    NotificationQueue,
+    /// Events are poisoned: their fan-out failed too often.
+    PoisonedEvents,
+    /// A subscription or kind has due jobs that no process handles or pulls.
+    UnhandledJobs,
+    /// A job that failed permanently holds up the later jobs of its key.
+    HeldKeys,
+    /// A subscription or kind has discarded jobs.
+    DiscardedJobs,
+    /// An endpoint was disabled because it kept failing.
+    DisabledEndpoint,
+    /// A subscription's sink is unreachable.
+    UnreachableSink,
+    /// The last delivery to an endpoint failed.
+    FailingEndpoint,
+    /// Jobs of a subscription or kind have failed repeatedly and are still being retried.
+    FailingJobs,
+    /// A session, slot or standby holds vacuum back.
+    HeldSnapshot,
+    /// Many events are kept past their retention.
+    PinnedEvents,
+}
+
+impl ConcernKind {
+    /// Returns whether work has stopped or failed for good, rather than being retried or slowed.
+    #[must_use]
+    pub fn is_urgent(self) -> bool {
+        self < Self::UnreachableSink
+    }
+
+    /// Returns the kind of concern behind a stored alert.
+    pub(crate) fn of_alert(cause: AlertCause, details: &Map<String, Value>) -> Self {
+        let waits_for = details.get("waits_for").and_then(Value::as_str);
+        match cause {
+            AlertCause::OldBacklog if waits_for == Some("key") => Self::HeldKeys,
+            AlertCause::OldBacklog if waits_for.is_some() => Self::UnhandledJobs,
+            AlertCause::OldBacklog => Self::OldBacklog,
+            AlertCause::FailingEndpoint if details.contains_key("sink") => Self::UnreachableSink,
+            AlertCause::FailingEndpoint => Self::FailingEndpoint,
+            AlertCause::Backlog => Self::Backlog,
+            AlertCause::PoisonedEvents => Self::PoisonedEvents,
+            AlertCause::DiscardedJobs => Self::DiscardedJobs,
+            AlertCause::DisabledEndpoint => Self::DisabledEndpoint,
+            AlertCause::HeldSnapshot => Self::HeldSnapshot,
+            AlertCause::NotificationQueue => Self::NotificationQueue,
+            AlertCause::PinnedEvents => Self::PinnedEvents,
+        }
+    }
+
+    /// Returns the cause of the alert that this concern leads to.
+    pub(crate) fn cause(self) -> AlertCause {
+        match self {
+            Self::OldBacklog | Self::UnhandledJobs | Self::HeldKeys => AlertCause::OldBacklog,
+            Self::FailingEndpoint | Self::UnreachableSink => AlertCause::FailingEndpoint,
+            Self::DiscardedJobs | Self::FailingJobs => AlertCause::DiscardedJobs,
+            Self::Backlog => AlertCause::Backlog,
+            Self::PoisonedEvents => AlertCause::PoisonedEvents,
+            Self::DisabledEndpoint => AlertCause::DisabledEndpoint,
+            Self::HeldSnapshot => AlertCause::HeldSnapshot,
+            Self::NotificationQueue => AlertCause::NotificationQueue,
+            Self::PinnedEvents => AlertCause::PinnedEvents,
+        }
+    }
+
+    /// Returns the suggested fix.
+    pub(crate) fn advice(self) -> &'static str {
+        match self {
+            Self::UnhandledJobs => "start a worker for these jobs, or pause or cancel them",
+            Self::HeldKeys => "fix the cause, then retry or skip the job",
+            Self::FailingJobs => "fix the cause before the jobs run out of attempts",
+            Self::UnreachableSink => {
+                "check why the sink is unreachable; its events wait for up to five days"
+            }
+            kind => kind.cause().advice(),
+        }
+    }
+
+    /// Describes a concern in one sentence, from its details.
+    pub(crate) fn sentence(self, about: &str, details: &Map<String, Value>) -> String {
+        let number = |name: &str| details.get(name).and_then(Value::as_i64).unwrap_or_default();
+        let text = |name: &str| details.get(name).and_then(Value::as_str).unwrap_or_default();
+        let more = details.get("more").and_then(Value::as_bool).unwrap_or_default();
+        let count = |name: &str, one: &str, many: &str| match (more, number(name)) {
+            (false, 1) => format!("1 {one}"),
+            (false, count) => format!("{count} {many}"),
+            (true, count) => format!("over {count} {many}"),
+        };
+        let events = |name: &str| count(name, "event is", "events are");
+        let lasted = |name: &str| {
+            let ms = details.get(name).and_then(Value::as_i64);
+            ms.map(|ms| format!(" for {}", duration(ms))).unwrap_or_default()
+        };
+        let (age, lasts) = (duration(number("owed_age_ms")), lasted("lasts_ms"));
+        let (endpoint, reason) = (endpoint_name(about, text("url")), text("reason"));
+        match self {
+            Self::Backlog => format!("{} waiting for fan-out", events("owed")),
+            Self::OldBacklog => format!("an event has been waiting {age} for fan-out"),
+            Self::PoisonedEvents => {
+                format!("{} poisoned: the fan-out keeps failing", events("events"))
+            }
+            Self::UnhandledJobs => {
+                let nobody = match text("waits_for") {
+                    "pull" => "no client pulls them",
+                    "webhooks" => "no running process has a master key to send webhooks",
+                    _ => "no running process handles them",
+                };
+                format!("{about}: jobs have been due for {age}, but {nobody}")
+            }
+            Self::HeldKeys => format!("{about}: a failed job has been holding its key for {age}"),
+            Self::DiscardedJobs => {
+                format!("{about}: {} discarded", count("jobs", "job was", "jobs were"))
+            }
+            Self::FailingJobs => format!("{about}: jobs keep failing and are being retried"),
+            Self::UnreachableSink => {
+                format!("{about}: its {} sink has been unreachable{lasts}: {reason}", text("sink"))
+            }
+            Self::DisabledEndpoint => format!("{endpoint} is disabled: {reason}"),
+            Self::FailingEndpoint => {
+                let warning = match number("percent") {
+                    0 => String::new(),
+                    percent => format!(", {percent} % of the way to being disabled"),
+                };
+                format!("{endpoint} has been failing{lasts}{warning}: {reason}")
+            }
+            Self::HeldSnapshot => {
+                let (who, since, age) = (text("who"), lasted("held_ms"), number("transactions"));
+                format!("{about} ({who}) holds vacuum back{since}, {age} transactions")
+            }
+            Self::NotificationQueue => {
+                format!("the server's notification queue is {} % full", number("used_percent"))
+            }
+            Self::PinnedEvents => format!("{} kept past the retention period", events("events")),
+        }
+    }
+}
+
+/// Names an endpoint by id and host. The rest of its URL may contain a token.
+fn endpoint_name(id: &str, url: &str) -> String {
+    let authority = url.split(['/', '?', '#']).nth(2);
+    match authority.and_then(|authority| authority.rsplit('@').next()) {
+        Some(host) => format!("endpoint {id} ({host})"),
+        None => format!("endpoint {id}"),
+    }
+}
+
+/// Something that needs attention now.
+#[derive(Debug, Clone, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct Concern {
+    /// What is wrong.
+    pub kind: ConcernKind,
+    /// The affected subscription, job kind, endpoint id or session; otherwise empty.
+    pub about: String,
+    /// What was found, in one sentence.
+    pub found: String,
+    /// The suggested fix.
+    pub advice: &'static str,
+    /// One of the failed jobs.
+    pub job_id: Option<i64>,
+    /// The error of that job.
+    pub error: Option<String>,
+    /// The measurements, as in an alert.
+    pub details: Map<String, Value>,
+    /// When an alert was raised for it, if one was.
+    #[serde(with = "time::serde::rfc3339::option")]
+    pub raised_at: Option<OffsetDateTime>,
+    /// Whether it has lasted long enough for an alert.
+    #[serde(skip)]
+    pub(crate) raises_alert: bool,
+}
+
+impl Concern {
+    /// Creates a concern that raises an alert. `details` must be an object.
+    pub(crate) fn new(kind: ConcernKind, about: &str, details: Value) -> Self {
+        let details = match details {
+            Value::Object(details) => details,
+            _ => Map::new(),
+        };
+        Self {
+            kind,
+            about: about.to_owned(),
+            found: kind.sentence(about, &details),
+            advice: kind.advice(),
+            job_id: None,
+            error: None,
+            details,
+            raised_at: None,
+            raises_alert: true,
+        }
+    }
+
+    /// Returns whether `alert` is the active alert for this concern.
+    #[must_use]
+    pub fn has_raised(&self, alert: &Alert) -> bool {
+        alert.cleared_at.is_none()
+            && alert.about == self.about
+            && ConcernKind::of_alert(alert.cause, &alert.details) == self.kind
+    }
+
+    /// Returns the affected subscription or job kind, if there is one.
+    #[must_use]
+    pub fn subscription(&self) -> Option<&str> {
+        use ConcernKind::{DiscardedJobs, FailingJobs, HeldKeys, UnhandledJobs, UnreachableSink};
+        let kinds = [DiscardedJobs, FailingJobs, HeldKeys, UnhandledJobs, UnreachableSink];
+        kinds.contains(&self.kind).then_some(self.about.as_str())
+    }
+}
+
+/// The discarded jobs of a subscription.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Discards {
+    pub(crate) jobs: Count,
+    /// Whether the newest was discarded within the last hour.
+    pub(crate) is_recent: bool,
+}
+
+/// Everything that needs attention now.
+#[derive(Debug, Clone, Default, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Attention {
+    /// The concerns, most urgent first; up to 100 of each kind.
+    pub items: Vec<Concern>,
+    #[serde(skip)]
+    pub(crate) discards: HashMap<String, Discards>,
+}
+
+impl Attention {
+    /// Returns the concerns about a subscription or job kind.
+    pub fn of_subscription<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Concern> {
+        self.items.iter().filter(move |concern| concern.subscription() == Some(name))
+    }
+
+    /// Returns a subscription's number of discarded jobs, if it has any, whatever the threshold.
+    #[must_use]
+    pub fn discarded(&self, name: &str) -> Option<Count> {
+        self.discards.get(name).map(|discards| discards.jobs)
+    }
+
+    /// Sums up a subscription for lists: `paused`, `unhandled`, `blocked`, `unreachable`,
+    /// `failing` or `active`. Discarded jobs count as failing for an hour.
+    #[must_use]
+    pub fn state(&self, info: &SubscriptionInfo) -> &'static str {
+        if info.paused_at.is_some() {
+            return "paused";
+        }
+        let name = &info.declared.name;
+        let is_recent = self.discards.get(name).is_some_and(|discards| discards.is_recent);
+        let state = self.of_subscription(name).find_map(|concern| match concern.kind {
+            ConcernKind::UnhandledJobs => Some("unhandled"),
+            ConcernKind::HeldKeys => Some("blocked"),
+            ConcernKind::UnreachableSink => Some("unreachable"),
+            ConcernKind::DiscardedJobs if !is_recent => None,
+            _ => Some("failing"),
+        });
+        state.unwrap_or("active")
+    }
+}

@@ -1,0 +1,81 @@
+//! Searches in jobs, and summaries of many jobs: counts by state and groups of errors.
+
+use serde::Serialize;
+
+use super::count::Count;
+use super::job::JobView;
+
+/// What to look for in the jobs that a [`crate::admin::JobFilter`] selects. No index serves these
+/// searches, so set the filter's `look_max` to bound them.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct JobSearch {
+    pub(crate) subject: Option<String>,
+    pub(crate) arguments: Option<String>,
+    pub(crate) error: Option<String>,
+}
+
+impl JobSearch {
+    /// Matches the exact subject of a job's event, or the key of an enqueued job.
+    #[must_use]
+    pub fn subject(self, subject: Option<String>) -> Self {
+        Self { subject, ..self }
+    }
+
+    /// Matches arguments that contain this JSON object or, ignoring case, any other text.
+    #[must_use]
+    pub fn arguments(self, arguments: Option<String>) -> Self {
+        Self { arguments, ..self }
+    }
+
+    /// Matches a last error that contains this text, ignoring case.
+    #[must_use]
+    pub fn error(self, error: Option<String>) -> Self {
+        Self { error, ..self }
+    }
+
+    /// Returns whether the search matches every job.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+/// The number of jobs in one state.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct StateCount {
+    /// The state.
+    pub state: JobView,
+    /// The count, or a lower bound if counting stopped early.
+    pub jobs: Count,
+}
+
+/// Jobs of one subscription or kind whose errors differ only in numbers, ids and quoted values.
+#[derive(Debug, Clone, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ErrorGroup {
+    /// The subscription or job kind.
+    pub subscription: String,
+    /// The number of jobs.
+    pub jobs: i64,
+    /// The newest job.
+    pub job_id: i64,
+    /// The error of the newest job.
+    pub error: String,
+    /// Text that all these errors contain, for the `error` filter of lists and bulk actions. It may
+    /// match other errors too. Absent if they share no text or the error is redacted.
+    pub common_text: Option<String>,
+}
+
+/// The most frequent errors of the newest matching jobs.
+#[derive(Debug, Clone, Default, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ErrorGroups {
+    /// Up to 100 groups, largest first.
+    pub items: Vec<ErrorGroup>,
+    /// Whether older jobs may match that were not examined.
+    pub is_partial: bool,
+}

@@ -1,0 +1,87 @@
+//! The queries for concerns about jobs and endpoints, which cause alerts when they last.
+
+use serde_json::json;
+use tokio_postgres::Row;
+
+use super::{Param, Store};
+use crate::Error;
+use crate::model::attention::{Concern, ConcernKind, Discards};
+use crate::model::count::{COUNT_MAX, Count};
+
+/// The maximum number of concerns of each kind.
+const CONCERNS_MAX: i32 = 100;
+/// Jobs that have been due for less time may just be waiting for a restart or the next pull.
+const UNHANDLED_AFTER_MS: i64 = 30_000;
+
+impl Store {
+    /// The subscriptions and kinds that have discarded jobs, most recent first.
+    pub(crate) async fn discarded(&self) -> Result<Vec<(Concern, Discards)>, Error> {
+        let params: &[Param<'_>] = &[&COUNT_MAX, &CONCERNS_MAX, &self.clock.shift()];
+        let rows = self.query(&self.statements.alert_discarded, params).await?;
+        let read = |row: &Row| {
+            let (name, jobs) = (row.try_get("subscription")?, Count::of(row.try_get("jobs")?));
+            let details = json!({"jobs": jobs.at_least, "more": !jobs.exact});
+            let concern = with_job(Concern::new(ConcernKind::DiscardedJobs, name, details), row)?;
+            Ok((concern, Discards { jobs, is_recent: row.try_get("is_recent")? }))
+        };
+        rows.iter().map(read).collect()
+    }
+
+    /// The subscriptions and kinds whose jobs are unhandled, held or failing. The first two raise
+    /// an alert after `alert_after_ms`; failing jobs raise one only once they are discarded.
+    pub(crate) async fn stalled(&self, alert_after_ms: i64) -> Result<Vec<Concern>, Error> {
+        let params: &[Param<'_>] = &[&self.clock.shift(), &i64::from(CONCERNS_MAX)];
+        let mut concerns = Vec::new();
+        for row in &self.query(&self.statements.alert_stalled, params).await? {
+            let (name, sink): (&str, &str) = (row.try_get("name")?, row.try_get("sink")?);
+            let lasts_ms: i64 = row.try_get("lasts_ms")?;
+            let is_webhook = sink == "webhook" || name == "webhook.delivery";
+            let (kind, waits_for) = match row.try_get::<_, &str>("stall")? {
+                "failing" => (ConcernKind::FailingJobs, "retry"),
+                "held" => (ConcernKind::HeldKeys, "key"),
+                _ if lasts_ms < UNHANDLED_AFTER_MS.min(alert_after_ms) => continue,
+                _ if sink == "pull" => (ConcernKind::UnhandledJobs, "pull"),
+                _ if is_webhook => (ConcernKind::UnhandledJobs, "webhooks"),
+                _ => (ConcernKind::UnhandledJobs, "handler"),
+            };
+            // Released programs read the age of an `old_backlog` alert from `owed_age_ms`.
+            let details = json!({"waits_for": waits_for, "owed_age_ms": lasts_ms});
+            let raises_alert = kind != ConcernKind::FailingJobs && lasts_ms > alert_after_ms;
+            let concern = Concern { raises_alert, ..Concern::new(kind, name, details) };
+            concerns.push(with_job(concern, row)?);
+        }
+        Ok(concerns)
+    }
+
+    /// The endpoints of one or all tenants that were disabled for failing, or are failing.
+    pub(crate) async fn endpoint_concerns(
+        &self,
+        tenant: Option<&str>,
+    ) -> Result<Vec<Concern>, Error> {
+        let params: &[Param<'_>] = &[&i64::from(CONCERNS_MAX), &self.clock.shift(), &tenant];
+        self.query(&self.statements.alert_endpoints, params).await?.iter().map(endpoint).collect()
+    }
+}
+
+fn with_job(concern: Concern, row: &Row) -> Result<Concern, Error> {
+    Ok(Concern { job_id: row.try_get("job_id")?, error: row.try_get("error")?, ..concern })
+}
+
+fn endpoint(row: &Row) -> Result<Concern, Error> {
+    let (id, percent): (i64, i16) = (row.try_get("id")?, row.try_get("percent")?);
+    let lasts_ms: Option<i64> = row.try_get("lasts_ms")?;
+    let text = |name: &str| row.try_get::<_, Option<String>>(name);
+    let details = json!({
+        "url": text("url")?,
+        "tenant": text("tenant")?,
+        "reason": text("reason")?,
+        "percent": percent,
+        "lasts_ms": lasts_ms,
+    });
+    let kind = match percent {
+        100 => ConcernKind::DisabledEndpoint,
+        _ => ConcernKind::FailingEndpoint,
+    };
+    let concern = Concern::new(kind, &id.to_string(), details);
+    Ok(Concern { raises_alert: row.try_get("is_lasting")?, ..concern })
+}

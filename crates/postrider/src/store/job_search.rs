@@ -1,0 +1,133 @@
+//! Tables `job` and `job_history`: listing and counting jobs, and grouping their errors.
+
+use serde_json::Value;
+use tokio_postgres::Row;
+
+use super::job::summary;
+use super::{Param, Store};
+use crate::Error;
+use crate::model::count::Count;
+use crate::model::job::{JobFilter, JobSummary, JobView};
+use crate::model::job_search::{ErrorGroup, ErrorGroups, JobSearch, StateCount};
+use crate::sql::Statement;
+
+/// The limit of the count for each state.
+const STATE_COUNT_MAX: i64 = 1_000;
+/// The maximum number of rows read for a count that no index serves.
+const STATE_SCAN_MAX: i64 = 5_000;
+/// The maximum number of jobs whose errors are grouped.
+const GROUPED_MAX: i64 = 1_000;
+
+impl Store {
+    /// A page of jobs, newest first, plus an extra row if another page follows. Also returns where
+    /// the scan stopped, if it was cut short.
+    pub(crate) async fn jobs(
+        &self,
+        filter: &JobFilter,
+        search: &JobSearch,
+    ) -> Result<(Vec<JobSummary>, Option<i64>), Error> {
+        let (rows, scanned_to) =
+            self.scan_jobs(&self.statements.job_page, filter, search, filter.limit + 1).await?;
+        Ok((rows.iter().map(summary).collect::<Result<_, Error>>()?, scanned_to))
+    }
+
+    /// The errors of the newest matching jobs, in groups.
+    pub(crate) async fn job_errors(
+        &self,
+        filter: &JobFilter,
+        search: &JobSearch,
+    ) -> Result<ErrorGroups, Error> {
+        let (rows, scanned_to) =
+            self.scan_jobs(&self.statements.job_errors, filter, search, GROUPED_MAX).await?;
+        let scanned: i64 = rows.first().map_or(Ok(0), |row| row.try_get("scanned"))?;
+        let items = rows.iter().map(error_group).collect::<Result<_, Error>>()?;
+        Ok(ErrorGroups { items, is_partial: scanned_to.is_some() || scanned == GROUPED_MAX })
+    }
+
+    /// The number of jobs in each state.
+    pub(crate) async fn job_counts(
+        &self,
+        subscription: Option<&str>,
+        queue: Option<&str>,
+    ) -> Result<Vec<StateCount>, Error> {
+        let params: &[Param<'_>] =
+            &[&self.clock.shift(), &subscription, &queue, &STATE_COUNT_MAX, &STATE_SCAN_MAX];
+        self.query(&self.statements.job_counts, params).await?.iter().map(state_count).collect()
+    }
+
+    /// Runs a statement that begins with `job_list`. Also returns where the scan was cut short.
+    async fn scan_jobs(
+        &self,
+        statement: &Statement,
+        filter: &JobFilter,
+        search: &JobSearch,
+        limit: i64,
+    ) -> Result<(Vec<Row>, Option<i64>), Error> {
+        let stored = filter.state.map(|view| vec![view.stored().as_str()]);
+        let (due, tried): (Option<&str>, Option<bool>) = match filter.state {
+            Some(JobView::Pending) => (Some("now"), None),
+            Some(JobView::Scheduled) => (Some("later"), Some(false)),
+            Some(JobView::Retryable) => (Some("later"), Some(true)),
+            _ => (None, None),
+        };
+        let scanned_to = match filter.look_max {
+            Some(most) if searches(filter, search) => {
+                let params: &[Param<'_>] = &[&filter.before, &stored, &most];
+                self.only_row(&self.statements.job_scan_bound, params).await?.try_get("down_to")?
+            }
+            _ => None,
+        };
+        let arguments = search.arguments.as_deref();
+        let object = arguments.filter(|text| is_json_object(text));
+        let text = arguments.filter(|_| object.is_none());
+        let params: &[Param<'_>] = &[
+            &self.clock.shift(),
+            &filter.before,
+            &stored,
+            &due,
+            &tried,
+            &filter.subscription,
+            &filter.queue,
+            &filter.tenant,
+            &limit,
+            &scanned_to,
+            &search.subject,
+            &text,
+            &object,
+            &search.error,
+        ];
+        Ok((self.query(statement, params).await?, scanned_to))
+    }
+}
+
+/// Whether the filter may match so few jobs that it needs a long scan. Running jobs are found
+/// through their leases instead.
+fn searches(filter: &JobFilter, search: &JobSearch) -> bool {
+    use JobView::{Pending, Retryable, Running, Scheduled};
+    let is_part = matches!(filter.state, Some(Pending | Retryable | Scheduled));
+    let has_more =
+        filter.subscription.is_some() || filter.queue.is_some() || filter.tenant.is_some();
+    filter.state != Some(Running) && (is_part || has_more || !search.is_empty())
+}
+
+fn is_json_object(text: &str) -> bool {
+    serde_json::from_str::<Value>(text).is_ok_and(|value| value.is_object())
+}
+
+fn state_count(row: &Row) -> Result<StateCount, Error> {
+    let mut jobs = Count::up_to(STATE_COUNT_MAX, row.try_get("jobs")?);
+    jobs.exact &= !row.try_get::<_, bool>("is_cut")?;
+    Ok(StateCount { state: row.try_get::<_, &str>("state")?.parse()?, jobs })
+}
+
+fn error_group(row: &Row) -> Result<ErrorGroup, Error> {
+    let constant_parts = row.try_get::<_, &str>("pattern")?.split('\n').map(str::trim);
+    let longest = constant_parts.max_by_key(|part| part.len());
+    Ok(ErrorGroup {
+        subscription: row.try_get("subscription")?,
+        jobs: row.try_get("jobs")?,
+        job_id: row.try_get("job_id")?,
+        error: row.try_get("error")?,
+        common_text: longest.filter(|part| !part.is_empty()).map(str::to_owned),
+    })
+}
