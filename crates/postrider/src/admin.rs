@@ -68,7 +68,7 @@ pub use endpoints::{EndpointCreated, EndpointMade, Endpoints, TestSent};
 pub use keys::{Held, HeldKey, KeyRef, KeyReleased, Release};
 pub use kinds::KindDeclared;
 pub use overview::{Overview, Process, ProcessState, VacuumHolder};
-pub use pull::{PULL_MAX, PullRequest, Pulled, Receipt, Refusal, Told};
+pub use pull::{PULL_MAX, PullRequest, Pulled, PulledJob, Receipt, Refusal, Told};
 pub use queues::{Left, QueueInfo};
 pub use rates::Rate;
 #[cfg(feature = "webhook")]

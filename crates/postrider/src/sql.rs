@@ -291,7 +291,7 @@ statements! {
     pull_end: ["pull/pull_end"] (UUID_ARRAY);
     pull_held: ["pull/pull_held"] (INT8_ARRAY, INT8_ARRAY, UUID_ARRAY, TEXT);
     pull_check: ["pull/pull_check"] (TEXT, INT8, TIMESTAMPTZ_ARRAY);
-    pull_renew: ["pull/pull_renew"] (UUID, TEXT, INT8);
+    pull_renew: ["pull/pull_renew"] (UUID, TEXT, INT8, INT8);
 
     drain_left: ["owed/watermark_checkpoint", "queue/drain_left"] (TEXT, TEXT, INT8, INT8, INT8);
     queue_leave: ["queue/queue_leave"] (UUID, TEXT_ARRAY);

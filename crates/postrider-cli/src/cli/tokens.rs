@@ -24,7 +24,7 @@ Roles:
   operator   also manage events, jobs and subscriptions
   admin      full access, including tokens
   producer   record events and enqueue jobs; no read access
-  consumer   pull events from subscriptions; no other access
+  consumer   pull events and jobs whose sink is `pull`; no other access
 
 Examples:
   postrider tokens create alice --role operator

@@ -1,4 +1,5 @@
-//! `/v1/subscriptions/{name}/pull`: consumers fetch events and report the outcomes.
+//! `/v1/subscriptions/{name}/pull` and `/v1/kinds/{name}/pull`: consumers fetch events or jobs and
+//! report the outcomes.
 //!
 //! Returns 400 if the subscription's sink is not `pull`, and 404 if it does not exist. A late
 //! receipt is reported as such, since another consumer may have the event by then. Invariant: a
@@ -12,7 +13,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use postrider::Event;
-use postrider::admin::{PullRequest, Pulled, Receipt, Refusal, Told};
+use postrider::admin::{PULL_MAX, PullRequest, Pulled, PulledJob, Receipt, Refusal, Told};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
@@ -28,7 +29,7 @@ const LEASES_MS: RangeInclusive<u64> = 1_000..=43_200_000;
 
 pub(super) fn router() -> OpenApiRouter<Web> {
     OpenApiRouter::new()
-        .routes(routes!(pull))
+        .routes(routes!(pull)).routes(routes!(pull_jobs))
         .routes(routes!(acknowledge))
         .routes(routes!(refuse))
         .routes(routes!(extend))
@@ -53,6 +54,27 @@ struct PullOptions {
 impl Default for PullOptions {
     fn default() -> Self {
         Self { events_max: 10, lease_ms: 30_000, wait_ms: 0 }
+    }
+}
+
+/// How many jobs to fetch, and for how long.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+struct PullJobsOptions {
+    /// The maximum number of jobs. Their timeouts all start with the pull.
+    #[schema(minimum = 1, maximum = 500, default = 1)]
+    jobs_max: usize,
+    /// How long the jobs are reserved for this client, in milliseconds.
+    #[schema(minimum = 1000, maximum = 43_200_000, default = 30_000)]
+    lease_ms: u64,
+    /// How long to wait if no job is due, in milliseconds.
+    #[schema(maximum = 30_000, default = 0)]
+    wait_ms: u64,
+}
+
+impl Default for PullJobsOptions {
+    fn default() -> Self {
+        Self { jobs_max: 1, lease_ms: 30_000, wait_ms: 0 }
     }
 }
 
@@ -99,6 +121,46 @@ async fn pull(
     Path(name): Path<String>,
     Body(body): Body<PullOptions>,
 ) -> Result<Response, Problem> {
+    let (admin, name) = (caller.admin(), name.as_str());
+    let fetch = |request: PullRequest| async move { admin.pull(name, &request).await };
+    let pulled = long_poll(&web, &caller, &body, fetch, |event: &Pulled| event.receipt).await?;
+    let events: Vec<LeasedEvent> = pulled.into_iter().map(LeasedEvent::from).collect();
+    Ok(web.budget().respond(&events).await)
+}
+
+/// Fetch jobs
+///
+/// The kind must be declared with the sink `pull`. Jobs are acknowledged, refused and extended like
+/// events, but their lease ends at most five seconds after the kind's timeout.
+#[utoipa::path(post, path = "/kinds/{name}/pull", tag = "pull",
+    params(("name" = String, Path)), request_body = PullJobsOptions,
+    responses((status = 200, description = "The jobs, if any.", body = Vec<PulledJob>)))]
+async fn pull_jobs(
+    State(web): State<Web>,
+    caller: As<Consumer>,
+    Path(name): Path<String>,
+    Body(body): Body<PullJobsOptions>,
+) -> Result<Response, Problem> {
+    let PullJobsOptions { jobs_max, lease_ms, wait_ms } = body;
+    if !(1..=PULL_MAX).contains(&jobs_max) {
+        let detail = format!("jobs_max: must be between 1 and {PULL_MAX}");
+        return Err(Problem::invalid("jobs_max", detail));
+    }
+    let options = PullOptions { events_max: jobs_max, lease_ms, wait_ms };
+    let (admin, name) = (caller.admin(), name.as_str());
+    let fetch = |request: PullRequest| async move { admin.pull_jobs(name, &request).await };
+    let jobs = long_poll(&web, &caller, &options, fetch, |job: &PulledJob| job.receipt).await?;
+    Ok(web.budget().respond(&jobs).await)
+}
+
+/// Calls `fetch` until it returns something or the wait is over, rechecking the caller's token.
+async fn long_poll<T, F: Future<Output = Result<Vec<T>, postrider::Error>>>(
+    web: &Web,
+    caller: &As<Consumer>,
+    body: &PullOptions,
+    fetch: impl Fn(PullRequest) -> F,
+    receipt: fn(&T) -> Receipt,
+) -> Result<Vec<T>, Problem> {
     if body.wait_ms > WAIT_MAX_MS {
         return Err(Problem::invalid("wait_ms", format!("wait_ms: at most {WAIT_MAX_MS}")));
     }
@@ -112,18 +174,17 @@ async fn pull(
     loop {
         let left = until.saturating_duration_since(Instant::now());
         let request = PullRequest { events_max, lease, wait: left.min(RECHECK_INTERVAL) };
-        let pulled = caller.admin().pull(&name, &request).await?;
+        let pulled = fetch(request).await?;
         if pulled.is_empty() && left > RECHECK_INTERVAL {
             caller.check_again().await?;
             continue;
         }
         if let Err(problem) = caller.check_again().await {
-            let receipts: Vec<Receipt> = pulled.iter().map(|pulled| pulled.receipt).collect();
+            let receipts: Vec<Receipt> = pulled.iter().map(receipt).collect();
             caller.admin().return_unseen(&receipts).await?;
             return Err(problem);
         }
-        let events: Vec<LeasedEvent> = pulled.into_iter().map(LeasedEvent::from).collect();
-        return Ok(web.budget().respond(&events).await);
+        return Ok(pulled);
     }
 }
 
@@ -169,7 +230,7 @@ fn parse_receipts(receipts: &[String]) -> Result<Vec<Receipt>, Problem> {
     Ok(receipts.iter().map(|text| text.parse()).collect::<Result<_, postrider::Invalid>>()?)
 }
 
-/// Acknowledge handled events, so that they are not redelivered
+/// Acknowledge handled events or jobs, so that they are not redelivered
 #[utoipa::path(post, path = "/pull/acknowledge", tag = "pull", request_body = Receipts, responses(
     (status = 200, description = "The result for each receipt.", body = Vec<Told>),
 ))]
@@ -180,7 +241,7 @@ async fn acknowledge(
     Ok(Json(caller.admin().acknowledge(&parse_receipts(&done.receipts)?).await?))
 }
 
-/// Report events that could not be handled
+/// Report events or jobs that could not be handled
 #[utoipa::path(post, path = "/pull/refuse", tag = "pull", request_body = Refused, responses(
     (status = 200, description = "The result for each receipt.", body = Vec<Told>),
 ))]
@@ -193,7 +254,7 @@ async fn refuse(
     Ok(Json(caller.admin().refuse(&parse_receipts(&receipts)?, &refusal).await?))
 }
 
-/// Extend the lease of events
+/// Extend the lease of events or jobs
 #[utoipa::path(post, path = "/pull/extend", tag = "pull", request_body = Extension, responses(
     (status = 200, description = "The result for each receipt.", body = Vec<Told>),
 ))]

@@ -1,13 +1,16 @@
 //! The server side of pull subscriptions, whose clients fetch events and report the outcome.
+//! Enqueued jobs are pulled and settled in the same way.
 //!
 //! A pull leases events. Each comes with a receipt, which the client uses to acknowledge the event,
 //! return it, or extend the lease. Events are redelivered when their lease expires. A late receipt
 //! is reported as [`Told::Stale`], because another client may have the event by then.
 //!
-//! Access is checked once, when a client pulls (`Admin::pullable`). A receipt affects only the
+//! Access is checked once, when a client pulls (`fetch::pullable`). A receipt affects only the
 //! events of its pull, because the session id in it cannot be guessed. The rules for workers apply
 //! too: an attempt counts once it is handed out, an outcome is accepted only with the token of its
 //! claim, and lanes keep their concurrency limits, rate limits and order.
+
+mod fetch;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fmt;
@@ -16,13 +19,13 @@ use std::time::Duration;
 
 use postrider_core::text::storable;
 use serde::{Deserialize, Serialize};
-use tokio::time::Instant;
 use uuid::Uuid;
 
+pub use self::fetch::PulledJob;
 use super::Admin;
 use crate::model::attempt::AttemptOutcome;
-use crate::store::{Claimed, Ended, Found, PendingAgain, Pullable, RetryState, micros};
-use crate::{Error, ErrorKind, Event, Invalid, JobLease, OnFailure, SinkKind};
+use crate::store::{Ended, PendingAgain, RetryState, micros};
+use crate::{Error, ErrorKind, Event, Invalid, JobLease, OnFailure};
 
 /// The maximum number of events per pull, and of receipts per call.
 pub const PULL_MAX: usize = 500;
@@ -31,16 +34,11 @@ const LEASE_MIN: Duration = Duration::from_secs(1);
 const LEASE_MAX: Duration = Duration::from_secs(12 * 60 * 60);
 /// The maximum time that a pull waits for an event; proxies often time out after a minute.
 const WAIT_MAX: Duration = Duration::from_secs(50);
-/// How often a waiting pull polls.
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// The poll interval while events must wait for running jobs before they can change lanes. It is
-/// longer because each poll scans many jobs.
-const LANE_CHANGE_POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The parameters of a pull.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PullRequest {
-    /// The maximum number of events to return, from 1 to [`PULL_MAX`]. 10 by default.
+    /// The maximum number of events or jobs, from 1 to [`PULL_MAX`]. 10 by default.
     pub events_max: usize,
     /// How long the events are leased to this client, from 1 s to 12 h. 30 s by default.
     pub lease: Duration,
@@ -138,6 +136,7 @@ pub enum Told {
     /// The receipt was accepted.
     Taken,
     /// The receipt came too late: the event was already returned to the queue or settled.
+    /// When extending, also a job that was cancelled or timed out: stop it, then refuse it.
     Stale,
 }
 
@@ -153,105 +152,6 @@ pub struct Refusal {
 }
 
 impl Admin {
-    /// Leases due events from a subscription whose sink is `pull`.
-    ///
-    /// # Errors
-    /// [`ErrorKind::Invalid`] when a value is out of range or the subscription has another sink,
-    /// [`ErrorKind::NotFound`] when the subscription does not exist.
-    pub async fn pull(&self, name: &str, request: &PullRequest) -> Result<Vec<Pulled>, Error> {
-        check(request)?;
-        let deadline = Instant::now() + request.wait;
-        loop {
-            let found = self.pullable(name).await?;
-            let is_in_lanes = self.is_in_lanes(&found).await?;
-            if is_in_lanes {
-                let (session, claimed) =
-                    self.claim(&found, name, request.events_max, request.lease).await?;
-                let pulled = self.issue_receipts(session, claimed).await?;
-                if !pulled.is_empty() {
-                    return Ok(pulled);
-                }
-            }
-            let now = Instant::now();
-            if now >= deadline {
-                return Ok(Vec::new());
-            }
-            let interval = if is_in_lanes { POLL_INTERVAL } else { LANE_CHANGE_POLL_INTERVAL };
-            tokio::time::sleep_until(deadline.min(now + interval)).await;
-        }
-    }
-
-    /// Returns the named subscription, after checking that its sink is `pull`.
-    async fn pullable(&self, name: &str) -> Result<Pullable, Error> {
-        let found = self.store.find_pullable(name).await?;
-        let found = found.ok_or_else(|| super::subscriptions::not_found(name))?;
-        if found.sink == SinkKind::Pull.as_str() {
-            return Ok(found);
-        }
-        let message =
-            format!("cannot pull: the events of `{name}` go to its sink, `{}`", found.sink);
-        Err(Error::new(ErrorKind::Invalid, message).with_field("subscription"))
-    }
-
-    /// Advances a pending lane change, and returns whether all events are in their new lanes.
-    /// Workers do this too, but none may be running.
-    async fn is_in_lanes(&self, found: &Pullable) -> Result<bool, Error> {
-        match found.lanes_change_up_to {
-            Some(up_to) => self.store.change_lanes(found.id, up_to).await,
-            None => Ok(true),
-        }
-    }
-
-    /// Claims due jobs, if there are any.
-    async fn claim(
-        &self,
-        found: &Pullable,
-        name: &str,
-        limit: usize,
-        lease: Duration,
-    ) -> Result<(Uuid, Vec<Claimed>), Error> {
-        // `has_due` does not cover jobs that have just changed lanes.
-        if !found.has_due && found.lanes_change_up_to.is_none() {
-            return Ok((Uuid::nil(), Vec::new()));
-        }
-        self.store.claim_for_pull(found, name, limit, lease).await
-    }
-
-    /// Creates receipts. Discards any job without an event, which only a manual edit can cause.
-    async fn issue_receipts(
-        &self,
-        session: Uuid,
-        claimed: Vec<Claimed>,
-    ) -> Result<Vec<Pulled>, Error> {
-        let (mut pulled, mut broken) = (Vec::with_capacity(claimed.len()), Vec::new());
-        let lanes: Vec<i64> = claimed.iter().filter_map(|job| Some(job.lane?.id)).collect();
-        for job in claimed {
-            let (lease, attempt, is_replay) = (job.lease, job.attempt, job.is_replay());
-            let receipt = Receipt { session, lease, lane: job.lane.map(|lane| lane.id) };
-            let error = match job.found {
-                Ok(Found::Event(event)) => {
-                    pulled.push(Pulled { receipt, attempt, is_replay, event });
-                    continue;
-                }
-                Ok(Found::Enqueued(_)) => "an enqueued job has no event to deliver".to_owned(),
-                Err(error) => error.to_string(),
-            };
-            let (outcome, error) = (AttemptOutcome::Discarded, Some(error));
-            broken.push(Ended {
-                lease,
-                outcome,
-                error,
-                may_be_settled: false,
-                report: None,
-                parks: None,
-            });
-        }
-        if !broken.is_empty() {
-            self.store.settle_ended(session, &broken, &lanes).await?;
-        }
-        Ok(pulled)
-    }
-
     /// Acknowledges events as handled, so that they are not redelivered. Returns one result per
     /// receipt.
     ///
@@ -336,8 +236,10 @@ impl Admin {
         // After the renewal, events that are still held can no longer be rescued.
         let held = self.held(receipts).await?;
         let of_live = held.iter().filter(|(session, _)| live.contains(*session));
-        let holds = of_live
-            .flat_map(|(session, held)| held.iter().map(move |(lease, _)| (*session, *lease)));
+        let holds = of_live.flat_map(|(session, held)| {
+            let running = held.iter().filter(|(_, job)| !job.is_cancelled && !job.has_timed_out);
+            running.map(move |(lease, _)| (*session, *lease))
+        });
         Ok(results(receipts, &holds.collect()))
     }
 
@@ -379,7 +281,8 @@ enum Returned {
 /// worker. In an ordered lane, later events may have to wait.
 fn decide(lease: JobLease, retry: &RetryState, refusal: &Refusal) -> Returned {
     let (error, may_be_settled, report) = (Some(storable(&refusal.error)), false, None);
-    let is_last = refusal.permanent || retry.budget.left <= 0;
+    // The database ends a cancelled job instead of retrying it.
+    let is_last = !retry.is_cancelled && (refusal.permanent || retry.budget.left <= 0);
     let in_order = retry.lane.and_then(|lane| Some((lane.on_failure?, lane.id)));
     let lane_if = |then: OnFailure| in_order.filter(|(wanted, _)| is_last && *wanted == then);
     let blocks = lane_if(OnFailure::Block).map(|(_, lane)| lane);

@@ -26,12 +26,16 @@ use crate::{Error, JobLease};
 pub(super) const PULL_VERSION: &str = "pull";
 /// A pull stops adding jobs once their payloads reach this size.
 const PULL_BYTES_MAX: usize = 8 * 1024 * 1024;
+/// How long after an enqueued job's timeout its client still has to report the outcome.
+const TIMEOUT_GRACE: Duration = Duration::from_secs(5);
 
 /// The state of a subscription at the start of a pull.
 #[derive(Debug)]
 pub(crate) struct Pullable {
     pub(crate) id: i32,
     pub(crate) sink: String,
+    /// The timeout per attempt, if this is a job kind. Only their lease limits pulled events.
+    pub(crate) job_timeout: Option<Duration>,
     /// The subscription's queue, if that queue has a limit.
     limited_queue: Option<Arc<str>>,
     /// Whether the subscription has lanes.
@@ -83,6 +87,10 @@ pub(crate) struct RetryState {
     pub(crate) policy: ClaimPolicy,
     /// The job's lane, if any.
     pub(crate) lane: Option<InLane>,
+    /// Whether this is an enqueued job that was asked to stop.
+    pub(crate) is_cancelled: bool,
+    /// Whether this is an enqueued job that has exceeded its timeout.
+    pub(crate) has_timed_out: bool,
 }
 
 impl Store {
@@ -93,9 +101,11 @@ impl Store {
         let rows = self.query(&self.statements.pull_check, params).await?;
         let Some(row) = rows.first() else { return Ok(None) };
         let (queue, has_limit): (&str, bool) = (row.try_get("queue")?, row.try_get("has_limit")?);
+        let timeout_ms: Option<i64> = row.try_get("job_timeout_ms")?;
         let found = Pullable {
             id: row.try_get("id")?,
             sink: row.try_get("sink")?,
+            job_timeout: timeout_ms.map(|ms| Duration::from_millis(ms.unsigned_abs())),
             limited_queue: has_limit.then(|| queue.into()),
             has_lanes: row.try_get("has_lanes")?,
             lanes_change_up_to: row.try_get("lanes_change_up_to")?,
@@ -116,6 +126,7 @@ impl Store {
         most: usize,
         lease: Duration,
     ) -> Result<(Uuid, Vec<Claimed>), Error> {
+        let lease = found.job_timeout.map_or(lease, |timeout| lease.min(timeout + TIMEOUT_GRACE));
         let (session, title) = (Uuid::new_v4(), title(name));
         let open: &[Param<'_>] = &[&session, &title, &PULL_VERSION, &false, &micros(lease)];
         let (statements, is_plain) =
@@ -220,7 +231,9 @@ impl Store {
                 let lane: Option<i64> = row.try_get("lane_id")?;
                 let lane = lane.map(|_| in_lane(row)).transpose()?;
                 let lease = JobLease { job_id: row.try_get("id")?, token: row.try_get("token")? };
-                let left = RetryState { budget, policy, lane };
+                let is_cancelled = row.try_get("is_cancelled")?;
+let has_timed_out = row.try_get("has_timed_out")?;
+let left = RetryState { budget, policy, lane, is_cancelled, has_timed_out };
                 Ok(((row.try_get("session_id")?, lease), left))
             })
             .collect()
@@ -228,7 +241,7 @@ impl Store {
 
     /// Extends a pull's session to `lease` from now. Returns whether the session is alive.
     pub(crate) async fn renew_pull(&self, session: Uuid, lease: Duration) -> Result<bool, Error> {
-        let params: &[Param<'_>] = &[&session, &PULL_VERSION, &micros(lease)];
+        let params: &[Param<'_>] = &[&session, &PULL_VERSION, &micros(lease), &micros(TIMEOUT_GRACE)];
         Ok(!self.query(&self.statements.pull_renew, params).await?.is_empty())
     }
 

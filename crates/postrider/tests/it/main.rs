@@ -84,6 +84,7 @@ mod privileges;
 mod process;
 mod publication;
 mod pull;
+mod pull_jobs;
 mod python;
 mod queues;
 mod record_batch;

@@ -124,6 +124,7 @@ const CASES: &[Case] = &[
     ("endpoint_health", "1, 1000", &["job_due_in_lane"]),
     ("endpoint_run_now", "1, '', '1', 0, 10000", &["job_due_in_lane", "job_pkey"]),
     ("job_waiting", "'{1,2,3}', 0", &["job_pkey", "lane_pkey", "job_place_in_lane"]),
+    ("pull_renew", "'{S}', 'pull', 30000000, 5000000", &["job_pkey"]),
     ("pull_held", "'{1,2}', '{1,1}', '{{S},{S}}', 'pull'", &["job_pkey"]),
     ("record_key_forget", "1000, 0", &["record_key_age", "record_key_pkey"]),
 ];
@@ -237,7 +238,6 @@ const NOT_HOT: &[&str] = &[
     "partitions_old",
     "privileges_missing",
     "pull_end",
-    "pull_renew",
     "queue_list",
     "queue_leave",
     "queue_put",

@@ -6,6 +6,7 @@
 select s.id, coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   s.queue, s.lane_by is not null as has_lanes, s.lanes_change_up_to,
   q.running_max is not null as has_limit,
+  case when s.source = 'enqueue' then s.timeout_ms end as job_timeout_ms,
   s.paused_at is null and q.paused_at is null and case when s.lane_by is null then exists (
     select from generate_series(1, 4) p(priority)
     cross join lateral (

@@ -3,7 +3,9 @@
 -- $1 job ids, $2 tokens, $3 sessions, $4 the `version` of pull sessions.
 -- Indexes: the primary keys of job, lease and session. A missing job is stale or held elsewhere.
 select j.id, l.token, l.session_id, j.attempt, j.extra_attempts, j.attempts_before, j.lane_id,
-  s.lane_on_failure, s.max_attempts, s.backoff, s.timeout_ms
+  s.lane_on_failure, s.max_attempts, s.backoff, s.timeout_ms,
+  s.source = 'enqueue' and j.cancel_requested_at is not null as is_cancelled,
+  s.source = 'enqueue' and now() > p.started_at + s.timeout_ms * interval '1 millisecond' as has_timed_out
 from {schema}.job j
 join {schema}.lease l on l.token = j.lease_token
 join {schema}.session p on p.id = l.session_id and p.version = $4
