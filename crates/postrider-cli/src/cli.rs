@@ -35,6 +35,7 @@ mod tail;
 mod tokens;
 mod types;
 mod up;
+mod usage;
 mod variables;
 mod verify;
 mod watch;
@@ -176,6 +177,7 @@ pub fn main(pages: Pages) -> ExitCode {
             Cli::command().try_get_matches().err().unwrap_or(help).exit()
         }
         Err(error) => {
+            let error = usage::as_in_help(error);
             let failure =
                 context::misplaced_url(&error, &config).or_else(|| config.explain(&error));
             return failure.unwrap_or_else(|| error.exit()).report();
@@ -214,6 +216,7 @@ fn run(command: Command, context: &Context) -> ExitCode {
         Command::Tail(_) => tokio::runtime::Builder::new_current_thread(),
         _ => tokio::runtime::Builder::new_multi_thread(),
     };
+    let has_own_database = matches!(command, Command::Up(_));
     let outcome = builder
         .enable_all()
         .build()
@@ -227,6 +230,9 @@ fn run(command: Command, context: &Context) -> ExitCode {
     telemetry::flush();
     match outcome {
         Ok(code) => code,
+        Err(failure) if has_own_database && failure.setting() == Some("database_url") => {
+            failure.report()
+        }
         Err(failure) => context.config.with_origin(failure).in_schema(&context.schema).report(),
     }
 }

@@ -25,6 +25,7 @@ use tracing_subscriber::layer::{Context, Layer};
 use tracing_subscriber::registry::LookupSpan;
 
 use collector::Collector;
+pub(crate) use collector::check_url;
 pub(crate) use variables::Variables;
 
 /// The tracing target of exported spans.

@@ -141,7 +141,7 @@ impl Context {
                 "set DATABASE_URL or pass --database-url postgres://user:password@host/database; \
                  PGHOST, PGDATABASE and PGSERVICE work too",
             )),
-            database => Ok(database?.pool_size(2)),
+            database => Ok(database.map_err(Failure::of_setting("database_url"))?.pool_size(2)),
         }
     }
 

@@ -165,7 +165,10 @@ impl From<Error> for Failure {
         }
         let hint = error.hint().map(str::to_owned);
         let needs_migration = hint.is_none() && error.kind() == ErrorKind::Schema;
-        Self { message, hints: hint.into_iter().collect(), code, needs_migration, setting: None }
+        // The server rejected the login, or does not have the database.
+        let is_rejected = matches!(error.sqlstate(), Some("28000" | "28P01" | "3D000"));
+        let setting = (is_rejected || code == UNREACHABLE).then_some("database_url");
+        Self { message, hints: hint.into_iter().collect(), code, needs_migration, setting }
     }
 }
 

@@ -13,7 +13,7 @@ use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
 
 use super::context::Global;
 use super::failure::Failure;
-use crate::telemetry::{Spans, Variables};
+use crate::telemetry::{Spans, Variables, check_url};
 
 /// The handle for replacing the active filter.
 static FILTER: OnceLock<reload::Handle<EnvFilter, Registry>> = OnceLock::new();
@@ -38,6 +38,9 @@ pub(super) fn start(global: &Global, collector: Option<&str>) -> Result<(), Fail
         Format::Text => lines.boxed(),
         Format::Json => lines.json().flatten_event(true).boxed(),
     };
+    if let Some(url) = collector {
+        check_url(url).map_err(Failure::usage).map_err(Failure::of_setting("otlp_endpoint"))?;
+    }
     let spans = collector.map(Spans::to).transpose();
     let spans = spans.map_err(Failure::usage)?.map(Spans::layer);
     tracing_subscriber::registry().with(lines.with_filter(filter)).with(spans).init();

@@ -72,7 +72,10 @@ pub(super) struct DeclareArgs {
     #[arg(long, value_name = "TEXT", value_parser = NonEmptyStringValueParser::new())]
     description: Option<String>,
     /// Declare the types from the [types."…"] sections of a plan file instead.
-    #[arg(long, value_name = "FILE", conflicts_with = "types")]
+    #[arg(long, value_name = "FILE")]
+    #[arg(conflicts_with_all = [
+        "types", "external", "internal", "description", "json_schema", "check", "version",
+    ])]
     file: Option<PathBuf>,
     /// A file with the payload's JSON Schema. If omitted, the existing schema is kept.
     #[arg(long, value_name = "FILE")]

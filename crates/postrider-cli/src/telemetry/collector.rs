@@ -52,7 +52,7 @@ impl HttpClient for Collector {
 }
 
 /// Rejects a malformed URL without quoting it, since it may contain a password.
-pub(super) fn check_url(url: &str) -> Result<(), &'static str> {
+pub(crate) fn check_url(url: &str) -> Result<(), &'static str> {
     // After an unescaped `/` in a password, a part of the login would be taken for the host.
     let is_valid = url.parse::<Uri>().is_ok_and(|uri| {
         let authority = uri.authority().map_or("", |authority| authority.as_str());

@@ -43,6 +43,7 @@ mod telemetry;
 mod trust;
 mod untrusted_text;
 mod up;
+mod usage;
 mod verify;
 mod watch;
 mod webhooks;
