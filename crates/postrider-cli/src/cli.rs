@@ -57,12 +57,14 @@ const AFTER_HELP: &str = "\
 Start here:
   postrider demo                                   see it in action, no setup required
   postrider up                                     a development server with its own PostgreSQL
-  export DATABASE_URL=postgres://user:password@host/database
-  postrider migrate                                install the schema
   postrider types declare order.placed
   postrider subscriptions create mail --type 'order.*'
   postrider record order.placed order:42 --data '{\"amount\": 12}'
   postrider tail --subscription mail
+
+Commands find an `up` that runs in the same directory. For your own database:
+  export DATABASE_URL=postgres://user:password@host/database
+  postrider migrate                                install the schema
 
 Exit codes: 0 success, 1 a negative result or a failed operation (including an
 invalid NDJSON line), 2 invalid usage, configuration or command-line input, 3
@@ -166,29 +168,21 @@ pub fn main(pages: Pages) -> ExitCode {
     }
     // Registers the names of the sinks, so that arguments and files can use them.
     drop(postrider_sinks::all());
-    let config = match Config::find(&Cli::command()) {
-        Ok(config) => config,
+    let (config, matches) = match configure() {
+        Ok(configured) => configured,
         Err(failure) => return failure.report(),
     };
-    let matches = match config.apply(Cli::command()).try_get_matches() {
-        Ok(matches) => matches,
-        // The plain command's help names every variable and shows no secret as a default.
-        Err(help) if help.kind() == clap::error::ErrorKind::DisplayHelp => {
-            Cli::command().try_get_matches().err().unwrap_or(help).exit()
-        }
-        Err(error) => {
-            let error = usage::as_in_help(error);
-            let failure =
-                context::misplaced_url(&error, &config).or_else(|| config.explain(&error));
-            return failure.unwrap_or_else(|| error.exit()).report();
-        }
-    };
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    if matches!(cli.command, Command::Demo(_) | Command::Bench(_))
+        && let Some(Err(error)) = cli.global.url().map(postrider::Database::new)
+    {
+        return config.with_origin(Failure::of_setting("database_url")(error)).report();
+    }
     let has_database_flag = matches.value_source("database_url") == Some(ValueSource::CommandLine);
     // These commands create their own runtime or need none.
     let command = match cli.command {
         #[cfg(feature = "demo")]
-        Command::Demo(args) => return demo::run(args, &cli.global),
+        Command::Demo(args) => return demo::run(args),
         Command::Completions(args) => return completions::run(&args),
         #[cfg(feature = "demo")]
         Command::Bench(args) => return demo::bench(&args, &cli.global, pages),
@@ -207,6 +201,30 @@ pub fn main(pages: Pages) -> ExitCode {
         tracing::warn!(target: "postrider::telemetry", "{warning}");
     }
     run(command, &Context::new(cli.global, config, pages))
+}
+
+/// Reads the settings from flags, variables, the file and the development server.
+fn configure() -> Result<(Config, clap::ArgMatches), Failure> {
+    let mut config = Config::find(&Cli::command())?;
+    let mut matches = parse(&config)?;
+    config.development = up::Discovery::of(&matches);
+    if config.development.url().is_some() {
+        matches = parse(&config)?;
+    }
+    Ok((config, matches))
+}
+
+/// Parses the command line. Exits after printing the help or a usage error of clap.
+fn parse(config: &Config) -> Result<clap::ArgMatches, Failure> {
+    config.apply(Cli::command()).try_get_matches().map_err(|error| {
+        if error.kind() == clap::error::ErrorKind::DisplayHelp {
+            // The plain command's help names every variable and shows no secret as a default.
+            Cli::command().try_get_matches().err().unwrap_or(error).exit();
+        }
+        let error = usage::as_in_help(error);
+        let failure = context::misplaced_url(&error, config).or_else(|| config.explain(&error));
+        failure.unwrap_or_else(|| error.exit())
+    })
 }
 
 /// Runs a command on a new runtime and reports its failure.

@@ -18,6 +18,11 @@ impl DatabaseUrl {
         Self { text: server.url(), is_private: true }
     }
 
+    /// The URL of a running `postrider up`. The user's `PG*` variables do not apply.
+    pub(crate) fn discovered(text: String) -> Self {
+        Self { text, is_private: true }
+    }
+
     pub(crate) fn database(&self) -> Result<Database, Error> {
         match self.is_private {
             true => Database::without_environment(&self.text),

@@ -13,6 +13,7 @@ use clap::{Arg, Command, CommandFactory as _};
 use serde::Serialize;
 
 use super::failure::Failure;
+use super::up::Discovery;
 use super::{Cli, files, variables};
 
 /// The flag and the variable that name the file.
@@ -29,6 +30,8 @@ const SECRETS: [&str; 4] = ["_url", "_secret", "master_key", "alert_webhook"];
 pub(super) struct Config {
     pub(super) file: Option<PathBuf>,
     values: BTreeMap<String, String>,
+    /// The development server, whose settings apply where the file has none.
+    pub(super) development: Discovery,
 }
 
 /// The effective value of a setting.
@@ -70,7 +73,7 @@ impl Config {
         let text = files::text(path)?;
         let values =
             parse(&text, command).map_err(|failure| failure.prefixed(format!("{file_name}: ")))?;
-        Ok(Self { file: Some(path.to_owned()), values })
+        Ok(Self { file: Some(path.to_owned()), values, ..Self::default() })
     }
 
     /// Reads the file again.
@@ -82,7 +85,7 @@ impl Config {
     /// Applies the values from the environment and the file to `command`.
     pub(super) fn apply(&self, command: Command) -> Command {
         let with_value = |arg: Arg| {
-            let from_file = self.value(arg.get_id().as_str());
+            let from_file = self.value_or_discovered(arg.get_id().as_str());
             variables::apply(arg, from_file)
         };
         command.mut_args(with_value).mut_subcommands(|command| self.apply(command))
@@ -93,9 +96,15 @@ impl Config {
         self.values.get(key).map(String::as_str).filter(|value| !value.is_empty())
     }
 
+    /// Returns the file's value for a key, or else the development server's.
+    pub(super) fn value_or_discovered(&self, key: &str) -> Option<&str> {
+        self.value(key).or_else(|| self.development.value(key))
+    }
+
     /// Returns the settings that `serve` would use if started now without flags.
     pub(super) fn effective_settings(&self, command: &Command) -> Result<Vec<Setting>, Failure> {
-        let parsed = self.apply(command.clone()).try_get_matches_from(["postrider", SERVER]);
+        let for_serve = Self { development: Discovery::None, ..self.clone() };
+        let parsed = for_serve.apply(command.clone()).try_get_matches_from(["postrider", SERVER]);
         let matches = parsed.map_err(|error| self.usage_failure(&error))?;
         let Some((_, matches)) = matches.subcommand() else { return Ok(Vec::new()) };
         let setting = |arg: &Arg| {
@@ -270,7 +279,7 @@ mod tests {
     #[test]
     fn flags_override_the_file() {
         let values = parse("pool_size = 12\npoll_only = true", &Cli::command()).unwrap();
-        let config = Config { file: None, values };
+        let config = Config { values, ..Config::default() };
         let effective_settings = |flags: &[&str]| {
             let arguments = ["postrider", "serve"].iter().chain(flags);
             let matches = config.apply(Cli::command()).get_matches_from(arguments);

@@ -115,7 +115,7 @@ impl Context {
         let colors = !global.forbids_color() && std::io::stdout().is_terminal();
         let output = Output { json: global.json, colors };
         Self {
-            url: global.database_url.unwrap_or_default(),
+            url: config.development.url().cloned().or(global.database_url).unwrap_or_default(),
             schema: global.schema,
             output,
             config,
@@ -134,13 +134,13 @@ impl Context {
         }
     }
 
-    /// Returns the database given by the URL or the `PG*` variables.
+    /// Returns the database given by the URL, the `PG*` variables or the development server.
     pub(super) fn database(&self) -> Result<Database, Failure> {
         match self.url.database() {
-            Err(error) if error.field() == Some("url") => Err(Failure::from(error).hint(
+            Err(error) if error.field() == Some("url") => Err(Failure::usage(error).hint(
                 "set DATABASE_URL or pass --database-url postgres://user:password@host/database; \
                  PGHOST, PGDATABASE and PGSERVICE work too",
-            )),
+            ).hint(self.config.development.hint())),
             database => Ok(database.map_err(Failure::of_setting("database_url"))?.pool_size(2)),
         }
     }

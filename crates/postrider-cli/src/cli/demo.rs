@@ -2,13 +2,11 @@
 
 use std::process::ExitCode;
 
-use postrider::Database;
 use postrider_demo::bench::{self, Program};
 use postrider_demo::demo;
 use postrider_http::Pages;
 
 use super::context::Global;
-use super::failure::Failure;
 use crate::database_url::DatabaseUrl;
 use crate::telemetry::{self, Spans};
 
@@ -23,18 +21,12 @@ pub(super) struct Args {
 }
 
 /// Runs the demo.
-pub(super) fn run(args: Args, global: &Global) -> ExitCode {
-    if let Some(Err(error)) = global.url().map(Database::new) {
-        return Failure::from(error).report();
-    }
+pub(super) fn run(args: Args) -> ExitCode {
     demo::main(args.options, args.database_url.as_deref().filter(|url| !url.trim().is_empty()))
 }
 
 /// Runs one benchmark.
 pub(super) fn bench(args: &bench::Args, global: &Global, pages: Pages) -> ExitCode {
-    if let Some(Err(error)) = global.url().map(Database::new) {
-        return Failure::from(error).report();
-    }
     let program = Program {
         pages,
         export_spans: |url| Ok(Box::new(Spans::to(url)?)),

@@ -75,11 +75,11 @@ pub(super) struct EngineArgs {
     /// A direct URL to the same database, used for LISTEN and session locks when DATABASE_URL
     /// points to a pooler in transaction mode.
     #[arg(long, env = "POSTRIDER_SESSION_URL", hide_env_values = true, value_name = "URL")]
-    session_url: Option<DatabaseUrl>,
+    pub(super) session_url: Option<DatabaseUrl>,
     /// The address of the panel and the API: HOST:PORT, or `off`. Until a token is created, only
     /// local requests are accepted. [default: 127.0.0.1:8340, if it is free]
     #[arg(long, env = "POSTRIDER_LISTEN", hide_env_values = true, value_name = "ADDRESS")]
-    listen: Option<Listen>,
+    pub(super) listen: Option<Listen>,
 }
 
 /// The log target. Users' log filters depend on this name.
@@ -106,6 +106,11 @@ pub(super) struct Serving {
 }
 
 impl Serving {
+    /// Returns the address of the panel and the API.
+    pub(super) fn http_address(&self) -> Option<SocketAddr> {
+        self.http.as_ref().map(|http| http.address)
+    }
+
     /// Runs until the first signal, then shuts down gracefully: fails readiness checks, drains the
     /// engines and finishes in-flight requests.
     pub(super) async fn run(self, signals: Signals) -> Result<(), Failure> {

@@ -3,11 +3,19 @@
 //! PostgreSQL never outlives this process. If it is not available or the directory is unusable, the
 //! command says what to install or change and exits with code 2.
 
+mod discovery;
+mod ports;
+
+use std::fs::File;
+use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use postrider_embedded::{PrivateServer, ServerOptions, StartError};
 
+use self::discovery::Announcement;
+pub(super) use self::discovery::Discovery;
+use self::ports::Ports;
 use super::context::Context;
 use super::failure::Failure;
 use super::serve::{self, EngineArgs, Serving};
@@ -18,9 +26,12 @@ use crate::database_url::DatabaseUrl;
 
 const AFTER_HELP: &str = "\
 Starts PostgreSQL on 127.0.0.1 with a random password, installs the schema,
-prints the URL, and runs the relay until stopped. The data is kept for the next
-`up` with the same directory. DATABASE_URL is ignored and --database-url is
-rejected; use `postrider serve` to run on your own database.
+prints the URL, and runs the relay until stopped. The data, the ports and the
+master key are kept for the next `up` with the same data directory.
+
+Commands in the same working directory use this server unless they are given a
+database. `up` itself ignores DATABASE_URL and rejects --database-url; use
+`postrider serve` to run on your own database.
 
 Examples:
   postrider up
@@ -35,7 +46,7 @@ pub(super) struct Args {
     /// $XDG_DATA_HOME or ~/.local/share; /var/lib/postrider/up for root]
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
-    /// The port on 127.0.0.1. [default: any free one]
+    /// PostgreSQL's port on 127.0.0.1. [default: the same as last time, at first any free one]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     port: Option<u16>,
     #[command(flatten)]
@@ -52,15 +63,16 @@ pub(super) async fn run(mut args: Args, context: &Context) -> Result<ExitCode, F
         Some(directory) => directory,
         None => default_directory()?,
     };
-    let mut options = ServerOptions::new().directory(&directory);
-    if let Some(port) = args.port {
-        options = options.port(port);
-    }
+    // A trailing slash or `.` would put the files that belong beside the directory inside it.
+    let directory = std::path::absolute(&directory)
+        .map_err(|error| Failure::usage(format!("--data-dir: {error}")))?;
+    let directory: PathBuf = directory.components().collect();
+    let mut ports = Ports::load(&directory);
     eprintln!("starting PostgreSQL in {}", directory.display());
-    let server = PrivateServer::start(options).await.map_err(start_failure)?;
+    let server = start_postgres(&directory, args.port, &mut ports).await.map_err(start_failure)?;
     let url = server.url();
     let context = context.with_url(DatabaseUrl::private(&server));
-    let serving = match start(&mut args, &directory, &context).await {
+    let serving = match start(&mut args, &directory, &mut ports, &context).await {
         Ok(serving) => serving,
         Err(failure) => {
             // Report the original failure, even if stopping fails too.
@@ -68,6 +80,8 @@ pub(super) async fn run(mut args: Args, context: &Context) -> Result<ExitCode, F
             return Err(failure);
         }
     };
+    ports.save(&directory);
+    let announced = announce(&args.webhooks, &directory, &url, &serving, &context);
     let printed = serve::ready(&context, Some(&url), &format!("DATABASE_URL={url}"), &serving);
     let ended = match printed {
         Ok(()) => serving.run(signals).await,
@@ -76,20 +90,84 @@ pub(super) async fn run(mut args: Args, context: &Context) -> Result<ExitCode, F
             Err(failure)
         }
     };
+    drop(announced);
     server.stop().await.map_err(Failure::operation)?;
     ended.map(|()| ExitCode::SUCCESS)
 }
 
+/// Starts PostgreSQL on the requested port, or else on the saved one if it is free.
+async fn start_postgres(
+    directory: &Path,
+    requested: Option<u16>,
+    ports: &mut Ports,
+) -> Result<PrivateServer, StartError> {
+    let options = ServerOptions::new().directory(directory);
+    ports.postgres = requested.or(ports.postgres);
+    if let Some(port) = ports.postgres {
+        match PrivateServer::start(options.clone().port(port)).await {
+            Err(StartError::NoPort { .. }) if requested.is_none() => {
+                ports::warn_taken("PostgreSQL", port, "--port");
+            }
+            started => return started,
+        }
+    }
+    let server = PrivateServer::start(options).await?;
+    ports.postgres.get_or_insert(server.port());
+    Ok(server)
+}
+
 /// Starts the engine, using the data directory's master key unless one was given.
-async fn start(args: &mut Args, directory: &Path, context: &Context) -> Result<Serving, Failure> {
-    if let Some(key) = args.webhooks.for_development(directory)? {
+async fn start(
+    args: &mut Args,
+    directory: &Path,
+    ports: &mut Ports,
+    context: &Context,
+) -> Result<Serving, Failure> {
+    args.webhooks.for_development(directory)?;
+    if args.engine.session_url.take().is_some() {
+        eprintln!("warning: `up` ignores the session URL, which is meant for another database");
+    }
+    let saves_port = args.engine.listen.is_some() || ports.http.is_none();
+    args.engine.listen.get_or_insert_with(|| ports.choose_http());
+    let serving = serve::start(&args.engine, &args.webhooks, &args.web, true, context).await?;
+    let local = serving.http_address().filter(|address| address.ip() == Ipv4Addr::LOCALHOST);
+    if saves_port && let Some(address) = local {
+        ports.http = Some(address.port());
+    }
+    Ok(serving)
+}
+
+/// Lets commands in the working directory find this server, while the returned file is open.
+fn announce(
+    webhooks: &WebhookArgs,
+    directory: &Path,
+    url: &str,
+    serving: &Serving,
+    context: &Context,
+) -> Option<File> {
+    // A key given as text takes precedence over the file, and a pipe cannot be read again.
+    let key_file = webhooks.master_key_file.as_ref().filter(|_| webhooks.master_key.is_none());
+    let key_file = key_file.filter(|path| path.is_file()).map(|path| path.display().to_string());
+    let announcement = Announcement {
+        database_url: url.to_owned(),
+        schema: context.schema.name().to_owned(),
+        listen: serving.http_address().map(|address| address.to_string()),
+        master_key_file: key_file,
+        webhook_allow: webhooks.webhook_allow.join(","),
+    };
+    let published = announcement.publish(directory);
+    match &published {
+        Ok(_) => eprintln!("commands in this directory use this server unless given a database"),
+        Err(error) => eprintln!("warning: other commands will not find this server: {error}"),
+    }
+    if let Some(path) = &announcement.master_key_file {
         eprintln!(
-            "for `postrider endpoints`: POSTRIDER_WEBHOOK_ALLOW=127.0.0.1 \
-             POSTRIDER_MASTER_KEY_FILE={}",
-            key.display()
+            "elsewhere, set DATABASE_URL and: export POSTRIDER_WEBHOOK_ALLOW={} \
+             POSTRIDER_MASTER_KEY_FILE={path}",
+            announcement.webhook_allow
         );
     }
-    serve::start(&args.engine, &args.webhooks, &args.web, true, context).await
+    published.ok()
 }
 
 /// Rejects `--database-url`, because silently using a different database would be surprising.

@@ -98,30 +98,28 @@ impl WebhookArgs {
     }
 
     /// Applies development defaults: allows local receivers and, unless a master key is given, uses
-    /// a key file next to `directory`, creating it if necessary. Returns the path of that file.
-    pub(super) fn for_development(&mut self, directory: &Path) -> Result<Option<PathBuf>, Failure> {
+    /// a key file next to `directory`, creating it if necessary.
+    pub(super) fn for_development(&mut self, directory: &Path) -> Result<(), Failure> {
         if self.webhook_allow.is_empty() {
             self.webhook_allow = vec!["127.0.0.0/8".into(), "::1".into()];
         }
         if self.master_key.is_some() || self.master_key_file.is_some() {
-            return Ok(None);
+            return Ok(());
         }
-        let mut path = directory.as_os_str().to_owned();
-        path.push(".master-key");
-        let path = PathBuf::from(path);
+        let path = directory.with_added_extension("master-key");
         let created = create_private_file(&path, &MasterKeys::generate());
         created.map_err(|error| {
             Failure::usage(format!("cannot write the master key to {}: {error}", path.display()))
         })?;
-        self.master_key_file = Some(path.clone());
-        Ok(Some(path))
+        self.master_key_file = Some(path);
+        Ok(())
     }
 }
 
 /// Reads the master keys from the environment or the file, for commands without key flags.
 pub(super) fn keys_from_config(config: &Config) -> Result<Option<MasterKeys>, Failure> {
     let value = |variable: &str, key: &str| {
-        variables::get(variable).or_else(|| config.value(key).map(str::to_owned))
+        variables::get(variable).or_else(|| config.value_or_discovered(key).map(str::to_owned))
     };
     let file = value("POSTRIDER_MASTER_KEY_FILE", "master_key_file").map(PathBuf::from);
     read_keys(value("POSTRIDER_MASTER_KEY", "master_key").as_deref(), file.as_deref())

@@ -1,8 +1,15 @@
 //! `postrider up`.
 
-use nix::sys::signal::Signal;
+use std::fs::{self, Permissions};
+use std::net::TcpListener;
+use std::os::unix::fs::{PermissionsExt as _, chown, symlink};
+use std::path::PathBuf;
 
-use crate::program::{Running, command, end};
+use nix::sys::signal::Signal;
+use serde_json::Value;
+use tokio::process::Command;
+
+use crate::program::{Ended, Program, Running, command, end};
 
 #[tokio::test]
 async fn a_database_that_was_named_is_refused_wherever_the_flag_stands() {
@@ -12,32 +19,134 @@ async fn a_database_that_was_named_is_refused_wherever_the_flag_stands() {
     }
 }
 
-#[tokio::test]
-async fn it_starts_a_server_of_its_own_and_finds_the_data_again() {
-    let word = uuid::Uuid::new_v4().simple().to_string();
-    let directory = std::env::temp_dir().join(format!("postrider-up-{word}"));
-    let arguments = ["up", "--json", "--data-dir", directory.to_str().unwrap()];
-    for run in ["first", "second"] {
-        let mut up = command(&arguments);
-        // Meant for another server.
-        up.env("PGSSLMODE", "require").env("PGSERVICE", "production");
-        let mut up = Running::spawn(up);
-        let line = up.wait_for("database_url").await;
-        let ready: serde_json::Value = serde_json::from_str(&line).unwrap();
-        let url = ready["database_url"].as_str().unwrap();
-        let list = ["types", "list", "--database-url", url];
-        match run {
-            "first" => {
-                let declare = ["types", "declare", "order.placed", "--database-url", url];
-                end(command(&declare)).await.code(0);
-            }
-            _ => {
-                end(command(&list)).await.code(0).says("order.placed");
-            }
-        }
-        up.signal(Signal::SIGTERM);
-        assert_eq!(up.exit_code().await, 0);
-        end(command(&list)).await.code(3);
+/// A temporary working directory.
+struct Project(PathBuf);
+
+impl Project {
+    fn new() -> Self {
+        let path = std::env::temp_dir().join(format!("postrider-up-{}", uuid::Uuid::new_v4()));
+        fs::create_dir(&path).unwrap();
+        Self(path)
     }
-    std::fs::remove_dir_all(&directory).unwrap();
+
+    fn command(&self, line: &str) -> Command {
+        let mut command = command(&line.split_whitespace().collect::<Vec<_>>());
+        // This setting is meant for another server.
+        command.current_dir(&self.0).env_remove("POSTRIDER_LISTEN").env("PGSSLMODE", "require");
+        command
+    }
+
+    async fn run(&self, line: &str) -> Ended {
+        end(self.command(line)).await
+    }
+
+    /// Starts the server, and returns it with its ready message.
+    async fn up(&self, flags: &str) -> (Running, Value) {
+        let mut up = self.command(&format!("up --json --data-dir data/ {flags}"));
+        up.env("PGSERVICE", "production");
+        let up = Running::spawn(up);
+        let ready = serde_json::from_str(&up.wait_for("database_url").await).unwrap();
+        (up, ready)
+    }
+}
+
+impl Drop for Project {
+    fn drop(&mut self) {
+        let _ = fs::remove_dir_all(&self.0);
+    }
+}
+
+async fn stop(mut up: Running) {
+    up.signal(Signal::SIGTERM);
+    assert_eq!(up.exit_code().await, 0);
+}
+
+#[tokio::test]
+async fn data_key_and_addresses_survive_restarts_and_a_temporarily_taken_port() {
+    let project = Project::new();
+    let (up, first) = project.up("--listen 127.0.0.1:0").await;
+    let panel = first["http_url"].as_str().unwrap();
+    project.run("types declare order.placed --external").await.code(0);
+    project.run(&format!("endpoints create {panel}/hook --type order.*")).await.code(0);
+    project.run("endpoints portal").await.code(0).says(panel);
+    stop(up).await;
+    project.run("types list").await.code(2).complains("is not running");
+
+    let taken = ["database_url", "http_url"].map(|name| {
+        let url = reqwest::Url::parse(first[name].as_str().unwrap()).unwrap();
+        TcpListener::bind(("127.0.0.1", url.port().unwrap())).unwrap()
+    });
+    let (up, _) = project.up("").await;
+    up.wait_for("is taken, so PostgreSQL").await;
+    up.wait_for("is taken, so the panel").await;
+    project.run("types list").await.code(0).says("order.placed");
+    stop(up).await;
+    drop(taken);
+
+    let (up, third) = project.up("").await;
+    assert_eq!(third, first);
+    // This would fail if the secret were encrypted with another key.
+    project.run("endpoints rewrap").await.code(0);
+    stop(up).await;
+}
+
+#[tokio::test]
+async fn its_settings_apply_only_to_its_own_database() {
+    let (project, other) = (Project::new(), Program::migrated().await);
+    let (up, ready) = project.up("--listen 127.0.0.1:0 --schema shop").await;
+    let create = format!("endpoints create {}/ --type **", ready["http_url"].as_str().unwrap());
+    let own = ready["database_url"].as_str().unwrap();
+    project.run(&format!("{create} --database-url {own}")).await.code(0);
+
+    let url = other.db.url();
+    fs::write(project.0.join("other.toml"), format!("database_url = '{url}'")).unwrap();
+    let parts = reqwest::Url::parse(&url).unwrap();
+    let port = parts.port().unwrap_or(5432).to_string();
+    let libpq = vec![
+        ("PGHOST", parts.host_str().unwrap()),
+        ("PGPORT", &port),
+        ("PGUSER", parts.username()),
+        ("PGPASSWORD", parts.password().unwrap_or_default()),
+        ("PGDATABASE", other.db.name()),
+    ];
+    for (flags, variables) in [
+        (format!("--database-url {url}"), vec![]),
+        ("--config other.toml".to_owned(), vec![]),
+        (String::new(), vec![("DATABASE_URL", url.as_str())]),
+        (String::new(), libpq),
+    ] {
+        for (key, problem) in [("", "no master key"), ("data.master-key", "not allowed")] {
+            let mut command = project.command(&format!("{create} {flags}"));
+            command.env_remove("PGSSLMODE").env("POSTRIDER_MASTER_KEY_FILE", key);
+            command.envs(variables.clone());
+            end(command).await.code(2).complains(problem);
+        }
+    }
+    for line in ["types list --database-url=", &format!("tail -s a --session-url {url}"), "serve --listen off"] {
+        project.run(line).await.code(2).complains("no database");
+    }
+    stop(up).await;
+}
+
+#[tokio::test]
+async fn an_announcement_that_somebody_else_could_have_written_is_ignored() {
+    let (project, linked) = (Project::new(), Project::new());
+    let (up, _) = project.up("--listen off").await;
+    symlink(project.0.join(".postrider"), linked.0.join(".postrider")).unwrap();
+    linked.run("types list").await.code(2).complains("is a link");
+    for name in [".", ".postrider", ".postrider/up.json"] {
+        let path = project.0.join(name);
+        let permissions = fs::metadata(&path).unwrap().permissions();
+        fs::set_permissions(&path, Permissions::from_mode(0o777)).unwrap();
+        project.run("types list").await.code(2).complains("is ignored");
+        fs::set_permissions(&path, permissions).unwrap();
+        // Only root can give files away.
+        if nix::unistd::geteuid().is_root() {
+            chown(&path, Some(54_321), None).unwrap();
+            project.run("types list").await.code(2).complains("belongs to another user");
+            chown(&path, Some(0), None).unwrap();
+        }
+    }
+    project.run("types list").await.code(0);
+    stop(up).await;
 }
