@@ -106,7 +106,7 @@ enum Command {
     Subscriptions(subscriptions::Command),
     /// Record one event, or many from NDJSON.
     Record(record::Args),
-    /// Print a subscription's events, or run a command for each.
+    /// Print a subscription's events, or run a command for each event or job.
     Tail(tail::Args),
     /// List and inspect events; requeue or skip events whose fan-out failed.
     #[command(subcommand)]

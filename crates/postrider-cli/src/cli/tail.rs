@@ -1,4 +1,4 @@
-//! `postrider tail`: a subscription's events as NDJSON, or a command run for each.
+//! `postrider tail`: a subscription's events as NDJSON, or a command run for each event or job.
 //!
 //! An event counts as handled only once its line is flushed or its command exits with 0. A signal
 //! or a closed pipe causes a graceful shutdown, and unhandled events go to the next `tail`.
@@ -14,7 +14,8 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use postrider::admin::Admin;
-use postrider::{Engine, Glob, SinkKind, Subscription};
+use postrider::{Engine, Glob, Kind, SinkKind, Source, Subscription};
+use postrider_http::Listen;
 
 use super::context::{self, Context};
 use super::failure::Failure;
@@ -34,10 +35,15 @@ POSTRIDER_EVENT_ATTEMPT in its environment. Exit code 0 means success, 65 means
 do not retry, and anything else means retry later. The end of standard error is
 stored as the reason. Commands never outlive `tail`, even if it is killed.
 
+With --kind, the command gets an enqueued or periodic job instead: JSON with id,
+kind, arguments, attempt, tenant, key and tick_at, and POSTRIDER_JOB_ID,
+POSTRIDER_JOB_KIND and POSTRIDER_JOB_ATTEMPT.
+
 Examples:
   postrider tail --subscription debug --type '**'
   postrider tail --subscription mail | jq -r .subject
-  postrider tail --subscription mail --type order.placed --exec './send-mail.sh' --concurrency 4";
+  postrider tail --subscription mail --type order.placed --exec './send-mail.sh' --concurrency 4
+  postrider tail --kind report.build --exec './build-report.py'";
 
 /// Kills all running `--exec` commands before a forced exit.
 pub(super) fn kill_commands() {
@@ -47,17 +53,23 @@ pub(super) fn kill_commands() {
 /// Arguments of `tail`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]
+#[command(group = clap::ArgGroup::new("source").required(true))]
+// Scripts pass `--listen off`, so the flag stays. The variable and the file are meant for `serve`.
+#[command(mut_arg("listen", |listen| listen.hide(true).env(None)))]
 pub(super) struct Args {
     /// The subscription to follow. It is created if it does not exist.
-    #[arg(long, short, value_name = "NAME")]
-    subscription: String,
+    #[arg(long, short, value_name = "NAME", group = "source")]
+    subscription: Option<String>,
+    /// The declared job kind whose jobs --exec runs.
+    #[arg(long, value_name = "NAME", group = "source", requires = "exec", conflicts_with = "types")]
+    kind: Option<String>,
     /// A glob of event types for a new subscription; repeatable. Quote it.
     #[arg(long = "type", value_name = "GLOB", value_parser = context::glob)]
     types: Vec<Glob>,
-    /// Run this command for each event instead of printing the event.
+    /// Run this command for each event or job, instead of printing events.
     #[arg(long, value_name = "COMMAND", value_parser = parse_command)]
     exec: Option<String>,
-    /// The number of events to handle concurrently. [default: 50, with --exec 1]
+    /// The number of events or jobs to handle concurrently. [default: 50, with --exec 1]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=10_000))]
     concurrency: Option<u16>,
     #[command(flatten)]
@@ -66,8 +78,16 @@ pub(super) struct Args {
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let signals = Signals::new();
+    if matches!(args.engine.listen, Some(Listen::At(_))) {
+        eprintln!("warning: --listen has no effect on `tail`; `postrider serve` serves HTTP");
+    }
     let admin = context.admin().await?;
-    let subscription = subscription(&args, &admin).await?;
+    // clap guarantees exactly one of the two.
+    let name = args.kind.as_deref().or(args.subscription.as_deref()).unwrap_or_default();
+    let subscription = match args.kind.is_some() {
+        true => kind(name, &admin).await?,
+        false => subscription(name, &args.types, &admin).await?,
+    };
     drop(admin);
     let default = if args.exec.is_some() { 1 } else { 50 };
     let concurrency = usize::from(args.concurrency.unwrap_or(default));
@@ -76,12 +96,15 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         .queue(subscription.policy.queue.clone(), concurrency);
     builder = args.engine.with_session_mode(builder)?;
     let printer = Arc::new(print::Printer::new());
-    builder = match args.exec {
-        Some(command) => {
-            let command: Arc<str> = command.into();
-            builder
-                .subscribe(subscription, move |delivery| exec::run(Arc::clone(&command), delivery))
+    let database = context.config.development.url().cloned();
+    builder = match args.exec.map(|text| Arc::new(exec::Script { text, database })) {
+        Some(script) if args.kind.is_some() => {
+            let kind = Kind::named(name).map_err(Failure::usage)?;
+            let kind = kind.policy(subscription.policy).version(subscription.version);
+            builder.handle(kind, move |job| exec::for_job(Arc::clone(&script), job))
         }
+        Some(script) => builder
+            .subscribe(subscription, move |event| exec::for_event(Arc::clone(&script), event)),
         None => {
             let printer = Arc::clone(&printer);
             builder.subscribe(subscription, move |delivery| {
@@ -91,7 +114,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         }
     };
     let handle = builder.start().await?;
-    eprintln!("following `{}`; stop with Ctrl-C", args.subscription);
+    eprintln!("following `{name}`; stop with Ctrl-C");
     let stop = async {
         tokio::select! {
             () = signals.first() => {}
@@ -113,10 +136,29 @@ fn parse_command(text: &str) -> Result<String, &'static str> {
     }
 }
 
+/// Returns the declaration of a job kind that handlers run.
+async fn kind(name: &str, admin: &Admin) -> Result<Subscription, Failure> {
+    let Some(info) = admin.subscription(name).await? else {
+        return Err(Failure::operation(format!("job kind `{name}` does not exist"))
+            .hint("declare it with `postrider jobs declare`, or see: postrider jobs kinds"));
+    };
+    if info.declared.source != Source::Enqueue {
+        return Err(Failure::operation(format!("`{name}` is a subscription, not a job kind"))
+            .hint(format!("pass --subscription {name} instead of --kind")));
+    }
+    if info.declared.sink != SinkKind::Handler {
+        return Err(Failure::operation(format!("the jobs of `{name}` go to pull clients"))
+            .hint("to run them here, declare the kind again with --sink handler"));
+    }
+    if info.paused_at.is_some() {
+        eprintln!("`{name}` is paused; to run its jobs: postrider subscriptions resume {name}");
+    }
+    Ok(info.declared)
+}
+
 /// Returns the named subscription, creating it if necessary.
-async fn subscription(args: &Args, admin: &Admin) -> Result<Subscription, Failure> {
-    let name = &args.subscription;
-    let globs = postrider::Globs::new(args.types.iter().cloned());
+async fn subscription(name: &str, types: &[Glob], admin: &Admin) -> Result<Subscription, Failure> {
+    let globs = postrider::Globs::new(types.iter().cloned());
     let Some(info) = admin.subscription(name).await? else {
         if globs.is_empty() {
             return Err(Failure::operation(format!("subscription `{name}` does not exist"))
@@ -126,6 +168,10 @@ async fn subscription(args: &Args, admin: &Admin) -> Result<Subscription, Failur
         return Ok(admin.create_subscription(&new).await?.declared);
     };
     let declared = info.declared;
+    if declared.source == Source::Enqueue {
+        return Err(Failure::operation(format!("`{name}` is a job kind, not a subscription"))
+            .hint(format!("to run its jobs: postrider tail --kind {name} --exec COMMAND")));
+    }
     if declared.sink != SinkKind::Handler {
         let sink = declared.sink.as_str();
         return Err(Failure::operation(format!("`{name}` delivers to {sink}, not to a handler"))

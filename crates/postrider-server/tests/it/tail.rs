@@ -184,3 +184,44 @@ async fn killing_tail_kills_running_commands_but_not_the_children_of_finished_on
     let ended = std::process::Command::new("kill").arg(left).status().unwrap();
     assert!(ended.success(), "what the first command left in the background is its own affair");
 }
+
+#[tokio::test]
+async fn a_job_reaches_the_command_and_the_exit_code_decides_its_outcome() {
+    let program = Program::migrated().await;
+    let declare = ["jobs", "declare", "report", "--backoff", "10ms", "--max-attempts", "2"];
+    program.ok(&declare).await;
+    for _ in 0..3 {
+        program.ok(&["jobs", "enqueue", "report", "--arguments", "[1.0]", "--key", "k"]).await;
+    }
+    let script = "case $POSTRIDER_JOB_KIND.$POSTRIDER_JOB_ID.$POSTRIDER_JOB_ATTEMPT in
+        report.1.2) cat ;; report.2.1) exit 65 ;; *) exit 1 ;; esac";
+    let tail = program.start(&["tail", "--kind", "report", "--exec", script]);
+    let line = tail.wait_for(r#"{"id":1,"kind":"report","arguments":[1.0],"attempt":2,"#).await;
+    assert!(line.ends_with(r#""tenant":"","key":"k","tick_at":null}"#), "{line}");
+    let ended = "select count(*) from postrider.job_history where (id, attempt, state::text)
+        in ((1, 2, 'completed'), (2, 1, 'discarded'), (3, 2, 'discarded'))";
+    program.wait_for_count("all jobs have ended", ended, 3).await;
+    program.ok(&declare).await.says("unchanged");
+}
+
+#[tokio::test]
+async fn jobs_are_left_alone_unless_their_kind_is_named_and_meant_for_handlers() {
+    let program = with_types().await;
+    program.ok(&["subscriptions", "create", "mail", "--type", "**"]).await;
+    for (kind, sink) in [("report", "handler"), ("pulled", "pull")] {
+        program.ok(&["jobs", "declare", kind, "--sink", sink]).await;
+        program.ok(&["jobs", "enqueue", kind]).await;
+    }
+    for (flags, code, problem) in [
+        ("-s report --exec cat", 1, "tail --kind report"),
+        ("--kind report", 2, "--exec"),
+        ("--kind pulled --exec cat", 1, "pull clients"),
+        ("--kind mail --exec cat", 1, "--subscription mail"),
+        ("--kind unknown --exec cat", 1, "does not exist"),
+        ("-s unknown --listen 127.0.0.1:0", 1, "--listen has no effect"),
+    ] {
+        let arguments: Vec<&str> = std::iter::once("tail").chain(flags.split(' ')).collect();
+        program.run(&arguments).await.code(code).complains(problem);
+    }
+    assert_eq!(program.count("select count(*) from postrider.job where attempt = 0").await, 2);
+}

@@ -98,6 +98,12 @@ async fn its_settings_apply_only_to_its_own_database() {
     let own = ready["database_url"].as_str().unwrap();
     project.run(&format!("{create} --database-url {own}")).await.code(0);
 
+    project.run("jobs declare report").await.code(0);
+    project.run("jobs enqueue report").await.code(0);
+    let mut tail = project.command("tail --kind report --exec");
+    tail.arg("echo $DATABASE_URL");
+    Running::spawn(tail).wait_for(own).await;
+
     let url = other.db.url();
     fs::write(project.0.join("other.toml"), format!("database_url = '{url}'")).unwrap();
     let parts = reqwest::Url::parse(&url).unwrap();

@@ -1,4 +1,4 @@
-//! Runs a command for an event.
+//! Runs a command for an event or a job.
 //!
 //! The job is retried if the command cannot start, fails or is killed, and discarded on exit
 //! code 65. The end of standard error becomes the reason. On timeout or cancellation, or if `tail`
@@ -11,11 +11,15 @@ use std::time::Duration;
 
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
-use postrider::{Delivery, Outcome};
+use postrider::{Delivery, Job, Outcome};
+use serde::Serialize;
+use serde_json::value::RawValue;
+use time::OffsetDateTime;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::{Child, ChildStderr, Command};
 
 use super::guard;
+use crate::database_url::DatabaseUrl;
 
 /// The exit code for permanently invalid input: EX_DATAERR in sysexits.h.
 const DATA_ERROR: i32 = 65;
@@ -27,9 +31,65 @@ const REASON_BYTES: usize = 2 * 1024;
 /// it open forever.
 const STDERR_GRACE: Duration = Duration::from_millis(200);
 
-/// Runs `command` for one delivery.
-pub(super) async fn run(command: Arc<str>, delivery: Delivery) -> Outcome {
-    match attempt(&command, &delivery).await {
+/// The command of `--exec`.
+pub(super) struct Script {
+    pub(super) text: String,
+    /// The development server's URL, which the command would not find in its environment.
+    pub(super) database: Option<DatabaseUrl>,
+}
+
+/// A job as the command reads it. Pull clients get the same fields.
+#[derive(Serialize)]
+struct JobLine<'a> {
+    id: i64,
+    kind: &'a str,
+    arguments: &'a RawValue,
+    attempt: i32,
+    tenant: &'a str,
+    key: Option<&'a str>,
+    #[serde(with = "time::serde::rfc3339::option")]
+    tick_at: Option<OffsetDateTime>,
+}
+
+/// The command's standard input and additional environment variables.
+struct Input {
+    line: serde_json::Result<Vec<u8>>,
+    variables: Vec<(&'static str, String)>,
+}
+
+/// Runs the command for one delivery.
+pub(super) async fn for_event(script: Arc<Script>, delivery: Delivery) -> Outcome {
+    let event = &delivery.event;
+    let variables = vec![
+        ("POSTRIDER_EVENT_ID", event.id.to_string()),
+        ("POSTRIDER_EVENT_TYPE", event.event_type.clone()),
+        ("POSTRIDER_EVENT_SUBJECT", event.subject.clone()),
+        ("POSTRIDER_EVENT_ATTEMPT", delivery.attempt.to_string()),
+    ];
+    run(&script, Input { line: serde_json::to_vec(event), variables }).await
+}
+
+/// Runs the command for one enqueued job.
+pub(super) async fn for_job(script: Arc<Script>, job: Job<Box<RawValue>>) -> Outcome {
+    let line = serde_json::to_vec(&JobLine {
+        id: job.id(),
+        kind: &job.kind,
+        arguments: &job.arguments,
+        attempt: job.attempt,
+        tenant: &job.tenant,
+        key: job.key.as_deref(),
+        tick_at: job.tick_at,
+    });
+    let variables = vec![
+        ("POSTRIDER_JOB_ID", job.id().to_string()),
+        ("POSTRIDER_JOB_KIND", job.kind.to_string()),
+        ("POSTRIDER_JOB_ATTEMPT", job.attempt.to_string()),
+    ];
+    run(&script, Input { line, variables }).await
+}
+
+async fn run(script: &Script, input: Input) -> Outcome {
+    match attempt(script, input).await {
         Ok((status, _)) if status.success() => Outcome::Done(None),
         Ok((status, reason)) => {
             let ended = match (status.code(), status.signal()) {
@@ -49,14 +109,15 @@ pub(super) async fn run(command: Arc<str>, delivery: Delivery) -> Outcome {
     }
 }
 
-async fn attempt(command: &str, delivery: &Delivery) -> std::io::Result<(ExitStatus, String)> {
-    let event = &delivery.event;
-    let mut child = Command::new("sh")
-        .args(["-c", WAIT, "sh", command])
-        .env("POSTRIDER_EVENT_ID", event.id.to_string())
-        .env("POSTRIDER_EVENT_TYPE", &event.event_type)
-        .env("POSTRIDER_EVENT_SUBJECT", &event.subject)
-        .env("POSTRIDER_EVENT_ATTEMPT", delivery.attempt.to_string())
+async fn attempt(script: &Script, input: Input) -> std::io::Result<(ExitStatus, String)> {
+    let line = input.line?;
+    let mut command = Command::new("sh");
+    if let Some(database) = &script.database {
+        command.env("DATABASE_URL", &**database);
+    }
+    let mut child = command
+        .args(["-c", WAIT, "sh", &script.text])
+        .envs(input.variables)
         .stdin(Stdio::piped())
         .stderr(Stdio::piped())
         // A separate process group keeps Ctrl-C from the command, so that it can finish.
@@ -67,11 +128,10 @@ async fn attempt(command: &str, delivery: &Delivery) -> std::io::Result<(ExitSta
         guard::register(group)?;
     }
     let (stdin, stderr) = (child.stdin.take(), child.stderr.take());
-    let line = serde_json::to_vec(event)?;
     let writing = async {
         if let Some(mut stdin) = stdin {
             let _ = stdin.write_all(b"go\n").await;
-            // The command may close the pipe without reading the event.
+            // The command may close the pipe without reading its input.
             let _ = stdin.write_all(&line).await;
             let _ = stdin.write_all(b"\n").await;
         }
