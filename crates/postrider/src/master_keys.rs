@@ -20,6 +20,9 @@ use crate::{Error, ErrorKind};
 const NONCE_BYTES: usize = 24;
 /// The maximum number of keys: the current one plus those being rotated out.
 const KEYS_MAX: usize = 16;
+/// Advice for a missing or invalid key. A key that only this process has would be useless.
+pub(crate) const MASTER_KEY_HINT: &str = "set POSTRIDER_MASTER_KEY to the same key as the server; \
+    if it has none yet, generate one with `openssl rand -base64 32` and start the server with it";
 
 /// The keys that encrypt endpoint and sink secrets, current key first.
 ///
@@ -83,7 +86,6 @@ impl MasterKeys {
     }
 
     /// Returns the id of the current key.
-    #[cfg_attr(not(feature = "webhook"), allow(dead_code, reason = "used for endpoints"))]
     pub(crate) fn current_id(&self) -> &str {
         self.ids().next().expect("there is at least one key")
     }
@@ -120,7 +122,7 @@ impl MasterKeys {
             let message = format!("a secret is encrypted with the master key {}", sealed.key_id);
             return Err(Error::new(ErrorKind::Configuration, message)
                 .with_field("master_key")
-                .with_hint(format!("this process has {}; add the missing key", known.join(", "))));
+                .with_hint(format!("this process has {}; add the missing key, or replace the secret", known.join(", "))));
         };
         let broken = || {
             let message = "an encrypted secret was changed or moved, so it cannot be decrypted";
@@ -151,7 +153,7 @@ fn key(text: &str) -> Result<Key, Error> {
 fn invalid(problem: &str) -> Error {
     Error::new(ErrorKind::Configuration, format!("master key: {problem}"))
         .with_field("master_key")
-        .with_hint("generate one: openssl rand -base64 32")
+        .with_hint(MASTER_KEY_HINT)
 }
 
 #[cfg(test)]

@@ -322,10 +322,11 @@ statements! {
     registration_put: ["session/registration_put"] (UUID, INT4, TEXT_ARRAY);
     registration_sinks: ["session/registration_sinks"] (UUID, INT4_ARRAY, TEXT_ARRAY);
     session_expire: ["session/session_expire"] (TIMESTAMPTZ, INT8, TIMESTAMPTZ, INT8);
+    master_keys_in_use: ["session/master_keys_in_use"] (TEXT);
     session_close: ["session/session_close"] (UUID);
     session_forget: ["session/session_forget"] ();
     session_live: ["session/session_live"] (UUID);
-    session_open: ["session/session_open"] (UUID, TEXT, TEXT, BOOL, INT8);
+    session_open: ["session/session_open"] (UUID, TEXT, TEXT, BOOL, INT8, TEXT_ARRAY);
     session_others: ["session/session_others"] (UUID, INT8);
     session_renew: ["session/session_renew"] (UUID, INT8);
     silent_end: ["session/silent_end"] (UUID_ARRAY);

@@ -126,7 +126,7 @@ impl Webhooks {
             let message = "there is no master key, and secrets are not stored in the clear";
             Error::new(ErrorKind::Configuration, message)
                 .with_field("master_key")
-                .with_hint("set POSTRIDER_MASTER_KEY to the output of `openssl rand -base64 32`")
+                .with_hint(crate::master_keys::MASTER_KEY_HINT)
         })
     }
 }

@@ -21,6 +21,7 @@ mod input;
 mod jobs;
 mod keys;
 mod logs;
+mod master_keys;
 mod migrate;
 mod pagination;
 mod panel;

@@ -15,7 +15,7 @@ use uuid::Uuid;
 use super::Admin;
 use crate::model::page::{Page, check_limit};
 use crate::model::request_key::RequestKey;
-use crate::store::{EndpointChange, EndpointPut, SecretPut, Store};
+use crate::store::{Encrypting, EndpointChange, EndpointPut, SecretPut, Store};
 use crate::webhook::{Content, Endpoint, EndpointSettings, Headers, Signing, Webhooks, refused};
 use crate::{Error, ErrorKind};
 
@@ -115,7 +115,7 @@ impl Endpoints {
     ///
     /// # Errors
     /// [`ErrorKind::Invalid`] for an invalid value, a blocked URL, or a receiver that does not
-    /// consent; [`ErrorKind::Configuration`] without a master key.
+    /// consent; [`ErrorKind::Configuration`] without the master key that is in use.
     pub async fn create(
         &self,
         tenant: &str,
@@ -184,7 +184,7 @@ impl Endpoints {
         if !self.may_see(tenant) {
             return Err(refused("tenant", "must be your own tenant"));
         }
-        self.webhooks.keys()?;
+        self.admin.store.check_master_key(self.webhooks.keys()?, Encrypting::New).await?;
         let settings = self.check(settings)?;
         let new_secret = NewSecret::new(signing, secret)?;
         let consent = self.webhooks.consent(&settings.url).await?;
@@ -267,6 +267,9 @@ impl Endpoints {
         headers: Headers,
     ) -> Result<Endpoint, Error> {
         let after = &self.check(after)?;
+        if !after.headers.is_empty() {
+            self.admin.store.check_master_key(self.webhooks.keys()?, Encrypting::New).await?;
+        }
         // Check before asking the new server for consent. The store checks again when it writes.
         headers.check(before, after, self.webhooks.client.guard())?;
         let consent = match after.url == before.url {
@@ -291,6 +294,7 @@ impl Endpoints {
 
     /// Gives an endpoint a new secret and returns it. Requests are signed with both the old and the
     /// new secret for `overlap`, at most 30 days, so that the receiver has time to switch.
+    /// An endpoint that was failing because its secret could not be decrypted resumes immediately.
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] when the endpoint does not exist; [`ErrorKind::Invalid`] for an
@@ -310,10 +314,22 @@ impl Endpoints {
         let (_, secret_id) = self.admin.store.endpoint_numbers().await?;
         let put = new_secret.put(secret_id, overlap);
         let (store, keys) = (self.acting("endpoint.rotate", id), self.webhooks.keys()?);
+        self.admin.store.check_master_key(keys, Encrypting::Replacement).await?;
+        let is_failing = endpoint.state == crate::webhook::EndpointState::Failing;
+        let lacked_key = is_failing && !self.can_decrypt(id).await?;
         if !store.rotate_secret(id, &endpoint.tenant, &put, keys).await? {
             return Err(not_found(id));
         }
+        if lacked_key && self.can_decrypt(id).await? {
+            self.enable(id).await?;
+        }
         Ok(new_secret.shown)
+    }
+
+    /// Returns whether this process can decrypt an endpoint's secret and headers.
+    async fn can_decrypt(&self, id: i64) -> Result<bool, Error> {
+        let found = self.admin.store.endpoints_to_call(&[id], &self.webhooks).await?;
+        Ok(found.get(&id).is_some_and(Result::is_ok))
     }
 
     /// Enables a disabled endpoint. Use [`Endpoints::recover`] to send the events that it missed.
@@ -393,6 +409,7 @@ impl Endpoints {
     /// already re-encrypted keep the new key.
     pub async fn rewrap(&self) -> Result<i64, Error> {
         let keys = self.webhooks.keys()?;
+        self.admin.store.check_master_key(keys, Encrypting::Replacement).await?;
         let store = self.admin.store.acting("endpoint.rewrap", "endpoints");
         // Sink secrets use the same master keys.
         let mut wrapped = store.reseal_settings(keys).await?;

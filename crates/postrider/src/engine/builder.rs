@@ -3,6 +3,7 @@
 //! An unworkable configuration fails at start, before any loop runs. A started engine has a current
 //! schema, stored declarations and a sufficiently large pool.
 
+mod keys;
 mod pool;
 
 use std::collections::HashMap;
@@ -374,11 +375,12 @@ impl EngineBuilder {
         self.check_schema().await?;
         // One connection is reserved for the heartbeat.
         let shared = self.database.clone().pool_size(self.database.pool_size_max() - 1);
-        let mut store = Store::new(&shared, &self.schema)?.with_keys(self.keys.take());
+        let mut store = Store::new(&shared, &self.schema)?.with_keys(self.keys.clone());
         if self.poll_only || self.sessions.is_some() {
             store = store.unnamed_statements();
         }
         store.check_privileges("engine").await?;
+        let master_key_ids = self.check_master_keys(&store).await?;
         #[cfg(feature = "webhook")]
         let expands = self.add_webhooks(&store);
         let subscriptions: Vec<Subscription> =
@@ -400,6 +402,7 @@ impl EngineBuilder {
             function_slots,
             queues: self.queues,
             name: self.name.unwrap_or_else(lifecycle::process_name),
+            master_key_ids,
             relay: self.relay,
             listens: !self.poll_only,
             poll: self.poll,

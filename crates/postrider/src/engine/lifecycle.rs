@@ -42,6 +42,7 @@ pub(crate) struct Parts {
     pub(crate) function_slots: usize,
     pub(crate) queues: HashMap<String, usize>,
     pub(crate) name: String,
+    pub(crate) master_key_ids: Vec<String>,
     pub(crate) relay: Option<RelayConfig>,
     pub(crate) listens: bool,
     pub(crate) poll: Duration,
@@ -106,6 +107,7 @@ pub(crate) async fn start(parts: Parts) -> Result<Handle, Error> {
         function_slots: parts.function_slots,
         queues: parts.queues,
         name: parts.name,
+        master_key_ids: parts.master_key_ids,
         runs_relay: parts.relay.is_some(),
         poll: parts.poll,
         drain_limit: parts.drain_limit,
@@ -152,9 +154,8 @@ pub(crate) async fn start(parts: Parts) -> Result<Handle, Error> {
             Relay::new(store.clone(), config, Arc::clone(&wakes), parts.sessions, is_leader);
         tokio::spawn(relay.run(session.id, parts.lease, relay_stops))
     });
-    let worker = tokio::spawn(sessions.run(session, worker_stops));
+    let worker = Some(tokio::spawn(sessions.run(session, worker_stops)));
     let waiters = Arc::new(Semaphore::new(parts.waiters_max));
-    let worker = Some(worker);
     let observer = Observer { store, wakes, waiters };
     Ok(Handle { observer, connectivity, stop_relay, stop_worker, stop_rest, relay, worker, rest })
 }

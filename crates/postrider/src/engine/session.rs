@@ -49,6 +49,7 @@ pub(super) struct Sessions {
     pub(super) function_slots: usize,
     pub(super) queues: HashMap<String, usize>,
     pub(super) name: String,
+    pub(super) master_key_ids: Vec<String>,
     pub(super) runs_relay: bool,
     pub(super) poll: Duration,
     pub(super) drain_limit: Duration,
@@ -72,7 +73,7 @@ impl Sessions {
         let (id, opened_at) = (self.store.mark().session_id(), Instant::now());
         let presence = Presence::of(id);
         let lease = self.connectivity.lease();
-        let renewal = self.store.open_session(id, &self.name, self.runs_relay, lease).await?;
+        let renewal = self.store.open_session(id, &self.name, self.runs_relay, lease, &self.master_key_ids).await?;
         self.connectivity.renewed(renewal);
         let declared = match self.subscriptions.is_empty() {
             true => Vec::new(),

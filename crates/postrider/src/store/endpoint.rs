@@ -171,14 +171,16 @@ fn loaded(row: &Row, webhooks: &Webhooks) -> Result<Loaded, Error> {
     let keys = webhooks.keys()?;
     let secrets = secrets.unwrap_or_default().into_iter();
     let sealed = key_ids.unwrap_or_default().into_iter().zip(sealed.unwrap_or_default());
-    let secrets = secrets.zip(sealed).map(|(secret, (key_id, bytes))| {
+    let mut secrets = secrets.zip(sealed).map(|(secret, (key_id, bytes))| {
         let place = place_of("secret", &tenant, secret);
         let text = keys.open(&place, &Sealed { key_id, bytes })?;
         let text = String::from_utf8_lossy(&text);
         SigningSecret::parse(&text)
             .map_err(|error| Error::new(ErrorKind::Conflict, error.to_string()))
     });
-    let secrets = secrets.collect::<Result<Vec<_>, Error>>()?;
+    // Only the current secret must decrypt, so that a rotation replaces one whose key is lost.
+    let current = secrets.next().transpose()?;
+    let secrets: Vec<_> = current.into_iter().chain(secrets.filter_map(Result::ok)).collect();
     if secrets.is_empty() {
         return Err(Error::new(ErrorKind::Conflict, format!("endpoint {id} has no secret"))
             .with_hint(format!("create one: postrider endpoints rotate {id}")));

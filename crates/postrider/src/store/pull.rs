@@ -128,7 +128,7 @@ impl Store {
     ) -> Result<(Uuid, Vec<Claimed>), Error> {
         let lease = found.job_timeout.map_or(lease, |timeout| lease.min(timeout + TIMEOUT_GRACE));
         let (session, title) = (Uuid::new_v4(), title(name));
-        let open: &[Param<'_>] = &[&session, &title, &PULL_VERSION, &false, &micros(lease)];
+        let open: &[Param<'_>] = &[&session, &title, &PULL_VERSION, &false, &micros(lease), &None::<&[String]>];
         let (statements, is_plain) =
             (&self.statements, found.limited_queue.is_none() && !found.has_lanes);
         if !is_plain {

@@ -27,9 +27,10 @@ impl Store {
         name: &str,
         runs_relay: bool,
         lease: Duration,
+        key_ids: &[String],
     ) -> Result<Renewal, Error> {
         let version = env!("CARGO_PKG_VERSION");
-        let params: &[Param<'_>] = &[&id, &name, &version, &runs_relay, &micros(lease)];
+        let params: &[Param<'_>] = &[&id, &name, &version, &runs_relay, &micros(lease), &key_ids];
         let rows = self.query(&self.statements.session_open, params).await?;
         renewal(rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "no session was opened"))?)
     }

@@ -16,7 +16,7 @@ use postrider_core::settings::{SEALED, holds_secret};
 use tokio_postgres::types::Json;
 
 use super::{Param, Store};
-use crate::master_keys::Sealed;
+use crate::master_keys::{MASTER_KEY_HINT, Sealed};
 use crate::{Error, ErrorKind, MasterKeys};
 
 impl Store {
@@ -43,9 +43,7 @@ impl Store {
                 return Err(Error::new(ErrorKind::Configuration, message)
                     .with_field(name.clone())
                     .with_hint(
-                        "set POSTRIDER_MASTER_KEY here and where events are sent; generate one: \
-                                openssl rand -base64 32",
-                    ));
+                        MASTER_KEY_HINT                    ));
             };
             *value = sealed(keys, &place(subscription, name), value.as_bytes());
         }

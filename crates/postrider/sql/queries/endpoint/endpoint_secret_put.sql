@@ -1,11 +1,12 @@
 -- Gives a locked endpoint a new secret; the previous secret keeps signing for a while.
+-- Without an overlap, the secrets of earlier rotations stop signing too.
 -- $1 secret id, $2 endpoint, $3 master key, $4 sealed secret, $5 public key, $6 overlap in
 -- microseconds, $7 clock shift in microseconds. Index: endpoint_secret_of_endpoint.
 with moment as materialized (
   select now() + $7 * interval '1 microsecond' as at
 ), over as (
   delete from {schema}.endpoint_secret s
-  where s.endpoint_id = $2 and s.expires_at <= (select at from moment)
+  where s.endpoint_id = $2 and s.expires_at <= case when $6 = 0 then 'infinity' else (select at from moment) end
 ), old as (
   update {schema}.endpoint_secret s
   set expires_at = (select at from moment) + $6 * interval '1 microsecond'

@@ -118,3 +118,45 @@ async fn an_endpoint_whose_master_key_is_missing_is_seen_to_fail_and_goes_on_whe
     let attempt = "select attempt::bigint from postrider.job_history where key is not null";
     assert_eq!(stage.fixture.count(attempt).await, 1, "nothing was sent before");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nothing_is_encrypted_with_a_key_that_neither_engines_nor_stored_secrets_use() {
+    let stage = Stage::new().await;
+    let receiver = Receiver::answering(|_| 200).await;
+    let settings = EndpointSettings::new(receiver.url(), ["**"]).unwrap();
+    let wrong = endpoints_of(&stage.fixture, &webhooks()).await;
+    let engine = stage.engine().await;
+    let first = wrong.create("", &settings, Signing::Hmac, None).await.unwrap_err();
+    let id = stage.endpoint(&receiver).await.endpoint.id;
+    let headers = [("x-a".to_owned(), "b".to_owned())];
+    for error in [
+        first,
+        wrong.rotate_secret(id, Duration::ZERO, None).await.unwrap_err(),
+        wrong.update(id, |settings| settings.headers = headers.into()).await.unwrap_err(),
+        wrong.rewrap().await.unwrap_err(),
+    ] {
+        assert!(error.to_string().contains("the running servers use"), "{error}");
+    }
+    engine.shutdown().await;
+    let error = wrong.create("", &settings, Signing::Hmac, None).await.unwrap_err();
+    assert!(error.to_string().contains("the stored secrets use"), "{error}");
+    assert_eq!(stage.fixture.count("select count(*) from postrider.endpoint_secret").await, 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rotation_replaces_a_secret_whose_master_key_is_lost() {
+    let mut stage = Stage::new().await;
+    let receiver = Receiver::answering(|_| 200).await;
+    let id = stage.endpoint(&receiver).await.endpoint.id;
+    stage.webhooks = webhooks();
+    let endpoints = endpoints_of(&stage.fixture, &stage.webhooks).await;
+    let engine = stage.engine().await;
+    stage.fixture.record("a.b", "x").await;
+    stage.fixture.wait_count("select count(*) from postrider.lane where held = 'failing'", 1).await;
+    let secret = endpoints.rotate_secret(id, Duration::from_secs(3600), None).await.unwrap();
+    receiver.wait_for(1).await;
+    assert!(receiver.seen()[0].verifies(&secret));
+    endpoints.rotate_secret(id, Duration::ZERO, None).await.unwrap();
+    assert_eq!(endpoints.rewrap().await.unwrap(), 0, "nothing needs the lost key any more");
+    engine.shutdown().await;
+}
