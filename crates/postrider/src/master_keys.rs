@@ -122,7 +122,10 @@ impl MasterKeys {
             let message = format!("a secret is encrypted with the master key {}", sealed.key_id);
             return Err(Error::new(ErrorKind::Configuration, message)
                 .with_field("master_key")
-                .with_hint(format!("this process has {}; add the missing key, or replace the secret", known.join(", "))));
+                .with_hint(format!(
+                    "this process has {}; add the missing key, or replace the secret",
+                    known.join(", ")
+                )));
         };
         let broken = || {
             let message = "an encrypted secret was changed or moved, so it cannot be decrypted";

@@ -61,7 +61,13 @@ pub(super) struct Args {
     #[arg(long, short, value_name = "NAME", group = "source")]
     subscription: Option<String>,
     /// The declared job kind whose jobs --exec runs.
-    #[arg(long, value_name = "NAME", group = "source", requires = "exec", conflicts_with = "types")]
+    #[arg(
+        long,
+        value_name = "NAME",
+        group = "source",
+        requires = "exec",
+        conflicts_with = "types"
+    )]
     kind: Option<String>,
     /// A glob of event types for a new subscription; repeatable. Quote it.
     #[arg(long = "type", value_name = "GLOB", value_parser = context::glob)]

@@ -29,7 +29,8 @@ const LEASES_MS: RangeInclusive<u64> = 1_000..=43_200_000;
 
 pub(super) fn router() -> OpenApiRouter<Web> {
     OpenApiRouter::new()
-        .routes(routes!(pull)).routes(routes!(pull_jobs))
+        .routes(routes!(pull))
+        .routes(routes!(pull_jobs))
         .routes(routes!(acknowledge))
         .routes(routes!(refuse))
         .routes(routes!(extend))

@@ -48,3 +48,4 @@ mod usage;
 mod verify;
 mod watch;
 mod webhooks;
+mod workers;

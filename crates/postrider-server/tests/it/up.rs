@@ -128,7 +128,11 @@ async fn its_settings_apply_only_to_its_own_database() {
             end(command).await.code(2).complains(problem);
         }
     }
-    for line in ["types list --database-url=", &format!("tail -s a --session-url {url}"), "serve --listen off"] {
+    for line in [
+        "types list --database-url=",
+        &format!("tail -s a --session-url {url}"),
+        "serve --listen off",
+    ] {
         project.run(line).await.code(2).complains("no database");
     }
     stop(up).await;

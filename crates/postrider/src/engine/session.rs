@@ -73,7 +73,10 @@ impl Sessions {
         let (id, opened_at) = (self.store.mark().session_id(), Instant::now());
         let presence = Presence::of(id);
         let lease = self.connectivity.lease();
-        let renewal = self.store.open_session(id, &self.name, self.runs_relay, lease, &self.master_key_ids).await?;
+        let renewal = self
+            .store
+            .open_session(id, &self.name, self.runs_relay, lease, &self.master_key_ids)
+            .await?;
         self.connectivity.renewed(renewal);
         let declared = match self.subscriptions.is_empty() {
             true => Vec::new(),

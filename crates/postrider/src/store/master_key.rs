@@ -29,7 +29,8 @@ struct InUse {
 impl Store {
     async fn master_keys_in_use(&self) -> Result<InUse, Error> {
         let rows = self.query(&self.statements.master_keys_in_use, &[&PULL_VERSION]).await?;
-        let row = rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "no row of master keys"))?;
+        let row =
+            rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "no row of master keys"))?;
         Ok(InUse {
             of_engines: row.try_get("of_engines")?,
             engines_have_none: row.try_get("engines_have_none")?,
@@ -71,8 +72,9 @@ impl Store {
         settings: &Settings,
         encrypting: Encrypting,
     ) -> Result<(), Error> {
-        let has_secret =
-            settings.iter().any(|(name, value)| holds_secret(name, value) && !value.starts_with(SEALED));
+        let has_secret = settings
+            .iter()
+            .any(|(name, value)| holds_secret(name, value) && !value.starts_with(SEALED));
         match &self.keys {
             Some(keys) if has_secret => self.check_master_key(keys, encrypting).await,
             _ => Ok(()),
@@ -96,7 +98,8 @@ impl Store {
 }
 
 fn mismatch(current: &str, users: &str, ids: &[String]) -> Error {
-    let message = format!("wrong master key: this is {current}, but {users} use {}", ids.join(", "));
+    let message =
+        format!("wrong master key: this is {current}, but {users} use {}", ids.join(", "));
     Error::new(ErrorKind::Configuration, message).with_field("master_key").with_hint(
         "use the server's key (beside `postrider up`, set none); to introduce a new key, start the \
          server with it first",

@@ -128,7 +128,8 @@ impl Store {
     ) -> Result<(Uuid, Vec<Claimed>), Error> {
         let lease = found.job_timeout.map_or(lease, |timeout| lease.min(timeout + TIMEOUT_GRACE));
         let (session, title) = (Uuid::new_v4(), title(name));
-        let open: &[Param<'_>] = &[&session, &title, &PULL_VERSION, &false, &micros(lease), &None::<&[String]>];
+        let open: &[Param<'_>] =
+            &[&session, &title, &PULL_VERSION, &false, &micros(lease), &None::<&[String]>];
         let (statements, is_plain) =
             (&self.statements, found.limited_queue.is_none() && !found.has_lanes);
         if !is_plain {
@@ -232,8 +233,8 @@ impl Store {
                 let lane = lane.map(|_| in_lane(row)).transpose()?;
                 let lease = JobLease { job_id: row.try_get("id")?, token: row.try_get("token")? };
                 let is_cancelled = row.try_get("is_cancelled")?;
-let has_timed_out = row.try_get("has_timed_out")?;
-let left = RetryState { budget, policy, lane, is_cancelled, has_timed_out };
+                let has_timed_out = row.try_get("has_timed_out")?;
+                let left = RetryState { budget, policy, lane, is_cancelled, has_timed_out };
                 Ok(((row.try_get("session_id")?, lease), left))
             })
             .collect()
@@ -241,7 +242,8 @@ let left = RetryState { budget, policy, lane, is_cancelled, has_timed_out };
 
     /// Extends a pull's session to `lease` from now. Returns whether the session is alive.
     pub(crate) async fn renew_pull(&self, session: Uuid, lease: Duration) -> Result<bool, Error> {
-        let params: &[Param<'_>] = &[&session, &PULL_VERSION, &micros(lease), &micros(TIMEOUT_GRACE)];
+        let params: &[Param<'_>] =
+            &[&session, &PULL_VERSION, &micros(lease), &micros(TIMEOUT_GRACE)];
         Ok(!self.query(&self.statements.pull_renew, params).await?.is_empty())
     }
 

@@ -42,8 +42,7 @@ impl Store {
                     format!("`{name}` contains a secret, but there is no master key to encrypt it");
                 return Err(Error::new(ErrorKind::Configuration, message)
                     .with_field(name.clone())
-                    .with_hint(
-                        MASTER_KEY_HINT                    ));
+                    .with_hint(MASTER_KEY_HINT));
             };
             *value = sealed(keys, &place(subscription, name), value.as_bytes());
         }

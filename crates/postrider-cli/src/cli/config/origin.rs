@@ -73,7 +73,8 @@ impl Config {
         let arg = failure
             .setting()
             .and_then(|key| keys(&Cli::command()).into_iter().find(|arg| arg.get_id() == key));
-        let value = if failure.setting() == Some("database_url") { "database URL" } else { "value" };
+        let value =
+            if failure.setting() == Some("database_url") { "database URL" } else { "value" };
         match arg.and_then(|arg| self.origin(&arg)) {
             Some(origin) => failure.hint(format!("the {value} comes from {origin}")),
             None => failure,

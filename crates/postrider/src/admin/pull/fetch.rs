@@ -131,7 +131,8 @@ impl Admin {
             let (lease, attempt, is_replay) = (job.lease, job.attempt, job.is_replay());
             let receipt = Receipt { session, lease, lane: job.lane.map(|lane| lane.id) };
             let mut discard = |error: String| {
-                let (outcome, error, report, parks) = (AttemptOutcome::Discarded, Some(error), None, None);
+                let (outcome, error, report, parks) =
+                    (AttemptOutcome::Discarded, Some(error), None, None);
                 broken.push(Ended { lease, outcome, error, may_be_settled: false, report, parks });
             };
             match (job.found, source) {
