@@ -1,5 +1,5 @@
 // Keeps the parts of a page that are marked `data-live` up to date, by fetching the page again.
-// The panel also works without this script. A part that has focus or selected text is skipped
+// The panel also works without this script. A part that has focus or a selection is skipped
 // until a later refresh.
 "use strict";
 const EVERY_MS = 5000;
@@ -11,6 +11,7 @@ let stale = false;
 function isInUse(part) {
   const selected = getSelection();
   return part.contains(document.activeElement)
+    || part.querySelector(".selection :checked")
     || (selected && !selected.isCollapsed && part.contains(selected.anchorNode));
 }
 
@@ -55,3 +56,8 @@ if (controls && document.querySelector("[data-live]")) {
   show();
   setInterval(refresh, EVERY_MS);
 }
+
+document.addEventListener("change", ({ target }) => {
+  if (!target.matches("[data-select-all]")) return;
+  for (const box of target.form.querySelectorAll("[name=id]")) box.checked = target.checked;
+});

@@ -1,89 +1,61 @@
-//! The alerts page: active alerts, the last month's cleared alerts, and thresholds.
+//! The alerts page: what needs attention, the last month's cleared alerts, and thresholds.
 //!
-//! The error for a threshold out of range names it. Invariant: every alert links to a page where it
-//! can be resolved.
+//! The error for a threshold out of range names it.
 
 use std::collections::HashMap;
 
 use axum::Form;
 use axum::response::{Html, Response};
 use maud::{Markup, html};
-use postrider::admin::{Alert, AlertCause, AlertLimits};
+use postrider::admin::{Alert, AlertLimits, Concern};
 use postrider_http::{Administrator, As, Problem, Viewer};
-use time::OffsetDateTime;
 
 use super::frame::{Frame, Section};
-use super::parts::{Table, address, time};
+use super::parts::{Table, time};
 use super::query::PageQuery;
-use super::{FlashQuery, flash};
+use super::{FlashQuery, attention, flash};
 
-/// Returns the URL of the page where an alert can be resolved.
-fn details_url(alert: &Alert) -> String {
-    match alert.cause {
-        AlertCause::Backlog | AlertCause::OldBacklog => "/events?state=owed".to_owned(),
-        AlertCause::PoisonedEvents | AlertCause::PinnedEvents => {
-            "/events?state=poisoned".to_owned()
-        }
-        AlertCause::DiscardedJobs => {
-            address("/jobs", &[("state", "discarded"), ("subscription", &alert.about)])
-        }
-        AlertCause::FailingEndpoint if alert.details.contains_key("sink") => {
-            address("/jobs", &[("subscription", &alert.about)])
-        }
-        AlertCause::DisabledEndpoint | AlertCause::FailingEndpoint => {
-            format!("/endpoints/{}", alert.about)
-        }
-        AlertCause::HeldSnapshot | AlertCause::NotificationQueue => "/#vacuum".to_owned(),
-    }
-}
-
-/// Renders an alert as a list item.
-pub(super) fn item(alert: &Alert, now: OffsetDateTime) -> Markup {
-    let is_mild = matches!(
-        alert.cause,
-        AlertCause::FailingEndpoint | AlertCause::HeldSnapshot | AlertCause::PinnedEvents
-    );
-    html! {
-        li .mild[is_mild] {
-            strong { (super::display::truncate(&alert.found, 300)) }
-            span .since { "raised " (time(alert.raised_at, now)) }
-            p { (super::display::sentence(alert.advice)) }
-            a href=(details_url(alert)) { "View details" span .unseen { ": " (alert.cause) " "
-                (alert.about) } }
-        }
-    }
-}
+/// The number of concerns of each kind shown, which keeps the page small.
+const SHOWN_PER_KIND: usize = 25;
 
 pub(super) async fn page(
     caller: As<Viewer>,
     PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
     let alerts = caller.admin().alerts(true).await?;
+    let concerns = attention::load(&caller).await?.items;
     let limits = caller.admin().alert_limits().await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let may_set = caller.may(postrider::admin::Role::Admin);
-    Ok(frame.page(Section::Alerts, "Alerts", &view(&frame, &alerts, &limits, may_set)))
+    Ok(frame.page(Section::Alerts, "Alerts", &view(&frame, &concerns, &alerts, &limits, may_set)))
 }
 
-fn view(frame: &Frame, alerts: &[Alert], limits: &AlertLimits, may_set: bool) -> Markup {
-    let (active, cleared): (Vec<_>, Vec<_>) =
-        alerts.iter().partition(|alert| alert.cleared_at.is_none());
+fn view(
+    frame: &Frame,
+    concerns: &[Concern],
+    alerts: &[Alert],
+    limits: &AlertLimits,
+    may_set: bool,
+) -> Markup {
+    let (banners, hidden) = attention::first_of_each_kind(frame, concerns, SHOWN_PER_KIND);
+    let resolved = alerts.iter().filter(|alert| !concerns.iter().any(|one| one.has_raised(alert)));
     let mut table = Table::new(&["Alert", "Raised", "Cleared"]);
-    for alert in cleared.iter().take(100) {
+    for alert in resolved.take(100) {
         table.row([
             html! { (super::display::truncate(&alert.found, 200)) },
             time(alert.raised_at, frame.now),
-            super::parts::time_or_none(alert.cleared_at, frame.now),
+            alert.cleared_at.map_or_else(|| html! { "within a minute" }, |at| time(at, frame.now)),
         ]);
     }
     html! {
         div .top { h1 { "Alerts" } }
-        section #standing data-live aria-label="Active alerts" {
-            @if active.is_empty() {
+        section #standing data-live aria-label="Needs attention" {
+            @if concerns.is_empty() {
                 div .calm { span { strong { "No active alerts." }
                     " Running engines check every ten seconds." } }
             } @else {
-                ul .alerts { @for alert in active { (item(alert, frame.now)) } }
+                (banners)
+                @if hidden > 0 { p .soft { (hidden) " more: " code { "postrider alerts list" } } }
             }
         }
         section {

@@ -28,16 +28,17 @@ const ACTION_TIMEOUT: Duration = Duration::from_secs(20);
 /// A bulk action.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum Action {
+pub(super) enum Action {
     Retry,
     Cancel,
     Purge,
 }
 
 impl Action {
-    const ALL: [Self; 3] = [Self::Retry, Self::Cancel, Self::Purge];
+    pub(super) const ALL: [Self; 3] = [Self::Retry, Self::Cancel, Self::Purge];
 
-    fn labels(self) -> (&'static str, &'static str, &'static str) {
+    /// Returns the form value, the verb and the past participle.
+    pub(super) fn labels(self) -> (&'static str, &'static str, &'static str) {
         match self {
             Self::Retry => ("retry", "Retry", "retried"),
             Self::Cancel => ("cancel", "Cancel", "cancelled, or asked to stop"),
@@ -45,7 +46,7 @@ impl Action {
         }
     }
 
-    fn bulk(self) -> BulkAction {
+    pub(super) fn bulk(self) -> BulkAction {
         match self {
             Self::Retry => BulkAction::Retry,
             Self::Cancel => BulkAction::Cancel,
@@ -108,19 +109,30 @@ impl BulkRequest {
 
 /// Renders links to the bulk actions available for a list.
 pub(super) fn action_links(params: &Params) -> Markup {
-    // Actions cannot filter by queue, so they would affect more jobs than the list shows.
-    let state = params.view().ok().flatten().filter(|_| params.queue.is_empty());
-    let possible = Action::ALL
-        .into_iter()
-        .filter(|action| state.is_some_and(|state| action.bulk().states().contains(&state)));
     html! {
-        div .acts { @for action in possible {
-            @let (word, name, _) = action.labels();
-            a .button href=(address("/jobs/all", &[
-                ("action", word), ("state", &params.state), ("subscription", &params.subscription),
-                ("tenant", &params.tenant)])) { (name) " all…" }
+        div .acts { @for action in Action::ALL {
+            @if let Some(url) = preview_url(params, action) {
+                a .button href=(url) { (action.labels().1) " all…" }
+            }
         } }
     }
+}
+
+/// Returns the URL that previews an action on a whole list, if the action is available for it.
+pub(super) fn preview_url(params: &Params, action: Action) -> Option<String> {
+    // Actions lack these filters, so they would affect more jobs than the list shows.
+    if !params.queue.is_empty() || params.reads_payloads() {
+        return None;
+    }
+    let state = params.view().ok()??;
+    let query = [
+        ("action", action.labels().0),
+        ("state", &params.state),
+        ("subscription", &params.subscription),
+        ("tenant", &params.tenant),
+        ("error", &params.error),
+    ];
+    action.bulk().states().contains(&state).then(|| address("/jobs/all", &query))
 }
 
 pub(super) async fn preview(

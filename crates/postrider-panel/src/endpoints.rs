@@ -7,6 +7,7 @@ mod actions;
 mod delivery;
 mod detail;
 mod form;
+mod health;
 mod log;
 mod resend;
 
@@ -172,6 +173,7 @@ pub(super) fn pages<L: EndpointUser, A: EndpointUser>() -> Router<Web> {
         .route("/{id}/edit", get(form::edit::<A>).post(form::update::<A>))
         .route("/{id}/test", post(actions::test::<A>))
         .route("/{id}/enable", post(actions::enable::<A>))
+        .route("/{id}/retry", post(health::retry::<A>))
         .route("/{id}/disable", post(actions::disable::<A>))
         .route("/{id}/secret", get(actions::confirm_rotate::<A>).post(actions::secret::<A>))
         .route("/{id}/delete", get(actions::confirm_delete::<A>).post(actions::delete::<A>))
@@ -200,6 +202,7 @@ async fn page<U: EndpointUser>(
         tenant => ctx.endpoints.of_tenant(tenant),
     };
     let found = endpoints.list(params.before, PAGE_SIZE).await?;
+    let concerns = health::concerns(&ctx, &endpoints).await?;
     let body = html! {
         div .top {
             h1 { "Endpoints" }
@@ -207,6 +210,7 @@ async fn page<U: EndpointUser>(
                 a .button .main href=(format!("{}/new", ctx.base)) { "New endpoint" }
             } }
         }
+        section #needs data-live { (concerns) }
         @if ctx.sees_tenants() { form .sift method="get" action=(ctx.base) {
             (field("tenant", "Tenant", tenant, "acme"))
             button { "Filter" }

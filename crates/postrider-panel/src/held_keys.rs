@@ -2,6 +2,8 @@
 //!
 //! Returns 404 for a key that is no longer held.
 
+use std::collections::HashMap;
+
 use axum::Form;
 use axum::response::{Html, Response};
 use maud::{Markup, html};
@@ -10,7 +12,7 @@ use postrider_http::{As, Operator, Problem, Viewer};
 use serde::Deserialize;
 
 use super::frame::{Frame, Section};
-use super::parts::{Table, empty_state, state, time};
+use super::parts::{ButtonStyle, Table, button, empty_state, state, time};
 use super::query::PageQuery;
 use super::{FlashQuery, display, flash, subscriptions};
 
@@ -24,15 +26,16 @@ pub(super) async fn page(
 ) -> Result<Html<String>, Problem> {
     let mut held = caller.admin().held_keys(None).await?;
     caller.visibility().keys(caller.admin(), &mut held).await?;
+    let urls = caller.admin().held_endpoint_urls(&held).await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let body = html! {
         div .top { h1 { "Held keys" } }
-        div #keys data-live { (list(&frame, &held)) }
+        div #keys data-live { (list(&frame, &held, &urls)) }
     };
     Ok(frame.page(Section::Keys, "Held keys", &body))
 }
 
-fn list(frame: &Frame, held: &[HeldKey]) -> Markup {
+fn list(frame: &Frame, held: &[HeldKey], urls: &HashMap<i64, String>) -> Markup {
     if held.is_empty() {
         return empty_state(
             "No held keys",
@@ -42,10 +45,10 @@ fn list(frame: &Frame, held: &[HeldKey]) -> Markup {
             &[],
         );
     }
-    let mut table = Table::new(&["Key", "State", "Reason", "Waiting", "Since", ""]);
+    let mut table = Table::new(&["Key", "State", "Reason", "Waiting", "Since", "Until", ""]);
     for key in held.iter().take(SHOWN) {
         table.row([
-            html! { (if key.key.is_empty() { &key.tenant } else { &key.key }) span .sub {
+            html! { (name(key, urls)) span .sub {
             a href=(subscriptions::path(&key.subscription)) { (key.subscription) }
             @if !key.tenant.is_empty() && !key.key.is_empty() { ", tenant " (key.tenant) } } },
             state(key.held.as_str()),
@@ -55,6 +58,7 @@ fn list(frame: &Frame, held: &[HeldKey]) -> Markup {
                 span .sub { a href=(format!("/jobs/{id}")) { "Job " (id) } } } } },
             html! { (display::count(key.waiting)) },
             time(key.since, frame.now),
+            until(frame, key),
             html! { @if frame.may_act { (actions(frame, key)) } },
         ]);
     }
@@ -66,7 +70,31 @@ fn list(frame: &Frame, held: &[HeldKey]) -> Markup {
     }
 }
 
+/// Renders a key, or the URL of its endpoint.
+fn name(key: &HeldKey, urls: &HashMap<i64, String>) -> Markup {
+    match key.endpoint_id().and_then(|id| urls.get_key_value(&id)) {
+        Some((id, url)) => {
+            html! { a href=(format!("/endpoints/{id}")) { (display::truncate(url, 80)) } }
+        }
+        None => html! { (if key.key.is_empty() { &key.tenant } else { &key.key }) },
+    }
+}
+
+/// Renders what ends the hold.
+fn until(frame: &Frame, key: &HeldKey) -> Markup {
+    match (key.held, key.until.filter(|at| *at > frame.now)) {
+        (_, Some(at)) => html! { span { "next attempt " (time(at, frame.now)) } },
+        (Held::Failing | Held::Blocked, None) => html! { "a retry succeeds" },
+        (Held::Parked, None) => html! { "retried or skipped" },
+        (Held::Paused, None) => html! { "released" },
+    }
+}
+
 fn actions(frame: &Frame, key: &HeldKey) -> Markup {
+    if let Some(id) = key.endpoint_id().filter(|_| key.held == Held::Failing) {
+        let path = format!("/endpoints/{id}/retry");
+        return button(&frame.csrf, &path, "Try now", ButtonStyle::Plain, &key.key);
+    }
     let has_failed = matches!(key.held, Held::Blocked | Held::Parked);
     let button = |word: &str, text: &str| {
         html! {

@@ -4,7 +4,7 @@
 
 use axum::response::{Html, Response};
 use maud::{Markup, html};
-use postrider::admin::{Cancelled, JobAttempt, JobDetail, JobView, Retried};
+use postrider::admin::{Cancelled, JobAttempt, JobDetail, JobView, Retried, WaitReason, Waiting};
 use postrider::webhook::DELIVERY;
 use postrider_http::{As, Operator, Path, Problem, Viewer};
 
@@ -33,11 +33,12 @@ pub(super) async fn page(
 ) -> Result<Html<String>, Problem> {
     let job = caller.admin().job(id).await?.ok_or_else(|| missing(id))?;
     let job = caller.visibility().job(job);
+    let waiting = caller.admin().waiting(&[id]).await?.remove(&id);
     let frame = Frame::of(&caller).await?.with_flash(did.code());
-    Ok(frame.page(Section::Jobs, &format!("Job {id}"), &view(&frame, &job)))
+    Ok(frame.page(Section::Jobs, &format!("Job {id}"), &view(&frame, &job, waiting.as_ref())))
 }
 
-fn view(frame: &Frame, job: &JobDetail) -> Markup {
+fn view(frame: &Frame, job: &JobDetail, waiting: Option<&Waiting>) -> Markup {
     let of = &job.summary;
     html! {
         div .top {
@@ -51,12 +52,41 @@ fn view(frame: &Frame, job: &JobDetail) -> Markup {
                 (when(of, frame.now)) } }
             @if frame.may_act { (actions(frame, job)) }
         }
+        section #waiting data-live { @if let Some(waiting) = waiting {
+            (wait(frame, job, waiting)) } }
         section #attempts data-live { (attempts(frame, job)) }
         div .two {
             section { div .head { h2 { "Job" } } div .paper .pad { (about(frame, job)) } }
             section { (work(job)) }
         }
     }
+}
+
+/// Renders what the job is waiting for, with the way to end the wait.
+fn wait(frame: &Frame, job: &JobDetail, waiting: &Waiting) -> Markup {
+    let (of, key) = (&job.summary, job.key.as_deref().unwrap_or_default());
+    let post = |path: String, text: &str| {
+        html! { @if frame.may_act { (button(&frame.csrf, &path, text, ButtonStyle::Plain, "")) } }
+    };
+    let remedy = match waiting.reason {
+        WaitReason::FailingEndpoint => post(format!("/endpoints/{key}/retry"), "Try now"),
+        WaitReason::Paused => {
+            post(format!("{}/resume", subscriptions::path(&of.subscription)), "Resume")
+        }
+        WaitReason::QueuePaused => html! { code { "postrider queues resume " (of.queue) } },
+        WaitReason::HeldKey => html! { a .button href="/keys" { "View held keys" } },
+        _ => html! {},
+    };
+    let needs_help = waiting.reason.needs_operator() || !remedy.0.is_empty();
+    html! { ul .alerts { li .mild[needs_help] .neutral[!needs_help] {
+        span { strong { "Not running: " } (waiting.sentence) "." }
+        div .acts {
+            @if let Some(id) = waiting.behind_job_id {
+                a .button href=(format!("/jobs/{id}")) { "View job " (id) }
+            }
+            (remedy)
+        }
+    } } }
 }
 
 fn actions(frame: &Frame, job: &JobDetail) -> Markup {
@@ -136,10 +166,7 @@ fn about(frame: &Frame, job: &JobDetail) -> Markup {
         ("Origin", html! { (of.origin) }),
         ("Priority", html! { (of.priority) " of 4 (1 is highest)" }),
         ("Created", time_or_none(Some(of.created_at), frame.now)),
-        (
-            "Next attempt",
-            time_or_none(of.due_at.filter(|_| of.state != JobView::Running), frame.now),
-        ),
+        ("Due", time_or_none(of.due_at.filter(|_| of.state != JobView::Running), frame.now)),
         ("Finished", time_or_none(of.finished_at, frame.now)),
         ("Tick", time_or_none(job.tick_at, frame.now)),
         ("Cancellation requested", time_or_none(of.cancel_requested_at, frame.now)),

@@ -1,12 +1,19 @@
-//! Jobs by state, kind or subscription, queue and tenant.
+//! Jobs by state, kind or subscription, queue, tenant, subject, arguments and error.
 //!
 //! The error for an invalid filter names it. Invariant: all filters are in the URL, so pages can be
 //! shared.
 
+mod errors;
+pub(super) mod selection;
+
+use std::collections::HashMap;
+
 use axum::response::Html;
 use maud::{Markup, html};
 use postrider::Invalid;
-use postrider::admin::{JobFilter, JobSummary, JobView, Page};
+use postrider::admin::{
+    ErrorGroups, JobFilter, JobSearch, JobSummary, JobView, Page, StateCount, WaitReason, Waiting,
+};
 use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
 use time::OffsetDateTime;
@@ -15,6 +22,9 @@ use super::frame::{Frame, Section};
 use super::parts::{Table, address, empty_state, field, pager, scan_note, state, time};
 use super::query::PageQuery;
 use super::{bulk, display};
+
+/// The maximum number of jobs scanned for a subject or arguments.
+const PAYLOAD_SCAN_MAX: i64 = 10_000;
 
 /// The page's query parameters.
 #[derive(Debug, Default, Clone, Deserialize)]
@@ -27,7 +37,14 @@ pub(super) struct Params {
     pub(super) queue: String,
     #[serde(default)]
     pub(super) tenant: String,
+    #[serde(default)]
+    subject: String,
+    #[serde(default)]
+    arguments: String,
+    #[serde(default)]
+    pub(super) error: String,
     pub(super) before: Option<i64>,
+    did: Option<String>,
 }
 
 /// Returns the trimmed text, or `None` if it is empty.
@@ -48,45 +65,106 @@ impl Params {
             queue: non_empty(&self.queue),
             tenant: non_empty(&self.tenant),
             before: self.before,
-            look_max: Some(super::SCAN_MAX),
+            look_max: Some(self.scan_max()),
             ..JobFilter::default()
         })
     }
 
+    fn search(&self) -> JobSearch {
+        JobSearch::default()
+            .subject(non_empty(&self.subject))
+            .arguments(non_empty(&self.arguments))
+            .error(non_empty(&self.error))
+    }
+
+    /// Returns whether the search reads the event or the arguments of each job.
+    pub(super) fn reads_payloads(&self) -> bool {
+        non_empty(&self.subject).or(non_empty(&self.arguments)).is_some()
+    }
+
+    fn scan_max(&self) -> i64 {
+        if self.reads_payloads() { PAYLOAD_SCAN_MAX } else { super::SCAN_MAX }
+    }
+
     /// Builds the URL for another state and page, keeping the other filters.
     pub(super) fn address(&self, state: &str, before: &str) -> String {
+        self.address_at("/jobs", state, before)
+    }
+
+    /// Builds a URL for `path` with the current filters and page.
+    fn same_page_at(&self, path: &str) -> String {
+        let before = self.before.map(|id| id.to_string()).unwrap_or_default();
+        self.address_at(path, &self.state, &before)
+    }
+
+    fn address_at(&self, path: &str, state: &str, before: &str) -> String {
         let query = [
             ("state", state),
             ("subscription", &self.subscription),
             ("queue", &self.queue),
             ("tenant", &self.tenant),
+            ("subject", &self.subject),
+            ("arguments", &self.arguments),
+            ("error", &self.error),
             ("before", before),
         ];
-        address("/jobs", &query)
+        address(path, &query)
     }
+}
+
+/// The data that the page displays.
+struct PageData {
+    found: Page<JobSummary>,
+    waiting: HashMap<i64, Waiting>,
+    /// Empty if a filter is set that the counts cannot follow.
+    counts: Vec<StateCount>,
+    groups: ErrorGroups,
 }
 
 pub(super) async fn page(
     caller: As<Viewer>,
     PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let mut found = caller.admin().jobs(&params.filter()?).await?;
-    caller.visibility().jobs(caller.admin(), &mut found.items).await?;
-    let frame = Frame::of(&caller).await?;
-    Ok(frame.page(Section::Jobs, "Jobs", &view(&frame, &params, &found)))
+    caller.check_search(Some(&params.error))?;
+    caller.check_search(Some(&params.arguments))?;
+    let (admin, filter, search) = (caller.admin(), params.filter()?, params.search());
+    let mut found = admin.search_jobs(&filter, &search).await?;
+    caller.visibility().jobs(admin, &mut found.items).await?;
+    let unfinished: Vec<i64> =
+        found.items.iter().filter(|job| job.due_at.is_some()).map(|job| job.id).collect();
+    let waiting = admin.waiting(&unfinished).await?;
+    let counts = match search.is_empty() && filter.tenant.is_none() {
+        true => admin.job_counts(filter.subscription.as_deref(), filter.queue.as_deref()).await?,
+        false => Vec::new(),
+    };
+    let groups = match found.items.len() > 1 {
+        true => errors::load(&caller, &filter, &search).await?,
+        false => ErrorGroups::default(),
+    };
+    let frame = Frame::of(&caller).await?.with_flash(params.did.as_deref());
+    let data = PageData { found, waiting, counts, groups };
+    Ok(frame.page(Section::Jobs, "Jobs", &view(&frame, &params, &data)))
 }
 
-fn view(frame: &Frame, params: &Params, found: &Page<JobSummary>) -> Markup {
+fn view(frame: &Frame, params: &Params, data: &PageData) -> Markup {
     let tab = |word: &str, name: &str| {
+        let count = data.counts.iter().find(|count| count.state.as_str() == word);
+        let count = count.map(|count| count.jobs).filter(|jobs| jobs.exact || jobs.at_least > 0);
         html! { li { a href=(params.address(word, ""))
-        aria-current=[(params.state == word).then_some("page")] { (name) } } }
+            aria-current=[(params.state == word).then_some("page")] {
+            (name)
+            @if let Some(count) = count {
+                " " span .count .bad-text[word == "discarded" && count.at_least > 0] {
+                    (display::count(count)) }
+            }
+        } } }
     };
     html! {
         div .top {
             h1 { "Jobs" }
-            @if frame.may_act && !found.items.is_empty() { (bulk::action_links(params)) }
+            @if frame.may_act && !data.found.items.is_empty() { (bulk::action_links(params)) }
         }
-        ul .tabs {
+        ul #states .tabs data-live {
             (tab("", "All"))
             @for view in JobView::ALL { (tab(view.as_str(), view.as_str())) }
         }
@@ -95,32 +173,49 @@ fn view(frame: &Frame, params: &Params, found: &Page<JobSummary>) -> Markup {
             (field("subscription", "Subscription or kind", &params.subscription, "mail.receipt"))
             (field("queue", "Queue", &params.queue, "default"))
             (field("tenant", "Tenant", &params.tenant, ""))
+            (field("subject", "Subject or key", &params.subject, "order:42"))
+            (field("arguments", "Arguments contain", &params.arguments, "{\"order_id\": 42}"))
+            (field("error", "Error contains", &params.error, "timeout"))
             button { "Filter" }
         }
-        div #jobs data-live { (list(frame, params, found)) }
+        section #errors data-live { (errors::view(frame, params, &data.groups)) }
+        div #jobs data-live { (list(frame, params, data)) }
     }
 }
 
-fn list(frame: &Frame, params: &Params, found: &Page<JobSummary>) -> Markup {
+fn list(frame: &Frame, params: &Params, data: &PageData) -> Markup {
+    let found = &data.found;
     if found.items.is_empty() && found.next.is_none() {
         return empty(params);
     }
     let mut table = Table::new(&["Job", "State", "About", "Attempt", "When"]).dense();
     for job in &found.items {
-        table.row(row(job, frame.now));
+        table.row(row(frame, job, data.waiting.get(&job.id)));
     }
     let newest = params.before.map(|_| params.address(&params.state, ""));
     let older = found.next.map(|next| params.address(&params.state, &next.to_string()));
-    let note = scan_note(found, JobFilter::default().limit);
-    html! {
+    let note = match scan_note(found, JobFilter::default().limit) {
+        note if note.is_empty() || !params.reads_payloads() => note,
+        _ => "Only 10,000 jobs were searched; older ones may also match.",
+    };
+    let rows = html! {
         div .paper .rows { (table.render("Jobs, newest first")) (pager(newest, older, note)) }
+    };
+    match frame.may_act && !found.items.is_empty() {
+        true => selection::form(frame, params, &found.items, &rows),
+        false => rows,
     }
 }
 
-fn row(job: &JobSummary, now: OffsetDateTime) -> [Markup; 5] {
+fn row(frame: &Frame, job: &JobSummary, waiting: Option<&Waiting>) -> [Markup; 5] {
+    // For these two reasons, the time already says everything.
+    let waiting = waiting
+        .filter(|waiting| !matches!(waiting.reason, WaitReason::Scheduled | WaitReason::Backoff));
     [
-        html! { a href=(format!("/jobs/{}", job.id)) { (job.subscription) } span .sub { (job.id)
-        } },
+        html! {
+            @if frame.may_act { (selection::checkbox(job.id)) }
+            a href=(format!("/jobs/{}", job.id)) { (job.subscription) } span .sub { (job.id) }
+        },
         state(job.state.as_str()),
         html! { span {
             @match (&job.event_type, &job.subject) {
@@ -130,20 +225,22 @@ fn row(job: &JobSummary, now: OffsetDateTime) -> [Markup; 5] {
                 _ if job.event_seq.is_some() => span .soft { "expired event" },
                 _ => span .soft { (job.origin) },
             }
-            @if let Some(error) = &job.last_error {
+            @if let Some(error) = job.unresolved_error() {
                 span .sub .bad-text { (display::truncate(error, 140)) }
             }
         } },
-        html! { (job.attempt) " of " (job.attempts_max) },
-        when(job, now),
+        html! { (job.attempt) "\u{a0}of\u{a0}" (job.attempts_max) },
+        html! { div {
+            (when(job, frame.now))
+            @if let Some(waiting) = waiting { div .wait { (waiting.sentence) } }
+        } },
     ]
 }
 
 /// Renders the most relevant time for the job's state.
 pub(super) fn when(job: &JobSummary, now: OffsetDateTime) -> Markup {
     let (word, at) = match job.state {
-        JobView::Pending => ("due", job.due_at),
-        JobView::Scheduled | JobView::Retryable => ("runs", job.due_at),
+        JobView::Pending | JobView::Scheduled | JobView::Retryable => ("due", job.due_at),
         JobView::Running => ("started", job.started_at),
         JobView::Completed | JobView::Discarded | JobView::Cancelled => ("", job.finished_at),
     };
@@ -167,7 +264,7 @@ fn empty(params: &Params) -> Markup {
         ),
         _ => empty_state(
             "No matching jobs",
-            "Subscription, queue and tenant names must match exactly.",
+            "Subscription, queue, tenant and subject must match exactly.",
             &[],
         ),
     }

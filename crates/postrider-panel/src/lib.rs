@@ -7,6 +7,7 @@
 
 mod alerts;
 mod assets;
+mod attention;
 mod audit;
 mod bulk;
 mod chart;
@@ -58,6 +59,7 @@ fn router() -> Router<Web> {
         .route("/events/{event}/skip", post(event::skip))
         .route("/jobs", get(jobs::page))
         .route("/jobs/all", get(bulk::preview).post(bulk::act))
+        .route("/jobs/selected", post(jobs::selection::act))
         .route("/jobs/{id}", get(job::page))
         .route("/jobs/{id}/cancel", post(job::cancel))
         .route("/jobs/{id}/retry", post(job::retry))

@@ -1,4 +1,4 @@
-//! The overview page: alerts first, then backlog and throughput.
+//! The overview page: what needs attention, then backlog and throughput.
 //!
 //! Invariant: every count is capped, so the page costs the same with millions of jobs.
 
@@ -7,7 +7,7 @@ use std::time::Duration;
 use axum::response::Html;
 use maud::{Markup, html};
 use postrider::admin::{
-    Alert, Overview, Process, ProcessState, Rate, SubscriptionInfo, VacuumHolder,
+    Attention, Overview, Process, ProcessState, Rate, SubscriptionInfo, VacuumHolder,
 };
 use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
@@ -16,10 +16,8 @@ use super::chart::{Chart, Line};
 use super::frame::{Frame, Section};
 use super::parts::{Table, address, empty_state, state};
 use super::query::PageQuery;
-use super::{alerts, display, subscriptions};
+use super::{attention, display, subscriptions};
 
-/// The number of alerts shown here. The alerts page lists all of them.
-const ALERTS_SHOWN: usize = 5;
 /// Transactions that block vacuum for less time are normal activity, like this page's queries.
 const HELD_MS_MIN: i64 = 1_000;
 
@@ -61,7 +59,7 @@ pub(super) struct Params {
 /// The data that the page displays.
 struct PageData {
     overview: Overview,
-    alerts: Vec<Alert>,
+    attention: Attention,
     subscriptions: Vec<SubscriptionInfo>,
     rates: Vec<Rate>,
     span: Span,
@@ -73,23 +71,24 @@ pub(super) async fn page(
 ) -> Result<Html<String>, Problem> {
     let admin = caller.admin();
     let (span, step) = params.span.times();
-    let (overview, alerts, subscriptions, rates) = tokio::try_join!(
+    let (overview, mut attention, subscriptions, rates) = tokio::try_join!(
         admin.overview(),
-        admin.alerts(false),
+        admin.attention(),
         admin.subscriptions_at_a_glance(),
         admin.rates(span, step),
     )?;
+    caller.visibility().concerns(admin, &mut attention.items).await?;
     let frame = Frame::of(&caller).await?;
-    let data = PageData { overview, alerts, subscriptions, rates, span: params.span };
+    let data = PageData { overview, attention, subscriptions, rates, span: params.span };
     Ok(frame.page(Section::Overview, "Overview", &view(&frame, &data)))
 }
 
 fn view(frame: &Frame, data: &PageData) -> Markup {
-    let PageData { overview, alerts, subscriptions, rates, span } = data;
+    let PageData { overview, attention, subscriptions, rates, span } = data;
     html! {
         div .top { h1 { "Overview" } }
         section #needs data-live aria-label="Needs attention" {
-            (attention(frame, overview, alerts)) }
+            (needs(frame, overview, attention)) }
         @if subscriptions.is_empty() && rates.iter().all(|rate| rate.recorded_per_s == Some(0.0)) {
             section { (getting_started()) }
         }
@@ -105,31 +104,27 @@ fn view(frame: &Frame, data: &PageData) -> Markup {
             div #charts data-live { (charts(rates)) }
         }
         div .two {
-            section #behind data-live { (behind(subscriptions)) }
+            section #behind data-live { (behind(subscriptions, attention)) }
             section #vacuum data-live { (vacuum(&overview.holders)) }
         }
         section #processes data-live { (processes(&overview.processes)) }
     }
 }
 
-fn attention(frame: &Frame, overview: &Overview, alerts: &[Alert]) -> Markup {
+fn needs(frame: &Frame, overview: &Overview, attention: &Attention) -> Markup {
     let is_alive = overview.processes.iter().any(|process| process.state == ProcessState::Alive);
     html! {
-        @if is_alive && alerts.is_empty() {
+        @if !is_alive {
+            ul .alerts { li {
+                strong { "No engine is running, so events are not being delivered" }
+                span {}
+                p { "Start one: " code { "postrider serve" } }
+            } }
+        } @else if attention.items.is_empty() {
             div .calm { span { strong { "Nothing needs attention." }
-                " Alerts appear here first." } }
-        } @else {
-            ul .alerts {
-                @if !is_alive { li {
-                    strong { "No engine is running, so events are not being delivered" }
-                    span {}
-                    p { "Start one: " code { "postrider serve" } }
-                } }
-                @for alert in alerts.iter().take(ALERTS_SHOWN) { (alerts::item(alert, frame.now)) }
-            }
-            @if alerts.len() > ALERTS_SHOWN { p { a href="/alerts" {
-                "All " (alerts.len()) " alerts" } } }
+                " Failing jobs, failing endpoints and alerts appear here." } }
         }
+        (attention::summary(frame, &attention.items))
     }
 }
 
@@ -206,7 +201,7 @@ fn charts(rates: &[Rate]) -> Markup {
 }
 
 /// Renders the five subscriptions with the longest wait.
-fn behind(all: &[SubscriptionInfo]) -> Markup {
+fn behind(all: &[SubscriptionInfo], attention: &Attention) -> Markup {
     let mut late: Vec<_> = all
         .iter()
         .filter(|info| info.lag.waiting.at_least > 0 || info.paused_at.is_some())
@@ -220,7 +215,7 @@ fn behind(all: &[SubscriptionInfo]) -> Markup {
             html! { a href=(address("/jobs", &[("subscription", name)])) {
             (display::waiting(&info.lag)) } },
             html! { (info.lag.oldest_age_ms.map(display::span).unwrap_or_default()) },
-            state(if info.paused_at.is_some() { "paused" } else { "active" }),
+            state(attention.state(info)),
         ]);
     }
     html! {

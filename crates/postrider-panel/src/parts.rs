@@ -89,17 +89,18 @@ pub(super) fn prose(text: &str) -> Markup {
 
 /// Renders a state badge. Its colour only reinforces the text.
 pub(super) fn state(word: &str) -> Markup {
-    let tone = match word {
-        "completed" | "fanned_out" | "alive" | "active" | "enabled" | "healthy" | "delivered" => {
-            "state good"
-        }
-        "running" => "state run",
-        "retryable" | "failing" | "owed" | "paused" | "retry" | "blocked" | "parked" => {
-            "state busy"
-        }
-        "discarded" | "poisoned" | "lost" | "dead" | "disabled" => "state bad",
-        _ => "state",
-    };
+    let tone =
+        match word {
+            "completed" | "fanned_out" | "alive" | "active" | "enabled" | "healthy"
+            | "delivered" => "state good",
+            "running" => "state run",
+            "retryable" | "failing" | "owed" | "paused" | "retry" | "blocked" | "parked" => {
+                "state busy"
+            }
+            "unhandled" | "unreachable" | "discarded" | "poisoned" | "lost" | "dead"
+            | "disabled" => "state bad",
+            _ => "state",
+        };
     html! { span class=(tone) { (word.replace('_', " ")) } }
 }
 

@@ -5,7 +5,7 @@
 
 use axum::response::{Html, Response};
 use maud::{Markup, html};
-use postrider::admin::{Role, SubscriptionInfo};
+use postrider::admin::{Attention, JobView, Role, StateCount, SubscriptionInfo};
 use postrider::{Glob, SinkType, Source};
 use postrider_http::{As, Operator, Path, Problem, Viewer};
 
@@ -14,7 +14,7 @@ use super::parts::{
     ButtonStyle, Table, address, button, empty_state, facts, segment, state, time_or_none,
 };
 use super::query::PageQuery;
-use super::{FlashQuery, display, flash};
+use super::{FlashQuery, attention, display, flash};
 
 /// Returns the path of a subscription's page.
 pub(super) fn path(name: &str) -> String {
@@ -25,14 +25,16 @@ pub(super) async fn page(
     caller: As<Viewer>,
     _: PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
-    let all = caller.admin().subscriptions_at_a_glance().await?;
+    let mut all = caller.admin().subscriptions_at_a_glance().await?;
+    let attention = attention::load(&caller).await?;
+    all.sort_by_cached_key(|info| attention.of_subscription(&info.declared.name).next().is_none());
     let frame = Frame::of(&caller).await?;
     let sinks: &[SinkType] = if caller.may(Role::Admin) { caller.admin().sinks() } else { &[] };
-    Ok(frame.page(Section::Subscriptions, "Subscriptions", &view(&all, sinks)))
+    Ok(frame.page(Section::Subscriptions, "Subscriptions", &view(&all, &attention, sinks)))
 }
 
 /// Renders the lists. `sinks` are the sinks that the user may subscribe.
-fn view(all: &[SubscriptionInfo], sinks: &[SinkType]) -> Markup {
+fn view(all: &[SubscriptionInfo], attention: &Attention, sinks: &[SinkType]) -> Markup {
     let (kinds, of_events): (Vec<_>, Vec<_>) =
         all.iter().partition(|info| info.declared.source == Source::Enqueue);
     html! {
@@ -44,7 +46,7 @@ fn view(all: &[SubscriptionInfo], sinks: &[SinkType]) -> Markup {
                 "Once created, a subscription gets a job for each event that matches its types. \
                  An application that registers a handler declares its subscription automatically.",
                 &["postrider subscriptions create mail --type 'order.*'"])) }
-            @else { (list(&of_events, "Event subscriptions, by name")) }
+            @else { (list(&of_events, attention, "Event subscriptions")) }
             @if !sinks.is_empty() { p { "New subscription that sends to: "
                 @for (index, sink) in sinks.iter().enumerate() {
                 @if index > 0 { ", " }
@@ -56,13 +58,14 @@ fn view(all: &[SubscriptionInfo], sinks: &[SinkType]) -> Markup {
                 "No job kinds yet",
                 "A job kind defines how to run the jobs that your application enqueues.",
                 &["postrider jobs declare mail.receipt"])) }
-            @else { (list(&kinds, "Job kinds, by name")) }
+            @else { (list(&kinds, attention, "Job kinds")) }
         }
     }
 }
 
-fn list(all: &[&SubscriptionInfo], caption: &str) -> Markup {
-    let mut table = Table::new(&["Name", "Event types", "Waiting", "Oldest", "Queue", "State"]);
+fn list(all: &[&SubscriptionInfo], attention: &Attention, caption: &str) -> Markup {
+    let mut table =
+        Table::new(&["Name", "Event types", "Waiting", "Oldest", "Discarded", "Queue", "State"]);
     for info in all {
         let declared = &info.declared;
         let globs: Vec<&str> = declared.globs.iter().map(Glob::as_str).collect();
@@ -74,11 +77,54 @@ fn list(all: &[&SubscriptionInfo], caption: &str) -> Markup {
             html! { a href=(address("/jobs", &[("subscription", &declared.name)])) {
             (display::waiting(&info.lag)) } },
             html! { (info.lag.oldest_age_ms.map(display::span).unwrap_or_default()) },
+            html! { @if let Some(count) = attention.discarded(&declared.name) {
+            a .bad-text href=(jobs_path(&declared.name, "discarded")) {
+                (display::count(count)) } } },
             html! { (declared.policy.queue) },
-            state(if info.paused_at.is_some() { "paused" } else { "active" }),
+            status(info, attention),
         ]);
     }
     html! { div .paper .rows { (table.render(caption)) } }
+}
+
+/// Renders a subscription's state with its cause.
+fn status(info: &SubscriptionInfo, attention: &Attention) -> Markup {
+    let (name, word) = (&info.declared.name, attention.state(info));
+    let concern = attention.of_subscription(name).next().filter(|_| word != "active");
+    let cause = concern.map(|concern| {
+        let found = concern.found.strip_prefix(&format!("{name}: "));
+        concern.error.as_deref().or(found).unwrap_or_default()
+    });
+    html! { span {
+        (state(word))
+        @if let Some(cause) = cause { span .sub { (display::truncate(cause, 100)) } }
+    } }
+}
+
+fn jobs_path(name: &str, state: &str) -> String {
+    address("/jobs", &[("state", state), ("subscription", name)])
+}
+
+/// Renders a subscription's backlog and its job counts.
+fn tiles(info: &SubscriptionInfo, counts: &[StateCount]) -> Markup {
+    let name = &info.declared.name;
+    let tile = |title: &str, view: JobView| {
+        let found = counts.iter().find(|count| count.state == view);
+        html! { @if let Some(count) = found {
+            @let is_bad = view == JobView::Discarded && count.jobs.at_least > 0;
+            div .paper { dt { (title) } dd { span .big .bad-text[is_bad] {
+                a href=(jobs_path(name, view.as_str())) { (display::count(count.jobs)) } } } }
+        } }
+    };
+    html! { dl .tiles {
+        div .paper { dt { "Waiting jobs" } dd { span .big {
+            a href=(jobs_path(name, "")) { (display::waiting(&info.lag)) } } } }
+        div .paper { dt { "Longest wait" } dd { span .big {
+            (info.lag.oldest_age_ms.map_or_else(|| "–".to_owned(), display::span)) } } }
+        (tile("Running", JobView::Running))
+        (tile("Retryable", JobView::Retryable))
+        (tile("Discarded", JobView::Discarded))
+    } }
 }
 
 pub(super) async fn one(
@@ -91,13 +137,20 @@ pub(super) async fn one(
     let info = info.map(|info| caller.visibility().subscription(info));
     let info =
         info.ok_or_else(|| Problem::not_found(format!("there is no subscription `{name}`")))?;
+    let mut attention = attention::load(&caller).await?;
+    attention.items.retain(|concern| concern.subscription() == Some(name.as_str()));
+    let counts = caller.admin().job_counts(Some(&name), None).await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
-    Ok(frame.page(Section::Subscriptions, &name, &detail(&frame, &info)))
+    Ok(frame.page(Section::Subscriptions, &name, &detail(&frame, &info, &attention, &counts)))
 }
 
-fn detail(frame: &Frame, info: &SubscriptionInfo) -> Markup {
+fn detail(
+    frame: &Frame,
+    info: &SubscriptionInfo,
+    attention: &Attention,
+    counts: &[StateCount],
+) -> Markup {
     let name = &info.declared.name;
-    let jobs = |state: &str| address("/jobs", &[("state", state), ("subscription", name)]);
     let (word, text) =
         if info.paused_at.is_some() { ("resume", "Resume") } else { ("pause", "Pause") };
     html! {
@@ -105,7 +158,7 @@ fn detail(frame: &Frame, info: &SubscriptionInfo) -> Markup {
             nav .crumb aria-label="Breadcrumb" {
                 a href="/subscriptions" { "Subscriptions" } " / " (name) }
             h1 { (name) }
-            (state(if info.paused_at.is_some() { "paused" } else { "active" }))
+            span #state data-live { (state(attention.state(info))) }
             @if frame.may_act { div .acts {
                 (button(&frame.csrf, &format!("{}/{word}", path(name)), text,
                     ButtonStyle::Plain, ""))
@@ -116,15 +169,8 @@ fn detail(frame: &Frame, info: &SubscriptionInfo) -> Markup {
                 span .note { "affected events appear as discarded jobs" } }
             pre tabindex="0" { (error) }
         } }
-        section #lag data-live { dl .tiles {
-            div .paper { dt { "Waiting jobs" } dd { span .big {
-                a href=(jobs("")) { (display::waiting(&info.lag)) } } } }
-            div .paper { dt { "Longest wait" } dd { span .big {
-                (info.lag.oldest_age_ms.map_or_else(|| "–".to_owned(), display::span)) } } }
-        } }
-        p { "Jobs: " @for (index, word)
-            in ["running", "retryable", "discarded"].iter().enumerate() {
-            @if index > 0 { ", " } a href=(jobs(word)) { (word) } } }
+        section #needs data-live { (attention::summary(frame, &attention.items)) }
+        section #lag data-live { (tiles(info, counts)) }
         div .two {
             section { div .head { h2 { "Receives" } } div .paper .pad { (selection(info)) } }
             section { div .head { h2 { "Job settings" } }

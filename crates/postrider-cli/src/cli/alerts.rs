@@ -4,7 +4,7 @@
 
 use std::process::ExitCode;
 
-use postrider::admin::{Alert, AlertLimits};
+use postrider::admin::{Alert, AlertLimits, Attention, Concern, SubscriptionInfo};
 
 use super::context::Context;
 use super::failure::Failure;
@@ -12,7 +12,8 @@ use super::output::{Output, Table, safe, short, time, time_or_none};
 
 const LIST_HELP: &str = "\
 Running engines check every ten seconds and raise one alert per cause. An alert
-is cleared once its cause has been absent for a minute.
+is cleared once its cause has been absent for a minute. Anything else that needs
+attention is listed below the alerts, except with --json.
 
 Examples:
   postrider alerts list
@@ -50,7 +51,7 @@ pub(super) struct LimitsArgs {
     /// Maximum number of owed events (recorded but not yet fanned out).
     #[arg(long, value_name = "N")]
     owed: Option<i32>,
-    /// Maximum time an event may stay owed.
+    /// Maximum time an event may stay owed, or jobs may wait for a handler or a held key.
     #[arg(long, value_name = "SECONDS")]
     owed_age: Option<i32>,
     /// Maximum number of discarded jobs per subscription or job kind.
@@ -90,19 +91,41 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
 }
 
 async fn list(args: &ListArgs, context: &Context) -> Result<(), Failure> {
-    let alerts = context.admin().await?.alerts(args.all).await?;
+    let admin = context.admin().await?;
+    let (alerts, attention) = (admin.alerts(args.all).await?, admin.attention().await?);
+    let others = attention
+        .items
+        .iter()
+        .filter(|concern| !alerts.iter().any(|alert| concern.has_raised(alert)));
+    let others = concerns("needs attention, but has raised no alert", &others.collect::<Vec<_>>());
     let empty = if args.all { "no alerts in the last month" } else { "no active alerts" };
-    context.output.print(&alerts, |alerts| render(alerts, context.output, empty))?;
+    context.output.print(&alerts, |alerts| render(alerts, context.output, empty) + &others)?;
     Ok(())
+}
+
+/// Formats the concerns about these subscriptions as a paragraph, or nothing if there are none.
+pub(super) fn concerns_of(subscriptions: &[SubscriptionInfo], attention: &Attention) -> String {
+    let found =
+        subscriptions.iter().flat_map(|info| attention.of_subscription(&info.declared.name));
+    concerns("needs attention", &found.collect::<Vec<_>>())
+}
+
+fn concerns(title: &str, concerns: &[&Concern]) -> String {
+    let line = |concern: &&Concern| match &concern.error {
+        Some(error) => format!("  {}: {}\n", safe(&concern.found), safe(&short(error, 200))),
+        None => format!("  {}\n", safe(&concern.found)),
+    };
+    let lines: String = concerns.iter().map(line).collect();
+    if lines.is_empty() { lines } else { format!("\n{title}:\n{lines}") }
 }
 
 fn render(alerts: &[Alert], output: Output, empty: &str) -> String {
     let mut table = Table::new(output, &["RAISED", "CLEARED", "DETAILS"]);
     for alert in alerts {
-        let found = short(&safe(&alert.found), 100);
+        let found = alert.found.clone();
         table.row([time(alert.raised_at), time_or_none(alert.cleared_at), found]);
     }
-    let mut text = table.render(empty);
+    let mut text = table.fit_terminal().render(empty);
     let mut advice: Vec<&str> = Vec::new();
     for alert in alerts.iter().filter(|alert| alert.cleared_at.is_none()) {
         if !advice.contains(&alert.advice) {

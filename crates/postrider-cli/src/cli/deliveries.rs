@@ -117,7 +117,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         }
         Command::Show { id } => {
             let detail = endpoints.delivery(id).await?;
-            context.output.print(&detail, |detail| jobs::render(detail, context.output))?;
+            context.output.print(&detail, |detail| jobs::render(detail, None, context.output))?;
         }
         Command::Redeliver(args) => return redeliver(args, &endpoints, context).await,
     }

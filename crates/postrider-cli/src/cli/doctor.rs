@@ -16,10 +16,10 @@ use super::failure::{FAILED, Failure};
 use super::output::{Output, safe};
 
 const AFTER_HELP: &str = "\
-Checks the server, the connection, the schema, the processes, the backlog and
-table maintenance, and sends one notification to measure wake-up latency. Each
-finding is ok, a warning (needs attention) or a problem (something is broken;
-exit code 1).
+Checks the server, the connection, the schema, the processes, the backlog, jobs,
+endpoints and table maintenance, and sends one notification to measure wake-up
+latency. Each finding is ok, a warning (needs attention) or a problem (something
+is broken; exit code 1).
 
 Examples:
   postrider doctor
@@ -86,7 +86,8 @@ fn render(report: &Report, output: Output) -> String {
     let plural = |count: usize| if count == 1 { "" } else { "s" };
     text.push_str(&match (problems, warnings) {
         (0, 0) => "\nall checks passed\n".to_owned(),
-        (0, _) => format!("\nno problems, {warnings} warning{}\n", plural(warnings)),
+        (0, 1) => "\n1 warning needs attention\n".to_owned(),
+        (0, _) => format!("\n{warnings} warnings need attention\n"),
         _ => format!(
             "\n{problems} problem{}, {warnings} warning{}\n",
             plural(problems),

@@ -3,6 +3,7 @@
 //! A secret is printed only once, when it is created. An invalid value or a missing master key
 //! exits with code 2, an unknown endpoint with code 1.
 
+mod health;
 mod portal;
 mod settings;
 
@@ -10,7 +11,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use postrider::admin::Page;
-use postrider::webhook::{Endpoint, EndpointState, Endpoints, TestSent, WhyNot};
+use postrider::webhook::{Endpoint, Endpoints, WhyNot};
 use serde_json::json;
 
 use super::context::Context;
@@ -42,7 +43,8 @@ const DISABLE_HELP: &str =
 const DELETE_HELP: &str = "Example:\n  postrider endpoints delete 7";
 const TEST_HELP: &str = "\
 Immediately sends a signed message of type postrider.endpoint.test and shows the
-response. Exits with code 1 if the receiver does not accept it.
+response. Exits with code 1 if the receiver does not accept it. If it does, a
+failing endpoint becomes healthy and its waiting deliveries are sent.
 
 Example:
   postrider endpoints test 7";
@@ -93,6 +95,9 @@ enum Command {
     /// Send a test message and show the response.
     #[command(after_help = TEST_HELP)]
     Test(IdArgs),
+    /// Try a failing endpoint's waiting deliveries now.
+    #[command(after_help = health::RETRY_HELP)]
+    Retry(IdArgs),
     /// Create a portal link that lets a tenant manage its own endpoints.
     Portal(portal::Args),
     /// Explain why an endpoint did not receive an event.
@@ -164,7 +169,8 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         Command::List(args) => list(args, &endpoints, context).await?,
         Command::Show(IdArgs { id }) => {
             let endpoint = endpoints.get(id).await?;
-            context.output.print(&endpoint, |endpoint| render(endpoint, context.output))?;
+            let outlook = health::outlook(&endpoint, &endpoints).await?;
+            context.output.print(&endpoint, |shown| render(shown, context.output) + &outlook)?;
         }
         Command::Rotate(args) => {
             let id = args.endpoint.id;
@@ -186,7 +192,8 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
             let result = json!({ "id": id, "result": "deleted" });
             context.output.print(&result, |_| format!("deleted endpoint {id}"))?;
         }
-        Command::Test(IdArgs { id }) => return test(id, &endpoints, context).await,
+        Command::Test(IdArgs { id }) => return health::test(id, &endpoints, context).await,
+        Command::Retry(IdArgs { id }) => health::retry(id, &endpoints, context).await?,
         Command::Portal(args) => return portal::run(args, context).await,
         Command::Why(args) => {
             let why = endpoints.why_not(args.endpoint.id, args.event).await?;
@@ -221,10 +228,11 @@ fn table(page: &Page<Endpoint>, output: Output) -> String {
             short(&endpoint.url, 60),
             short(&endpoint.types.to_texts().join(" "), 40),
             endpoint.tenant.clone(),
-            short(error.unwrap_or_default(), 60),
+            error.unwrap_or_default().to_owned(),
         ]);
     }
-    let mut text = table.render("no endpoints yet; see: postrider endpoints create --help");
+    let mut text =
+        table.fit_terminal().render("no endpoints yet; see: postrider endpoints create --help");
     if let Some(next) = page.next {
         text.push_str(&format!("\nmore: --before {next}\n"));
     }
@@ -254,22 +262,6 @@ pub(super) fn render(endpoint: &Endpoint, output: Output) -> String {
         ("consented", time_or_none(endpoint.consented_at)),
         ("created", time(endpoint.created_at)),
     ])
-}
-
-async fn test(id: i64, endpoints: &Endpoints, context: &Context) -> Result<ExitCode, Failure> {
-    let sent: TestSent = endpoints.test(id).await?;
-    let mut message = match (&sent.failure, sent.status) {
-        (Some(failure), _) => failure.clone(),
-        (None, status) => format!("the receiver responded with {}", status.unwrap_or_default()),
-    };
-    if sent.delivered && endpoints.get(id).await?.state == EndpointState::Disabled {
-        message.push_str(&format!("; to enable the endpoint: postrider endpoints enable {id}"));
-    }
-    let outcome = match sent.delivered {
-        true => Ok(message),
-        false => Err(Failure::operation(message)),
-    };
-    print_outcome(context, &sent, outcome)
 }
 
 fn explain(why: &WhyNot) -> String {

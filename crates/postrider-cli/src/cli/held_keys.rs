@@ -13,7 +13,7 @@ use time::OffsetDateTime;
 use super::context::Context;
 use super::failure::Failure;
 use super::lanes::parse_rate;
-use super::output::{Table, span};
+use super::output::{Table, short, span, time_or_none};
 
 const LIST_HELP: &str = "\
 The jobs of a held key wait. A key is `parked` or `blocked` when its first
@@ -164,19 +164,35 @@ fn render_release(key: &KeyArgs, released: &KeyReleased) -> String {
 }
 
 async fn list(subscription: Option<&str>, context: &Context) -> Result<ExitCode, Failure> {
-    let held = context.admin().await?.held_keys(subscription).await?;
+    let admin = context.admin().await?;
+    let held = admin.held_keys(subscription).await?;
+    let urls = admin.held_endpoint_urls(&held).await?;
     context.output.print(&held, |held| {
-        let head = ["SUBSCRIPTION", "TENANT", "KEY", "HELD", "SINCE", "WAITING", "JOB", "REASON"];
+        let head = [
+            "SUBSCRIPTION",
+            "TENANT",
+            "KEY",
+            "ENDPOINT",
+            "HELD",
+            "SINCE",
+            "UNTIL",
+            "WAITING",
+            "JOB",
+            "REASON",
+        ];
         let mut table = Table::new(context.output, &head);
         let now = OffsetDateTime::now_utc();
         for key in held {
+            let url = key.endpoint_id().and_then(|id| urls.get(&id));
             let age = (now - key.since).whole_milliseconds();
             table.row([
                 key.subscription.clone(),
                 key.tenant.clone(),
                 key.key.clone(),
+                url.map(|url| short(url, 60)).unwrap_or_default(),
                 key.held.as_str().to_owned(),
                 span(i64::try_from(age).unwrap_or(0).max(0)),
+                time_or_none(key.until.filter(|at| *at > now)),
                 key.waiting.to_string(),
                 key.job_id.map(|id| id.to_string()).unwrap_or_default(),
                 key.reason.clone().unwrap_or_default(),

@@ -5,24 +5,18 @@
 mod bulk;
 mod enqueue;
 mod kinds;
+mod list;
 
 use std::process::ExitCode;
 
 use postrider::JobState;
-use postrider::admin::{Cancelled, JobDetail, JobFilter, JobSummary, JobView, Page, Retried};
+use postrider::admin::{Cancelled, JobDetail, JobSummary, Retried, Waiting};
+use serde::Serialize;
 
 use super::context::Context;
 use super::events::print_outcome;
 use super::failure::Failure;
 use super::output::{Output, Table, safe, short, span, time, time_or_none};
-
-const LIST_HELP: &str = "\
-A pending job that is due later is shown as scheduled or, after a failed
-attempt, as retryable.
-
-Examples:
-  postrider jobs list --state discarded --subscription mail
-  postrider jobs list --state retryable --json | jq -r '.items[].id'";
 
 const SHOW_HELP: &str = "Example:\n  postrider jobs show 4711";
 
@@ -32,8 +26,7 @@ job becomes pending again, with the same id and a full set of attempts.
 
 Examples:
   postrider jobs retry 4711
-  postrider jobs list --state discarded --json | jq -r '.items[].id' |
-    xargs -n1 postrider jobs retry";
+  postrider jobs bulk retry --id 4711,4712";
 
 const CANCEL_HELP: &str = "\
 A waiting job is cancelled immediately. A running job is asked to stop, which
@@ -46,7 +39,14 @@ Example:
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
     /// List jobs, newest first.
-    List(ListArgs),
+    #[command(after_help = list::LIST_HELP)]
+    List(list::ListArgs),
+    /// Group failed jobs by error, largest group first.
+    #[command(after_help = list::ERRORS_HELP)]
+    Errors(list::ListArgs),
+    /// Count the jobs in each state.
+    #[command(after_help = list::COUNTS_HELP)]
+    Counts(list::CountArgs),
     /// Show one job with every attempt.
     #[command(after_help = SHOW_HELP)]
     Show(JobArgs),
@@ -76,34 +76,19 @@ pub(super) struct JobArgs {
     id: i64,
 }
 
-/// Arguments of `jobs list`.
-#[derive(Debug, clap::Args)]
-#[command(after_help = LIST_HELP)]
-pub(super) struct ListArgs {
-    /// Only this state: pending, scheduled, retryable, running, completed, discarded or cancelled.
-    #[arg(long)]
-    state: Option<JobView>,
-    /// Only this subscription.
-    #[arg(long, value_name = "NAME")]
-    subscription: Option<String>,
-    /// Only this queue.
-    #[arg(long)]
-    queue: Option<String>,
-    /// Only this tenant.
-    #[arg(long)]
-    tenant: Option<String>,
-    /// Only jobs below this id, for paging.
-    #[arg(long, value_name = "ID", value_parser = parse_id)]
-    before: Option<i64>,
-    /// Maximum number of results, 1 to 1000.
-    #[arg(long, value_name = "N", default_value_t = 50)]
-    #[arg(value_parser = clap::value_parser!(i64).range(1..=1000))]
-    limit: i64,
+/// A job with what it is waiting for, if it is pending.
+#[derive(Serialize)]
+struct WithWait<T> {
+    #[serde(flatten)]
+    job: T,
+    waiting: Option<Waiting>,
 }
 
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     match command {
-        Command::List(args) => list(args, context).await,
+        Command::List(args) => list::list(args, context).await,
+        Command::Errors(args) => list::errors(args, context).await,
+        Command::Counts(args) => list::counts(args, context).await,
         Command::Show(JobArgs { id }) => show(id, context).await,
         Command::Retry(JobArgs { id }) => retry(id, context).await,
         Command::Cancel(JobArgs { id }) => cancel(id, context).await,
@@ -114,58 +99,6 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
     }
 }
 
-async fn list(args: ListArgs, context: &Context) -> Result<ExitCode, Failure> {
-    let filter = JobFilter {
-        state: args.state,
-        subscription: args.subscription,
-        queue: args.queue,
-        tenant: args.tenant,
-        before: args.before,
-        limit: args.limit,
-        look_max: None,
-    };
-    let admin = context.admin().await?;
-    let page = admin.jobs(&filter).await?;
-    // Jobs outlive a deleted subscription, so its name is looked up only when there are none.
-    if let (true, Some(name)) = (page.items.is_empty(), &filter.subscription)
-        && admin.subscription(name).await?.is_none()
-    {
-        return Err(Failure::operation(format!("subscription `{name}` does not exist"))
-            .hint("see: postrider subscriptions list"));
-    }
-    let JobFilter { state, subscription, queue, tenant, before, .. } = &filter;
-    let is_unfiltered = state.is_none()
-        && before.is_none()
-        && [subscription, queue, tenant].into_iter().all(Option::is_none);
-    let empty = if is_unfiltered { "no jobs yet" } else { "no matching jobs" };
-    context.output.print(&page, |page| table(page, empty, context.output))?;
-    Ok(ExitCode::SUCCESS)
-}
-
-fn table(page: &Page<JobSummary>, empty: &str, output: Output) -> String {
-    let head =
-        ["ID", "STATE", "SUBSCRIPTION", "TRIES", "WHEN", "TYPE", "SUBJECT", "TENANT", "ERROR"];
-    let mut table = Table::new(output, &head);
-    for job in &page.items {
-        table.row([
-            job.id.to_string(),
-            job.state.to_string(),
-            job.subscription.clone(),
-            tries(job),
-            when(job),
-            job.event_type.clone().unwrap_or_default(),
-            short(job.subject.as_deref().unwrap_or_default(), 40),
-            job.tenant.clone(),
-            short(job.last_error.as_deref().unwrap_or_default(), 60),
-        ]);
-    }
-    let mut text = table.render(empty);
-    if let Some(next) = page.next {
-        text.push_str(&format!("\nmore: --before {next}\n"));
-    }
-    text
-}
-
 fn parse_id(text: &str) -> Result<i64, &'static str> {
     text.parse().map_err(|_| "a job id must be a number")
 }
@@ -174,23 +107,17 @@ fn tries(job: &JobSummary) -> String {
     format!("{}/{}", job.attempt, job.attempts_max)
 }
 
-/// Formats the timestamp that is most relevant to the job's state.
-fn when(job: &JobSummary) -> String {
-    let (word, at) = match job.state {
-        JobView::Pending | JobView::Scheduled | JobView::Retryable => ("due", job.due_at),
-        JobView::Running => ("since", job.started_at),
-        JobView::Completed | JobView::Discarded | JobView::Cancelled => ("ended", job.finished_at),
-    };
-    at.map(|at| format!("{word} {}", time(at))).unwrap_or_default()
-}
-
 async fn show(id: i64, context: &Context) -> Result<ExitCode, Failure> {
-    let detail = context.admin().await?.job(id).await?.ok_or_else(|| not_found(id))?;
-    context.output.print(&detail, |detail| render(detail, context.output))?;
+    let admin = context.admin().await?;
+    let job = admin.job(id).await?.ok_or_else(|| not_found(id))?;
+    let shown = WithWait { job, waiting: admin.waiting(&[id]).await?.remove(&id) };
+    context
+        .output
+        .print(&shown, |shown| render(&shown.job, shown.waiting.as_ref(), context.output))?;
     Ok(ExitCode::SUCCESS)
 }
 
-pub(super) fn render(detail: &JobDetail, output: Output) -> String {
+pub(super) fn render(detail: &JobDetail, waiting: Option<&Waiting>, output: Output) -> String {
     let job = &detail.summary;
     let deleted = if job.subscription_deleted { " (deleted)" } else { "" };
     let event = match (job.event_seq, &job.event_type) {
@@ -205,6 +132,7 @@ pub(super) fn render(detail: &JobDetail, output: Output) -> String {
     let mut text = output.fields(&[
         ("job", job.id.to_string()),
         ("state", output.word(job.state.as_str())),
+        ("waiting", waiting.map(ToString::to_string).unwrap_or_default()),
         ("subscription", format!("{}{deleted}", job.subscription)),
         ("queue", job.queue.clone()),
         ("origin", job.origin.clone()),
@@ -223,7 +151,7 @@ pub(super) fn render(detail: &JobDetail, output: Output) -> String {
         ("stop requested", time_or_none(job.cancel_requested_at)),
         ("worker", safe(job.worker.as_deref().unwrap_or_default())),
         ("output", safe(detail.output.as_deref().map_or("", serde_json::value::RawValue::get))),
-        ("error", safe(job.last_error.as_deref().unwrap_or_default())),
+        ("error", safe(job.unresolved_error().unwrap_or_default())),
     ]);
     if detail.attempts.is_empty() {
         return text;

@@ -39,7 +39,8 @@ impl Tone {
             "running" | "retryable" | "failing" | "owed" | "warning" | "retry" | "paused" => {
                 Self::Busy
             }
-            "discarded" | "poisoned" | "problem" | "lost" => Self::Bad,
+            "unhandled" | "unreachable" | "blocked" | "discarded" | "poisoned" | "problem"
+            | "lost" => Self::Bad,
             "cancelled" | "skipped" | "scheduled" | "deleted" => Self::Faint,
             _ => Self::Plain,
         }
@@ -159,6 +160,30 @@ impl Table {
         self.rows.push(cells.into_iter().map(|cell| safe(&cell)).collect());
     }
 
+    /// Shortens the last column to fit a terminal. Files and pipes get the whole text.
+    pub(super) fn fit_terminal(self) -> Self {
+        match terminal_size::terminal_size_of(io::stdout()) {
+            Some((columns, _)) => self.fit(columns.0.into()),
+            None => self,
+        }
+    }
+
+    /// Shortens the last column to fit `columns`, but keeps enough of it to be useful.
+    fn fit(mut self, columns: usize) -> Self {
+        const KEPT_MIN: usize = 60;
+        let last = self.head.len().saturating_sub(1);
+        let widths = (0..last).filter_map(|column| {
+            let cells = self.rows.iter().filter_map(|row| row.get(column));
+            let widest = cells.map(|cell| width(cell)).max()?;
+            (widest > 0).then(|| widest.max(self.head[column].len()) + 2)
+        });
+        let room = columns.saturating_sub(widths.sum()).max(KEPT_MIN);
+        for cell in self.rows.iter_mut().filter_map(|row| row.get_mut(last)) {
+            *cell = short(cell, room);
+        }
+        self
+    }
+
     /// Renders the table, or `empty` if it has no rows. Empty columns are omitted.
     pub(super) fn render(self, empty: &str) -> String {
         if self.rows.is_empty() {
@@ -267,6 +292,15 @@ mod tests {
         table.row(["longer".into(), String::new(), "skipped".into()]);
         assert_eq!(table.render("none"), "NAME    STATE\na       owed\nlonger  skipped\n");
         assert_eq!(Table::new(PLAIN, &["NAME"]).render("nothing"), "nothing\n");
+    }
+
+    #[test]
+    fn the_last_column_gets_the_rest_of_the_terminal() {
+        for (columns, expected) in [(20, 64), (150, 150), (500, 304)] {
+            let mut table = Table::new(PLAIN, &["ID", "TENANT", "ERROR"]);
+            table.row(["1".into(), String::new(), "x".repeat(300)]);
+            assert_eq!(table.fit(columns).render("").lines().map(width).max(), Some(expected));
+        }
     }
 
     #[test]

@@ -13,6 +13,7 @@ use postrider::admin::SubscriptionInfo;
 use postrider::{Backoff, Policy, Priority, SinkKind, Source, Subscription};
 use serde::Serialize;
 
+use super::alerts::concerns_of;
 use super::context::{self, Context};
 use super::failure::Failure;
 use super::lanes::LaneArgs;
@@ -200,18 +201,30 @@ async fn create(args: CreateArgs, context: &Context) -> Result<ExitCode, Failure
 }
 
 async fn list(context: &Context) -> Result<ExitCode, Failure> {
-    let subscriptions = context.admin().await?.subscriptions().await?;
+    let admin = context.admin().await?;
+    let (subscriptions, attention) = (admin.subscriptions().await?, admin.attention().await?);
     context.output.print(&subscriptions, |subscriptions| {
-        let head =
-            ["NAME", "STATE", "WAITING", "OLDEST", "TYPES", "TENANT", "SINK", "QUEUE", "TRIES"];
+        let head = [
+            "NAME",
+            "STATE",
+            "WAITING",
+            "OLDEST",
+            "DISCARDED",
+            "TYPES",
+            "TENANT",
+            "SINK",
+            "QUEUE",
+            "TRIES",
+        ];
         let mut table = Table::new(context.output, &head);
         for info in subscriptions {
             let declared = &info.declared;
             table.row([
                 declared.name.clone(),
-                if info.paused_at.is_some() { "paused" } else { "active" }.to_owned(),
+                attention.state(info).to_owned(),
                 info.lag.waiting.to_string(),
                 info.lag.oldest_age_ms.map(span).unwrap_or_default(),
+                attention.discarded(&info.declared.name).map(|n| n.to_string()).unwrap_or_default(),
                 info.globs_in_force.to_texts().join(" "),
                 declared.tenant.clone().unwrap_or_default(),
                 declared.sink.as_str().to_owned(),
@@ -220,7 +233,7 @@ async fn list(context: &Context) -> Result<ExitCode, Failure> {
             ]);
         }
         let empty = "no subscriptions yet; see: postrider subscriptions create --help";
-        let mut text = table.render(empty);
+        let mut text = table.render(empty) + &concerns_of(subscriptions, &attention);
         let notes: Vec<String> = subscriptions.iter().flat_map(notes).collect();
         if !notes.is_empty() {
             text.push('\n');

@@ -20,7 +20,7 @@ use crate::{As, Body, BulkOutcome, Operator, Problem, Viewer, Web, in_utc, with_
 const WITHIN: Duration = Duration::from_secs(20);
 
 pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(preview)).routes(routes!(act))
+    OpenApiRouter::new().routes(routes!(preview)).routes(routes!(act)).routes(routes!(act_by_id))
 }
 
 /// The action to apply to the selected jobs.
@@ -35,6 +35,23 @@ enum Action {
     Move,
     /// Delete finished jobs before their retention period ends.
     Purge,
+}
+
+impl Action {
+    fn read(self, run_at: Option<OffsetDateTime>) -> Result<BulkAction, Problem> {
+        Ok(match (self, run_at) {
+            (Action::Retry, None) => BulkAction::Retry,
+            (Action::Cancel, None) => BulkAction::Cancel,
+            (Action::Purge, None) => BulkAction::Purge,
+            (Action::Move, Some(run_at)) => BulkAction::Move { run_at: in_utc("run_at", run_at)? },
+            (Action::Move, None) => {
+                return Err(Problem::invalid("run_at", "run_at: `move` needs the new time"));
+            }
+            (_, Some(_)) => {
+                return Err(Problem::invalid("run_at", "run_at: only `move` takes a time"));
+            }
+        })
+    }
 }
 
 /// An action and the filters that select its jobs. An omitted filter matches every job.
@@ -63,18 +80,7 @@ struct Bulk {
 
 impl Bulk {
     fn read(self) -> Result<(BulkAction, JobSelection), Problem> {
-        let action = match (self.action, self.run_at) {
-            (Action::Retry, None) => BulkAction::Retry,
-            (Action::Cancel, None) => BulkAction::Cancel,
-            (Action::Purge, None) => BulkAction::Purge,
-            (Action::Move, Some(run_at)) => BulkAction::Move { run_at: in_utc("run_at", run_at)? },
-            (Action::Move, None) => {
-                return Err(Problem::invalid("run_at", "run_at: `move` needs the new time"));
-            }
-            (_, Some(_)) => {
-                return Err(Problem::invalid("run_at", "run_at: only `move` takes a time"));
-            }
-        };
+        let action = self.action.read(self.run_at)?;
         let states: Result<Vec<_>, _> = self.states.iter().map(|word| word.parse()).collect();
         let (subscription, tenant, error) = (self.subscription, self.tenant, self.error);
         let created_before = self.created_before.map(|at| in_utc("created_before", at));
@@ -141,4 +147,32 @@ async fn act(caller: As<Operator>, Body(bulk): Body<Bulk>) -> Result<Json<Change
     let changed = Changed::from(changed.await?);
     let left = Some(left.into_inner()).filter(|left| *left > 0);
     Ok(Json(Changed { left, ..changed }))
+}
+
+/// An action and the ids of its jobs.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct BulkById {
+    action: Action,
+    /// The new time, for `move`.
+    #[serde(default, deserialize_with = "postrider::input::timestamp::optional")]
+    run_at: Option<OffsetDateTime>,
+    /// Up to 200 job ids.
+    ids: Vec<i64>,
+}
+
+/// Retry, cancel, move or purge jobs by id
+///
+/// Unknown jobs, and jobs in a state that the action does not apply to, are ignored.
+#[utoipa::path(post, path = "/jobs/bulk/ids", tag = "jobs", request_body = BulkById, responses(
+    (status = 200, description = "The number of changed jobs.", body = Changed),
+))]
+async fn act_by_id(
+    caller: As<Operator>,
+    Body(bulk): Body<BulkById>,
+) -> Result<Json<Changed>, Problem> {
+    let action = bulk.action.read(bulk.run_at)?;
+    let done = caller.admin().change_jobs_by_id(action, &bulk.ids).await?;
+    let left = Some(done.left).filter(|left| *left > 0);
+    Ok(Json(Changed { jobs: done.jobs, is_all: true, next: None, left }))
 }

@@ -12,7 +12,9 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use postrider::Uuid;
 use postrider::admin::Page;
-use postrider::webhook::{Endpoint, EndpointCreated, EndpointMade, TestSent, WhyNot};
+use postrider::webhook::{
+    Endpoint, EndpointCreated, EndpointHealth, EndpointMade, TestSent, WhyNot,
+};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
@@ -27,6 +29,8 @@ pub(super) fn router() -> OpenApiRouter<Web> {
         .routes(routes!(show, update, delete))
         .routes(routes!(enable))
         .routes(routes!(disable))
+        .routes(routes!(health))
+        .routes(routes!(retry))
         .routes(routes!(rotate))
         .routes(routes!(test))
         .routes(routes!(why))
@@ -139,6 +143,24 @@ async fn enable(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Endpoi
     Ok(Json(caller.endpoints().enable(id).await?))
 }
 
+/// Show an endpoint's failures, its waiting deliveries and its next attempt
+#[utoipa::path(get, path = "/endpoints/{id}/health", tag = "endpoints",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The endpoint's health.", body = EndpointHealth)))]
+async fn health(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<EndpointHealth>, Problem> {
+    Ok(Json(caller.endpoints().health(id).await?))
+}
+
+/// Try an endpoint's waiting deliveries now
+///
+/// Returns 409 if the endpoint is disabled or its deliveries are paused.
+#[utoipa::path(post, path = "/endpoints/{id}/retry", tag = "endpoints",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The health beforehand.", body = EndpointHealth)))]
+async fn retry(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<EndpointHealth>, Problem> {
+    Ok(Json(caller.endpoints().retry(id).await?))
+}
+
 /// A request to disable an endpoint.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -208,7 +230,8 @@ async fn rotate(
 
 /// Send a signed test message and return the response
 ///
-/// No event is recorded. This also works for a disabled endpoint.
+/// No event is recorded. If the receiver accepts the message, a failing endpoint becomes healthy
+/// and its waiting deliveries are sent. A disabled endpoint can be tested, but stays disabled.
 #[utoipa::path(post, path = "/endpoints/{id}/test", tag = "endpoints", params(("id" = i64, Path)),
     responses((status = 200, description = "The result of the test.", body = TestSent)))]
 async fn test(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<TestSent>, Problem> {

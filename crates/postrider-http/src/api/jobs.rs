@@ -7,7 +7,10 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
-use postrider::admin::{Cancelled, JobDetail, JobFilter, JobSummary, Page, Retried};
+use postrider::admin::{
+    Cancelled, ErrorGroups, JobDetail, JobFilter, JobSearch, JobSummary, Page, Retried, StateCount,
+    Waiting,
+};
 use postrider::{Awaited, Enqueued, JobState, NewJob};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -22,7 +25,10 @@ pub(super) fn router() -> OpenApiRouter<Web> {
     OpenApiRouter::new()
         .routes(routes!(list, enqueue))
         .routes(routes!(enqueue_many))
+        .routes(routes!(counts))
+        .routes(routes!(errors))
         .routes(routes!(show))
+        .routes(routes!(waiting))
         .routes(routes!(retry))
         .routes(routes!(cancel))
 }
@@ -122,11 +128,35 @@ struct ListParams {
     queue: Option<String>,
     /// Filter by tenant.
     tenant: Option<String>,
+    /// Filter by the exact subject of the job's event, or the key of an enqueued job.
+    subject: Option<String>,
+    /// Filter by a JSON object or, ignoring case, any other text that the arguments contain.
+    arguments: Option<String>,
+    /// Filter by a substring of the last error, ignoring case.
+    error: Option<String>,
     /// The `next` value of the previous page.
     before: Option<i64>,
     /// The maximum number of items.
     #[param(minimum = 1, maximum = 1000, default = 50)]
     limit: Option<i64>,
+}
+
+impl ListParams {
+    fn read(self, caller: &As<Viewer>) -> Result<(JobFilter, JobSearch), Problem> {
+        caller.check_search(self.error.as_deref())?;
+        caller.check_search(self.arguments.as_deref())?;
+        let filter = JobFilter {
+            state: self.state.map(|word| word.parse()).transpose()?,
+            subscription: self.subscription,
+            queue: self.queue,
+            tenant: self.tenant,
+            before: self.before,
+            limit: self.limit.unwrap_or(50),
+            look_max: Some(super::SCAN_MAX),
+        };
+        let search = JobSearch::default().subject(self.subject).arguments(self.arguments);
+        Ok((filter, search.error(self.error)))
+    }
 }
 
 /// List jobs, newest first
@@ -137,18 +167,61 @@ async fn list(
     caller: As<Viewer>,
     Query(params): Query<ListParams>,
 ) -> Result<Json<Page<JobSummary>>, Problem> {
-    let filter = JobFilter {
-        state: params.state.map(|word| word.parse()).transpose()?,
-        subscription: params.subscription,
-        queue: params.queue,
-        tenant: params.tenant,
-        before: params.before,
-        limit: params.limit.unwrap_or(50),
-        look_max: Some(super::SCAN_MAX),
-    };
-    let mut page = caller.admin().jobs(&filter).await?;
+    let (filter, search) = params.read(&caller)?;
+    let mut page = caller.admin().search_jobs(&filter, &search).await?;
     caller.visibility().jobs(caller.admin(), &mut page.items).await?;
     Ok(Json(page))
+}
+
+/// Group the errors of the newest 1,000 matching jobs, largest group first
+///
+/// The state defaults to `discarded`.
+#[utoipa::path(get, path = "/jobs/errors", tag = "jobs", params(ListParams), responses(
+    (status = 200, description = "The groups of similar errors.", body = ErrorGroups),
+))]
+async fn errors(
+    caller: As<Viewer>,
+    Query(params): Query<ListParams>,
+) -> Result<Json<ErrorGroups>, Problem> {
+    let (filter, search) = params.read(&caller)?;
+    let mut groups = caller.admin().job_errors(&filter, &search).await?;
+    caller.visibility().error_groups(caller.admin(), &mut groups.items).await?;
+    Ok(Json(groups))
+}
+
+/// Which jobs to count.
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+struct CountParams {
+    /// Filter by subscription or job kind.
+    subscription: Option<String>,
+    /// Filter by queue.
+    queue: Option<String>,
+}
+
+/// Count the jobs in each state, up to 1,000
+#[utoipa::path(get, path = "/jobs/counts", tag = "jobs", params(CountParams), responses(
+    (status = 200, description = "One count per state.", body = Vec<StateCount>),
+))]
+async fn counts(
+    caller: As<Viewer>,
+    Query(CountParams { subscription, queue }): Query<CountParams>,
+) -> Result<Json<Vec<StateCount>>, Problem> {
+    Ok(Json(caller.admin().job_counts(subscription.as_deref(), queue.as_deref()).await?))
+}
+
+/// Explain what a job is waiting for, and until when
+///
+/// Returns 409 for a job that is running or finished.
+#[utoipa::path(get, path = "/jobs/{id}/waiting", tag = "jobs", params(("id" = i64, Path)),
+    responses((status = 200, description = "The reason for the wait.", body = Waiting)))]
+async fn waiting(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Waiting>, Problem> {
+    if let Some(found) = caller.admin().waiting(&[id]).await?.remove(&id) {
+        return Ok(Json(found));
+    }
+    let job = caller.admin().job(id).await?.ok_or_else(|| missing(id))?;
+    Err(Problem::conflict(format!("job {id} is {}", job.summary.state)))
 }
 
 /// Show one job with its attempts and its event

@@ -1,14 +1,14 @@
-//! `/v1/overview`: a summary of the instance's state.
+//! `/v1/overview` and `/v1/attention`: a summary of the instance's state.
 
 use axum::Json;
-use postrider::admin::Overview;
+use postrider::admin::{Attention, Overview};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::{As, Problem, Viewer, Web};
 
 pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(overview))
+    OpenApiRouter::new().routes(routes!(overview)).routes(routes!(attention))
 }
 
 /// Show the backlog, the processes and what is blocking vacuum
@@ -17,4 +17,16 @@ pub(super) fn router() -> OpenApiRouter<Web> {
 ))]
 async fn overview(caller: As<Viewer>) -> Result<Json<Overview>, Problem> {
     Ok(Json(caller.admin().overview().await?))
+}
+
+/// List everything that needs attention now, most urgent first
+///
+/// Unlike `/v1/alerts`, this includes concerns that are too recent for an alert.
+#[utoipa::path(get, path = "/attention", tag = "overview", responses(
+    (status = 200, description = "The current concerns.", body = Attention),
+))]
+async fn attention(caller: As<Viewer>) -> Result<Json<Attention>, Problem> {
+    let mut found = caller.admin().attention().await?;
+    caller.visibility().concerns(caller.admin(), &mut found.items).await?;
+    Ok(Json(found))
 }

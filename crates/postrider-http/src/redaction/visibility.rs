@@ -8,8 +8,8 @@
 use std::sync::Arc;
 
 use postrider::admin::{
-    Admin, EventDetail, EventSummary, HeldKey, JobDetail, JobSummary, PeriodicInfo, Role,
-    SubscriptionInfo,
+    Admin, Concern, ErrorGroup, EventDetail, EventSummary, HeldKey, JobDetail, JobSummary,
+    PeriodicInfo, Role, SubscriptionInfo,
 };
 use postrider::webhook::{DELIVERY, Delivered};
 
@@ -126,6 +126,36 @@ impl Visibility {
         let of_jobs = keys.iter_mut().filter(is_other);
         let errors = of_jobs.filter_map(|key| Some((key.job_id?, &mut key.reason)));
         self.errors(admin, errors.collect()).await
+    }
+
+    /// Redacts the job errors of concerns.
+    pub async fn concerns(&self, admin: &Admin, concerns: &mut [Concern]) -> Result<(), Problem> {
+        let is_other = |one: &&mut Concern| !is_own(&one.about, one.error.as_deref());
+        let others = concerns.iter_mut().filter(is_other);
+        let errors = others.filter_map(|one| Some((one.job_id?, &mut one.error)));
+        self.errors(admin, errors.collect()).await
+    }
+
+    /// Redacts groups of errors. A redacted group loses its common text, which may be any part of
+    /// the error.
+    pub async fn error_groups(
+        &self,
+        admin: &Admin,
+        groups: &mut [ErrorGroup],
+    ) -> Result<(), Problem> {
+        let mut shown = Vec::new();
+        for group in &*groups {
+            let is_other = !is_own(&group.subscription, Some(&group.error));
+            shown.push((group.job_id, is_other.then(|| group.error.clone())));
+        }
+        let errors = shown.iter_mut().map(|(job, error)| (*job, error)).collect();
+        self.errors(admin, errors).await?;
+        for (group, (_, error)) in groups.iter_mut().zip(shown) {
+            if let Some(error) = error.filter(|error| *error != group.error) {
+                (group.error, group.common_text) = (error, None);
+            }
+        }
+        Ok(())
     }
 
     /// Removes from each error the values that are masked in its job's payload.

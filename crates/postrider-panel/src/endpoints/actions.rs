@@ -11,7 +11,7 @@ use postrider_http::{Path, Problem};
 use serde::Deserialize;
 
 use super::delivery::{Report, exchange};
-use super::{EndpointContext, EndpointUser, Id};
+use super::{EndpointContext, EndpointUser, Id, health};
 use crate::parts::state;
 use crate::{display, flash};
 
@@ -28,7 +28,9 @@ pub(super) async fn test<U: EndpointUser>(
     Path(Id { id }): Path<Id>,
 ) -> Result<Html<String>, Problem> {
     let ctx = user.context().await?;
+    let before = ctx.endpoints.get(id).await?.state;
     let sent = ctx.endpoints.test(id).await?;
+    let after = ctx.endpoints.get(id).await?;
     let report = sent.report.as_ref().map(|report| report.get());
     let report = report.and_then(|report| serde_json::from_str::<Report>(report).ok());
     let title = match (&sent.failure, sent.status) {
@@ -43,6 +45,7 @@ pub(super) async fn test<U: EndpointUser>(
         }
         p .lead { @if sent.delivered { "The endpoint accepted the signed test webhook." }
             @else { "A delivery succeeds only with a 2xx response before the timeout." } }
+        @if sent.delivered { (health::after_test(&ctx, before, &after)) }
         @if let Some(report) = &report { section { (exchange(report)) } }
         a .button href=(ctx.at(id, "")) { "Back to the endpoint" }
     };

@@ -8,13 +8,10 @@ use postrider::webhook::{Endpoint, EndpointState};
 use postrider_http::{Path, Problem};
 use serde::Deserialize;
 
-use super::{EndpointContext, EndpointUser, Id, log};
+use super::{EndpointContext, EndpointUser, Id, health, log};
 use crate::display;
 use crate::parts::{ButtonStyle, button, facts, state, time, time_or_none};
 use crate::query::PageQuery;
-
-/// An endpoint is disabled after this many days without a successful delivery.
-const DISABLE_AFTER_DAYS: i64 = 5;
 
 /// The query parameters that filter the deliveries.
 #[derive(Debug, Default, Deserialize)]
@@ -33,6 +30,7 @@ pub(super) async fn page<U: EndpointUser>(
     let ctx = user.context().await?.with_flash(params.did.as_deref());
     let endpoint = ctx.endpoints.get(id).await?;
     let deliveries = log::read(&ctx, id, &params).await?;
+    let warning = health::warning(&ctx, &endpoint).await?;
     let body = html! {
         div .top {
             (ctx.crumb(None, &id.to_string()))
@@ -41,7 +39,7 @@ pub(super) async fn page<U: EndpointUser>(
             @if ctx.may_act() { (actions(&ctx, &endpoint)) }
         }
         @if !endpoint.description.is_empty() { p .lead { (endpoint.description) } }
-        section #trouble data-live { (warning(&ctx, &endpoint)) }
+        section #trouble data-live { (warning) }
         section #deliveries data-live { (log::view(&ctx, id, &params, &deliveries)) }
         div .two {
             section { div .head { h2 { "Receives" } }
@@ -68,37 +66,6 @@ fn actions(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
             a .button href=(at("/edit")) { "Edit…" }
             a .button href=(at("/secret")) { "Rotate secret…" }
             a .button href=(at("/delete")) { "Delete…" }
-        }
-    }
-}
-
-/// Renders the warning for a failing or disabled endpoint.
-fn warning(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
-    let error = endpoint.last_error.as_deref().unwrap_or("no error was recorded");
-    let ends = endpoint.failing_since.map(|since| since + time::Duration::days(DISABLE_AFTER_DAYS));
-    html! {
-        @match (endpoint.state, endpoint.failing_since, ends) {
-            (EndpointState::Disabled, ..) => ul .alerts { li {
-                strong { "This endpoint is disabled: "
-                    (endpoint.disabled_reason.as_deref().unwrap_or_default()) }
-                p { "Its waiting deliveries were discarded. Fix the cause, enable the endpoint, \
-                     then resend the events it missed." }
-            } },
-            (EndpointState::Failing, Some(since), Some(ends)) => ul .alerts {
-                li .mild[endpoint.warned_percent < 90] {
-                    strong { "Started failing " (time(since, ctx.now())) ": " (error) }
-                    p {
-                        "Deliveries keep being retried. Unless one succeeds, the endpoint will be \
-                         disabled "
-                        (time(ends, ctx.now()))
-                        @if endpoint.warned_percent > 0 {
-                            "; over " (endpoint.warned_percent) "% of the grace period has passed"
-                        }
-                        "."
-                    }
-                }
-            },
-            _ => {},
         }
     }
 }

@@ -89,6 +89,11 @@ pub(in crate::cli) struct Selection {
     /// Only jobs created before this time: a timestamp, or an age such as 12h.
     #[arg(long, value_name = "WHEN", value_parser = parse_since)]
     before: Option<OffsetDateTime>,
+    /// Only these jobs, instead of filters: up to 200 ids, separated by commas.
+    #[arg(long = "id", value_name = "ID", value_delimiter = ',', value_parser = super::parse_id)]
+    #[arg(conflicts_with_all = ["states", "subscription", "tenant", "error", "before"])]
+    #[arg(conflicts_with_all = ["all", "dry_run"])]
+    ids: Vec<i64>,
     /// Select all jobs. Required if no filter is given.
     #[arg(long)]
     all: bool,
@@ -119,7 +124,7 @@ pub(in crate::cli) async fn run(command: Command, context: &Context) -> Result<E
             ("move", BulkAction::Move { run_at }, selection)
         }
     };
-    let (dry_run, all) = (selection.dry_run, selection.all);
+    let (dry_run, all, ids) = (selection.dry_run, selection.all, selection.ids);
     let selection = JobSelection {
         subscription: selection.subscription,
         states: selection.states,
@@ -132,9 +137,9 @@ pub(in crate::cli) async fn run(command: Command, context: &Context) -> Result<E
     let has_filter = !states.is_empty()
         || created_before.is_some()
         || [subscription, tenant, error].into_iter().any(Option::is_some);
-    if !has_filter && !all {
+    if !has_filter && !all && ids.is_empty() {
         return Err(Failure::usage("no filter was given")
-            .hint("pass --state, --subscription, --tenant, --error or --before, or use --all"));
+            .hint("pass --id, --state, --subscription, --tenant, --error or --before, or --all"));
     }
     let admin = context.admin().await?;
     let bar = bar();
@@ -145,6 +150,9 @@ pub(in crate::cli) async fn run(command: Command, context: &Context) -> Result<E
     };
     let done = match dry_run {
         true => admin.preview_jobs(action, &selection, show).await.map(|jobs| (jobs, 0)),
+        false if !ids.is_empty() => {
+            admin.change_jobs_by_id(action, &ids).await.map(|done| (done.jobs, done.left))
+        }
         false => {
             let done = admin.change_jobs(action, &selection, |at, _| show(at)).await;
             done.map(|done| (done.jobs, done.left))

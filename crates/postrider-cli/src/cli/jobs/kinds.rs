@@ -8,6 +8,7 @@ use std::process::ExitCode;
 use postrider::admin::KindDeclared;
 use postrider::{Backoff, Kind, Policy, Priority};
 
+use crate::cli::alerts::concerns_of;
 use crate::cli::context::Context;
 use crate::cli::events::print_outcome;
 use crate::cli::failure::Failure;
@@ -91,22 +92,25 @@ pub(super) async fn declare(args: DeclareArgs, context: &Context) -> Result<Exit
 }
 
 pub(super) async fn list(context: &Context) -> Result<ExitCode, Failure> {
-    let kinds = context.admin().await?.kinds().await?;
+    let admin = context.admin().await?;
+    let (kinds, attention) = (admin.kinds().await?, admin.attention().await?);
     context.output.print(&kinds, |kinds| {
-        let head = ["NAME", "STATE", "WAITING", "OLDEST", "QUEUE", "TRIES", "VERSION"];
+        let head = ["NAME", "STATE", "WAITING", "OLDEST", "DISCARDED", "QUEUE", "TRIES", "VERSION"];
         let mut table = Table::new(context.output, &head);
         for info in kinds {
             table.row([
                 info.declared.name.clone(),
-                if info.paused_at.is_some() { "paused" } else { "active" }.to_owned(),
+                attention.state(info).to_owned(),
                 info.lag.waiting.to_string(),
                 info.lag.oldest_age_ms.map(span).unwrap_or_default(),
+                attention.discarded(&info.declared.name).map(|n| n.to_string()).unwrap_or_default(),
                 info.declared.policy.queue.clone(),
                 info.declared.policy.max_attempts.to_string(),
                 info.declared.version.to_string(),
             ]);
         }
         table.render("no job kinds declared yet; see: postrider jobs declare --help")
+            + &concerns_of(kinds, &attention)
     })?;
     Ok(ExitCode::SUCCESS)
 }

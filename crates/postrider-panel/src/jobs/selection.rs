@@ -1,0 +1,72 @@
+//! Actions on the jobs that are ticked in a list.
+
+use axum::Form;
+use axum::response::Response;
+use maud::{Markup, html};
+use postrider::admin::JobSummary;
+use postrider_http::{As, Operator, Problem};
+
+use super::Params;
+use crate::bulk::Action;
+use crate::flash;
+use crate::frame::Frame;
+use crate::query::PageQuery;
+
+pub(super) fn checkbox(id: i64) -> Markup {
+    html! { input type="checkbox" name="id" value=(id) aria-label=(format!("Select job {id}")); }
+}
+
+/// Wraps the list in a form, with a button for each action that applies to one of its jobs.
+pub(super) fn form(frame: &Frame, params: &Params, jobs: &[JobSummary], list: &Markup) -> Markup {
+    let applies =
+        |action: &Action| jobs.iter().any(|job| action.bulk().states().contains(&job.state));
+    html! {
+        form .selection method="post" action=(params.same_page_at("/jobs/selected")) {
+            input type="hidden" name="csrf" value=(frame.csrf);
+            // A disabled default button keeps the Enter key on a checkbox from choosing an action.
+            button hidden disabled {}
+            div .acts {
+                label .tick { input type="checkbox" data-select-all; "Select all on this page" }
+                @for action in Action::ALL.into_iter().filter(applies) {
+                    @let (word, name, _) = action.labels();
+                    button .grave[action != Action::Retry] name="action" value=(word) {
+                        (name) " selected" }
+                }
+            }
+            (list)
+        }
+    }
+}
+
+pub(crate) async fn act(
+    caller: As<Operator>,
+    PageQuery(params): PageQuery<Params>,
+    Form(fields): Form<Vec<(String, String)>>,
+) -> Result<Response, Problem> {
+    let (action, ids) = parse(&fields)?;
+    let done = caller.admin().change_jobs_by_id(action.bulk(), &ids).await?;
+    let code = match action {
+        _ if ids.is_empty() => "none-selected",
+        _ if done.jobs == 0 => "no-jobs",
+        _ if usize::try_from(done.jobs) != Ok(ids.len()) => "some-jobs",
+        Action::Retry => "jobs-retried",
+        Action::Cancel => "jobs-cancelled",
+        Action::Purge => "jobs-deleted",
+    };
+    Ok(flash::redirect(&params.same_page_at("/jobs"), code))
+}
+
+fn parse(fields: &[(String, String)]) -> Result<(Action, Vec<i64>), Problem> {
+    let (mut action, mut ids) = (None, Vec::new());
+    for (name, value) in fields {
+        match name.as_str() {
+            "action" => action = Action::ALL.into_iter().find(|known| known.labels().0 == value),
+            "id" => {
+                ids.push(value.parse().map_err(|_| Problem::invalid("id", "id: not a number"))?)
+            }
+            _ => {}
+        }
+    }
+    let unknown = || Problem::invalid("action", "action: must be retry, cancel or purge");
+    Ok((action.ok_or_else(unknown)?, ids))
+}
