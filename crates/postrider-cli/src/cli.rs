@@ -14,6 +14,7 @@ mod doctor;
 mod endpoints;
 mod events;
 mod failure;
+mod fields;
 mod files;
 mod held_keys;
 mod jobs;

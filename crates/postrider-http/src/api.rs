@@ -19,6 +19,7 @@ mod overview;
 mod periodic;
 mod portal;
 mod pull;
+mod schemas;
 mod subscriptions;
 mod tokens;
 mod types;

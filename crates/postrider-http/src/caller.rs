@@ -13,6 +13,7 @@ use axum::extract::{FromRequestParts, OriginalUri};
 use axum::http::StatusCode;
 use axum::http::header::{AUTHORIZATION, FORWARDED, HOST};
 use axum::http::request::Parts;
+use postrider::SinkKind;
 use postrider::Uuid;
 use postrider::admin::{Admin, Holder, RequestKey, Role, TOKEN_LOCAL, Via};
 use postrider::webhook::Endpoints;
@@ -232,6 +233,13 @@ impl<R: RequiredRole> As<R> {
     /// Requires `role`, for handlers whose required role depends on the request.
     pub(crate) fn check(&self, role: Role) -> Result<(), Problem> {
         check(&self.name, self.role, role)
+    }
+
+    /// Checks that the caller may subscribe a sink. Brokers use credentials and functions run with
+    /// the engine's privileges, so both require an admin.
+    pub fn check_sink(&self, sink: SinkKind) -> Result<(), Problem> {
+        let is_plain = matches!(sink, SinkKind::Handler | SinkKind::Pull);
+        self.check(if is_plain { Role::Operator } else { Role::Admin })
     }
 
     /// Returns the CSRF token that every panel form must send in its `csrf` field.

@@ -17,6 +17,7 @@ use axum::response::Html;
 use axum::routing::{get, post};
 use maud::{Markup, html};
 use postrider::admin::{JobDetail, Page};
+use postrider::fields::{Access, Field};
 use postrider::webhook::{Endpoint, Endpoints};
 use postrider_http::{As, Operator, Problem, RequiredRole, Viewer, Visibility, Web};
 use serde::Deserialize;
@@ -110,12 +111,9 @@ impl EndpointContext {
         matches!(self.layout, Layout::Panel(_))
     }
 
-    /// Returns the tenant that a new endpoint belongs to.
-    fn tenant<'a>(&'a self, requested: &'a str) -> &'a str {
-        match &self.layout {
-            Layout::Panel(_) => requested.trim(),
-            Layout::Portal(frame) => &frame.tenant,
-        }
+    /// Returns whether the user may see and set a setting.
+    fn access(&self, field: &Field) -> Access {
+        if self.sees_tenants() { Access::Write } else { field.portal }
     }
 
     /// Renders links to a delivery's job and event, for panel users only.
@@ -230,6 +228,9 @@ fn list(ctx: &EndpointContext, params: &Params, found: &Page<Endpoint>) -> Marku
         table.row([
             html! {
                 a href=(ctx.at(endpoint.id, "")) { (display::truncate(&endpoint.url, 80)) }
+                @if let Some(label) = endpoint.label() {
+                    span .sub { (display::truncate(label, 80)) }
+                }
                 @if !endpoint.description.is_empty() {
                     span .sub { (display::truncate(&endpoint.description, 80)) }
                 }

@@ -34,6 +34,7 @@ const MESSAGES: &[(&str, &str)] = &[
     ("none-waiting", "No delivery is waiting. Send a test to check the receiver."),
     ("run", "A job was enqueued outside the schedule."),
     ("kind-gone", "Nothing was enqueued: the job kind was deleted."),
+    ("declared", "The settings were saved."),
     ("paused", "Paused."),
     ("resumed", "Resumed."),
     ("released", "The key was released."),

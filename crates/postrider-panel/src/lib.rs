@@ -11,12 +11,14 @@ mod attention;
 mod audit;
 mod bulk;
 mod chart;
+mod declare;
 mod display;
 mod endpoints;
 mod error_page;
 mod event;
 mod events;
 mod flash;
+mod form;
 mod frame;
 mod held_keys;
 mod job;
@@ -52,6 +54,7 @@ fn router() -> Router<Web> {
         .route("/alerts", get(alerts::page))
         .route("/alerts/limits", post(alerts::set_limits))
         .route("/audit", get(audit::page))
+        .route("/declare/{object}", get(declare::page).post(declare::submit))
         .route("/events", get(events::page))
         .route("/events/{event}", get(event::page))
         .route("/events/{event}/endpoints", get(event::endpoints))
@@ -66,6 +69,7 @@ fn router() -> Router<Web> {
         .route("/keys", get(held_keys::page))
         .route("/keys/release", post(held_keys::release))
         .route("/periodic", get(periodic::page))
+        .route("/periodic/{name}", get(periodic::one))
         .route("/periodic/{name}/pause", post(periodic::pause))
         .route("/periodic/{name}/resume", post(periodic::resume))
         .route("/periodic/{name}/run", post(periodic::run))

@@ -4,13 +4,15 @@
 
 use axum::response::{Html, Response};
 use maud::{Markup, html};
-use postrider::admin::{PeriodicInfo, PeriodicRun};
+use postrider::admin::{Admin, PeriodicInfo, PeriodicRun};
 use postrider_http::{As, Operator, Path, Problem, Viewer};
 
 use super::frame::{Frame, Section};
-use super::parts::{ButtonStyle, Table, button, empty_state, segment, state, time, time_or_none};
+use super::parts::{
+    ButtonStyle, Table, address, button, empty_state, facts, segment, state, time, time_or_none,
+};
 use super::query::PageQuery;
-use super::{FlashQuery, display, flash, subscriptions};
+use super::{FlashQuery, display, flash, form, subscriptions};
 
 pub(super) async fn page(
     caller: As<Viewer>,
@@ -20,10 +22,51 @@ pub(super) async fn page(
     let all: Vec<_> = all.into_iter().map(|info| caller.visibility().periodic(info)).collect();
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let body = html! {
-        div .top { h1 { "Periodic jobs" } }
+        div .top { h1 { "Periodic jobs" }
+            @if frame.may_act { div .acts {
+                a .button href="/declare/periodic" { "New periodic job" }
+            } }
+        }
         div #periodic data-live { (list(&frame, &all)) }
     };
     Ok(frame.page(Section::Periodic, "Periodic jobs", &body))
+}
+
+/// Returns the path of a periodic job's page.
+pub(super) fn path(name: &str) -> String {
+    format!("/periodic/{}", segment(name))
+}
+
+/// Loads a periodic job, without redaction.
+pub(super) async fn find(admin: &Admin, name: &str) -> Result<PeriodicInfo, Problem> {
+    let found = admin.periodic_job(name).await?;
+    found.ok_or_else(|| Problem::not_found(format!("there is no periodic job `{name}`")))
+}
+
+pub(super) async fn one(
+    caller: As<Viewer>,
+    Path(name): Path<String>,
+    PageQuery(did): PageQuery<FlashQuery>,
+) -> Result<Html<String>, Problem> {
+    let info = caller.visibility().periodic(find(caller.admin(), &name).await?);
+    let frame = Frame::of(&caller).await?.with_flash(did.code());
+    let values = info.values();
+    let warnings = values.clone().into_periodic().map(|job| job.warnings()).unwrap_or_default();
+    let body = html! {
+        div .top {
+            nav .crumb aria-label="Breadcrumb" {
+                a href="/periodic" { "Periodic jobs" } " / " (name) }
+            h1 { (name) }
+            @if frame.may_act { div .acts {
+                a .button href=(address("/declare/periodic", &[("name", &name)])) { "Edit…" }
+            } }
+        }
+        @for warning in &warnings { p .lead { (display::sentence(warning)) } }
+        section #periodic data-live { (list(&frame, std::slice::from_ref(&info))) }
+        section { div .head { h2 { "Settings" } }
+            div .paper .pad { (facts(form::settings(&values, |_| true))) } }
+    };
+    Ok(frame.page(Section::Periodic, &name, &body))
 }
 
 fn list(frame: &Frame, all: &[PeriodicInfo]) -> Markup {
@@ -38,7 +81,7 @@ fn list(frame: &Frame, all: &[PeriodicInfo]) -> Markup {
     let mut table = Table::new(&["Name", "Schedule", "Next", "Last run", ""]);
     for info in all {
         table.row([
-            html! { (info.name) span .sub {
+            html! { a href=(path(&info.name)) { (info.name) } span .sub {
             a href=(subscriptions::path(&info.kind)) { (info.kind) }
             @if !info.kind_is_known { " (not declared, so runs are skipped)" } } },
             html! { span { code { (info.cron) } span .sub { (info.time_zone) } } },

@@ -1,64 +1,78 @@
-//! The form for subscribing a sink, generated from the sink's setting definitions.
+//! The form for a new subscription, with the settings of its sink.
 //!
 //! Returns 404 for a sink that is not in this build. A rejected form is shown again with the error
 //! and the entered values. Invariant: secrets are never shown.
 
-use std::collections::BTreeMap;
-
 use axum::Form;
-use axum::http::StatusCode;
-use axum::response::{Html, IntoResponse as _, Response};
+use axum::response::{Html, Response};
 use maud::{Markup, html};
 use postrider::admin::SubscriptionInfo;
-use postrider::{Error, Setting, SettingKind, Settings, SinkType, Subscription};
-use postrider_http::{Administrator, As, Path, Problem};
+use postrider::fields::{FieldKind, SUBSCRIPTION};
+use postrider::{Error, Setting, SettingKind, SinkKind};
+use postrider_http::{As, Operator, Path, Problem};
 
+use super::form::{Entered, SettingsForm};
 use super::frame::{Frame, Section};
-use super::{display, flash, subscriptions};
+use super::{flash, subscriptions};
 
-/// The submitted values, by field name.
-type FormValues = BTreeMap<String, String>;
+/// The sink to subscribe.
+struct Sink<'a> {
+    kind: SinkKind,
+    summary: &'a str,
+    settings: &'a [Setting],
+}
 
 pub(super) async fn new(
-    caller: As<Administrator>,
+    caller: As<Operator>,
     Path(kind): Path<String>,
 ) -> Result<Html<String>, Problem> {
     let frame = Frame::of(&caller).await?;
-    Ok(view(&frame, find_sink(&caller, &kind)?, &FormValues::new(), None))
+    Ok(view(&frame, &find_sink(&caller, &kind)?, &form(Entered::new())))
 }
 
 pub(super) async fn create(
-    caller: As<Administrator>,
+    caller: As<Operator>,
     Path(kind): Path<String>,
-    Form(values): Form<FormValues>,
+    Form(entered): Form<Entered>,
 ) -> Result<Response, Problem> {
-    let sink = find_sink(&caller, &kind)?;
-    match subscribe(&caller, sink, &values).await {
+    let (sink, form) = (find_sink(&caller, &kind)?, form(entered));
+    match subscribe(&caller, &sink, &form).await {
         Ok(info) => Ok(flash::redirect(&subscriptions::path(&info.declared.name), "subscribed")),
-        Err(error) if error.field().is_some() => {
-            let why = display::sentence(&error.to_string());
+        Err(error) => {
             let frame = Frame::of(&caller).await?;
-            Ok((StatusCode::BAD_REQUEST, view(&frame, sink, &values, Some(&why))).into_response())
+            form.reject(error, |form| view(&frame, &sink, form))
         }
-        Err(error) => Err(error.into()),
     }
 }
 
-fn find_sink<'a>(caller: &'a As<Administrator>, kind: &str) -> Result<&'a SinkType, Problem> {
-    let found = caller.admin().sinks().iter().find(|sink| sink.kind.as_str() == kind);
-    found.ok_or_else(|| Problem::not_found(format!("this build has no sink `{kind}`")))
+/// Finds a sink, and checks that the caller may subscribe it.
+fn find_sink<'a>(caller: &'a As<Operator>, name: &str) -> Result<Sink<'a>, Problem> {
+    let plain = |kind, summary| Sink { kind, summary, settings: &[] };
+    let sink = match caller.admin().sinks().iter().find(|sink| sink.kind.as_str() == name) {
+        Some(sink) => Sink { kind: sink.kind, summary: sink.summary, settings: &sink.settings },
+        None if name == "handler" => plain(SinkKind::Handler, "Your program handles the jobs."),
+        None if name == "pull" => plain(SinkKind::Pull, "Clients fetch the jobs over HTTP."),
+        None => return Err(Problem::not_found(format!("this build has no sink `{name}`"))),
+    };
+    caller.check_sink(sink.kind)?;
+    Ok(sink)
+}
+
+fn form(entered: Entered) -> SettingsForm {
+    let mut form = SettingsForm::new(&SUBSCRIPTION, None, entered);
+    form.fields.retain(|field| !matches!(field.kind, FieldKind::Sink | FieldKind::SinkSettings));
+    form
 }
 
 async fn subscribe(
-    caller: &As<Administrator>,
-    sink: &SinkType,
-    values: &FormValues,
+    caller: &As<Operator>,
+    sink: &Sink<'_>,
+    form: &SettingsForm,
 ) -> Result<SubscriptionInfo, Error> {
-    let text = |name: &str| values.get(name).map_or("", String::as_str).trim();
-    let value = |setting: &Setting| (setting.name, text(&field(setting)).to_owned());
-    let provided = sink.settings.iter().map(value).filter(|(_, value)| !value.is_empty());
-    let new = Subscription::new(text("name"), text("types").split_whitespace())?;
-    let new = new.sink(sink.kind, provided.collect::<Settings>());
+    let settings = sink.settings.iter().map(|setting| (setting.name, entered(form, setting)));
+    let mut new = form.changes()?.into_subscription()?;
+    new.sink = sink.kind;
+    new.settings = settings.filter(|(_, value)| !value.is_empty()).collect();
     caller.admin().create_subscription(&new).await
 }
 
@@ -67,35 +81,24 @@ fn field(setting: &Setting) -> String {
     format!("set.{}", setting.name)
 }
 
-fn view(
-    frame: &Frame,
-    sink: &SinkType,
-    values: &FormValues,
-    refused: Option<&str>,
-) -> Html<String> {
-    let (kind, text) =
-        (sink.kind.as_str(), |name: &str| values.get(name).map_or("", String::as_str));
+fn entered<'a>(form: &'a SettingsForm, setting: &Setting) -> &'a str {
+    form.entered.get(&field(setting)).map_or("", |text| text.trim())
+}
+
+fn view(frame: &Frame, sink: &Sink<'_>, form: &SettingsForm) -> Html<String> {
+    let kind = sink.kind.as_str();
+    let settings = html! {
+        @for setting in sink.settings { (input(setting, entered(form, setting))) }
+    };
     let body = html! {
         div .top {
             nav .crumb aria-label="Breadcrumb" {
                 a href="/subscriptions" { "Subscriptions" } " / new" }
             h1 { "New subscription to " (kind) }
         }
-        @if let Some(why) = refused { p .said .refused role="alert" { (why) } }
-        form .paper .pad .ask method="post" action=(format!("/sinks/{kind}")) {
-            input type="hidden" name="csrf" value=(frame.csrf);
-            p { (sink.summary)
-                @if sink.kind.is_external() { " It receives only types declared as external." } }
-            label { "Name"
-                input name="name" value=(text("name")) required maxlength="128"
-                    placeholder="orders.out";
-            }
-            label { "Event types, separated by spaces (* matches one segment, ** any number)"
-                input name="types" value=(text("types")) required placeholder="order.**";
-            }
-            @for setting in &sink.settings { (input(setting, text(&field(setting)))) }
-            div { button .main { "Create" } " " a .button href="/subscriptions" { "Back" } }
-        }
+        p .lead { (sink.summary)
+            @if sink.kind.is_external() { " It receives only types declared as external." } }
+        (form.render(&frame.csrf, &format!("/sinks/{kind}"), "/subscriptions", &settings))
     };
     frame.page(Section::Subscriptions, "New subscription", &body)
 }
@@ -112,8 +115,8 @@ fn input(setting: &Setting, values: &str) -> Markup {
     };
     // A URL with a password has to be typed again.
     let has_login = matches!(setting.kind, SettingKind::Url(_)) && values.contains('@');
-    html! {
-        label { (setting.name) ": " (setting.help)
+    html! { div .setting {
+        label { (setting.name) @if setting.required { " (required)" }
             @if setting.kind == SettingKind::Secret {
                 // A secret can have several lines, which a password input would join.
                 textarea .masked name=(field(setting)) rows="2" autocomplete="off" {}
@@ -129,5 +132,6 @@ fn input(setting: &Setting, values: &str) -> Markup {
                 } }
             }
         }
-    }
+        small .soft { (setting.help) }
+    } }
 }

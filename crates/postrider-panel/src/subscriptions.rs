@@ -5,8 +5,9 @@
 
 use axum::response::{Html, Response};
 use maud::{Markup, html};
-use postrider::admin::{Attention, JobView, Role, StateCount, SubscriptionInfo};
-use postrider::{Glob, SinkType, Source};
+use postrider::admin::{Attention, JobView, StateCount, SubscriptionInfo};
+use postrider::fields::Field;
+use postrider::{Glob, SinkKind, Source};
 use postrider_http::{As, Operator, Path, Problem, Viewer};
 
 use super::frame::{Frame, Section};
@@ -14,7 +15,7 @@ use super::parts::{
     ButtonStyle, Table, address, button, empty_state, facts, segment, state, time_or_none,
 };
 use super::query::PageQuery;
-use super::{FlashQuery, attention, display, flash};
+use super::{FlashQuery, attention, display, flash, form};
 
 /// Returns the path of a subscription's page.
 pub(super) fn path(name: &str) -> String {
@@ -29,16 +30,23 @@ pub(super) async fn page(
     let attention = attention::load(&caller).await?;
     all.sort_by_cached_key(|info| attention.of_subscription(&info.declared.name).next().is_none());
     let frame = Frame::of(&caller).await?;
-    let sinks: &[SinkType] = if caller.may(Role::Admin) { caller.admin().sinks() } else { &[] };
-    Ok(frame.page(Section::Subscriptions, "Subscriptions", &view(&all, &attention, sinks)))
+    let brokers = caller.admin().sinks().iter().map(|sink| sink.kind);
+    let sinks = [SinkKind::Handler, SinkKind::Pull].into_iter().chain(brokers);
+    let sinks: Vec<_> = sinks.filter(|sink| caller.check_sink(*sink).is_ok()).collect();
+    Ok(frame.page(Section::Subscriptions, "Subscriptions", &view(&all, &attention, &sinks)))
 }
 
 /// Renders the lists. `sinks` are the sinks that the user may subscribe.
-fn view(all: &[SubscriptionInfo], attention: &Attention, sinks: &[SinkType]) -> Markup {
+fn view(all: &[SubscriptionInfo], attention: &Attention, sinks: &[SinkKind]) -> Markup {
     let (kinds, of_events): (Vec<_>, Vec<_>) =
         all.iter().partition(|info| info.declared.source == Source::Enqueue);
     html! {
-        div .top { h1 { "Subscriptions" } }
+        div .top { h1 { "Subscriptions" }
+            @if !sinks.is_empty() { div .acts {
+                a .button href="/sinks/handler" { "New subscription" }
+                a .button href="/declare/kind" { "New job kind" }
+            } }
+        }
         section #events data-live {
             div .head { h2 { "Event subscriptions" } }
             @if of_events.is_empty() { (empty_state(
@@ -50,7 +58,7 @@ fn view(all: &[SubscriptionInfo], attention: &Attention, sinks: &[SinkType]) -> 
             @if !sinks.is_empty() { p { "New subscription that sends to: "
                 @for (index, sink) in sinks.iter().enumerate() {
                 @if index > 0 { ", " }
-                a href=(format!("/sinks/{}", sink.kind.as_str())) { (sink.kind.as_str()) } } } }
+                a href=(format!("/sinks/{}", sink.as_str())) { (sink.as_str()) } } } }
         }
         section #kinds data-live {
             div .head { h2 { "Job kinds" } span .note { "enqueued by your application" } }
@@ -160,6 +168,9 @@ fn detail(
             h1 { (name) }
             span #state data-live { (state(attention.state(info))) }
             @if frame.may_act { div .acts {
+                @if info.is_plain_kind() && name != postrider::webhook::DELIVERY {
+                    a .button href=(address("/declare/kind", &[("name", name)])) { "Edit…" }
+                }
                 (button(&frame.csrf, &format!("{}/{word}", path(name)), text,
                     ButtonStyle::Plain, ""))
             } }
@@ -179,9 +190,12 @@ fn detail(
     }
 }
 
+/// Returns whether a setting selects events, as opposed to running their jobs.
+fn selects(field: &Field) -> bool {
+    ["globs", "tenant", "filter", "coalesce"].contains(&field.key)
+}
+
 fn selection(info: &SubscriptionInfo) -> Markup {
-    let declared = &info.declared;
-    let globs: Vec<&str> = declared.globs.iter().map(Glob::as_str).collect();
     let types = |names: &[String]| {
         html! {
             @for (index, name) in names.iter().take(100).enumerate() {
@@ -189,38 +203,25 @@ fn selection(info: &SubscriptionInfo) -> Markup {
             @if names.len() > 100 { " and " (names.len() - 100) " more" }
         }
     };
-    if declared.source == Source::Enqueue {
+    if info.declared.source == Source::Enqueue {
         return html! { span .soft { "Jobs that your application enqueues under this name." } };
     }
-    facts([
-        ("Globs", html! { code { (globs.join(" ")) } }),
-        ("Types", types(&info.types)),
+    facts(form::settings(&info.values(), selects).into_iter().chain([
+        ("Matching types", types(&info.types)),
         ("Excluded (internal)", types(&info.left_out)),
-        ("Tenant", html! { (declared.tenant.as_deref().unwrap_or("all")) }),
-        ("Filter", html! { @if let Some(filter) = &declared.filter { code { (filter) } } }),
-        (
-            "Coalesces",
-            html! { (if declared.coalesce { "yes: one job for the latest event of a subject" }
-            else { "no: one job per event" }) },
-        ),
-    ])
+    ]))
 }
 
 fn policy(frame: &Frame, info: &SubscriptionInfo) -> Markup {
-    let (declared, policy) = (&info.declared, &info.declared.policy);
-    facts([
-        ("Sink", html! { (declared.sink.as_str()) }),
-        (
-            "Queue",
-            html! { a href=(address("/jobs", &[("queue", &policy.queue)])) { (policy.queue) } },
-        ),
-        ("Attempts", html! { (policy.max_attempts) " at most" }),
-        ("Timeout", html! { (display::span(policy.timeout_ms)) }),
-        ("Priority", html! { (policy.priority.as_str()) }),
-        ("Version", html! { (declared.version) }),
+    let queue = address("/jobs", &[("queue", &info.declared.policy.queue)]);
+    let mut settings = form::settings(&info.values(), |field| !selects(field));
+    if let Some((_, name)) = settings.iter_mut().find(|(label, _)| *label == "Queue") {
+        *name = html! { a href=(queue) { (name) } };
+    }
+    facts(settings.into_iter().chain([
         ("Created", time_or_none(Some(info.created_at), frame.now)),
         ("Paused", time_or_none(info.paused_at, frame.now)),
-    ])
+    ]))
 }
 
 pub(super) async fn pause(

@@ -12,6 +12,10 @@ pub mod admin;
 mod connect;
 #[cfg(feature = "engine")]
 mod engine;
+// Shared with the command line, the API and the panel; not a stable interface.
+#[cfg(feature = "engine")]
+#[doc(hidden)]
+pub mod fields;
 #[cfg(feature = "engine")]
 #[doc(hidden)]
 pub mod for_tests;

@@ -93,6 +93,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(33, "applied_version", "0033_applied_version"),
     migration!(34, "custom_sinks", "0034_custom_sinks"),
     migration!(35, "session_master_keys", "0035_session_master_keys"),
+    migration!(36, "endpoint_label", "0036_endpoint_label"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released

@@ -103,9 +103,7 @@ statements! {
     endpoint_list: ["endpoint/endpoint_list"] (TEXT, INT8, INT8, INT8, INT8);
     endpoint_lock: ["endpoint/endpoint_lock"] (INT8);
     endpoint_number: ["endpoint/endpoint_number"] ();
-    endpoint_put: ["endpoint/endpoint_put"]
-        (INT8, TEXT, TEXT, TEXT, TEXT_ARRAY, TEXT_ARRAY, TEXT_ARRAY, TEXT, TEXT, TEXT_ARRAY, TEXT,
-         BYTEA, INT2_ARRAY, INT4, INT4, INT8, BOOL, INT8, INT4);
+    endpoint_put: ["endpoint/endpoint_put"] (JSONB, BYTEA, BOOL, INT8);
     endpoint_read: ["endpoint/endpoint_read"] (INT8_ARRAY, INT8);
     endpoint_rewrap: ["endpoint/endpoint_rewrap"] (TEXT, INT8, BYTEA, TEXT, BYTEA);
     endpoint_quota_lock: ["endpoint/endpoint_quota_lock"] (TEXT);
@@ -334,6 +332,7 @@ statements! {
 
     filter_error: ["subscription/filter_error"] (JSONB);
     filter_problem: ["subscription/filter_problem"] (TEXT, TEXT);
+    filter_same: ["subscription/filter_same"] (TEXT, TEXT);
     function_find: ["subscription/function_find"] (TEXT);
     subscription_delete: ["subscription/subscription_delete"] (TEXT);
     subscription_globs: ["subscription/subscription_globs"] (INT4, TEXT_ARRAY);

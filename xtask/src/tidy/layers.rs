@@ -13,6 +13,7 @@ const ROOT: &str = "crates/postrider/src/";
 const LAYERS: &[&[&str]] = &[
     &["error", "jitter"],
     &["schema", "master_keys", "periodic"],
+    &["fields"],
     &["record", "sql", "model"],
     &["inbox", "connect", "webhook"],
     &["migrate"],

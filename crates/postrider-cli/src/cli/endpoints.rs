@@ -240,28 +240,21 @@ fn table(page: &Page<Endpoint>, output: Output) -> String {
 }
 
 pub(super) fn render(endpoint: &Endpoint, output: Output) -> String {
-    let rate = endpoint.rate.map(|rate| format!("{} per {} ms", rate.jobs, rate.per_ms));
-    output.fields(&[
+    let health = [
         ("endpoint", endpoint.id.to_string()),
         ("state", output.word(endpoint.state.as_str())),
         ("reason", safe(endpoint.disabled_reason.as_deref().unwrap_or_default())),
         ("failing since", time_or_none(endpoint.failing_since)),
         ("error", safe(endpoint.last_error.as_deref().unwrap_or_default())),
-        ("url", safe(&endpoint.url)),
-        ("description", safe(&endpoint.description)),
-        ("tenant", safe(&endpoint.tenant)),
-        ("types", endpoint.types.to_texts().join(" ")),
-        ("subjects", safe(&endpoint.subjects.join(" "))),
-        ("filter", safe(endpoint.filter.as_deref().unwrap_or_default())),
-        ("headers", endpoint.header_names.join(" ")),
-        ("format", endpoint.format.as_str().to_owned()),
-        ("concurrency", endpoint.running_max.to_string()),
-        ("rate", rate.unwrap_or_default()),
+    ];
+    let status = [
+        ("receiver's limit", endpoint.receiver_rate()),
         ("public key", endpoint.public_key.clone().unwrap_or_default()),
         ("old secret until", time_or_none(endpoint.old_secret_expires_at)),
         ("consented", time_or_none(endpoint.consented_at)),
         ("created", time(endpoint.created_at)),
-    ])
+    ];
+    super::fields::render(output, &health, &endpoint.values(), &status)
 }
 
 fn explain(why: &WhyNot) -> String {

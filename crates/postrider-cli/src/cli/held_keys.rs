@@ -7,12 +7,12 @@ use std::process::ExitCode;
 
 use postrider::Rate;
 use postrider::admin::{KeyRef, KeyReleased, Release};
+use postrider::fields::parse_rate;
 use serde::Serialize;
 use time::OffsetDateTime;
 
 use super::context::Context;
 use super::failure::Failure;
-use super::lanes::parse_rate;
 use super::output::{Table, short, span, time_or_none};
 
 const LIST_HELP: &str = "\
@@ -41,10 +41,10 @@ Examples:
   postrider keys release ledger account:7 --skip";
 
 const LIMIT_HELP: &str = "\
-Without --running and --rate, resets the key to its subscription's limits.
+Without --running-max and --rate, resets the key to its subscription's limits.
 
 Examples:
-  postrider keys limit mail --tenant acme --running 20
+  postrider keys limit mail --tenant acme --running-max 20
   postrider keys limit mail --tenant acme --rate 10/1s";
 
 /// Subcommands of `keys`.
@@ -80,7 +80,8 @@ pub(super) enum Command {
         #[command(flatten)]
         key: KeyArgs,
         /// The concurrency limit, 1 to 1000 jobs.
-        #[arg(long, value_name = "N", value_parser = clap::value_parser!(i32).range(1..=1000))]
+        #[arg(long = "running-max", alias = "running", value_name = "N")]
+        #[arg(value_parser = clap::value_parser!(i32).range(1..=1000))]
         running: Option<i32>,
         /// The rate limit, such as 100/1s.
         #[arg(long, value_name = "JOBS/TIME", value_parser = parse_rate)]

@@ -5,8 +5,8 @@
 
 use std::process::ExitCode;
 
+use postrider::Periodic;
 use postrider::admin::{PeriodicDeclared, PeriodicInfo, PeriodicRun};
-use postrider::{CatchUp, Periodic, Priority};
 use postrider_http::{DeclaredSchedule, Tick};
 use serde::Serialize;
 use time::macros::format_description;
@@ -14,7 +14,7 @@ use time::macros::format_description;
 use super::context::Context;
 use super::events::print_outcome;
 use super::failure::Failure;
-use super::files::json_argument;
+use super::fields::{self, Flags};
 use super::output::{Output, Table, safe, short, time_or_none};
 
 const DECLARE_HELP: &str = "\
@@ -55,7 +55,8 @@ Example:
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
     /// Declare a job that is enqueued on a cron schedule.
-    Declare(DeclareArgs),
+    #[command(after_help = DECLARE_HELP)]
+    Declare(Flags<Periodic>),
     /// List periodic jobs with their last and next scheduled times.
     #[command(after_help = LIST_HELP)]
     List,
@@ -83,36 +84,6 @@ pub(super) struct NameArgs {
     name: String,
 }
 
-/// The periodic job to declare.
-#[derive(Debug, clap::Args)]
-#[command(after_help = DECLARE_HELP)]
-pub(super) struct DeclareArgs {
-    /// A unique name: letters, digits, `.`, `_` and `-`.
-    name: String,
-    /// The job kind; it must be declared.
-    kind: String,
-    /// The cron expression; quote it.
-    cron: String,
-    /// The IANA time zone name.
-    #[arg(long, value_name = "ZONE", default_value = "UTC")]
-    time_zone: String,
-    /// The job arguments: JSON, or @FILE, or - for standard input.
-    #[arg(long, value_name = "JSON", default_value = "{}", allow_hyphen_values = true)]
-    arguments: String,
-    /// The priority: high, normal, low or bulk. [default: set by the job kind]
-    #[arg(long)]
-    priority: Option<Priority>,
-    /// How to handle missed ticks: skip, once (one job in total) or all (one job each).
-    #[arg(long, default_value = "once")]
-    catch_up: CatchUp,
-    /// Maximum number of missed ticks to catch up on at a time, 1 to 1000.
-    #[arg(long, value_name = "N", default_value_t = 100)]
-    catch_up_max: i32,
-    /// The version of the declaration; a lower version never overwrites a higher one.
-    #[arg(long, value_name = "N", default_value_t = 1)]
-    version: i32,
-}
-
 /// The result of changing a periodic job.
 #[derive(Debug, Serialize)]
 struct Changed<'a> {
@@ -122,7 +93,7 @@ struct Changed<'a> {
 
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     let (name, result) = match command {
-        Command::Declare(args) => return declare(args, context).await,
+        Command::Declare(flags) => return declare(&flags, context).await,
         Command::List => return list(context).await,
         Command::Show(NameArgs { name }) => return show(&name, context).await,
         Command::Run(NameArgs { name }) => return run_now(&name, context).await,
@@ -144,16 +115,9 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
     Ok(ExitCode::SUCCESS)
 }
 
-async fn declare(args: DeclareArgs, context: &Context) -> Result<ExitCode, Failure> {
-    let name = args.name.clone();
-    let mut new = Periodic::new(args.name, args.kind, args.cron)
-        .and_then(|new| new.time_zone(args.time_zone))
-        .map_err(Failure::usage)?
-        .catch_up(args.catch_up, args.catch_up_max)
-        .version(args.version);
-    new.arguments = json_argument("--arguments", &args.arguments)?;
-    new.priority = args.priority;
-    new.check().map_err(Failure::usage)?;
+async fn declare(flags: &Flags<Periodic>, context: &Context) -> Result<ExitCode, Failure> {
+    let new = flags.values()?.into_periodic().map_err(Failure::usage)?;
+    let name = &new.name;
     let declared = DeclaredSchedule::declare(&context.admin().await?, &new).await?;
     warn(&new);
     let ticks = next_ticks(&declared.next_ticks, &new.time_zone);
@@ -218,15 +182,10 @@ async fn show(name: &str, context: &Context) -> Result<ExitCode, Failure> {
 }
 
 fn render(info: &PeriodicInfo, output: Output) -> String {
-    let kind = if info.kind_is_known { "" } else { " (not declared: ticks are skipped)" };
-    output.fields(&[
-        ("periodic", info.name.clone()),
-        ("kind", format!("{}{kind}", info.kind)),
-        ("cron", info.cron.clone()),
-        ("time zone", info.time_zone.clone()),
-        ("arguments", safe(info.arguments.get())),
-        ("catch up", format!("{}, at most {}", info.catch_up.as_str(), info.catch_up_max)),
-        ("version", info.version.to_string()),
+    let warning =
+        if info.kind_is_known { "" } else { "the kind is not declared: ticks are skipped" };
+    let status = [
+        ("warning", warning.to_owned()),
         ("paused", time_or_none(info.paused_at)),
         ("next", next(info)),
         ("last tick", time_or_none(info.last_tick_at)),
@@ -234,7 +193,8 @@ fn render(info: &PeriodicInfo, output: Output) -> String {
         ("state", info.last_state.map(|state| output.word(state.as_str())).unwrap_or_default()),
         ("ended", time_or_none(info.last_finished_at)),
         ("error", safe(info.last_error.as_deref().unwrap_or_default())),
-    ])
+    ];
+    fields::render(output, &[("periodic", info.name.clone())], &info.values(), &status)
 }
 
 async fn run_now(name: &str, context: &Context) -> Result<ExitCode, Failure> {

@@ -5,6 +5,7 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
+use postrider::fields::parse_duration;
 use serde::Serialize;
 
 use super::context::Context;
@@ -17,10 +18,10 @@ const LIST_HELP: &str = "Example:\n  postrider queues list";
 const LIMIT_HELP: &str = "\
 The processes that serve the queue share the limit evenly. With fewer slots than
 processes, those with waiting jobs take turns of 30 seconds. A change takes
-effect within a few seconds. Omit --running to remove the limit.
+effect within a few seconds. Omit --running-max to remove the limit.
 
 Examples:
-  postrider queues limit reports --running 4
+  postrider queues limit reports --running-max 4
   postrider queues limit reports";
 
 const PAUSE_HELP: &str = "\
@@ -52,7 +53,8 @@ pub(super) enum Command {
         /// The queue.
         name: String,
         /// The concurrency limit, 1 to 100000 jobs.
-        #[arg(long, value_name = "N", value_parser = clap::value_parser!(i32).range(1..=100_000))]
+        #[arg(long = "running-max", alias = "running", value_name = "N")]
+        #[arg(value_parser = clap::value_parser!(i32).range(1..=100_000))]
         running: Option<i32>,
     },
     /// Pause a queue in all processes.

@@ -2,6 +2,7 @@
 //!
 //! Invariant: the document depends only on the code, so it can be checked in and compared.
 
+use postrider::webhook::Signing;
 use serde_json::Value;
 use utoipa::OpenApi as _;
 use utoipa::openapi::path::Operation;
@@ -23,7 +24,7 @@ use crate::{BasePath, ProblemBody};
                        `hint` are human-readable.",
         license(name = "MIT OR Apache-2.0", identifier = "MIT OR Apache-2.0")
     ),
-    components(schemas(ProblemBody))
+    components(schemas(ProblemBody, Signing))
 )]
 struct About;
 
@@ -48,6 +49,7 @@ pub(crate) fn text() -> String {
         operations(item).for_each(complete);
     }
     let mut document = serde_json::to_value(&document).expect(SERIALIZABLE);
+    super::schemas::describe(&mut document["components"]["schemas"]);
     for name in extended(&document) {
         if let Some(schema) = document.pointer_mut(&name).and_then(Value::as_object_mut) {
             schema.remove("additionalProperties");

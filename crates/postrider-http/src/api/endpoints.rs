@@ -3,8 +3,6 @@
 //! Returns 404 for an unknown endpoint and 503 without a master key. Invariant: a secret is
 //! returned only when it is created.
 
-mod settings;
-
 use std::time::Duration;
 
 use axum::Json;
@@ -12,16 +10,17 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use postrider::Uuid;
 use postrider::admin::Page;
+use postrider::fields::Given;
 use postrider::webhook::{
-    Endpoint, EndpointCreated, EndpointHealth, EndpointMade, TestSent, WhyNot,
+    Endpoint, EndpointCreated, EndpointHealth, EndpointMade, EndpointSettings, TestSent, WhyNot,
 };
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use crate::{As, Body, IdempotentBody, Operator, Path, Problem, Query, Viewer, Web, check_tenant};
-use settings::{EndpointChange, NewEndpoint};
+use super::schemas::{EndpointChange, NewEndpoint};
+use crate::{As, Body, IdempotentBody, Operator, Path, Problem, Query, Viewer, Web};
 
 pub(super) fn router() -> OpenApiRouter<Web> {
     OpenApiRouter::new()
@@ -78,20 +77,10 @@ async fn list(
     ))]
 async fn create(
     caller: As<Operator>,
-    IdempotentBody { body: mut new, idempotency }: IdempotentBody<NewEndpoint>,
+    IdempotentBody { body: new, idempotency }: IdempotentBody<Given<Endpoint>>,
 ) -> Result<Response, Problem> {
-    check_tenant(&new.tenant)?;
-    let (tenant, secret) = (std::mem::take(&mut new.tenant), new.secret.take());
-    let signing = new.signing;
-    let endpoints = caller.endpoints();
-    let (settings, secret) = (new.settings(), secret.as_deref());
-    let outcome = match caller.request_key(&idempotency, "endpoint").await? {
-        Some(key) => endpoints.create_once(&tenant, &settings, signing, secret, &key).await?,
-        None => {
-            let created = endpoints.create(&tenant, &settings, signing, secret).await?;
-            EndpointMade::Now(created)
-        }
-    };
+    let key = caller.request_key(&idempotency, "endpoint").await?;
+    let outcome = caller.endpoints().create_once_from(&new.values, key.as_ref()).await?;
     Ok(match outcome {
         EndpointMade::Now(created) => (StatusCode::CREATED, Json(created)).into_response(),
         EndpointMade::Before(before) => Json(before).into_response(),
@@ -115,12 +104,9 @@ async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Endpoint>,
 async fn update(
     caller: As<Operator>,
     Path(id): Path<i64>,
-    Body(mut change): Body<EndpointChange>,
+    Body(change): Body<Given<EndpointSettings>>,
 ) -> Result<Json<Endpoint>, Problem> {
-    let headers = change.headers();
-    let endpoints = caller.endpoints();
-    let changed = endpoints.update_sealed(id, headers, |settings| change.apply(settings));
-    Ok(Json(changed.await?))
+    Ok(Json(caller.endpoints().patch_sealed(id, &change.values).await?))
 }
 
 /// Delete an endpoint and its secrets

@@ -4,15 +4,14 @@
 
 use axum::Json;
 use axum::http::StatusCode;
+use postrider::Periodic;
 use postrider::admin::{PageAfter, PeriodicInfo, PeriodicRun};
-use postrider::{CatchUp, Periodic, Priority};
-use serde::Deserialize;
-use serde_json::value::RawValue;
-use utoipa::ToSchema;
+use postrider::fields::Given;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::After;
+use super::schemas::NewPeriodic;
 use crate::{As, Body, DeclaredSchedule, Idempotency, Operator, Path, Problem, Query, Viewer, Web};
 
 pub(super) fn router() -> OpenApiRouter<Web> {
@@ -22,39 +21,6 @@ pub(super) fn router() -> OpenApiRouter<Web> {
         .routes(routes!(run))
         .routes(routes!(pause))
         .routes(routes!(resume))
-}
-
-/// A periodic job to declare.
-#[derive(Debug, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct NewPeriodic {
-    /// The name.
-    #[schema(example = "report.nightly", max_length = 128)]
-    name: String,
-    /// The kind of its jobs; it must be declared.
-    #[schema(example = "report.build")]
-    kind: String,
-    /// The schedule, as a cron expression.
-    #[schema(example = "30 2 * * *", max_length = 255)]
-    cron: String,
-    /// The IANA time zone name. Defaults to `UTC`.
-    #[schema(example = "Europe/Berlin")]
-    time_zone: Option<String>,
-    /// The arguments of its jobs: an object.
-    #[schema(value_type = Option<Object>)]
-    arguments: Option<Box<RawValue>>,
-    /// The priority of its jobs. Defaults to the kind's priority.
-    priority: Option<Priority>,
-    /// How to handle ticks that were missed while no engine was running.
-    #[serde(default)]
-    catch_up: CatchUp,
-    /// The maximum number of missed ticks to catch up on at a time.
-    #[schema(minimum = 1, maximum = 1000, default = 100)]
-    catch_up_max: Option<i32>,
-    /// The version of this declaration: a lower version never overwrites a higher one.
-    #[schema(minimum = 1, default = 1)]
-    #[serde(default = "super::types::first")]
-    version: i32,
 }
 
 /// List the periodic jobs, by name
@@ -78,19 +44,9 @@ async fn list(
 ))]
 async fn declare(
     caller: As<Operator>,
-    Body(new): Body<NewPeriodic>,
+    Body(new): Body<Given<Periodic>>,
 ) -> Result<Json<DeclaredSchedule>, Problem> {
-    let mut periodic = Periodic::new(new.name, new.kind, new.cron)?;
-    if let Some(time_zone) = new.time_zone {
-        periodic = periodic.time_zone(time_zone)?;
-    }
-    if let Some(arguments) = new.arguments {
-        periodic.arguments = arguments;
-    }
-    periodic.priority = new.priority;
-    periodic.catch_up = new.catch_up;
-    periodic.catch_up_max = new.catch_up_max.unwrap_or(periodic.catch_up_max);
-    periodic.version = new.version;
+    let periodic = new.values.into_periodic()?;
     Ok(Json(DeclaredSchedule::declare(caller.admin(), &periodic).await?))
 }
 

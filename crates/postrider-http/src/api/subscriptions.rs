@@ -4,8 +4,9 @@
 
 use axum::Json;
 use axum::http::StatusCode;
-use postrider::admin::{PageAfter, Role, SubscriptionInfo};
-use postrider::{SinkKind, Subscription};
+use postrider::Subscription;
+use postrider::admin::{PageAfter, SubscriptionInfo};
+use postrider::fields::Given;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -41,20 +42,11 @@ async fn list(
     responses((status = 201, description = "The new subscription.", body = SubscriptionInfo)))]
 async fn create(
     caller: As<Operator>,
-    Body(new): Body<Subscription>,
+    Body(new): Body<Given<Subscription>>,
 ) -> Result<(StatusCode, Json<SubscriptionInfo>), Problem> {
-    new.check()?;
-    caller.check(role_for(new.sink))?;
+    let new = new.values.into_subscription()?;
+    caller.check_sink(new.sink)?;
     Ok((StatusCode::CREATED, Json(caller.admin().create_subscription(&new).await?)))
-}
-
-/// Returns the role required to subscribe a sink, matching the panel. Brokers use credentials and
-/// functions run with the engine's privileges, so both require an admin.
-fn role_for(sink: SinkKind) -> Role {
-    match sink {
-        SinkKind::Handler | SinkKind::Pull => Role::Operator,
-        _ => Role::Admin,
-    }
 }
 
 /// Show one subscription

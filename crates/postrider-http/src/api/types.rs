@@ -45,7 +45,7 @@ struct NewType {
     version: i32,
 }
 
-pub(super) fn first() -> i32 {
+fn first() -> i32 {
     1
 }
 

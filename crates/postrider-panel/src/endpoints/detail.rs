@@ -4,6 +4,7 @@
 
 use axum::response::Html;
 use maud::{Markup, html};
+use postrider::fields::Access;
 use postrider::webhook::{Endpoint, EndpointState};
 use postrider_http::{Path, Problem};
 use serde::Deserialize;
@@ -42,10 +43,10 @@ pub(super) async fn page<U: EndpointUser>(
         section #trouble data-live { (warning) }
         section #deliveries data-live { (log::view(&ctx, id, &params, &deliveries)) }
         div .two {
-            section { div .head { h2 { "Receives" } }
-                div .paper .pad { (selection(&ctx, &endpoint)) } }
-            section { div .head { h2 { "Delivery settings" } }
-                div .paper .pad { (delivery_settings(&ctx, &endpoint)) } }
+            section { div .head { h2 { "Settings" } }
+                div .paper .pad { (settings(&ctx, &endpoint)) } }
+            section { div .head { h2 { "Details" } }
+                div .paper .pad { (details(&ctx, &endpoint)) } }
         }
     };
     Ok(ctx.page(&format!("Endpoint {id}"), &body))
@@ -70,37 +71,15 @@ fn actions(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
     }
 }
 
-fn selection(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
-    facts([
-        ("Types", html! { code { (endpoint.types.to_texts().join(" ")) } }),
-        (
-            "Subjects",
-            html! { @if endpoint.subjects.is_empty() { "all" }
-            @else { code { (endpoint.subjects.join(" ")) } } },
-        ),
-        ("Filter", html! { @if let Some(filter) = &endpoint.filter { code { (filter) } } }),
-        ("Tenant", html! { @if ctx.sees_tenants() { (endpoint.tenant) } }),
-        ("Body", html! { (super::form::format_label(endpoint.format)) }),
-    ])
+fn settings(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
+    facts(crate::form::settings(&endpoint.values(), |field| ctx.access(field) != Access::Hidden))
 }
 
-fn delivery_settings(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
-    let signing = if endpoint.public_key.is_some() { "ed25519 (v1a)" } else { "HMAC-SHA256 (v1)" };
+fn details(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
     facts([
-        ("URL", html! { code { (endpoint.url) } }),
-        ("Signed with", html! { (signing) }),
         ("Public key", html! { @if let Some(key) = &endpoint.public_key { code { (key) } } }),
         ("Old secret expires", time_or_none(endpoint.old_secret_expires_at, ctx.now())),
-        ("Custom headers", html! { (endpoint.header_names.join(", ")) }),
-        (
-            "Concurrency",
-            html! { (display::many(endpoint.running_max.into(), "request", "requests")) },
-        ),
-        (
-            "Rate limit",
-            html! { @if let Some(rate) = endpoint.rate {
-            (rate.jobs) " in " (display::span(rate.per_ms)) } },
-        ),
+        ("Receiver's rate limit", html! { (endpoint.receiver_rate()) }),
         ("Consent given", time_or_none(endpoint.consented_at, ctx.now())),
         ("Created", time(endpoint.created_at, ctx.now())),
     ])

@@ -9,7 +9,7 @@ use tokio_postgres::NoTls;
 use crate::program::{PATIENCE, Program, Running};
 
 /// Seals the secrets of endpoints.
-const MASTER_KEY: &str = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
+pub(crate) const MASTER_KEY: &str = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 
 /// A server on a port of its own.
 pub(crate) struct Served {

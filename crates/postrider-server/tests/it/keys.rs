@@ -33,7 +33,7 @@ async fn keys_are_paused_listed_released_and_limited() {
     listed.says("fair: concurrency limit 5 per tenant; rate limit 100 per 1s");
     let limit = ["keys", "limit", "fair", "--tenant", "acme", "--running", "20"];
     program.ok(&limit).await.says("limited fair acme");
-    program.run(&[&create[..], &["--lanes", "key"]].concat()).await.code(2);
+    program.run(&[&create[..], &["--lanes", "tenant"]].concat()).await.code(2);
 }
 
 #[tokio::test]

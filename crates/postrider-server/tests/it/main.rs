@@ -37,6 +37,7 @@ mod record;
 mod redaction;
 mod roles;
 mod serve;
+mod settings;
 mod sql;
 mod standards;
 mod tail;

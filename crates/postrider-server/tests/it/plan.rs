@@ -71,6 +71,8 @@ async fn an_invalid_file_is_rejected_with_the_error_location_and_changes_nothing
         ("[types.'a b']", "types.a b: type: segment"),
         ("[subscriptions.mail]\nglobs = ['order.*']", "`order.*` matches no type"),
         ("[subscriptions.mail]\nglobs = ['**']\npolicy = { tries = 2 }", "unknown field `tries`"),
+        ("[periodic.a]\nkind = 'a'\ncron = '@daily'\nzone = 'UTC'", "unknown field `zone`"),
+        ("[endpoints.a]\nsecret = 'abc'", "endpoints.a: secret: expected { env"),
         ("[types.a]\nversion = 0", "version 0 is below 1"),
         ("[[watches]]\ntable = 'x'\ntype = 'b'\nsubject = 'x'", "watches.x: there is no table"),
         ("[types.a", "is invalid: TOML parse error at line 1"),
@@ -187,7 +189,7 @@ async fn what_a_file_changes_is_changed_in_place() {
         .says("- watches public.orders");
     for (from, to, says) in [
         ("types = [\"order.**\"]", "types = [\"order.**\"]\ntenant = \"a\"", "cannot be changed"),
-        ("kind = \"report.build\"", "kind = \"x\"", "the kind x is not declared"),
+        ("kind = \"report.build\"", "kind = \"x\"", "job kind x is not declared"),
         ("30 3 * * *", "0 0 30 2 *", "matches no future time"),
         ("https://example.com/v2", "http://10.0.0.1/", "endpoints.billing: url"),
     ] {

@@ -21,7 +21,7 @@ pub(crate) async fn link(served: &Served, tenant: &str) -> String {
 
 /// An endpoint of a tenant with a delivery: their ids.
 async fn endpoint(served: &Served, tenant: &str, url: &str) -> (Value, Value) {
-    let new = json!({ "url": url, "types": ["**"], "tenant": tenant, "description": tenant });
+    let new = json!({ "url": url, "types": ["**"], "tenant": tenant, "label": tenant });
     let (_, made) = told(served.post("/v1/endpoints", "", &new).await).await;
     let event = json!({ "type": "order.placed", "subject": tenant, "tenant": tenant });
     served.post("/v1/events", "", &event).await;

@@ -17,6 +17,7 @@ fn forms() -> Vec<String> {
         for route in routes.filter(|route| route.contains("post(")) {
             let path = route.split('"').nth(1).unwrap();
             let path = path.replace("{name}", "x").replace("{event}", "1");
+            let path = path.replace("{object}", "kind");
             forms.push(format!("{base}{}", path.replace("{id}", "1").replace("{job}", "1")));
         }
     }
@@ -60,6 +61,7 @@ fn pairs() -> Vec<(&'static str, Method, &'static str, Value)> {
     let nothing = Value::Null;
     let acts = [
         ("/alerts/limits", Method::PUT, "/v1/alerts/limits"),
+        ("/declare/kind", Method::POST, "/v1/kinds"),
         ("/endpoints/new", Method::POST, "/v1/endpoints"),
         ("/endpoints/1/edit", Method::PATCH, "/v1/endpoints/1"),
         ("/endpoints/1/test", Method::POST, "/v1/endpoints/1/test"),

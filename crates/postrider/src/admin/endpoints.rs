@@ -3,20 +3,23 @@
 //! Settings are validated before anything is stored. A tenant's handle never reads or changes
 //! another tenant's endpoints, and reports them as [`ErrorKind::NotFound`]. A secret is shown once.
 
+mod values;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use postrider_http_client::Target;
 use postrider_webhook::SigningSecret;
 use serde::Serialize;
+use serde_json::json;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::Admin;
+use crate::fields::Values;
 use crate::model::page::{Page, check_limit};
 use crate::model::request_key::RequestKey;
-use crate::store::{Encrypting, EndpointChange, EndpointPut, SecretPut, Store};
-use crate::webhook::{Content, Endpoint, EndpointSettings, Headers, Signing, Webhooks, refused};
+use crate::store::{Encrypting, SecretPut, Store};
+use crate::webhook::{Content, Endpoint, EndpointSettings, Signing, Webhooks, refused};
 use crate::{Error, ErrorKind};
 
 /// The maximum time for which requests are signed with both the old and the new secret.
@@ -51,12 +54,6 @@ pub enum EndpointMade {
     Now(EndpointCreated),
     /// An identical earlier request created the endpoint; its secret is not shown again.
     Before(Endpoint),
-}
-
-/// How an endpoint's creator identifies it: by a name in a plan file, or by an idempotency key.
-struct Creator<'a> {
-    file: Option<(&'a str, &'a str)>,
-    request: Option<&'a RequestKey>,
 }
 
 /// The result of sending a test message.
@@ -94,7 +91,8 @@ impl Endpoints {
     }
 
     /// Returns a handle for the portal, through which a tenant can create up to `most` endpoints.
-    /// Endpoints created outside the portal do not count.
+    /// Endpoints created outside the portal do not count. The handle omits the operator's
+    /// description of an endpoint.
     #[must_use]
     pub fn of_portal(&self, most: i64) -> Self {
         Self { of_portal_max: Some(most), ..self.clone() }
@@ -123,14 +121,7 @@ impl Endpoints {
         signing: Signing,
         secret: Option<&str>,
     ) -> Result<EndpointCreated, Error> {
-        let (file, request) = (None, None);
-        match self
-            .create_for(tenant, settings, (signing, secret), Creator { file, request })
-            .await?
-        {
-            EndpointMade::Now(created) => Ok(created),
-            EndpointMade::Before(_) => Err(already_existed()),
-        }
+        self.create_from(&new_values(tenant, settings, signing, secret), None).await
     }
 
     /// Creates an endpoint from a plan file. `file` holds the name of the file and the endpoint's
@@ -146,14 +137,7 @@ impl Endpoints {
         signing: Signing,
         secret: Option<&str>,
     ) -> Result<EndpointCreated, Error> {
-        let (file, request) = (Some(file), None);
-        match self
-            .create_for(tenant, settings, (signing, secret), Creator { file, request })
-            .await?
-        {
-            EndpointMade::Now(created) => Ok(created),
-            EndpointMade::Before(_) => Err(already_existed()),
-        }
+        self.create_from(&new_values(tenant, settings, signing, secret), Some(file)).await
     }
 
     /// Creates an endpoint like [`Endpoints::create`], with an idempotency key. Repeating the
@@ -170,36 +154,7 @@ impl Endpoints {
         secret: Option<&str>,
         key: &RequestKey,
     ) -> Result<EndpointMade, Error> {
-        let (file, request) = (None, Some(key));
-        self.create_for(tenant, settings, (signing, secret), Creator { file, request }).await
-    }
-
-    async fn create_for(
-        &self,
-        tenant: &str,
-        settings: &EndpointSettings,
-        (signing, secret): (Signing, Option<&str>),
-        creator: Creator<'_>,
-    ) -> Result<EndpointMade, Error> {
-        if !self.may_see(tenant) {
-            return Err(refused("tenant", "must be your own tenant"));
-        }
-        self.admin.store.check_master_key(self.webhooks.keys()?, Encrypting::New).await?;
-        let settings = self.check(settings)?;
-        let new_secret = NewSecret::new(signing, secret)?;
-        let consent = self.webhooks.consent(&settings.url).await?;
-        let (id, secret_id) = self.admin.store.endpoint_numbers().await?;
-        let store = self.admin.store.acting("endpoint.create", format_args!("endpoint/{id}"));
-        store.set_up_endpoints().await?;
-        let Creator { file, request } = creator;
-        let (settings, of_portal_max) = (&settings, self.of_portal_max);
-        let put = EndpointPut { id, tenant, settings, consent, file, request, of_portal_max };
-        let secret = new_secret.put(secret_id, Duration::ZERO);
-        if let Some(before) = store.put_endpoint(&put, &secret, &self.webhooks).await? {
-            return Ok(EndpointMade::Before(self.get(before).await?));
-        }
-        let endpoint = self.get(id).await?;
-        Ok(EndpointMade::Now(EndpointCreated { endpoint, secret: new_secret.shown }))
+        self.create_once_from(&new_values(tenant, settings, signing, secret), Some(key)).await
     }
 
     /// Returns a page of endpoints, newest first; `before` is [`Page::next`] of the previous page.
@@ -208,8 +163,7 @@ impl Endpoints {
     /// [`ErrorKind::Invalid`] for a limit out of range.
     pub async fn list(&self, before: Option<i64>, limit: i64) -> Result<Page<Endpoint>, Error> {
         check_limit(limit)?;
-        let items =
-            self.admin.store.endpoints(self.tenant.as_deref(), None, before, limit + 1).await?;
+        let items = self.read(None, before, limit + 1).await?;
         Ok(Page::new(items, limit, |endpoint| endpoint.id))
     }
 
@@ -218,8 +172,23 @@ impl Endpoints {
     /// # Errors
     /// [`ErrorKind::NotFound`] when the endpoint does not exist.
     pub async fn get(&self, id: i64) -> Result<Endpoint, Error> {
-        let found = self.admin.store.endpoints(self.tenant.as_deref(), Some(id), None, 1).await?;
+        let found = self.read(Some(id), None, 1).await?;
         found.into_iter().next().ok_or_else(|| not_found(id))
+    }
+
+    /// Reads endpoints as this handle may see them.
+    async fn read(
+        &self,
+        id: Option<i64>,
+        before: Option<i64>,
+        limit: i64,
+    ) -> Result<Vec<Endpoint>, Error> {
+        let mut found =
+            self.admin.store.endpoints(self.tenant.as_deref(), id, before, limit).await?;
+        if self.of_portal_max.is_some() {
+            found.iter_mut().for_each(|endpoint| endpoint.description.clear());
+        }
+        Ok(found)
     }
 
     /// Updates an endpoint. `change` receives the current settings, including header values.
@@ -236,7 +205,7 @@ impl Endpoints {
         let before = self.settings(&self.get(id).await?).await?;
         let mut after = before.clone();
         change(&mut after);
-        self.change(id, &before, &after, Headers::Read).await
+        self.patch(id, &after.values().changed_from(&before.values())).await
     }
 
     /// Updates an endpoint like [`Endpoints::update`], for a caller who may not read header values.
@@ -254,33 +223,12 @@ impl Endpoints {
         let before = self.settings(&self.get(id).await?).await?;
         let mut after = EndpointSettings { headers: BTreeMap::new(), ..before.clone() };
         change(&mut after);
-        let known = if headers.is_some() { Headers::Given } else { Headers::Sealed };
-        after.headers = headers.unwrap_or_else(|| before.headers.clone());
-        self.change(id, &before, &after, known).await
-    }
-
-    async fn change(
-        &self,
-        id: i64,
-        before: &EndpointSettings,
-        after: &EndpointSettings,
-        headers: Headers,
-    ) -> Result<Endpoint, Error> {
-        let after = &self.check(after)?;
-        if !after.headers.is_empty() {
-            self.admin.store.check_master_key(self.webhooks.keys()?, Encrypting::New).await?;
+        after.headers.clone_from(&before.headers);
+        let mut changes = after.values().changed_from(&before.values());
+        if let Some(headers) = headers {
+            changes.set("headers", json!(headers));
         }
-        // Check before asking the new server for consent. The store checks again when it writes.
-        headers.check(before, after, self.webhooks.client.guard())?;
-        let consent = match after.url == before.url {
-            true => None,
-            false => self.webhooks.consent(&after.url).await?,
-        };
-        let change = EndpointChange { id, before, after, headers, consent };
-        if !self.acting("endpoint.update", id).change_endpoint(&change, &self.webhooks).await? {
-            return Err(not_found(id));
-        }
-        self.get(id).await
+        self.patch_sealed(id, &changes).await
     }
 
     /// Returns an endpoint's settings, including header values.
@@ -288,8 +236,7 @@ impl Endpoints {
     /// # Errors
     /// [`ErrorKind::Configuration`] when the master key that encrypted its headers is missing.
     pub async fn settings(&self, endpoint: &Endpoint) -> Result<EndpointSettings, Error> {
-        let headers = self.admin.store.endpoint_headers(endpoint.id, &self.webhooks).await?;
-        Ok(EndpointSettings::of(endpoint, headers))
+        EndpointSettings::of(&self.values(endpoint).await?)
     }
 
     /// Gives an endpoint a new secret and returns it. Requests are signed with both the old and the
@@ -427,11 +374,7 @@ impl Endpoints {
     /// # Errors
     /// [`ErrorKind::Invalid`] for an invalid value or a blocked URL.
     pub fn check(&self, settings: &EndpointSettings) -> Result<EndpointSettings, Error> {
-        settings.check()?;
-        let guard = self.webhooks.client.guard();
-        let target = Target::parse(&settings.url, guard)
-            .map_err(|problem| refused("url", &problem.to_string()))?;
-        Ok(EndpointSettings { url: target.as_str().to_owned(), ..settings.clone() })
+        EndpointSettings::of(&self.checked(settings.values())?)
     }
 }
 
@@ -467,9 +410,18 @@ impl NewSecret {
     }
 }
 
-/// Builds the error for finding an existing endpoint without an idempotency key, which is a bug.
-fn already_existed() -> Error {
-    Error::new(ErrorKind::Bug, "a newly created endpoint already existed")
+/// Collects the values of a new endpoint.
+fn new_values(
+    tenant: &str,
+    settings: &EndpointSettings,
+    signing: Signing,
+    secret: Option<&str>,
+) -> Values {
+    let mut values = settings.values();
+    values.set("tenant", tenant);
+    values.set("signing", json!(signing));
+    values.set("secret", secret);
+    values
 }
 
 pub(super) fn not_found(id: i64) -> Error {

@@ -84,6 +84,15 @@ impl Admin {
         canonical
     }
 
+    /// Returns whether two filters differ only in spelling. `stored` is a filter as PostgreSQL
+    /// prints it, which is how subscriptions and endpoints report theirs.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
+    pub async fn is_same_filter(&self, filter: &str, stored: &str) -> Result<bool, Error> {
+        self.store.is_same_filter(filter, stored).await
+    }
+
     /// Rejects unknown sink types and invalid settings.
     async fn check_settings(&self, subscription: &Subscription) -> Result<(), Error> {
         let sink = self.open_sink(subscription)?;

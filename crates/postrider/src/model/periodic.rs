@@ -4,7 +4,8 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
 
-use crate::{CatchUp, JobState};
+use crate::fields::{PERIODIC, Values};
+use crate::{CatchUp, JobState, Priority};
 
 /// A periodic job and its status.
 #[derive(Debug, Clone, Serialize)]
@@ -49,6 +50,22 @@ pub struct PeriodicInfo {
     pub last_finished_at: Option<OffsetDateTime>,
     /// The error of the last failed attempt, or the reason the last tick enqueued no job.
     pub last_error: Option<String>,
+}
+
+impl PeriodicInfo {
+    /// Returns the settings.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn values(&self) -> Values {
+        // The arguments may contain numbers that a `Value` cannot hold.
+        let rest = Self { arguments: Box::default(), ..self.clone() };
+        let mut values = Values::of(&PERIODIC, &serde_json::json!(rest));
+        values.set("arguments", self.arguments.get());
+        let all = [Priority::High, Priority::Normal, Priority::Low, Priority::Bulk];
+        let priority = all.into_iter().find(|one| Some(one.number()) == self.priority);
+        values.set("priority", priority.map(Priority::as_str));
+        values
+    }
 }
 
 /// The result of declaring a periodic job.

@@ -4,7 +4,8 @@ use serde::Serialize;
 use time::OffsetDateTime;
 
 use super::count::Count;
-use crate::{Globs, Subscription};
+use crate::fields::{KIND, SUBSCRIPTION, Values};
+use crate::{Globs, SinkKind, Source, Subscription};
 
 /// A live subscription and its status.
 #[derive(Debug, Clone, Serialize)]
@@ -30,6 +31,24 @@ pub struct SubscriptionInfo {
     pub filter_error: Option<String>,
     /// The backlog.
     pub lag: Lag,
+}
+
+impl SubscriptionInfo {
+    /// Returns whether this is a job kind for handlers or pull clients, rather than a broker.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_plain_kind(&self) -> bool {
+        self.declared.source == Source::Enqueue
+            && matches!(self.declared.sink, SinkKind::Handler | SinkKind::Pull)
+    }
+
+    /// Returns the settings, with the sink's secrets redacted.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn values(&self) -> Values {
+        let description = if self.is_plain_kind() { &KIND } else { &SUBSCRIPTION };
+        Values::of(description, &serde_json::json!(self.declared))
+    }
 }
 
 /// The backlog of a subscription.

@@ -136,6 +136,7 @@ pub(super) fn stored_endpoint(row: &Row) -> Result<Endpoint, Error> {
         running_max: row.try_get("running_max")?,
         rate: allowed_rate(own_rate, row.try_get("allowed_per_minute")?),
         own_rate,
+        other_settings: Endpoint::other_settings(&row.try_get("as_json")?),
         state: match (is_disabled, failing_since) {
             (true, _) => EndpointState::Disabled,
             (false, Some(_)) => EndpointState::Failing,

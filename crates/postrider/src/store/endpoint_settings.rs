@@ -5,10 +5,13 @@
 
 use std::time::Duration;
 
+use serde_json::json;
+
 use super::endpoint::{one, open_headers, place_of, stored_endpoint};
 use super::endpoint_lane::EndpointLane;
 use super::event_type::StoredType;
 use super::{Param, PooledTransaction, Store, micros};
+use crate::fields::Values;
 use crate::model::request_key::RequestKey;
 use crate::webhook::{Consent, EndpointSettings, Headers, MasterKeys, Webhooks};
 use crate::{Error, ErrorKind};
@@ -17,7 +20,7 @@ use crate::{Error, ErrorKind};
 pub(crate) struct EndpointPut<'a> {
     pub(crate) id: i64,
     pub(crate) tenant: &'a str,
-    pub(crate) settings: &'a EndpointSettings,
+    pub(crate) values: &'a Values,
     /// The receiver's consent, if it was requested.
     pub(crate) consent: Option<Consent>,
     /// The plan file that creates the endpoint, and the endpoint's name in that file.
@@ -31,10 +34,8 @@ pub(crate) struct EndpointPut<'a> {
 /// A change of an endpoint.
 pub(crate) struct EndpointChange<'a> {
     pub(crate) id: i64,
-    /// The settings on which the caller based the change.
-    pub(crate) before: &'a EndpointSettings,
-    /// The settings with the change applied.
-    pub(crate) after: &'a EndpointSettings,
+    /// The values to write. Other settings stay as they are, however stale the caller's view.
+    pub(crate) changes: &'a Values,
     /// The caller's access to the header values.
     pub(crate) headers: Headers,
     /// The consent of the receiver at a new URL, if it was requested.
@@ -54,7 +55,7 @@ pub(crate) struct SecretPut<'a> {
 struct EndpointRow<'a> {
     id: i64,
     tenant: &'a str,
-    settings: &'a EndpointSettings,
+    values: &'a Values,
     has_consented: bool,
     /// How many requests a minute the receiver allows.
     per_minute: Option<i32>,
@@ -84,11 +85,12 @@ impl Store {
         }
         // Keeps matching types from being declared concurrently.
         self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
-        let (id, tenant, settings) = (put.id, put.tenant, put.settings);
+        let (id, tenant, values) = (put.id, put.tenant, put.values);
+        let settings = &EndpointSettings::of(values)?;
         let per_minute = put.consent.and_then(|consent| consent.per_minute);
         let has_consented = put.consent.is_some();
         self.check_filter(&transaction, settings.filter.as_deref(), None).await?;
-        let row = EndpointRow { id, tenant, settings, has_consented, per_minute };
+        let row = EndpointRow { id, tenant, values, has_consented, per_minute };
         self.put_row(&transaction, &row, keys).await?;
         self.put_secret(&transaction, id, tenant, secret, keys).await?;
         if let Some((file, name)) = put.file {
@@ -134,16 +136,17 @@ impl Store {
         let Some(locked) = locked.first() else { return Ok(false) };
         let lane = EndpointLane::of(locked)?;
         let (tenant, stands, allowed) = self.standing(&transaction, id, webhooks).await?;
-        let settings = &stands.clone().changed(change.before, change.after, change.headers);
-        change.headers.check(&stands, settings, webhooks.client.guard())?;
-        let filters = (settings.filter.as_deref(), stands.filter.as_deref());
+        let values = &stands.clone().with(change.changes);
+        let settings = &EndpointSettings::of(values)?;
+        change.headers.check(&stands, values, webhooks.client.guard())?;
+        let filters = (settings.filter.as_deref(), stands.get("filter").as_str());
         self.check_filter(&transaction, filters.0, filters.1).await?;
-        let per_minute = match change.before.url == change.after.url {
-            true => allowed,
-            false => change.consent.and_then(|consent| consent.per_minute),
+        let per_minute = match change.changes.has("url") {
+            true => change.consent.and_then(|consent| consent.per_minute),
+            false => allowed,
         };
         let has_consented = change.consent.is_some();
-        let row = EndpointRow { id, tenant: &tenant, settings, has_consented, per_minute };
+        let row = EndpointRow { id, tenant: &tenant, values, has_consented, per_minute };
         self.put_row(&transaction, &row, keys).await?;
         let limited = lane.with(settings, per_minute);
         if !lane.is_plain() || !limited.is_plain() {
@@ -160,14 +163,14 @@ impl Store {
         transaction: &PooledTransaction<'_>,
         id: i64,
         webhooks: &Webhooks,
-    ) -> Result<(String, EndpointSettings, Option<i32>), Error> {
+    ) -> Result<(String, Values, Option<i32>), Error> {
         let (tenant, before, shift) = (None::<&str>, None::<i64>, self.clock.shift());
         let params: &[Param<'_>] = &[&tenant, &id, &before, &1_i64, &shift];
         let rows = self.query_on(transaction, &self.statements.endpoint_list, params).await?;
         let row = one(&rows)?;
         let endpoint = stored_endpoint(row)?;
         let headers = open_headers(row, webhooks, id, &endpoint.tenant)?;
-        let settings = EndpointSettings::of(&endpoint, headers);
+        let settings = endpoint.values_with(&headers);
         Ok((endpoint.tenant, settings, row.try_get("allowed_per_minute")?))
     }
 
@@ -178,41 +181,34 @@ impl Store {
         row: &EndpointRow<'_>,
         keys: &MasterKeys,
     ) -> Result<(), Error> {
-        let settings = row.settings;
+        let settings = EndpointSettings::of(row.values)?;
         let headers = &settings.headers;
         let sealed = (!headers.is_empty()).then(|| {
             let text = serde_json::to_vec(headers).unwrap_or_default();
             keys.seal(&place_of("headers", row.tenant, row.id), &text)
         });
-        let (globs, names) =
-            (settings.types.to_texts(), headers.keys().cloned().collect::<Vec<String>>());
+        let globs = settings.types.to_texts();
         let subjects = (!settings.subjects.is_empty()).then_some(&settings.subjects);
-        let patterns = subjects.is_some().then(|| settings.subject_patterns());
-        let (key_id, bytes) =
-            (sealed.as_ref().map(|s| &s.key_id), sealed.as_ref().map(|sealed| &sealed.bytes));
-        let (jobs, per_ms) = (settings.rate.map(|r| r.jobs), settings.rate.map(|r| r.per_ms));
-        let format = settings.format.as_str();
-        let params: &[Param<'_>] = &[
-            &row.id,
-            &row.tenant,
-            &settings.url,
-            &settings.description,
-            &globs,
-            &subjects,
-            &patterns,
-            &settings.filter,
-            &format,
-            &names,
-            &key_id,
-            &bytes,
-            &settings.permanent_statuses,
-            &settings.running_max,
-            &jobs,
-            &per_ms,
-            &row.has_consented,
-            &self.clock.shift(),
-            &row.per_minute,
-        ];
+        // A setting goes to the column of its name, except for these.
+        let mut columns = row.values.to_json();
+        for (column, value) in [
+            ("id", json!(row.id)),
+            ("globs", json!(globs)),
+            ("subjects", json!(subjects)),
+            ("subject_patterns", json!(subjects.map(|_| settings.subject_patterns()))),
+            ("header_names", json!(Vec::from_iter(headers.keys()))),
+            ("headers_key_id", json!(sealed.as_ref().map(|sealed| &sealed.key_id))),
+            ("rate_jobs", json!(settings.rate.map(|rate| rate.jobs))),
+            ("rate_per_ms", json!(settings.rate.map(|rate| rate.per_ms))),
+            ("allowed_per_minute", json!(row.per_minute)),
+            // The database never sees these in the clear.
+            ("headers", json!(null)),
+            ("secret", json!(null)),
+        ] {
+            columns[column] = value;
+        }
+        let bytes = sealed.as_ref().map(|sealed| &sealed.bytes);
+        let params: &[Param<'_>] = &[&columns, &bytes, &row.has_consented, &self.clock.shift()];
         self.query_on(transaction, &self.statements.endpoint_put, params).await?;
         self.put_globs(transaction, row, &globs).await
     }

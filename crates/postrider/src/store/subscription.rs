@@ -286,6 +286,15 @@ impl Store {
         }
     }
 
+    /// Whether `filter` is a spelling of `stored`. A filter that PostgreSQL rejects is not.
+    pub(crate) async fn is_same_filter(&self, filter: &str, stored: &str) -> Result<bool, Error> {
+        match self.query(&self.statements.filter_same, &[&filter, &stored]).await {
+            Ok(rows) => Ok(rows.first().map_or(Ok(false), |row| row.try_get("is_same"))?),
+            Err(error) if error.sqlstate().is_some() && !error.is_transient() => Ok(false),
+            Err(error) => Err(error),
+        }
+    }
+
     /// The backlog of these live subscriptions by id, counted up to `count_max`.
     pub(crate) async fn lags(
         &self,

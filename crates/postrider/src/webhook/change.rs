@@ -1,90 +1,117 @@
-//! Merges concurrent updates to an endpoint's settings.
+//! An endpoint's settings as [`Values`], and the rule for updating its headers.
 //!
-//! An update writes only the fields that it changed, however stale its view of the others. Only a
-//! caller who knows the header values can direct them to a new server.
+//! Only a caller who knows the header values can direct them to a new server.
 
 use std::collections::BTreeMap;
 
 use postrider_http_client::{Guard, Target};
+use serde_json::{Value, json};
 
-use super::endpoint::{Endpoint, EndpointSettings, RUNNING_MAX, refused};
+use super::endpoint::{Endpoint, EndpointSettings, Signing, refused};
 use crate::Error;
+use crate::fields::{Described, Description, ENDPOINT, ENDPOINT_UPDATE, FieldKind, Values};
 
-/// What the caller of an update knows about the endpoint's header values.
+/// The keys of [`EndpointSettings`], a released struct that cannot gain fields.
+const TYPED: [&str; 10] = [
+    "url",
+    "description",
+    "types",
+    "subjects",
+    "filter",
+    "headers",
+    "format",
+    "permanent_statuses",
+    "running_max",
+    "rate",
+];
+
+/// Whether the caller of an update knows the header values that the endpoint will have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Headers {
-    /// The caller may read them, so they are updated like any other field.
-    Read,
-    /// The caller has replaced all of them.
-    Given,
-    /// The caller does not know them, so they stay unchanged and tied to their server.
+    /// The caller may read them, or has replaced them.
+    Known,
+    /// The caller does not know them, so they stay tied to their server.
     Sealed,
 }
 
 impl Headers {
     /// Rejects an update that would send header values unknown to the caller to another server.
-    pub(crate) fn check(
-        self,
-        before: &EndpointSettings,
-        after: &EndpointSettings,
-        guard: &Guard,
-    ) -> Result<(), Error> {
+    pub(crate) fn check(self, before: &Values, after: &Values, guard: &Guard) -> Result<(), Error> {
+        let (from, to) = (before.text("url"), after.text("url"));
         let server = |url| Target::parse(url, guard).ok().map(|target| target.origin());
-        let moves = || before.url != after.url && server(&before.url) != server(&after.url);
-        if self != Self::Sealed || after.headers.is_empty() || !moves() {
+        let names = FieldKind::Headers.format(after.get("headers")).join(", ");
+        if self == Self::Known || names.is_empty() || from == to || server(from) == server(to) {
             return Ok(());
         }
-        let names = Vec::from_iter(after.headers.keys().map(String::as_str)).join(", ");
         let problem =
             format!("the URL is on another server: re-enter all headers ({names}) or remove them");
         Err(refused("headers", &problem))
     }
 }
 
-impl EndpointSettings {
-    /// Builds the settings of an endpoint, with its header values.
-    pub(crate) fn of(endpoint: &Endpoint, headers: BTreeMap<String, String>) -> Self {
-        Self {
-            url: endpoint.url.clone(),
-            description: endpoint.description.clone(),
-            types: endpoint.types.clone(),
-            subjects: endpoint.subjects.clone(),
-            filter: endpoint.filter.clone(),
-            headers,
-            format: endpoint.format,
-            permanent_statuses: endpoint.permanent_statuses.clone(),
-            // An endpoint that predates this limit is clamped to it by its next update.
-            running_max: endpoint.running_max.min(RUNNING_MAX),
-            rate: endpoint.own_rate,
-        }
+impl Endpoint {
+    /// Returns the settings for display. Each header's value is null.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn values(&self) -> Values {
+        let mut values = Values::of(&ENDPOINT, &json!(self));
+        let signing = if self.public_key.is_some() { Signing::Ed25519 } else { Signing::Hmac };
+        values.set("signing", json!(signing));
+        values.set("rate", json!(self.own_rate));
+        values.set("headers", Value::from_iter(self.header_names.iter().map(|name| (name, ()))));
+        values
     }
 
-    /// Applies the fields that differ between `before` and `after`, and the headers of `after` if
-    /// the caller replaced them.
-    pub(crate) fn changed(self, before: &Self, after: &Self, headers: Headers) -> Self {
-        fn pick<T: PartialEq + Clone>(current: T, before: &T, after: &T) -> T {
-            if before == after { current } else { after.clone() }
-        }
-        Self {
-            url: pick(self.url, &before.url, &after.url),
-            description: pick(self.description, &before.description, &after.description),
-            types: pick(self.types, &before.types, &after.types),
-            subjects: pick(self.subjects, &before.subjects, &after.subjects),
-            filter: pick(self.filter, &before.filter, &after.filter),
-            headers: match headers {
-                Headers::Given => after.headers.clone(),
-                _ => pick(self.headers, &before.headers, &after.headers),
-            },
-            format: pick(self.format, &before.format, &after.format),
-            permanent_statuses: pick(
-                self.permanent_statuses,
-                &before.permanent_statuses,
-                &after.permanent_statuses,
-            ),
-            running_max: pick(self.running_max, &before.running_max, &after.running_max),
-            rate: pick(self.rate, &before.rate, &after.rate),
-        }
+    /// Returns the label, which the tenant can see and set in the portal.
+    #[must_use]
+    pub fn label(&self) -> Option<&str> {
+        self.other_settings.get("label")?.as_str()
     }
+
+    /// Formats the receiver's own rate limit if it is the stricter one, and is empty otherwise.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn receiver_rate(&self) -> String {
+        FieldKind::Rate.format(&json!(self.rate.filter(|_| self.rate != self.own_rate))).concat()
+    }
+
+    /// Returns the settings that an update starts from.
+    pub(crate) fn values_with(&self, headers: &BTreeMap<String, String>) -> Values {
+        let mut values = self.values();
+        values.set("headers", json!(headers));
+        // An endpoint that predates a limit is clamped to it by its next update.
+        for field in ENDPOINT.fields() {
+            if let FieldKind::Number(_, max) = field.kind {
+                values.set(field.key, values.get(field.key).as_i64().map(|number| number.min(max)));
+            }
+        }
+        values
+    }
+
+    /// Takes the settings without a struct field from a table row in JSON.
+    pub(crate) fn other_settings(row: &Value) -> BTreeMap<String, Value> {
+        let others = ENDPOINT_UPDATE.fields().filter(|field| !TYPED.contains(&field.key));
+        others.map(|field| (field.key.to_owned(), row[field.key].clone())).collect()
+    }
+}
+
+impl EndpointSettings {
+    /// Converts a complete set of values.
+    pub(crate) fn of(values: &Values) -> Result<Self, Error> {
+        serde_json::from_value(values.to_json()).map_err(|e| refused("settings", &e.to_string()))
+    }
+
+    pub(crate) fn values(&self) -> Values {
+        Values::of(&ENDPOINT, &json!(self))
+    }
+}
+
+impl Described for Endpoint {
+    const DESCRIPTION: &'static Description = &ENDPOINT;
+}
+
+impl Described for EndpointSettings {
+    const DESCRIPTION: &'static Description = &ENDPOINT_UPDATE;
 }
 
 #[cfg(test)]
@@ -101,28 +128,16 @@ mod tests {
             running_max: 2,
             ..before.clone()
         };
-        let expected = EndpointSettings { running_max: 5, ..current.clone() };
-        assert_eq!(current.changed(&before, &after, Headers::Read), expected);
-    }
-
-    #[test]
-    fn supplied_headers_replace_concurrently_set_headers() {
-        let headers = |value: &str| BTreeMap::from([("x-key".to_owned(), value.to_owned())]);
-        let before = EndpointSettings::new("https://a.example/", ["**"]).expect("valid");
-        let before = EndpointSettings { headers: headers("old"), ..before };
-        let current = EndpointSettings { headers: headers("secret"), ..before.clone() };
-        let changed = |access| current.clone().changed(&before, &before, access).headers;
-        assert_eq!(changed(Headers::Given), headers("old"));
-        assert_eq!(changed(Headers::Sealed), headers("secret"));
+        let merged = current.values().with(&after.values().changed_from(&before.values()));
+        let expected = EndpointSettings { running_max: 5, ..current };
+        assert_eq!(EndpointSettings::of(&merged).unwrap(), expected);
     }
 
     #[test]
     fn hidden_headers_may_move_only_within_their_server() {
         let guard = Guard::default();
         let at = |url: &str| {
-            let settings = EndpointSettings::new(url, ["**"]).expect("valid");
-            let headers = BTreeMap::from([("authorization".to_owned(), "x".to_owned())]);
-            EndpointSettings { headers, ..settings }
+            Values::of(&ENDPOINT, &json!({ "url": url, "headers": { "authorization": "x" } }))
         };
         let before = at("https://a.example/hooks");
         let check = |access: Headers, url: &str| access.check(&before, &at(url), &guard);
@@ -132,9 +147,10 @@ mod tests {
         for other in ["https://b.example/hooks", "http://a.example/", "https://a.example:8443/"] {
             let refused = check(Headers::Sealed, other).expect_err(other);
             assert!(refused.to_string().contains("authorization"), "{refused}");
-            assert!(check(Headers::Read, other).is_ok() && check(Headers::Given, other).is_ok());
+            assert!(check(Headers::Known, other).is_ok());
         }
-        let bare = EndpointSettings { headers: BTreeMap::new(), ..at("https://b.example/") };
+        let mut bare = at("https://b.example/");
+        bare.set("headers", json!({}));
         assert!(Headers::Sealed.check(&before, &bare, &guard).is_ok());
     }
 }

@@ -15,9 +15,6 @@ use crate::{Error, ErrorKind, Globs};
 /// The maximum number of custom headers, and their maximum total size.
 const HEADERS_MAX: usize = 20;
 const HEADERS_BYTES_MAX: usize = 8192;
-/// The highest concurrency limit of an endpoint: a quarter of a process's slots, so that a slow
-/// endpoint cannot starve the others.
-pub(super) const RUNNING_MAX: i32 = 50;
 /// Headers reserved for Postrider or the HTTP connection.
 const RESERVED: [&str; 15] = [
     "accept-encoding",
@@ -82,11 +79,11 @@ pub enum Signing {
 }
 
 /// The settings of an endpoint.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EndpointSettings {
     /// The destination URL: http or https.
     pub url: String,
-    /// A description of at most 1,024 bytes.
+    /// A note for operators, of at most 1,024 bytes. The portal does not show it.
     pub description: String,
     /// The event types to receive, 1 to 100 globs.
     pub types: Globs,
@@ -137,41 +134,10 @@ impl EndpointSettings {
         })
     }
 
-    /// Validates everything except the URL, which the guard checks.
+    /// Validates the globs and headers. The limits of other fields are in their description.
     pub(crate) fn check(&self) -> Result<(), Error> {
         if self.types.is_empty() || self.types.len() > 100 {
             return Err(refused("types", "must have 1 to 100 globs"));
-        }
-        if self.description.len() > 1024 || self.description.contains('\0') {
-            return Err(refused("description", "must be at most 1,024 bytes, without NUL"));
-        }
-        let is_invalid =
-            |subject: &String| subject.is_empty() || subject.len() > 1024 || subject.contains('\0');
-        if self.subjects.len() > 100 || self.subjects.iter().any(is_invalid) {
-            return Err(refused("subjects", "at most 100 are allowed, of 1 to 1,024 bytes each"));
-        }
-        if self.filter.as_ref().is_some_and(|filter| filter.len() > 4096 || filter.contains('\0')) {
-            return Err(refused("filter", "must be at most 4,096 bytes, without NUL"));
-        }
-        if self.permanent_statuses.len() > 50
-            || self.permanent_statuses.iter().any(|status| !(300..=599).contains(status))
-        {
-            return Err(refused(
-                "permanent_statuses",
-                "must be at most 50 statuses from 300 to 599",
-            ));
-        }
-        if !(1..=RUNNING_MAX).contains(&self.running_max) {
-            return Err(refused("running_max", "must be between 1 and 50"));
-        }
-        let in_range = |rate: Rate| {
-            (1..=1_000_000).contains(&rate.jobs) && (1..=86_400_000).contains(&rate.per_ms)
-        };
-        if !self.rate.is_none_or(in_range) {
-            return Err(refused(
-                "rate",
-                "must be 1 to 1,000,000 requests per period of up to 24 hours",
-            ));
         }
         check_headers(&self.headers)
     }
@@ -229,7 +195,7 @@ pub struct Endpoint {
     pub tenant: String,
     /// The destination URL.
     pub url: String,
-    /// The description.
+    /// The operator's note.
     pub description: String,
     /// The event types to receive.
     pub types: Globs,
@@ -250,6 +216,9 @@ pub struct Endpoint {
     /// The configured rate limit, before the receiver's limit is applied.
     #[serde(skip)]
     pub(crate) own_rate: Option<Rate>,
+    /// The settings that have no field of their own.
+    #[serde(flatten)]
+    pub(crate) other_settings: BTreeMap<String, serde_json::Value>,
     /// The state.
     pub state: EndpointState,
     /// Why it is disabled.
@@ -335,7 +304,7 @@ mod tests {
     #[test]
     fn out_of_range_errors_name_the_field() {
         let refused = |settings: EndpointSettings| {
-            settings.check().expect_err("out of range").field().map(str::to_owned)
+            settings.values().check().expect_err("out of range").field()
         };
         for (settings, field) in [
             (EndpointSettings { running_max: 0, ..settings() }, "running_max"),
@@ -348,9 +317,9 @@ mod tests {
             (EndpointSettings { description: "a".repeat(2000), ..settings() }, "description"),
             (EndpointSettings { rate: Some(Rate { jobs: 0, per_ms: 1 }), ..settings() }, "rate"),
         ] {
-            assert_eq!(refused(settings).as_deref(), Some(field));
+            assert_eq!(refused(settings), field);
         }
-        assert!(settings().check().is_ok());
+        assert!(settings().values().check().is_ok());
     }
 
     #[test]

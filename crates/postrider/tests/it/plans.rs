@@ -212,6 +212,7 @@ const NOT_HOT: &[&str] = &[
     "event_skip",
     "filter_error",
     "filter_problem",
+    "filter_same",
     "function_find",
     "history_day_drop",
     "inbox_forget",

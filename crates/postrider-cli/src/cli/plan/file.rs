@@ -8,6 +8,7 @@ use std::path::Path;
 
 use postrider::ErrorKind;
 use postrider::admin::Watch;
+use postrider::fields::{Described, Given, Values};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
@@ -21,6 +22,9 @@ use crate::cli::files;
 /// A section's declarations, by name.
 pub(super) type Section<T> = BTreeMap<String, T>;
 
+/// The settings of one object, as written in the file.
+pub(super) type Entry = toml::Table;
+
 /// The contents of a plan file.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -31,13 +35,13 @@ pub(super) struct File {
     #[serde(default)]
     pub(super) types: Section<types::Declared>,
     #[serde(default)]
-    pub(super) subscriptions: Section<subscriptions::Declared>,
+    pub(super) subscriptions: Section<Entry>,
     #[serde(default)]
-    pub(super) kinds: Section<subscriptions::Declared>,
+    pub(super) kinds: Section<Entry>,
     #[serde(default)]
-    pub(super) periodic: Section<periodic::Declared>,
+    pub(super) periodic: Section<Entry>,
     #[serde(default)]
-    pub(super) endpoints: Section<endpoints::Declared>,
+    pub(super) endpoints: Section<Entry>,
     #[serde(default)]
     pub(super) watches: Vec<Watch>,
 }
@@ -60,7 +64,7 @@ impl File {
     }
 
     /// Returns the `subscriptions` or `kinds` section.
-    pub(super) fn subscription_section(&self, section: &str) -> &Section<subscriptions::Declared> {
+    pub(super) fn subscription_section(&self, section: &str) -> &Section<Entry> {
         if section == subscriptions::KINDS { &self.kinds } else { &self.subscriptions }
     }
 
@@ -137,6 +141,28 @@ pub(super) async fn delete(steps: &[Step], instance: &Instance) -> Result<(), Fa
     Ok(())
 }
 
+/// Reads an entry as the API reads a request body, adding the fields that its header implies.
+pub(super) fn values<T: Described>(entry: &Entry, mut implied: Entry) -> Result<Values, String> {
+    if let Some(field) = implied.keys().find(|field| entry.contains_key(*field)) {
+        return Err(format!("`{field}` is implied by the section"));
+    }
+    implied.extend(entry.clone());
+    let body: Value = json(implied).map_err(|error| error.message().to_owned())?;
+    let given = postrider::input::from_json::<Given<T>>(&body.to_string());
+    given.map(|given| given.values).map_err(|error| error.to_string())
+}
+
+/// Defaults the version to the stored one, so that the file takes effect, and rejects a lower one.
+pub(super) fn with_version(mut values: Values, stored: Option<i32>) -> Result<Values, String> {
+    let stored = i64::from(stored.unwrap_or(1));
+    let version = values.get("version").as_i64().unwrap_or(stored);
+    if version < stored {
+        return Err(format!("version {version} is below {stored}; versions cannot decrease"));
+    }
+    values.set("version", version);
+    Ok(values)
+}
+
 /// Reads a TOML value as JSON: dates and times become strings, and `nan` and `inf` are rejected.
 pub(super) fn json<'de, D: Deserializer<'de>, T: From<Value>>(from: D) -> Result<T, D::Error> {
     fn convert(value: &mut Value) -> Result<(), &'static str> {
@@ -178,8 +204,6 @@ mod tests {
             ("[typos.a]", "typos"),
             ("[types.a]\nexposed = true", "exposed"),
             ("[types.a]\nexposure = 'open'", "open"),
-            ("[periodic.a]\nkind = 'a'\ncron = '* * * * *'\nzone = 'UTC'", "zone"),
-            ("[endpoints.a]\nurl = 'a'\ntypes = ['a']\nsecret = 'abc'", "secret"),
         ] {
             let error = toml::from_str::<File>(text).expect_err(text).to_string();
             assert!(error.contains(part), "{text}: {error}");

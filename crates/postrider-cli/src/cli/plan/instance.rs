@@ -3,6 +3,7 @@
 //! Only those resources are ever candidates for deletion.
 
 use postrider::admin::{Admin, Applied};
+use postrider::fields::Values;
 use postrider::webhook::Endpoints;
 
 use super::step::Step;
@@ -55,5 +56,19 @@ impl Instance {
     ) -> Result<(), Failure> {
         let owned = Applied { section: step.section.to_owned(), name: step.name.clone(), id };
         Ok(self.admin.note_applied(&self.file, &owned).await?)
+    }
+
+    /// Adopts PostgreSQL's spelling of an unchanged filter, which would otherwise be a difference.
+    pub(super) async fn respell_filter(
+        &self,
+        desired: &mut Values,
+        stored: Option<&str>,
+    ) -> Result<(), Failure> {
+        if let Some((filter, stored)) = desired.get("filter").as_str().zip(stored)
+            && self.admin.is_same_filter(filter, stored).await?
+        {
+            desired.set("filter", stored);
+        }
+        Ok(())
     }
 }

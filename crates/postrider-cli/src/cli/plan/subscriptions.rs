@@ -1,11 +1,11 @@
-//! The `subscriptions` and `kinds` sections, which use the fields of `subscriptions list --json`.
+//! The `subscriptions` and `kinds` sections. A job kind is read as a subscription without globs.
 //!
 //! Every glob must match a type in the file or the database. A version below the stored one is an
 //! error; an omitted version defaults to the stored one, so that the file takes effect.
 
 use postrider::{Source, Subscription, TypeName};
 
-use super::file::{File, invalid_entry};
+use super::file::{Entry, File, invalid_entry, values, with_version};
 use super::instance::Instance;
 use super::step::{Change, Step};
 use crate::cli::failure::Failure;
@@ -13,24 +13,14 @@ use crate::cli::failure::Failure;
 pub(super) const SECTION: &str = "subscriptions";
 pub(super) const KINDS: &str = "kinds";
 
-/// A subscription or job kind as declared in the file, keyed by name.
-pub(super) type Declared = toml::Table;
-
-/// Adds the fields that the section header implies.
-fn with_implied_fields(
-    section: &str,
-    name: &str,
-    declared: &Declared,
-) -> Result<Declared, Failure> {
-    let mut implied = Declared::from_iter([("name".to_owned(), name.into())]);
+/// Returns the fields that the section header implies.
+fn implied(section: &str, name: &str) -> Entry {
+    let mut implied = Entry::from_iter([("name".to_owned(), name.into())]);
     if section == KINDS {
         implied.insert("source".to_owned(), "enqueue".into());
         implied.insert("globs".to_owned(), toml::Value::Array(Vec::new()));
     }
-    if let Some(field) = implied.keys().find(|field| declared.contains_key(*field)) {
-        return Err(invalid_entry(section, name, format!("`{field}` is implied by the section")));
-    }
-    Ok(implied.into_iter().chain(declared.clone()).collect())
+    implied
 }
 
 /// Pairs each declaration with the stored one.
@@ -40,29 +30,24 @@ async fn compared(
     instance: &Instance,
 ) -> Result<Vec<(Subscription, Option<Subscription>)>, Failure> {
     let known = instance.admin.subscriptions_at_a_glance().await?;
-    let compare = |(name, declared): (&String, &Declared)| {
+    let mut all = Vec::new();
+    for (name, entry) in file.subscription_section(section) {
         let now = known.iter().find(|info| info.declared.name == *name);
         let now = now.map(|info| instance.admin.canonical_subscription(&info.declared));
-        let stored = now.as_ref().map_or(1, |now| now.version);
-        let mut declared = with_implied_fields(section, name, declared)?;
-        declared.entry("version").or_insert_with(|| i64::from(stored).into());
-        let desired: Subscription = declared.try_into().map_err(|error: toml::de::Error| {
-            invalid_entry(section, name, error.to_string().trim().replace('\n', " "))
-        })?;
-        desired.check().map_err(|invalid| invalid_entry(section, name, invalid))?;
+        let mut given = values::<Subscription>(entry, implied(section, name))
+            .and_then(|given| with_version(given, now.as_ref().map(|now| now.version)))
+            .map_err(|problem| invalid_entry(section, name, problem))?;
+        let filter = now.as_ref().and_then(|now| now.filter.as_deref());
+        instance.respell_filter(&mut given, filter).await?;
+        let desired = given.into_subscription().map_err(|why| invalid_entry(section, name, why))?;
         if now.as_ref().is_some_and(|now| now.source != desired.source) {
             let other =
                 if desired.source == Source::Events { "a job kind" } else { "a subscription" };
             return Err(invalid_entry(section, name, format!("{other} already has this name")));
         }
-        if desired.version < stored {
-            let problem =
-                format!("version {} is below {stored}; versions cannot decrease", desired.version);
-            return Err(invalid_entry(section, name, problem));
-        }
-        Ok((instance.admin.canonical_subscription(&desired), now))
-    };
-    file.subscription_section(section).iter().map(compare).collect()
+        all.push((instance.admin.canonical_subscription(&desired), now));
+    }
+    Ok(all)
 }
 
 pub(super) async fn plan(

@@ -59,13 +59,6 @@ struct CheckResult<'a> {
     found: String,
 }
 
-/// Parses `NAME=VALUE`.
-pub(super) fn pair(text: &str) -> Result<(String, String), String> {
-    // The error omits the text, which may contain a password.
-    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
-    Ok((name.to_owned(), value.to_owned()))
-}
-
 pub(super) fn list(args: &SinksArgs, context: &Context) -> Result<ExitCode, Failure> {
     let all = postrider_sinks::all();
     let selected = |sink: &&SinkType| args.sink.is_none_or(|selected| sink.kind == selected);

@@ -1,7 +1,7 @@
 -- Endpoints, newest first. $1 tenant, $2 id, $3 below this id, each null for any; $4 maximum rows, $5 clock
 -- shift in microseconds. Indexes: endpoint_of_tenant, endpoint_pkey, endpoint_secret_of_endpoint.
 select n.*, n.filter::text as filter_text, s.public_key, o.expires_at as old_secret_expires_at,
-  n.failures >= 5 and n.disabled_at is null as is_held
+  n.failures >= 5 and n.disabled_at is null as is_held, to_jsonb(n) - 'headers_sealed' as as_json
 from {schema}.endpoint n
 left join {schema}.endpoint_secret s on s.endpoint_id = n.id and s.expires_at is null
 left join lateral (

@@ -1,0 +1,146 @@
+//! The flags and the `show` output of described settings; see [`postrider::fields`].
+//!
+//! An invalid value exits with code 2, and is not quoted if it may be secret.
+
+#[cfg(test)]
+mod reference;
+
+use std::marker::PhantomData;
+
+use clap::builder::PossibleValuesParser;
+use clap::parser::ValueSource;
+use clap::{Arg, ArgAction, ArgMatches, Command};
+use postrider::fields::{Described, Description, Field, FieldKind, Values};
+
+use super::failure::Failure;
+use super::files::json_argument;
+use super::output::{Output, safe};
+
+/// The flag that restores a default in an update.
+const RESET: &str = "reset";
+
+/// The settings of a `T` as arguments, for `#[command(flatten)]`.
+#[derive(Debug)]
+pub(super) struct Flags<T>(ArgMatches, PhantomData<fn() -> T>);
+
+impl<T: Described> Flags<T> {
+    /// Returns the values on the command line, without defaults.
+    pub(super) fn values(&self) -> Result<Values, Failure> {
+        read(T::DESCRIPTION, &self.0)
+    }
+}
+
+impl<T> clap::FromArgMatches for Flags<T> {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        Ok(Self(matches.clone(), PhantomData))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        self.0 = matches.clone();
+        Ok(())
+    }
+}
+
+impl<T: Described> clap::Args for Flags<T> {
+    fn augment_args(command: Command) -> Command {
+        let description = T::DESCRIPTION;
+        let optional = with_flags(description).filter(|field| !field.is_required);
+        let reset = Arg::new(RESET)
+            .long(RESET)
+            .value_name("SETTING")
+            .help("Clear a setting or restore its default; repeatable")
+            .action(ArgAction::Append)
+            .value_parser(PossibleValuesParser::new(optional.map(long)));
+        let arguments = with_flags(description).map(|field| argument(description, field));
+        command.args(arguments).args(description.is_update.then_some(reset))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+fn with_flags(description: &Description) -> impl Iterator<Item = &'static Field> {
+    description.fields().filter(|field| !field.flag.is_empty())
+}
+
+/// Returns the name of a field's flag. In an update, a positional argument becomes a flag too.
+fn long(field: &Field) -> &'static str {
+    field.flag.strip_prefix("--").and_then(|flag| flag.split(' ').next()).unwrap_or(field.key)
+}
+
+fn argument(description: &Description, field: &'static Field) -> Arg {
+    let kind = field.kind;
+    let note = match kind {
+        FieldKind::Json => " JSON, or @FILE, or - for standard input.",
+        _ if kind.is_list() && description.requires(field) => " Required, and repeatable.",
+        _ if kind.is_list() => " Repeatable.",
+        _ => "",
+    };
+    let help = field.explanation() + note;
+    let mut arg = Arg::new(field.key).help(help.trim_end_matches('.').to_owned());
+    arg = match field.flag.starts_with("--") || description.is_update {
+        true => arg.long(long(field)).aliases(field.old_flag),
+        false => arg.required(true),
+    };
+    if kind == FieldKind::Switch {
+        return arg.action(ArgAction::SetTrue);
+    }
+    if field.key.contains(".lanes.") {
+        arg = arg.help_heading("Limits across all processes");
+    }
+    if kind.is_list() {
+        arg = arg.action(ArgAction::Append);
+    } else if !description.is_update {
+        arg = arg.default_value(field.default);
+    }
+    arg = arg.value_name(field.flag.split_once(' ').map_or(field.flag, |(_, name)| name));
+    match kind {
+        FieldKind::Choice(_, words) => {
+            arg.value_parser(PossibleValuesParser::new(words.iter().copied())).ignore_case(true)
+        }
+        FieldKind::Json => arg.allow_hyphen_values(true),
+        // clap would quote a malformed value.
+        FieldKind::Headers | FieldKind::SinkSettings => arg,
+        _ => arg.value_parser(move |text: &str| kind.parse(&[text]).map(|_| text.to_owned())),
+    }
+}
+
+fn read(description: &'static Description, matches: &ArgMatches) -> Result<Values, Failure> {
+    let texts = |id: &str| -> Vec<&str> {
+        matches.get_raw(id).into_iter().flatten().filter_map(std::ffi::OsStr::to_str).collect()
+    };
+    let mut values = Values::new(description);
+    for field in with_flags(description) {
+        let flag = format!("--{}", long(field));
+        if matches.value_source(field.key) == Some(ValueSource::CommandLine) {
+            let items = texts(field.key);
+            let value = match field.kind {
+                FieldKind::Json => json_argument(&flag, &items.concat())?.get().into(),
+                kind => {
+                    kind.parse(&items).map_err(|why| Failure::usage(format!("{flag}: {why}")))?
+                }
+            };
+            values.set(field.key, value);
+        } else if description.is_update && texts(RESET).contains(&long(field)) {
+            values.set(field.key, serde_json::Value::Null);
+        } else if description.requires(field) {
+            let failure = Failure::usage(format!("at least one {flag} is required"));
+            return Err(failure.hint(format!("for example: {flag} '{}'", field.example)));
+        }
+    }
+    Ok(values)
+}
+
+/// Renders the output of `show`: the settings, between the lines of an object's status.
+pub(super) fn render(
+    output: Output,
+    above: &[(&str, String)],
+    values: &Values,
+    below: &[(&str, String)],
+) -> String {
+    let shown = values.shown();
+    let labels: Vec<String> = shown.iter().map(|(field, _)| field.label.to_lowercase()).collect();
+    let lines = labels.iter().zip(&shown).map(|(label, (_, text))| (label.as_str(), safe(text)));
+    output.fields(&[above, &lines.collect::<Vec<_>>(), below].concat())
+}

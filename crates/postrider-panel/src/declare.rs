@@ -1,0 +1,136 @@
+//! The forms that declare a job kind or a periodic job: a new one, or the one in `?name=`.
+//!
+//! Returns 404 for an unknown name. Invariants: the form for a new object rejects a name that is
+//! taken; redacted arguments are neither shown nor overwritten.
+
+use axum::Form;
+use axum::response::{Html, Response};
+use maud::html;
+use postrider::admin::{Admin, KindDeclared, PeriodicDeclared, SubscriptionInfo};
+use postrider::fields::{FieldKind, KIND, PERIODIC};
+use postrider::{Error, Invalid};
+use postrider_http::{As, Operator, Path, Problem};
+use serde::Deserialize;
+
+use super::form::{Entered, SettingsForm};
+use super::frame::{Frame, Section};
+use super::parts::{address, segment};
+use super::query::PageQuery;
+use super::{flash, periodic, subscriptions};
+
+/// The type of object to declare.
+#[derive(Debug, Clone, Copy, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Object {
+    Kind,
+    Periodic,
+}
+
+/// The object to edit; empty for a new one.
+#[derive(Debug, Deserialize)]
+pub(super) struct Params {
+    #[serde(default)]
+    name: String,
+}
+
+pub(super) async fn page(
+    caller: As<Operator>,
+    Path(object): Path<Object>,
+    PageQuery(Params { name }): PageQuery<Params>,
+) -> Result<Html<String>, Problem> {
+    let form = load(&caller, object, &name, Entered::new()).await?;
+    Ok(view(&Frame::of(&caller).await?, object, &name, &form))
+}
+
+pub(super) async fn submit(
+    caller: As<Operator>,
+    Path(object): Path<Object>,
+    PageQuery(Params { name }): PageQuery<Params>,
+    Form(entered): Form<Entered>,
+) -> Result<Response, Problem> {
+    let form = load(&caller, object, &name, entered).await?;
+    match save(caller.admin(), object, &form).await {
+        Ok(path) => Ok(flash::redirect(&path, "declared")),
+        Err(error) => {
+            let frame = Frame::of(&caller).await?;
+            form.reject(error, |form| view(&frame, object, &name, form))
+        }
+    }
+}
+
+async fn load(
+    caller: &As<Operator>,
+    object: Object,
+    name: &str,
+    entered: Entered,
+) -> Result<SettingsForm, Problem> {
+    Ok(match (object, name) {
+        (Object::Kind, "") => SettingsForm::new(&KIND, None, entered),
+        (Object::Periodic, "") => SettingsForm::new(&PERIODIC, None, entered),
+        (Object::Kind, _) => {
+            let info = caller.admin().subscription(name).await?;
+            let missing = || Problem::not_found(format!("there is no job kind `{name}`"));
+            let info = info.filter(SubscriptionInfo::is_plain_kind).ok_or_else(missing)?;
+            SettingsForm::new(&KIND, Some(info.values()), entered)
+        }
+        (Object::Periodic, _) => {
+            let info = periodic::find(caller.admin(), name).await?;
+            let mut form = SettingsForm::new(&PERIODIC, Some(info.values()), entered);
+            if caller.visibility().periodic(info).values().to_json() != form.current.to_json() {
+                form.fields.retain(|field| field.kind != FieldKind::Json);
+            }
+            form
+        }
+    })
+}
+
+/// Declares the object and returns the path of its page.
+async fn save(admin: &Admin, object: Object, form: &SettingsForm) -> Result<String, Error> {
+    let values = form.current.clone().with(&form.changes()?);
+    let (name, is_new) = (values.text("name").to_owned(), !form.current.has("name"));
+    let taken = || Invalid::new("name", format!("`{name}` is already in use")).into();
+    let outdated =
+        |stored: i32| Invalid::new("version", format!("must be at least {stored}")).into();
+    match object {
+        Object::Kind => {
+            let kind = values.into_kind()?;
+            if is_new && admin.subscription(&name).await?.is_some() {
+                return Err(taken());
+            }
+            match admin.declare_kind(kind).await? {
+                KindDeclared::NewerStands(version) => Err(outdated(version)),
+                _ => Ok(subscriptions::path(&name)),
+            }
+        }
+        Object::Periodic => {
+            let new = values.into_periodic()?;
+            if is_new && admin.periodic_job(&name).await?.is_some() {
+                return Err(taken());
+            }
+            match admin.declare_periodic(&new).await? {
+                PeriodicDeclared::NewerStands(version) => Err(outdated(version)),
+                _ => Ok(periodic::path(&name)),
+            }
+        }
+    }
+}
+
+fn view(frame: &Frame, object: Object, name: &str, form: &SettingsForm) -> Html<String> {
+    let (section, noun, list, action) = match object {
+        Object::Kind => (Section::Subscriptions, "job kind", "/subscriptions", "/declare/kind"),
+        Object::Periodic => (Section::Periodic, "periodic job", "/periodic", "/declare/periodic"),
+    };
+    let (title, back) = match name {
+        "" => (format!("New {noun}"), list.to_owned()),
+        _ => (format!("Edit {name}"), format!("{list}/{}", segment(name))),
+    };
+    let body = html! {
+        div .top { h1 { (title) } }
+        @if !name.is_empty() { p .lead {
+            "If a program declares this " (noun) ", raise the version, or the program's next start \
+             will undo your changes."
+        } }
+        (form.render(&frame.csrf, &address(action, &[("name", name)]), &back, &html! {}))
+    };
+    frame.page(section, &title, &body)
+}

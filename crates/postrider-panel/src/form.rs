@@ -1,0 +1,184 @@
+//! Forms and fact lists for described settings; see [`postrider::fields`].
+//!
+//! A rejected form is shown again with the error and the entered values. Invariants: a form reads
+//! only the fields that it offers; an untouched field changes nothing; secrets and header values
+//! are never shown.
+
+use std::collections::BTreeMap;
+
+use axum::http::StatusCode;
+use axum::response::{Html, IntoResponse as _, Response};
+use maud::{Markup, html};
+use postrider::fields::{Description, Field, FieldKind, Values};
+use postrider::{Blame, Error, Invalid};
+use postrider_http::Problem;
+
+use super::display;
+
+/// The submitted texts, by input name.
+pub(super) type Entered = BTreeMap<String, String>;
+
+/// The checkbox that removes all headers, since an empty input keeps them.
+const NO_HEADERS: &str = "no_headers";
+
+/// A form that creates or edits an object.
+pub(super) struct SettingsForm {
+    /// The fields that the user may set.
+    pub(super) fields: Vec<&'static Field>,
+    /// The stored settings; empty for a new object.
+    pub(super) current: Values,
+    pub(super) entered: Entered,
+    is_edit: bool,
+    error: Option<String>,
+}
+
+impl SettingsForm {
+    /// Creates a form with all fields, or with the changeable ones if the object exists.
+    pub(super) fn new(
+        description: &'static Description,
+        current: Option<Values>,
+        entered: Entered,
+    ) -> Self {
+        let is_edit = current.is_some();
+        let is_offered = |field: &&Field| !(field.flag.is_empty() || is_edit && field.is_fixed);
+        let fields = description.fields().filter(is_offered).collect();
+        let current = current.unwrap_or_else(|| Values::new(description));
+        Self { fields, current, entered, is_edit, error: None }
+    }
+
+    /// Returns the values that the user changed. An emptied field gets its default.
+    pub(super) fn changes(&self) -> Result<Values, Invalid> {
+        let mut changes = Values::new(self.current.description());
+        for field in &self.fields {
+            let (kind, initial) = (field.kind, self.initial(field));
+            let items = kind.split(self.entered.get(name(field)).unwrap_or(&initial));
+            let is_removed = kind == FieldKind::Headers && self.entered.contains_key(NO_HEADERS);
+            if items != kind.split(&initial) || is_removed {
+                let value = (!items.is_empty()).then(|| kind.parse(&items)).transpose();
+                changes.set(field.key, value.map_err(|why| Invalid::new(field.name(), why))?);
+            }
+        }
+        Ok(changes)
+    }
+
+    /// Shows the form again through `view`, if its input caused the error.
+    pub(super) fn reject(
+        mut self,
+        error: Error,
+        view: impl FnOnce(&Self) -> Html<String>,
+    ) -> Result<Response, Problem> {
+        let is_fixable = matches!(error.blame(), Blame::Caller | Blame::Configuration);
+        let Some(key) = error.field().filter(|_| is_fixable) else { return Err(error.into()) };
+        let mut message = error.to_string();
+        if let Some(field) = self.fields.iter().find(|field| field.name() == key)
+            && let Some(problem) = message.strip_prefix(&format!("{key}: "))
+        {
+            message = format!("{}: {problem}", field.label);
+        }
+        self.error = Some(display::sentence(&message));
+        Ok((StatusCode::BAD_REQUEST, view(&self)).into_response())
+    }
+
+    /// Renders the form, with `extra` after the required fields.
+    pub(super) fn render(&self, csrf: &str, action: &str, back: &str, extra: &Markup) -> Markup {
+        let inputs = |is_required: bool| {
+            let fields = self.fields.iter().filter(move |field| field.is_required == is_required);
+            html! { @for field in fields { (self.input(field)) } }
+        };
+        html! {
+            @if let Some(error) = &self.error { p .said .refused role="alert" { (error) } }
+            form .paper .pad .ask method="post" action=(action) {
+                input type="hidden" name="csrf" value=(csrf);
+                (inputs(true)) (extra) (inputs(false))
+                div {
+                    button .main { (if self.is_edit { "Save" } else { "Create" }) } " "
+                    a .button href=(back) { "Back" }
+                }
+            }
+        }
+    }
+
+    /// Returns the text that a field starts with.
+    fn initial(&self, field: &Field) -> String {
+        let items = field.kind.format(self.current.get(field.key));
+        match field.kind {
+            FieldKind::Headers => String::new(),
+            FieldKind::Subjects => items.join("\n"),
+            _ => items.join(" "),
+        }
+    }
+
+    fn input(&self, field: &Field) -> Markup {
+        let (name, kind) = (name(field), field.kind);
+        let is_secret = matches!(kind, FieldKind::Headers | FieldKind::Secret);
+        let entered = self.entered.get(name).filter(|_| !is_secret).cloned();
+        let text = entered.unwrap_or_else(|| self.initial(field));
+        let (help, placeholder) = (format!("{name}-help"), placeholder(field));
+        let words: &[&str] = match kind {
+            FieldKind::Choice(_, words) => words,
+            FieldKind::Switch => &["no", "yes"],
+            _ => &[],
+        };
+        let has_lines = matches!(kind, FieldKind::Subjects | FieldKind::Headers | FieldKind::Json);
+        let has_headers =
+            kind == FieldKind::Headers && !kind.format(self.current.get(field.key)).is_empty();
+        html! { div .setting {
+            label { (field.label) @if field.is_required { " (required)" }
+                @if !words.is_empty() {
+                    @let chosen = if text.is_empty() { field.default } else { Some(&*text) };
+                    select name=(name) aria-describedby=(help) {
+                        @if field.is_nullable() { option value="" { "not set" } }
+                        @for word in words {
+                            option value=(word) selected[chosen == Some(*word)] { (word) }
+                        }
+                    }
+                } @else if has_lines {
+                    textarea name=(name) rows="2" placeholder=(placeholder)
+                        aria-describedby=(help) { (text) }
+                } @else {
+                    input name=(name) value=(text) placeholder=(placeholder) autocomplete="off"
+                        required[field.is_required] aria-describedby=(help);
+                }
+            }
+            small .soft id=(help) {
+                @for (index, part) in field.explanation().split('`').enumerate() {
+                    @if index % 2 == 1 { code { (part) } } @else { (part) }
+                }
+                @if kind.is_list() {
+                    (if has_lines { " One per line." } else { " Separate them with spaces." })
+                }
+                @if has_headers { " Leave empty to keep the current ones." }
+            }
+            @if has_headers { label .tick {
+                input type="checkbox" name=(NO_HEADERS) value="yes"
+                    checked[self.entered.contains_key(NO_HEADERS)];
+                "Remove all custom headers"
+            } }
+        } }
+    }
+}
+
+/// Returns the name of a field's input.
+fn name(field: &Field) -> &'static str {
+    field.alias.unwrap_or(field.key)
+}
+
+/// Returns the default that an empty input stands for, or else an example.
+fn placeholder(field: &Field) -> String {
+    match field.default.filter(|default| !default.is_empty()) {
+        Some(default) => {
+            field.kind.format(&field.kind.parse(&[default]).unwrap_or_default()).concat()
+        }
+        None if field.example.is_empty() => String::new(),
+        None => format!("e.g. {}", field.example),
+    }
+}
+
+/// Returns the settings that pass `is_shown`, for [`crate::parts::facts`].
+pub(super) fn settings(
+    values: &Values,
+    is_shown: impl Fn(&Field) -> bool,
+) -> Vec<(&'static str, Markup)> {
+    let shown = values.shown().into_iter().filter(|(field, _)| is_shown(field));
+    shown.map(|(field, text)| (field.label, html! { code { (text) } })).collect()
+}

@@ -1,0 +1,118 @@
+//! Creates and updates endpoints from [`Values`]. The methods that take [`EndpointSettings`] are
+//! built on these, and document their errors.
+
+use std::time::Duration;
+
+use postrider_http_client::Target;
+
+use super::{EndpointCreated, EndpointMade, Endpoints, NewSecret, not_found};
+use crate::fields::Values;
+use crate::model::request_key::RequestKey;
+use crate::store::{Encrypting, EndpointChange, EndpointPut};
+use crate::webhook::{Endpoint, EndpointSettings, Headers, refused};
+use crate::{Error, ErrorKind};
+
+#[doc(hidden)]
+impl Endpoints {
+    /// Creates an endpoint. `file` holds the name of a plan file and the endpoint's name in it.
+    pub async fn create_from(
+        &self,
+        values: &Values,
+        file: Option<(&str, &str)>,
+    ) -> Result<EndpointCreated, Error> {
+        match self.insert(values, file, None).await? {
+            EndpointMade::Now(created) => Ok(created),
+            EndpointMade::Before(_) => {
+                Err(Error::new(ErrorKind::Bug, "a newly created endpoint already existed"))
+            }
+        }
+    }
+
+    /// Creates an endpoint, unless a request with the same idempotency key already did.
+    pub async fn create_once_from(
+        &self,
+        values: &Values,
+        key: Option<&RequestKey>,
+    ) -> Result<EndpointMade, Error> {
+        self.insert(values, None, key).await
+    }
+
+    async fn insert(
+        &self,
+        values: &Values,
+        file: Option<(&str, &str)>,
+        request: Option<&RequestKey>,
+    ) -> Result<EndpointMade, Error> {
+        let tenant = values.text("tenant");
+        if !self.may_see(tenant) {
+            return Err(refused("tenant", "must be your own tenant"));
+        }
+        self.admin.store.check_master_key(self.webhooks.keys()?, Encrypting::New).await?;
+        let values = &self.checked(values.clone())?;
+        let new_secret = NewSecret::new(values.typed("signing")?, values.get("secret").as_str())?;
+        let consent = self.webhooks.consent(values.text("url")).await?;
+        let (id, secret_id) = self.admin.store.endpoint_numbers().await?;
+        let store = self.acting("endpoint.create", id);
+        store.set_up_endpoints().await?;
+        let of_portal_max = self.of_portal_max;
+        let put = EndpointPut { id, tenant, values, consent, file, request, of_portal_max };
+        let secret = new_secret.put(secret_id, Duration::ZERO);
+        if let Some(before) = store.put_endpoint(&put, &secret, &self.webhooks).await? {
+            return Ok(EndpointMade::Before(self.get(before).await?));
+        }
+        let endpoint = self.get(id).await?;
+        Ok(EndpointMade::Now(EndpointCreated { endpoint, secret: new_secret.shown }))
+    }
+
+    /// Updates the given settings, for a caller who may read header values.
+    pub async fn patch(&self, id: i64, given: &Values) -> Result<Endpoint, Error> {
+        self.change(id, given, Headers::Known).await
+    }
+
+    /// Updates the given settings, for a caller who may not read header values.
+    pub async fn patch_sealed(&self, id: i64, given: &Values) -> Result<Endpoint, Error> {
+        let headers = if given.has("headers") { Headers::Known } else { Headers::Sealed };
+        self.change(id, given, headers).await
+    }
+
+    async fn change(&self, id: i64, given: &Values, headers: Headers) -> Result<Endpoint, Error> {
+        let before = self.values(&self.get(id).await?).await?;
+        let after = self.checked(before.clone().with(given))?;
+        if !EndpointSettings::of(&after)?.headers.is_empty() {
+            self.admin.store.check_master_key(self.webhooks.keys()?, Encrypting::New).await?;
+        }
+        // Check before asking the new server for consent. The store checks again when it writes.
+        headers.check(&before, &after, self.webhooks.client.guard())?;
+        let mut changes = after.clone().changed_from(&before);
+        if given.has("headers") {
+            // Even unchanged, they must replace headers that someone else sets meanwhile.
+            changes.set("headers", after.get("headers").clone());
+        }
+        let consent = match changes.has("url") {
+            true => self.webhooks.consent(changes.text("url")).await?,
+            false => None,
+        };
+        let change = EndpointChange { id, changes: &changes, headers, consent };
+        if !self.acting("endpoint.update", id).change_endpoint(&change, &self.webhooks).await? {
+            return Err(not_found(id));
+        }
+        self.get(id).await
+    }
+
+    /// Returns an endpoint's settings, including header values.
+    pub async fn values(&self, endpoint: &Endpoint) -> Result<Values, Error> {
+        let headers = self.admin.store.endpoint_headers(endpoint.id, &self.webhooks).await?;
+        Ok(endpoint.values_with(&headers))
+    }
+
+    /// Validates settings and returns them as they would be stored, with their defaults.
+    pub fn checked(&self, values: Values) -> Result<Values, Error> {
+        let mut values = values.with_defaults();
+        let target = Target::parse(values.text("url"), self.webhooks.client.guard())
+            .map_err(|problem| refused("url", &problem.to_string()))?;
+        values.set("url", target.as_str());
+        values.check()?;
+        EndpointSettings::of(&values)?.check()?;
+        Ok(values)
+    }
+}
