@@ -50,6 +50,7 @@ mod requests;
 pub(crate) mod reserved;
 mod roles;
 mod subscriptions;
+mod trail;
 mod types;
 mod waiting;
 mod watches;
@@ -74,6 +75,8 @@ pub use rates::Rate;
 #[cfg(feature = "webhook")]
 pub use recovery::{Recovered, Recovering, Recovery};
 pub use roles::{DatabaseRole, database_role};
+#[cfg(feature = "webhook")]
+pub use trail::endpoint::EndpointTrail;
 pub use types::{Declaration, DeclaredType, TypeInfo};
 
 pub use crate::model::access::{Holder, NewToken, Role, TokenInfo};
@@ -84,10 +87,12 @@ pub use crate::model::audit::{AuditEntry, AuditFilter, Via};
 pub use crate::model::bulk::{BulkAction, JobSelection};
 pub use crate::model::count::{COUNT_MAX, Count};
 #[cfg(feature = "webhook")]
-pub use crate::model::delivery::{Delivered, DeliveryFilter, EventReceiver, Recalled, WhyNot};
+pub use crate::model::delivery::{
+    Delivered, DeliveryFilter, DeliverySearch, EventReceiver, Recalled, WhyNot,
+};
 pub use crate::model::event::{
-    EventDetail, EventFilter, EventJob, EventRef, EventState, EventSummary, FanoutFailure,
-    Requeued, Skipped,
+    EventDetail, EventFilter, EventJob, EventRef, EventSearch, EventState, EventSummary,
+    FanoutFailure, Requeued, Skipped,
 };
 pub use crate::model::job::{
     Cancelled, JobAttempt, JobDetail, JobFilter, JobSummary, JobView, Retried,
@@ -97,6 +102,9 @@ pub use crate::model::page::{PAGE_MAX, Page, PageAfter};
 pub use crate::model::periodic::{PeriodicDeclared, PeriodicInfo, PeriodicRun};
 pub use crate::model::request_key::RequestKey;
 pub use crate::model::subscription::{Lag, SubscriptionInfo};
+pub use crate::model::trail::{
+    EventOutcome, EventTrail, Explanation, NoJobReason, Recipient, TrailJob,
+};
 pub use crate::model::waiting::{WaitReason, Waiting};
 pub use crate::model::watch::{Include, Watch, WatchInfo, WatchState};
 use crate::store::Store;

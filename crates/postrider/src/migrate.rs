@@ -94,6 +94,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(34, "custom_sinks", "0034_custom_sinks"),
     migration!(35, "session_master_keys", "0035_session_master_keys"),
     migration!(36, "endpoint_label", "0036_endpoint_label"),
+    migration!(37, "routing_history", "0037_routing_history"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released

@@ -23,5 +23,6 @@ pub(crate) mod request_key;
 pub(crate) mod sample;
 pub(crate) mod session;
 pub(crate) mod subscription;
+pub(crate) mod trail;
 pub(crate) mod waiting;
 pub(crate) mod watch;

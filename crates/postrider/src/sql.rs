@@ -75,9 +75,10 @@ statements! {
         (INT8, TIMESTAMPTZ, INT8, INT8, TEXT, BOOL, INT8, INT8, INT8, INT8);
     delivery_of_event: ["delivery/delivery_of_event"] (INT8, TIMESTAMPTZ, INT8);
     delivery_owner: ["delivery/delivery_owner"] (INT8);
-    delivery_page: ["delivery/delivery_page"] (INT8, TEXT, TEXT_ARRAY, INT8, INT8, INT8);
+    delivery_page: ["delivery/delivery_page"]
+        (INT8, TEXT, TEXT_ARRAY, INT8, INT8, INT8, INT8_ARRAY);
     delivery_put_off: ["delivery/delivery_put_off"] (INT8, INT8);
-    delivery_why: ["delivery/delivery_why"] (INT8, UUID);
+    delivery_subject: ["delivery/delivery_subject"] (INT8, TEXT, TEXT, INT8, INT8);
 
     doctor_backlog: ["owed/watermark_checkpoint", "doctor/doctor_backlog"] (INT8, INT8);
     doctor_connections: ["doctor/doctor_connections"] (TEXT);
@@ -121,11 +122,13 @@ statements! {
     event_jobs: ["event/event_jobs"] (INT8, TIMESTAMPTZ);
     event_scan_bound: ["event/event_scan_bound"] (INT8, INT8);
     event_page_any: ["event/event_list", "event/event_page"]
-        (INT8, TEXT, TEXT, TEXT, TEXT, TIMESTAMPTZ, INT8, INT8);
+        (INT8, TEXT, TEXT, TEXT, TEXT, TIMESTAMPTZ, INT8, INT8, TEXT);
+    event_page_error: ["event/event_list_error", "event/event_page"]
+        (INT8, TEXT, TEXT, TEXT, TEXT, TIMESTAMPTZ, INT8, INT8, TEXT, TEXT, INT8);
     event_page_failed: ["event/event_list_failed", "event/event_page"]
-        (INT8, TEXT, TEXT, TEXT, TEXT, TIMESTAMPTZ, INT8, INT8);
+        (INT8, TEXT, TEXT, TEXT, TEXT, TIMESTAMPTZ, INT8, INT8, TEXT);
     event_page_owed: ["owed/watermark_checkpoint", "event/event_list_owed", "event/event_page"]
-        (INT8, TEXT, TEXT, TEXT, TEXT, TIMESTAMPTZ, INT8, INT8);
+        (INT8, TEXT, TEXT, TEXT, TEXT, TIMESTAMPTZ, INT8, INT8, TEXT);
     event_read: ["event/event_read"] (INT8, TIMESTAMPTZ);
     event_requeue: ["event/event_requeue"] (INT8, INT8);
     event_skip: ["event/event_skip"] (INT8, INT8);
@@ -259,6 +262,7 @@ statements! {
     partitions_make: ["maintenance/partitions_make"] (INT4, INT8);
     partitions_old: ["maintenance/partitions_old"] (INT8);
     record_key_forget: ["maintenance/record_key_forget"] (INT8, INT8);
+    routing_history_trim: ["maintenance/routing_history_trim"] (INT8, INT8);
     unique_key_forget: ["maintenance/unique_key_forget"] (INT8, INT8);
 
     watermark_save: ["owed/watermark_save"] (UUID, INT8_ARRAY);
@@ -347,6 +351,11 @@ statements! {
     subscription_update: ["subscription/subscription_update"]
         (INT4, TEXT_ARRAY, TEXT, TEXT, TEXT, BOOL, TEXT, INT4, JSONB, INT8, INT2, INT4, TEXT, INT4,
          TEXT, INT4, INT8, JSONB, TEXT);
+
+    trail_endpoints: ["trail/trail_endpoints"] (INT8, TIMESTAMPTZ, TIMESTAMPTZ, INT8, INT8);
+    trail_jobs: ["trail/trail_jobs"] (INT8_ARRAY, INT8);
+    trail_routing: ["trail/trail_routing"] (TEXT, INT8, TIMESTAMPTZ);
+    trail_subscriptions: ["trail/trail_subscriptions"] (INT8, TIMESTAMPTZ, INT8);
 
     watch_again: ["watch/watch_again"] (TEXT, TEXT);
     watch_end: ["watch/watch_end"] (TEXT, TEXT);

@@ -58,6 +58,7 @@ pub(crate) mod scan_bounds;
 mod session;
 mod subscription;
 mod subscription_secret;
+pub(crate) mod trail;
 mod unreached;
 mod watch;
 mod web_session;

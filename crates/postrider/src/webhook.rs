@@ -33,8 +33,8 @@ pub(crate) use send::Loaded;
 
 pub use crate::MasterKeys;
 pub use crate::admin::{
-    Delivered, DeliveryFilter, EndpointCreated, EndpointMade, Endpoints, EventReceiver, Recalled,
-    Recovered, Recovering, Recovery, TestSent, WhyNot,
+    Delivered, DeliveryFilter, DeliverySearch, EndpointCreated, EndpointMade, EndpointTrail,
+    Endpoints, EventReceiver, Recalled, Recovered, Recovering, Recovery, TestSent, WhyNot,
 };
 pub(crate) use crate::master_keys::Sealed;
 use crate::{Error, ErrorKind};

@@ -5,11 +5,10 @@
 
 use std::time::Duration;
 
-use postrider_core::Uuid;
 use time::OffsetDateTime;
 
 use super::endpoints::Endpoints;
-use crate::model::delivery::{Delivered, DeliveryFilter, EventReceiver, Recalled, WhyNot};
+use crate::model::delivery::{Delivered, DeliveryFilter, DeliverySearch, EventReceiver, Recalled};
 use crate::model::event::EventRef;
 use crate::model::job::JobDetail;
 use crate::model::page::{Page, check_limit};
@@ -19,6 +18,8 @@ use crate::{Error, ErrorKind};
 
 /// The maximum number of endpoints listed for one event.
 const RECEIVERS_MAX: i64 = 100;
+/// The maximum number of deliveries scanned for one page of a search by subject.
+const SUBJECT_SCAN_MAX: i64 = 10_000;
 
 impl Endpoints {
     /// Returns a page of an endpoint's deliveries, newest event first.
@@ -31,9 +32,39 @@ impl Endpoints {
         endpoint: i64,
         filter: &DeliveryFilter,
     ) -> Result<Page<Delivered>, Error> {
+        self.search_deliveries(endpoint, filter, &DeliverySearch::default()).await
+    }
+
+    /// Returns a page of an endpoint's deliveries of one event or subject, newest event first.
+    ///
+    /// # Errors
+    /// See [`Endpoints::deliveries`].
+    pub async fn search_deliveries(
+        &self,
+        endpoint: i64,
+        filter: &DeliveryFilter,
+        search: &DeliverySearch,
+    ) -> Result<Page<Delivered>, Error> {
         check_limit(filter.limit)?;
         let endpoint = self.get(endpoint).await?;
-        Ok(page(self.admin.store.deliveries(&endpoint, filter).await?, filter.limit))
+        let store = &self.admin.store;
+        let (events, scanned_to) = match (search.event, &search.subject) {
+            (Some(EventRef::Seq(seq)), _) => (Some(vec![seq]), None),
+            (Some(event), _) => {
+                let found = store.find_event(event).await?;
+                (Some(found.iter().map(|found| found.seq).collect()), None)
+            }
+            (None, Some(subject)) => {
+                let scan =
+                    store.delivered_events(&endpoint, subject, filter.before, SUBJECT_SCAN_MAX);
+                let (events, scanned_to) = scan.await?;
+                (Some(events), scanned_to)
+            }
+            (None, None) => (None, None),
+        };
+        let mut items = store.deliveries(&endpoint, filter, events.as_deref()).await?;
+        items.retain(|item| search.subject.is_none() || item.subject == search.subject);
+        Ok(page(items, filter.limit).or_from(scanned_to))
     }
 
     /// Returns the details of a delivery, with the request and response of each attempt.
@@ -92,44 +123,6 @@ impl Endpoints {
             }
             None => Err(Error::new(ErrorKind::NotFound, format!("event {event} does not exist"))),
         }
-    }
-
-    /// Explains why an endpoint did not receive an event, or returns the delivery if there is one.
-    ///
-    /// # Errors
-    /// [`ErrorKind::NotFound`] when there is no such endpoint, or no such event any more.
-    pub async fn why_not(&self, endpoint: i64, event: Uuid) -> Result<WhyNot, Error> {
-        self.get(endpoint).await?;
-        let Some(row) = self.admin.store.delivery_why(endpoint, event).await? else {
-            return Err(Error::new(ErrorKind::NotFound, format!("event {event} does not exist"))
-                .with_hint("it may have been deleted after its retention period"));
-        };
-        if let Some(job_id) = row.try_get::<_, Option<i64>>("job_id")? {
-            return Ok(WhyNot::ThereIsOne { job_id, state: row.try_get("state")? });
-        }
-        let fanned_out_at: Option<OffsetDateTime> = row.try_get("fanned_out_at")?;
-        let created_at: OffsetDateTime = row.try_get("created_at")?;
-        let is =
-            |column: &str| row.try_get::<_, Option<bool>>(column).map(Option::unwrap_or_default);
-        Ok(if row.try_get::<_, Option<&str>>("exposure")? != Some("external") {
-            WhyNot::Internal
-        } else if !is("is_its_tenant")? {
-            WhyNot::OtherTenant
-        } else if !is("is_its_type")? {
-            WhyNot::OtherType
-        } else if !is("is_its_subject")? {
-            WhyNot::OtherSubject
-        } else if row.try_get::<_, Option<&str>>("filtered")?.is_some() {
-            WhyNot::Filtered
-        } else if fanned_out_at.is_none() {
-            WhyNot::NotFannedOut
-        } else if let Some(reason) = row.try_get("disabled_reason")? {
-            WhyNot::Disabled(reason)
-        } else if fanned_out_at < Some(created_at) {
-            WhyNot::BeforeTheEndpoint
-        } else {
-            WhyNot::WouldGetItNow
-        })
     }
 
     /// Returns the endpoint and event of a delivery, if it is visible to this handle.

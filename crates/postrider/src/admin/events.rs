@@ -4,7 +4,9 @@
 
 use super::Admin;
 use crate::Error;
-use crate::model::event::{EventDetail, EventFilter, EventRef, EventSummary, Requeued, Skipped};
+use crate::model::event::{
+    EventDetail, EventFilter, EventRef, EventSearch, EventSummary, Requeued, Skipped,
+};
 use crate::model::page::{Page, check_limit};
 
 impl Admin {
@@ -13,8 +15,20 @@ impl Admin {
     /// # Errors
     /// [`crate::ErrorKind::Invalid`] for a limit out of range.
     pub async fn events(&self, filter: &EventFilter) -> Result<Page<EventSummary>, Error> {
+        self.search_events(filter, &EventSearch::default()).await
+    }
+
+    /// Returns a page of the events that match both the filter and the search terms, newest first.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Invalid`] for a limit out of range.
+    pub async fn search_events(
+        &self,
+        filter: &EventFilter,
+        search: &EventSearch,
+    ) -> Result<Page<EventSummary>, Error> {
         check_limit(filter.limit)?;
-        let (items, scanned_to) = self.store.events(filter).await?;
+        let (items, scanned_to) = self.store.events(filter, search).await?;
         Ok(Page::new(items, filter.limit, |event| event.seq).or_from(scanned_to))
     }
 

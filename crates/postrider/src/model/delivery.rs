@@ -4,6 +4,7 @@ use postrider_core::Uuid;
 use serde::Serialize;
 use time::OffsetDateTime;
 
+use super::event::EventRef;
 use super::job::{JobView, Retried};
 
 /// A delivery in the log of an endpoint.
@@ -73,6 +74,28 @@ impl Default for DeliveryFilter {
     }
 }
 
+/// The event or subject whose deliveries to find.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct DeliverySearch {
+    pub(crate) event: Option<EventRef>,
+    pub(crate) subject: Option<String>,
+}
+
+impl DeliverySearch {
+    /// Selects the deliveries of this event.
+    #[must_use]
+    pub fn event(self, event: Option<EventRef>) -> Self {
+        Self { event, ..self }
+    }
+
+    /// Selects the deliveries of events with this subject. Each page searches up to 10,000
+    /// deliveries, so it may be short or empty although `Page::next` leads to more.
+    #[must_use]
+    pub fn subject(self, subject: Option<String>) -> Self {
+        Self { subject, ..self }
+    }
+}
+
 /// The result of a redelivery.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -86,7 +109,7 @@ pub enum Recalled {
     NotWanted,
 }
 
-/// Why an endpoint did not get an event.
+/// Why an endpoint did not get an event, under the settings at the time of the fan-out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case", tag = "answer", content = "detail")]
@@ -100,7 +123,7 @@ pub enum WhyNot {
     },
     /// The event is not fanned out yet.
     NotFannedOut,
-    /// The event's type is internal, or no longer declared.
+    /// The event's type was internal.
     Internal,
     /// The event belongs to another tenant.
     OtherTenant,
@@ -110,11 +133,11 @@ pub enum WhyNot {
     OtherSubject,
     /// The filter excluded the event.
     Filtered,
-    /// The endpoint is disabled, with the reason.
+    /// The endpoint was disabled, with the reason.
     Disabled(String),
     /// The event was fanned out before the endpoint was created.
     BeforeTheEndpoint,
-    /// The event would be sent now. Either the endpoint was disabled or had other settings at the
-    /// time, or the delivery has expired.
+    /// The endpoint matched, but no delivery is on record: it has expired, the event was skipped,
+    /// or the cause is unknown. The event's trail has the details.
     WouldGetItNow,
 }

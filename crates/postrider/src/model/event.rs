@@ -114,6 +114,31 @@ impl Default for EventFilter {
     }
 }
 
+/// Search terms that narrow an [`EventFilter`].
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct EventSearch {
+    pub(crate) key: Option<String>,
+    pub(crate) error: Option<String>,
+}
+
+impl EventSearch {
+    /// Selects the events with this ordering key.
+    #[must_use]
+    pub fn key(self, key: Option<String>) -> Self {
+        Self { key, ..self }
+    }
+
+    /// Selects the events whose fan-out, unfinished job or discarded job has an error that contains
+    /// this text, ignoring case. Webhook deliveries count as jobs, and blank text is ignored.
+    ///
+    /// If [`EventFilter::look_max`] is set, only the newest 50,000 failed fan-outs, failed
+    /// attempts and discarded jobs are searched.
+    #[must_use]
+    pub fn error(self, text: Option<String>) -> Self {
+        Self { error: text.filter(|text| !text.trim().is_empty()), ..self }
+    }
+}
+
 /// An event in a list.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -141,7 +166,7 @@ pub struct EventSummary {
     pub fanned_out_at: Option<OffsetDateTime>,
     /// The number of fan-out attempts, if the fan-out failed.
     pub attempts: Option<i32>,
-    /// The last fan-out error.
+    /// The last fan-out error or, in a search by error, the matching error.
     pub last_error: Option<String>,
 }
 
@@ -172,7 +197,7 @@ pub struct EventDetail {
 pub struct FanoutFailure {
     /// The number of attempts.
     pub attempts: i32,
-    /// When the next retry is due, unless the event is poisoned.
+    /// When the next retry is due, unless the event is poisoned or waits for an earlier one.
     #[serde(with = "time::serde::rfc3339::option")]
     pub retry_at: Option<OffsetDateTime>,
     /// When it was poisoned.

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use time::OffsetDateTime;
 use tokio_postgres::Row;
-use uuid::Uuid;
 
 use super::endpoint::one;
 use super::{Param, Store, micros};
@@ -55,16 +54,24 @@ impl Store {
         })
     }
 
-    /// An endpoint's deliveries, newest event first.
+    /// An endpoint's deliveries, newest event first, optionally only those of `events`.
     pub(crate) async fn deliveries(
         &self,
         endpoint: &Endpoint,
         filter: &DeliveryFilter,
+        events: Option<&[i64]>,
     ) -> Result<Vec<Delivered>, Error> {
         let states = filter.state.map(|view| vec![view.stored().as_str()]);
         let limit = filter.limit + 1;
-        let params: &[Param<'_>] =
-            &[&endpoint.id, &endpoint.tenant, &states, &filter.before, &limit, &self.clock.shift()];
+        let params: &[Param<'_>] = &[
+            &endpoint.id,
+            &endpoint.tenant,
+            &states,
+            &filter.before,
+            &limit,
+            &self.clock.shift(),
+            &events,
+        ];
         let rows = self.query(&self.statements.delivery_page, params).await?;
         rows.iter().map(delivered).collect()
     }
@@ -153,10 +160,18 @@ impl Store {
         rows.iter().map(receiver).collect()
     }
 
-    /// The reasons why an event was not delivered to an endpoint.
-    pub(crate) async fn delivery_why(&self, id: i64, event: Uuid) -> Result<Option<Row>, Error> {
-        let rows = self.query(&self.statements.delivery_why, &[&id, &event]).await?;
-        Ok(rows.into_iter().next())
+    /// The events with `subject` among at most `limit` deliveries of an endpoint. Also returns
+    /// where the scan stopped, if it was cut short.
+    pub(crate) async fn delivered_events(
+        &self,
+        endpoint: &Endpoint,
+        subject: &str,
+        before: Option<i64>,
+        limit: i64,
+    ) -> Result<(Vec<i64>, Option<i64>), Error> {
+        let params: &[Param<'_>] = &[&endpoint.id, &endpoint.tenant, &subject, &before, &limit];
+        let row = self.only_row(&self.statements.delivery_subject, params).await?;
+        Ok((row.try_get("events")?, row.try_get("scanned_to")?))
     }
 
     /// A delivery's age, and how often its receiver has postponed it.

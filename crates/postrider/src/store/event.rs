@@ -13,9 +13,12 @@ use uuid::Uuid;
 
 use super::{Param, Store};
 use crate::model::event::{
-    EventFilter, EventJob, EventRef, EventState, EventSummary, FanoutFailure,
+    EventFilter, EventJob, EventRef, EventSearch, EventState, EventSummary, FanoutFailure,
 };
 use crate::{Error, ErrorKind, Event, JobState};
+
+/// The number of rows that a bounded search by error scans in each table.
+const ERROR_SCAN_MAX: i64 = 50_000;
 
 /// An event and its fan-out status.
 #[derive(Debug, Clone)]
@@ -46,9 +49,10 @@ impl Store {
     pub(crate) async fn events(
         &self,
         filter: &EventFilter,
+        search: &EventSearch,
     ) -> Result<(Vec<EventSummary>, Option<i64>), Error> {
         let scanned_to = match filter.look_max {
-            Some(most) if searches(filter) => {
+            Some(most) if search.error.is_none() && (searches(filter) || search.key.is_some()) => {
                 let params: &[Param<'_>] = &[&filter.before, &most];
                 self.only_row(&self.statements.event_scan_bound, params)
                     .await?
@@ -57,6 +61,7 @@ impl Store {
             _ => None,
         };
         let statement = match filter.state {
+            _ if search.error.is_some() => &self.statements.event_page_error,
             Some(EventState::Owed) => &self.statements.event_page_owed,
             Some(EventState::Failing | EventState::Poisoned) => &self.statements.event_page_failed,
             Some(EventState::FannedOut | EventState::Skipped) | None => {
@@ -66,7 +71,8 @@ impl Store {
         let regex = filter.type_glob.as_ref().map(postrider_core::Glob::to_regex);
         let state = filter.state.map(EventState::as_str);
         let limit = filter.limit + 1;
-        let params: &[Param<'_>] = &[
+        let errors_max = filter.look_max.map(|_| ERROR_SCAN_MAX);
+        let mut params: Vec<Param<'_>> = vec![
             &filter.before,
             &regex,
             &filter.tenant,
@@ -75,8 +81,13 @@ impl Store {
             &filter.since,
             &limit,
             &scanned_to,
+            &search.key,
         ];
-        let rows = self.query(statement, params).await?;
+        if let Some(error) = &search.error {
+            params.push(error);
+            params.push(&errors_max);
+        }
+        let rows = self.query(statement, &params).await?;
         Ok((rows.iter().map(summary).collect::<Result<_, Error>>()?, scanned_to))
     }
 

@@ -10,6 +10,7 @@ use time::{Date, OffsetDateTime};
 
 use super::Store;
 use crate::Error;
+use crate::sql::Statement;
 
 /// The maximum number of pinned events moved during a drop; larger numbers are copied beforehand.
 const PINNED_MAX: i32 = 2_000;
@@ -37,8 +38,12 @@ impl Store {
             ("deleted subscriptions", this.cancel_jobs_of_deleted().await.map(|_| ())),
             ("lanes of deleted subscriptions", this.forget_lanes().await),
             ("kept events", this.forget_kept_events().await),
-            ("idempotency keys", this.forget_record_keys().await),
-            ("request keys", this.forget_request_keys().await),
+            ("idempotency keys", this.delete_in_batches(&this.statements.record_key_forget).await),
+            ("request keys", this.delete_in_batches(&this.statements.request_key_forget).await),
+            (
+                "routing history",
+                this.delete_in_batches(&this.statements.routing_history_trim).await,
+            ),
             ("inbox", this.forget_inbox().await),
             ("unique keys", this.forget_unique_keys().await),
             #[cfg(feature = "webhook")]
@@ -168,22 +173,12 @@ impl Store {
         Ok(())
     }
 
-    async fn forget_record_keys(&self) -> Result<(), Error> {
+    /// Repeats a deleting statement until its batch is not full, or the step's time is up.
+    async fn delete_in_batches(&self, statement: &Statement) -> Result<(), Error> {
         let started = Instant::now();
         while started.elapsed() < STEP_LIMIT {
             let params: &[super::Param<'_>] = &[&BATCH, &self.clock.shift()];
-            if is_last(&self.query(&self.statements.record_key_forget, params).await?)? {
-                break;
-            }
-        }
-        Ok(())
-    }
-
-    async fn forget_request_keys(&self) -> Result<(), Error> {
-        let started = Instant::now();
-        while started.elapsed() < STEP_LIMIT {
-            let params: &[super::Param<'_>] = &[&BATCH, &self.clock.shift()];
-            if is_last(&self.query(&self.statements.request_key_forget, params).await?)? {
+            if is_last(&self.query(statement, params).await?)? {
                 break;
             }
         }

@@ -7,6 +7,12 @@ pub(crate) const OF_ENDPOINTS: &[(&str, &str, &str)] = &[
         "endpoint_pkey",
         "insert into postrider.endpoint select * from postrider.endpoint",
     ),
+    (
+        "routing_history",
+        "routing_history_pkey",
+        "insert into postrider.routing_history overriding system value
+         select 1, 'endpoint', '1', '{}', 1, now(), false from generate_series(1, 2)",
+    ),
     ("endpoint", "url_fits", "update postrider.endpoint set url = ''"),
     (
         "endpoint",

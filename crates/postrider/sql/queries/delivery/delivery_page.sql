@@ -1,6 +1,7 @@
 -- Deliveries of an endpoint, those of the newest events first. $1 endpoint, $2 its tenant, $3 stored
 -- states, null for any, $4 before this event, null for the newest, $5 maximum rows, $6 clock shift in
--- microseconds. Indexes: job_of_endpoint, job_history_of_endpoint, job_attempt_of_job, event_is_one.
+-- microseconds, $7 only these events, or null.
+-- Indexes: job_of_endpoint, job_history_of_endpoint, job_attempt_of_job, event_is_one.
 with stage as materialized (
   select d.id, {schema}.lane_of(d.id, d.lane_by, $2, $1::text) as lane_id from {schema}.subscription d
   where d.name = 'webhook.delivery' and d.deleted_at is null
@@ -11,6 +12,7 @@ with stage as materialized (
   where j.lane_id = (select lane_id from stage) and j.key = $1::text and j.event_seq is not null
     -- The first condition spares a list of finished deliveries from scanning pending jobs.
     and ($3 is null or $3 && '{pending,running}') and ($3 is null or j.state::text = any($3)) and ($4 is null or j.event_seq < $4)
+    and ($7 is null or j.event_seq = any($7))
   order by j.event_seq desc, j.id desc limit $5)
   union all
   (select h.id, h.event_seq, h.event_occurred_at, h.state, h.origin, h.attempt, null, h.started_at,
@@ -21,6 +23,7 @@ with stage as materialized (
     select * from {schema}.job_history h
     where h.state = w.state::{schema}.job_state and h.key = $1::text and h.event_seq is not null
       and h.subscription_id = (select id from stage) and ($4 is null or h.event_seq < $4)
+      and ($7 is null or h.event_seq = any($7))
     order by h.event_seq desc, h.id desc limit $5) h
   order by h.event_seq desc, h.id desc limit $5)
   order by event_seq desc, id desc limit $5

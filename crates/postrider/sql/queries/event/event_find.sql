@@ -15,7 +15,9 @@ select n.seq, n.occurred_at, n.id,
   case when f.skipped then 'skipped' when f.seq is not null then 'fanned_out'
        when x.poisoned_at is not null then 'poisoned' when x.seq is not null then 'failing'
        else 'owed' end as state,
-  f.fanned_out_at, f.routing_version, x.attempts, x.retry_at, x.poisoned_at, x.last_error
+  f.fanned_out_at, f.routing_version, x.attempts, x.poisoned_at, x.last_error,
+  -- An event behind a failed one with the same key has no retry time.
+  nullif(x.retry_at, 'infinity') as retry_at
 from named n
 left join {schema}.fanout f on f.seq = n.seq and f.occurred_at = n.occurred_at
 left join {schema}.fanout_failure x on x.seq = n.seq
