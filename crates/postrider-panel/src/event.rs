@@ -1,19 +1,20 @@
-//! The event page: its payload and each subscription's job.
+//! The event page: its payload and what became of it at each subscription and endpoint.
 //!
 //! Returns 404 for an unknown event. Invariant: only a failing or poisoned event has action
 //! buttons.
 
+mod trail;
+
 use axum::response::{Html, Response};
 use maud::{Markup, html};
-use postrider::admin::{EventDetail, EventJob, EventRef, EventState, Requeued, Skipped};
-use postrider::webhook::FANOUT;
+use postrider::admin::{EventDetail, EventRef, EventState, EventTrail, Requeued, Skipped};
 use postrider::{Event, Payload};
 use postrider_http::{As, Operator, Path, Problem, Viewer};
 
 use super::frame::{Frame, Section};
-use super::parts::{ButtonStyle, Table, address, button, facts, state, time, time_or_none};
+use super::parts::{ButtonStyle, address, button, facts, prose, state, time, time_or_none};
 use super::query::PageQuery;
-use super::{FlashQuery, display, flash, subscriptions};
+use super::{FlashQuery, display, flash};
 
 /// The number of payload bytes shown, to keep pages small. The API returns the rest.
 const PAYLOAD_SHOWN: usize = 16 * 1024;
@@ -29,24 +30,33 @@ pub(super) async fn page(
     PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
     let event: EventRef = event.parse()?;
-    let found = caller.admin().event(event).await?.ok_or_else(|| missing(event))?;
-    let found = caller.visibility().event(found);
+    let found = caller.admin().event_trail(event).await?.ok_or_else(|| missing(event))?;
+    let found = caller.visibility().trail(caller.admin(), found).await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
-    let title = format!("Event {}", found.seq);
+    let title = format!("Event {}", found.detail.seq);
     Ok(frame.page(Section::Events, &title, &view(&frame, &found)))
 }
 
-fn view(frame: &Frame, found: &EventDetail) -> Markup {
+fn view(frame: &Frame, trail: &EventTrail) -> Markup {
+    let found = &trail.detail;
     let name = found.event.as_ref().map_or("Deleted event", |event| &event.event_type);
+    let failure = found
+        .failure
+        .as_ref()
+        .filter(|failure| failure.attempts > 0 || failure.last_error.is_some());
     html! {
         div .top {
             nav .crumb aria-label="Breadcrumb" { a href="/events" { "Events" } " / "
                 (found.seq) }
             h1 { (name) }
-            span #state data-live { (state(found.state.as_str())) }
+            span #state data-live {
+                @if found.state == EventState::FannedOut { (trail::badge(trail.outcome)) }
+                @else { (state(found.state.as_str())) }
+            }
             @if frame.may_act && found.failure.is_some() { (actions(frame, found)) }
         }
-        @if let Some(failure) = &found.failure { section #failure data-live {
+        p #summary .lead data-live { (prose(&display::sentence(&trail.summary))) }
+        @if let Some(failure) = failure { section #failure data-live {
             div .head { h2 { "Fan-out failed" } span .note {
                 (display::many(failure.attempts.into(), "attempt", "attempts"))
                 @if let Some(at) = failure.retry_at { ", next attempt " (time(at, frame.now)) }
@@ -54,7 +64,7 @@ fn view(frame: &Frame, found: &EventDetail) -> Markup {
             } }
             pre tabindex="0" { (failure.last_error.as_deref().unwrap_or("no error was recorded")) }
         } }
-        section #fanout data-live { (fanout(frame, found)) }
+        @if found.event.is_some() { (trail::view(frame, trail)) }
         @if let Some(event) = &found.event { div .two {
             section { div .head { h2 { "Data" } } (payload(&event.payload)) }
             section { div .head { h2 { "Event" } } div .paper .pad {
@@ -71,85 +81,6 @@ fn actions(frame: &Frame, found: &EventDetail) -> Markup {
             (button(&frame.csrf, &action("skip"), "Skip", ButtonStyle::Danger, ""))
         }
     }
-}
-
-fn fanout(frame: &Frame, found: &EventDetail) -> Markup {
-    let mut table = Table::new(&["Subscription", "Job", "State"]);
-    for job in &found.jobs {
-        table.row([
-            html! {
-                a href=(subscriptions::path(&job.subscription)) { (job.subscription) }
-                @if job.subscription == FANOUT {
-                    span .sub { a href=(format!("/events/{}/endpoints", found.seq)) {
-                        "view endpoints" } }
-                }
-            },
-            html! { a href=(format!("/jobs/{}", job.job_id)) { (job.job_id) } },
-            html! { span { (job_state(job)) } },
-        ]);
-    }
-    let text = match found.state {
-        EventState::Owed => "The event is owed: it is waiting for a relay to create its jobs.",
-        EventState::Failing | EventState::Poisoned => "No jobs have been created yet.",
-        EventState::Skipped => "The event was skipped, so no subscription received it.",
-        EventState::FannedOut => "No subscription matched this event.",
-    };
-    html! {
-        div .head {
-            h2 { "Deliveries" }
-            span .note { @if let Some(at) = found.fanned_out_at { "fanned out "
-                (time(at, frame.now)) } }
-        }
-        @if table.is_empty() { div .paper .pad .soft { (text) } }
-        @else { div .paper .rows { (table.render("The job of each subscription")) } }
-    }
-}
-
-fn job_state(job: &EventJob) -> Markup {
-    html! {
-        @match job.state {
-            Some(found) => (state(found.as_str())),
-            None => span .soft { "expired" },
-        }
-        @if let Some(seq) = job.coalesced_into {
-            span .sub { "merged into " a href=(format!("/events/{seq}")) { "event " (seq) } }
-        }
-    }
-}
-
-/// Shows the event's delivery state at each endpoint subscribed to its type.
-pub(super) async fn endpoints(
-    caller: As<Viewer>,
-    Path(seq): Path<i64>,
-    _: PageQuery<FlashQuery>,
-) -> Result<Html<String>, Problem> {
-    let found = caller.endpoints().receivers(EventRef::Seq(seq)).await?;
-    let mut table = Table::new(&["Endpoint", "State"]);
-    for receiver in &found {
-        let at = format!("/endpoints/{}", receiver.endpoint_id);
-        let delivery = receiver.job_id.map(|job| format!("{at}/deliveries/{job}"));
-        table.row([
-            html! { a href=(at) { (display::truncate(&receiver.url, 100)) } },
-            html! { span { @match (delivery, receiver.state) {
-                (Some(delivery), Some(is)) => a href=(delivery) { (state(is.as_str())) },
-                _ if receiver.is_disabled => span .soft { "not sent: endpoint disabled" },
-                _ => span .soft { "not sent, or already deleted" },
-            } } },
-        ]);
-    }
-    let frame = Frame::of(&caller).await?;
-    let body = html! {
-        div .top {
-            nav .crumb aria-label="Breadcrumb" { a href="/events" { "Events" } " / "
-                a href=(format!("/events/{seq}")) { (seq) } " / endpoints" }
-            h1 { "Webhook deliveries" }
-        }
-        section #endpoints data-live {
-            @if table.is_empty() { div .paper .pad .soft { "No endpoint matches this type." } }
-            @else { div .paper .rows { (table.render("Endpoints that match this type")) } }
-        }
-    };
-    Ok(frame.page(Section::Events, &format!("Event {seq}"), &body))
 }
 
 /// Renders a payload as it was recorded, truncated if it is long.
@@ -179,12 +110,13 @@ pub(super) fn json(text: &str) -> Markup {
 
 fn about(frame: &Frame, event: &Event, found: &EventDetail) -> Markup {
     let same = address("/events", &[("subject", &event.subject)]);
+    let by_key = address("/events", &[("key", &event.key)]);
     let headers = serde_json::to_string(&event.headers).unwrap_or_default();
     facts([
         ("Id", html! { code { (event.id) } }),
         ("Number", html! { (display::number(found.seq)) }),
         ("Subject", html! { a href=(same) { (event.subject) } }),
-        ("Key", html! { @if event.key != event.subject { (event.key) } }),
+        ("Key", html! { @if event.key != event.subject { a href=(by_key) { (event.key) } } }),
         ("Tenant", html! { (event.tenant) }),
         ("Recorded", html! { (display::timestamp(event.occurred_at)) }),
         ("Fanned out", time_or_none(found.fanned_out_at, frame.now)),

@@ -3,9 +3,9 @@
 //! The error for an invalid filter names it. Invariant: all filters are in the URL, so pages can be
 //! shared.
 
-use axum::response::Html;
+use axum::response::{IntoResponse as _, Redirect, Response};
 use maud::{Markup, html};
-use postrider::admin::{EventFilter, EventState, EventSummary, Page};
+use postrider::admin::{EventFilter, EventRef, EventSearch, EventState, EventSummary, Page};
 use postrider::{Glob, Invalid};
 use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
@@ -15,9 +15,19 @@ use super::frame::{Frame, Section};
 use super::parts::{Table, address, empty_state, field, pager, scan_note, state, time};
 use super::query::PageQuery;
 
+/// The scope of a search by error.
+const ERRORS_SEARCHED: &str = "The search covers the newest 50,000 failed attempts and discarded \
+                               jobs. Jobs that later succeeded are left out.";
+
 /// The page's query parameters.
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct Params {
+    #[serde(default)]
+    id: String,
+    #[serde(default)]
+    key: String,
+    #[serde(default)]
+    error: String,
     #[serde(default, rename = "type")]
     type_glob: String,
     #[serde(default)]
@@ -53,6 +63,8 @@ impl Params {
             ("type", &self.type_glob),
             ("subject", &self.subject),
             ("tenant", &self.tenant),
+            ("key", &self.key),
+            ("error", &self.error),
             ("before", before),
         ];
         address("/events", &query)
@@ -66,11 +78,17 @@ impl Params {
 pub(super) async fn page(
     caller: As<Viewer>,
     PageQuery(params): PageQuery<Params>,
-) -> Result<Html<String>, Problem> {
-    let mut found = caller.admin().events(&params.filter()?).await?;
+) -> Result<Response, Problem> {
+    if let Some(id) = non_empty(&params.id) {
+        let event: EventRef = id.replace(',', "").parse()?;
+        return Ok(Redirect::to(&format!("/events/{event}")).into_response());
+    }
+    caller.check_search(Some(&params.error))?;
+    let search = EventSearch::default().key(non_empty(&params.key)).error(non_empty(&params.error));
+    let mut found = caller.admin().search_events(&params.filter()?, &search).await?;
     caller.visibility().events(&mut found.items);
     let frame = Frame::of(&caller).await?;
-    Ok(frame.page(Section::Events, "Events", &view(&frame, &params, &found)))
+    Ok(frame.page(Section::Events, "Events", &view(&frame, &params, &found)).into_response())
 }
 
 fn view(frame: &Frame, params: &Params, found: &Page<EventSummary>) -> Markup {
@@ -90,9 +108,13 @@ fn view(frame: &Frame, params: &Params, found: &Page<EventSummary>) -> Markup {
             (field("type", "Type", &params.type_glob, "order.*"))
             (field("subject", "Subject", &params.subject, "order:42"))
             (field("tenant", "Tenant", &params.tenant, ""))
+            (field("key", "Key", &params.key, ""))
+            (field("error", "Error contains", &params.error, "timed out"))
+            (field("id", "Id or number", "", ""))
             button { "Filter" }
         }
-        div #events data-live { (list(frame, params, found)) }
+        // A search by error is too expensive to repeat every few seconds.
+        div #events data-live[params.error.trim().is_empty()] { (list(frame, params, found)) }
     }
 }
 
@@ -115,7 +137,10 @@ fn list(frame: &Frame, params: &Params, found: &Page<EventSummary>) -> Markup {
     }
     let newest = params.before.map(|_| params.address(&params.state, ""));
     let older = found.next.map(|next| params.address(&params.state, &next.to_string()));
-    let note = scan_note(found, EventFilter::default().limit);
+    let note = match params.error.trim() {
+        "" => scan_note(found, EventFilter::default().limit),
+        _ => ERRORS_SEARCHED,
+    };
     html! {
         div .paper .rows { (table.render("Events, newest first")) (pager(newest, older, note)) }
     }
@@ -123,6 +148,9 @@ fn list(frame: &Frame, params: &Params, found: &Page<EventSummary>) -> Markup {
 
 fn empty(params: &Params) -> Markup {
     match params.state.as_str() {
+        _ if !params.error.trim().is_empty() => {
+            empty_state("No matching events", ERRORS_SEARCHED, &[])
+        }
         "poisoned" => empty_state(
             "No poisoned events",
             "An event whose fan-out fails five times is set aside here so that it does not block \
@@ -148,7 +176,7 @@ fn empty(params: &Params) -> Markup {
         _ => empty_state(
             "No matching events",
             "In a type, * matches one segment and ** any number of segments: order.* matches \
-             order.placed. Subjects and tenants must match exactly.",
+             order.placed. Subjects, keys and tenants must match exactly.",
             &[],
         ),
     }

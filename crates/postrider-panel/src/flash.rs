@@ -45,8 +45,9 @@ const MESSAGES: &[(&str, &str)] = &[
     ("sent-now", "The delivery is due now."),
     ("sent-again", "The event will be sent again as a new delivery."),
     ("not-wanted", "Nothing was sent: the endpoint is disabled or no longer matches this event."),
+    ("delivery-kind-gone", "Nothing was sent: the job kind of this delivery was deleted."),
     ("is-running", "Nothing was changed: the delivery is running."),
-    ("subscribed", "The subscription was created. It receives events fanned out from now on."),
+    ("subscribed", "The subscription was created. Events fanned out earlier will never reach it."),
     ("limits", "The thresholds were saved and apply to every process."),
 ];
 

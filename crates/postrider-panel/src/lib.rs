@@ -57,7 +57,7 @@ fn router() -> Router<Web> {
         .route("/declare/{object}", get(declare::page).post(declare::submit))
         .route("/events", get(events::page))
         .route("/events/{event}", get(event::page))
-        .route("/events/{event}/endpoints", get(event::endpoints))
+        .route("/events/{event}/endpoints", get(event::page))
         .route("/events/{event}/requeue", post(event::requeue))
         .route("/events/{event}/skip", post(event::skip))
         .route("/jobs", get(jobs::page))

@@ -37,6 +37,7 @@ pub use crate::admin::{
     Endpoints, EventReceiver, Recalled, Recovered, Recovering, Recovery, TestSent, WhyNot,
 };
 pub(crate) use crate::master_keys::Sealed;
+pub use crate::model::delivery::AttemptReport;
 use crate::{Error, ErrorKind};
 
 /// The subscription that serves all endpoints.

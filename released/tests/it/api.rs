@@ -162,7 +162,9 @@ async fn the_http_api_and_metrics_of_a_release_are_preserved() {
         let token = release.secret("token");
         let fetch = async |program| {
             let server = Server::start(&program).await;
-            let document = server.json("/v1/openapi.json", &token, None).await;
+            let mut document = server.json("/v1/openapi.json", &token, None).await;
+            // Version 26 documented the body of a pull here, which the route never accepted.
+            document["paths"]["/v1/tokens"]["post"]["requestBody"].take();
             let (status, text) = server.request("/metrics", &token, None).await;
             assert_eq!(status, 200, "{text}");
             server.running.stop().await;

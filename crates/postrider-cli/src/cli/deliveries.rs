@@ -2,31 +2,35 @@
 //!
 //! A redelivered webhook keeps its event id. An unknown delivery exits with code 1.
 
-use std::process::ExitCode;
-use std::time::Duration;
+mod show;
 
-use postrider::admin::{JobView, Page, Retried};
-use postrider::webhook::{Delivered, DeliveryFilter, Endpoints, Recalled, Recovered, Recovery};
+use std::collections::HashMap;
+use std::process::ExitCode;
+
+use postrider::admin::{EventRef, JobView, Page, Retried, Waiting};
+use postrider::webhook::{
+    Delivered, DeliveryFilter, DeliverySearch, Endpoints, Recalled, Recovered, Recovery,
+};
 use serde_json::json;
 use time::OffsetDateTime;
 
 use super::context::Context;
-use super::events::print_outcome;
+use super::events::{parse_since, print_outcome};
 use super::failure::Failure;
-use super::jobs;
 use super::output::{Output, Table, counted, short, time};
-use super::subscriptions::parse_duration;
 use super::webhooks::WebhookArgs;
 
 const LIST_HELP: &str = "\
 Examples:
   postrider deliveries list 7
+  postrider deliveries list 7 --subject order:42
   postrider deliveries list 7 --state discarded --json | jq -r '.items[].event_id'";
 const SHOW_HELP: &str = "\
-With --json, each attempt includes a report: the request headers and signature,
-the response status, headers and body, and the duration.
+Lists the attempts, then prints the latest request's signature headers and the
+response. With --json, every attempt has its request and response.
 
-Example:
+Examples:
+  postrider deliveries show 4711
   postrider deliveries show 4711 --json | jq '.attempts[].report'";
 const REDELIVER_HELP: &str = "\
 Resends one delivery by id, or everything an endpoint missed in a period:
@@ -69,6 +73,12 @@ enum Command {
 struct ListArgs {
     /// The endpoint id.
     endpoint: i64,
+    /// Only deliveries of the event with this id or seq.
+    #[arg(long)]
+    event: Option<EventRef>,
+    /// Only deliveries of events with this subject. Each page searches 10000 deliveries.
+    #[arg(long)]
+    subject: Option<String>,
     /// Only this state: pending, running, completed, discarded or cancelled.
     #[arg(long)]
     state: Option<JobView>,
@@ -89,9 +99,9 @@ struct RedeliverArgs {
     /// Resend the events that this endpoint missed.
     #[arg(long, value_name = "ID", requires = "since")]
     endpoint: Option<i64>,
-    /// How far back to go, such as 2h or 3d.
-    #[arg(long, value_name = "SPAN", value_parser = parse_duration, requires = "endpoint")]
-    since: Option<Duration>,
+    /// How far back to go: an age such as 2h or 3d, or a timestamp such as 2026-01-31T12:00:00Z.
+    #[arg(long, value_name = "SPAN", value_parser = parse_since, requires = "endpoint")]
+    since: Option<OffsetDateTime>,
     /// Only events with a discarded delivery.
     #[arg(long, requires = "endpoint")]
     discarded: bool,
@@ -109,26 +119,46 @@ struct RedeliverArgs {
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let endpoints = context.admin().await?.endpoints(&args.webhooks.webhooks()?);
     match args.command {
-        Command::List(args) => {
-            let filter =
-                DeliveryFilter { state: args.state, before: args.before, limit: args.limit };
-            let page = endpoints.deliveries(args.endpoint, &filter).await?;
-            context.output.print(&page, |page| table(page, context.output))?;
-        }
-        Command::Show { id } => {
-            let detail = endpoints.delivery(id).await?;
-            context.output.print(&detail, |detail| jobs::render(detail, None, context.output))?;
-        }
+        Command::List(args) => list(args, &endpoints, context.output).await?,
+        Command::Show { id } => show::run(id, &endpoints, context).await?,
         Command::Redeliver(args) => return redeliver(args, &endpoints, context).await,
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn table(page: &Page<Delivered>, output: Output) -> String {
-    let head = ["ID", "STATE", "STATUS", "TOOK", "TRIES", "EVENT", "TYPE", "WHEN", "ERROR"];
+async fn list(args: ListArgs, endpoints: &Endpoints, output: Output) -> Result<(), Failure> {
+    let filter = DeliveryFilter { state: args.state, before: args.before, limit: args.limit };
+    let search = DeliverySearch::default().event(args.event).subject(args.subject);
+    let page = endpoints.search_deliveries(args.endpoint, &filter, &search).await?;
+    let ids: Vec<i64> = page.items.iter().map(|delivered| delivered.id).collect();
+    let waiting = endpoints.waiting(&ids).await?;
+    let is_unfiltered =
+        search == DeliverySearch::default() && args.state.is_none() && args.before.is_none();
+    let empty = match args.event {
+        Some(event) => format!(
+            "no matching deliveries; see: postrider endpoints why {} {event}",
+            args.endpoint
+        ),
+        None if is_unfiltered => "no deliveries yet".to_owned(),
+        None => "no matching deliveries".to_owned(),
+    };
+    Ok(output.print(&page, |page| table(page, &waiting, &empty, output))?)
+}
+
+fn table(
+    page: &Page<Delivered>,
+    waiting: &HashMap<i64, Waiting>,
+    empty: &str,
+    output: Output,
+) -> String {
+    let head =
+        ["ID", "STATE", "STATUS", "TOOK", "TRIES", "EVENT", "TYPE", "SUBJECT", "WHEN", "ERROR"];
     let mut table = Table::new(output, &head);
     for delivered in &page.items {
-        let when = delivered.finished_at.or(delivered.due_at);
+        let when = waiting
+            .get(&delivered.id)
+            .map(ToString::to_string)
+            .or_else(|| delivered.finished_at.or(delivered.due_at).map(time));
         table.row([
             delivered.id.to_string(),
             delivered.state.to_string(),
@@ -137,11 +167,12 @@ fn table(page: &Page<Delivered>, output: Output) -> String {
             delivered.attempt.to_string(),
             delivered.event_id.map(|id| id.to_string()).unwrap_or_default(),
             delivered.event_type.clone().unwrap_or_default(),
-            when.map(time).unwrap_or_default(),
+            short(delivered.subject.as_deref().unwrap_or_default(), 40),
+            when.unwrap_or_default(),
             short(delivered.last_error.as_deref().unwrap_or_default(), 60),
         ]);
     }
-    let mut text = table.render("no deliveries yet");
+    let mut text = table.render(empty);
     if let Some(next) = page.next {
         text.push_str(&format!("\nmore: --before {next}\n"));
     }
@@ -166,7 +197,15 @@ async fn redeliver(
             Recalled::Retried(Retried::EventGone) => {
                 Err(Failure::operation(format!("the event of delivery {id} has expired")))
             }
-            Recalled::Retried(_) => Err(Failure::operation(format!("delivery {id} is running"))),
+            Recalled::Retried(Retried::SubscriptionDeleted) => {
+                Err(Failure::operation(format!("the job kind of delivery {id} was deleted")))
+            }
+            Recalled::Retried(Retried::NotFound) => {
+                Err(Failure::operation(format!("delivery {id} does not exist")))
+            }
+            Recalled::Retried(Retried::Conflict(state)) => {
+                Err(Failure::operation(format!("delivery {id} is {}", state.as_str())))
+            }
         };
         return print_outcome(context, &result, outcome);
     }
@@ -178,7 +217,6 @@ async fn redeliver(
         (_, true) => Recovered::Discarded,
         _ => Recovered::Missing,
     };
-    let since = OffsetDateTime::now_utc() - since;
     let progress =
         |events| tracing::info!(target: "postrider::cli::deliveries", events, "redelivering");
     let (per_second, dry_run) = (args.rate, args.dry_run);

@@ -11,14 +11,14 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use postrider::admin::Page;
-use postrider::webhook::{Endpoint, Endpoints, WhyNot};
+use postrider::fields::parse_duration;
+use postrider::webhook::{Endpoint, Endpoints};
 use serde_json::json;
 
 use super::context::Context;
 use super::events::print_outcome;
 use super::failure::Failure;
 use super::output::{Output, Table, safe, short, time, time_or_none};
-use super::subscriptions::parse_duration;
 use super::webhooks::WebhookArgs;
 
 const LIST_HELP: &str = "\
@@ -49,6 +49,8 @@ failing endpoint becomes healthy and its waiting deliveries are sent.
 Example:
   postrider endpoints test 7";
 const WHY_HELP: &str = "\
+The answer uses the settings that applied when the event was fanned out.
+
 Example:
   postrider endpoints why 7 01890a5d-ac96-774b-bcce-b302099a8057";
 const REWRAP_HELP: &str = "\
@@ -152,9 +154,9 @@ struct DisableArgs {
 struct WhyArgs {
     #[command(flatten)]
     endpoint: IdArgs,
-    /// The event id.
+    /// The event's id or seq (sequence number).
     #[arg(value_name = "EVENT")]
-    event: postrider::Uuid,
+    event: postrider::admin::EventRef,
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
@@ -165,12 +167,14 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         Command::Update(args) => {
             let endpoint = settings::update(*args, &endpoints).await?;
             context.output.print(&endpoint, |endpoint| render(endpoint, context.output))?;
+            warn_about_types(&endpoint, &endpoints).await;
         }
         Command::List(args) => list(args, &endpoints, context).await?,
         Command::Show(IdArgs { id }) => {
             let endpoint = endpoints.get(id).await?;
             let outlook = health::outlook(&endpoint, &endpoints).await?;
             context.output.print(&endpoint, |shown| render(shown, context.output) + &outlook)?;
+            warn_about_types(&endpoint, &endpoints).await;
         }
         Command::Rotate(args) => {
             let id = args.endpoint.id;
@@ -196,8 +200,8 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         Command::Retry(IdArgs { id }) => health::retry(id, &endpoints, context).await?,
         Command::Portal(args) => return portal::run(args, context).await,
         Command::Why(args) => {
-            let why = endpoints.why_not(args.endpoint.id, args.event).await?;
-            return print_outcome(context, &why, Ok(explain(&why)));
+            let why = endpoints.trail(args.endpoint.id, args.event).await?;
+            return print_outcome(context, &why, Ok(super::events::trail::answer(&why.recipient)));
         }
         Command::Rewrap => {
             let wrapped = endpoints.rewrap().await?;
@@ -257,24 +261,10 @@ pub(super) fn render(endpoint: &Endpoint, output: Output) -> String {
     super::fields::render(output, &health, &endpoint.values(), &status)
 }
 
-fn explain(why: &WhyNot) -> String {
-    match why {
-        WhyNot::ThereIsOne { job_id, state } => {
-            let see = format!("see: postrider deliveries show {job_id}");
-            format!("delivery {job_id} exists and is {state}; {see}")
-        }
-        WhyNot::NotFannedOut => "the event has not been fanned out yet".into(),
-        WhyNot::Internal => "the event type is internal".into(),
-        WhyNot::OtherTenant => "the event belongs to another tenant".into(),
-        WhyNot::OtherType => "the endpoint does not subscribe to this event type".into(),
-        WhyNot::OtherSubject => "the endpoint does not subscribe to this subject".into(),
-        WhyNot::Filtered => "the endpoint's filter excluded the event".into(),
-        WhyNot::Disabled(reason) => format!("the endpoint is disabled: {reason}"),
-        WhyNot::BeforeTheEndpoint => "the event was fanned out before the endpoint existed".into(),
-        WhyNot::WouldGetItNow => {
-            "it would be sent now: the endpoint was disabled or did not match at the time, \
-             or the delivery has expired"
-                .into()
-        }
+/// Warns on standard error if the endpoint's types select no events. The change has already been
+/// made, so a failure to check does not fail the command.
+pub(super) async fn warn_about_types(endpoint: &Endpoint, endpoints: &Endpoints) {
+    if let Ok(Some(warning)) = endpoints.type_warning(endpoint).await {
+        eprintln!("warning: endpoint {}: {}", endpoint.id, safe(&warning));
     }
 }

@@ -2,11 +2,14 @@
 //!
 //! Exits with code 1 if the event does not exist or is in the wrong state.
 
+pub(super) mod trail;
+
 use std::process::ExitCode;
 
 use postrider::Glob;
 use postrider::admin::{
-    EventDetail, EventFilter, EventRef, EventState, EventSummary, Page, Requeued, Skipped,
+    EventFilter, EventRef, EventSearch, EventState, EventSummary, EventTrail, Page, Requeued,
+    Skipped,
 };
 use time::OffsetDateTime;
 
@@ -18,9 +21,14 @@ const LIST_HELP: &str = "\
 Examples:
   postrider events list --state poisoned
   postrider events list --type 'order.**' --tenant acme --since 2h
+  postrider events list --subject order:42
+  postrider events list --error 'timed out'
   postrider events list --json --limit 1000 | jq -r '.items[].id'";
 
 const SHOW_HELP: &str = "\
+Lists each subscription and each endpoint of the event's tenant with its job and
+what happens next, or with the reason that it got no job at the time.
+
 Examples:
   postrider events show 4711
   postrider events show 01990f6e-6a3c-7cc1-8b1e-3d2f5a6b7c8d --json | jq .event.data";
@@ -45,9 +53,15 @@ Example:
 pub(super) enum Command {
     /// List events, newest first.
     List(ListArgs),
-    /// Show an event and its jobs.
+    /// Show an event and what became of it at each subscription and endpoint.
     #[command(after_help = SHOW_HELP)]
-    Show(EventArgs),
+    Show {
+        /// The event's id or seq (sequence number).
+        event: EventRef,
+        /// Also list the subscribers to other types or tenants.
+        #[arg(long)]
+        all: bool,
+    },
     /// Retry an event whose fan-out failed.
     #[command(after_help = REQUEUE_HELP)]
     Requeue(EventArgs),
@@ -76,6 +90,13 @@ pub(super) struct ListArgs {
     /// Only this subject.
     #[arg(long)]
     subject: Option<String>,
+    /// Only this ordering key.
+    #[arg(long)]
+    key: Option<String>,
+    /// Only events whose fan-out, job or webhook is failing or was discarded with an error that
+    /// contains this text, ignoring case.
+    #[arg(long, value_name = "TEXT")]
+    error: Option<String>,
     /// Only this state: owed (awaiting fan-out), failing, poisoned (out of fan-out attempts),
     /// fanned_out or skipped.
     #[arg(long)]
@@ -96,7 +117,7 @@ pub(super) struct ListArgs {
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     match command {
         Command::List(args) => list(args, context).await,
-        Command::Show(EventArgs { event }) => show(event, context).await,
+        Command::Show { event, all } => show(event, all, context).await,
         Command::Requeue(EventArgs { event }) => requeue(event, context).await,
         Command::Skip(EventArgs { event }) => skip(event, context).await,
     }
@@ -113,9 +134,11 @@ async fn list(args: ListArgs, context: &Context) -> Result<ExitCode, Failure> {
         limit: args.limit,
         look_max: None,
     };
-    let page = context.admin().await?.events(&filter).await?;
+    let search = EventSearch::default().key(args.key).error(args.error);
+    let page = context.admin().await?.search_events(&filter, &search).await?;
     let EventFilter { type_glob, tenant, subject, state, since, before, .. } = &filter;
     let is_unfiltered = type_glob.is_none()
+        && search == EventSearch::default()
         && (state.is_none() && since.is_none() && before.is_none())
         && [tenant, subject].into_iter().all(Option::is_none);
     let empty = if is_unfiltered { "no events yet" } else { "no matching events" };
@@ -146,13 +169,15 @@ fn table(page: &Page<EventSummary>, empty: &str, output: Output) -> String {
     text
 }
 
-async fn show(event: EventRef, context: &Context) -> Result<ExitCode, Failure> {
-    let detail = context.admin().await?.event(event).await?.ok_or_else(|| not_found(event))?;
-    context.output.print(&detail, |detail| render(detail, context.output))?;
+async fn show(event: EventRef, all: bool, context: &Context) -> Result<ExitCode, Failure> {
+    let found = context.admin().await?.event_trail(event).await?.ok_or_else(|| not_found(event))?;
+    let output = context.output;
+    output.print(&found, |found| render(found, output) + &trail::render(found, all, output))?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn render(detail: &EventDetail, output: Output) -> String {
+fn render(found: &EventTrail, output: Output) -> String {
+    let detail = &found.detail;
     let mut fields = vec![("seq", detail.seq.to_string())];
     if let Some(event) = &detail.event {
         fields.extend([
@@ -183,25 +208,9 @@ fn render(detail: &EventDetail, output: Output) -> String {
             ("error", safe(failure.last_error.as_deref().unwrap_or_default())),
         ]);
     }
-    let mut text = output.fields(&fields);
-    if detail.jobs.is_empty() {
-        if detail.state == EventState::FannedOut {
-            text.push_str("\nno subscription matched this event\n");
-        }
-        return text;
-    }
-    let mut table = Table::new(output, &["SUBSCRIPTION", "JOB", "STATE", "COALESCED INTO"]);
-    for job in &detail.jobs {
-        table.row([
-            job.subscription.clone(),
-            job.job_id.to_string(),
-            job.state.map_or("deleted", |state| state.as_str()).to_owned(),
-            job.coalesced_into.map(|seq| format!("event {seq}")).unwrap_or_default(),
-        ]);
-    }
-    text.push('\n');
-    text.push_str(&table.render(""));
-    text
+    let outcome = output.word(&found.outcome.to_string());
+    fields.push(("outcome", format!("{outcome}: {}", found.summary)));
+    output.fields(&fields)
 }
 
 async fn requeue(event: EventRef, context: &Context) -> Result<ExitCode, Failure> {
@@ -268,8 +277,10 @@ fn parse_seq(text: &str) -> Result<i64, &'static str> {
 
 /// Parses an age or a timestamp into a point in time.
 pub(super) fn parse_since(text: &str) -> Result<OffsetDateTime, String> {
-    if let Ok(span) = super::subscriptions::parse_duration(text) {
+    if let Ok(span) = postrider::fields::parse_duration(text) {
         let since = span.try_into().ok().and_then(|s| OffsetDateTime::now_utc().checked_sub(s));
+        // PostgreSQL's range of dates is narrower than ours.
+        let since = since.map(|since| since.max(OffsetDateTime::UNIX_EPOCH));
         return since.ok_or_else(|| "the duration is too long".to_owned());
     }
     postrider::input::timestamp::parse(text)

@@ -78,10 +78,10 @@ pub(super) struct JobArgs {
 
 /// A job with what it is waiting for, if it is pending.
 #[derive(Serialize)]
-struct WithWait<T> {
+pub(super) struct WithWait<T> {
     #[serde(flatten)]
-    job: T,
-    waiting: Option<Waiting>,
+    pub(super) job: T,
+    pub(super) waiting: Option<Waiting>,
 }
 
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
@@ -117,7 +117,7 @@ async fn show(id: i64, context: &Context) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-pub(super) fn render(detail: &JobDetail, waiting: Option<&Waiting>, output: Output) -> String {
+fn render(detail: &JobDetail, waiting: Option<&Waiting>, output: Output) -> String {
     let job = &detail.summary;
     let deleted = if job.subscription_deleted { " (deleted)" } else { "" };
     let event = match (job.event_seq, &job.event_type) {

@@ -15,6 +15,7 @@ use hyper::body::{Bytes, Incoming};
 use hyper::service::service_fn;
 use hyper::{HeaderMap, Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
+use postrider::fields::parse_duration;
 use postrider::text::json_for_terminal;
 use postrider_webhook::{Now, VerifyingSecret, verify};
 use serde::Serialize;
@@ -24,7 +25,6 @@ use super::context::Context;
 use super::failure::Failure;
 use super::output::{Output, safe, short};
 use super::signals::Signals;
-use super::subscriptions::parse_duration;
 
 /// The largest body that is read.
 const BODY_BYTES_MAX: usize = 16 << 20;

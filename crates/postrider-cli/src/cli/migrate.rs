@@ -6,13 +6,13 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
+use postrider::fields::parse_duration;
 use postrider::migrate::{self, Status};
 use serde::Serialize;
 
 use super::context::Context;
 use super::failure::{FAILED, Failure};
 use super::output::safe;
-use super::subscriptions::parse_duration;
 
 const AFTER_HELP: &str = "\
 Examples:

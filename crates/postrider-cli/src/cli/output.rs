@@ -36,11 +36,10 @@ impl Tone {
     pub(super) fn of_word(word: &str) -> Self {
         match word {
             "completed" | "fanned_out" | "ok" | "active" => Self::Good,
-            "running" | "retryable" | "failing" | "owed" | "warning" | "retry" | "paused" => {
-                Self::Busy
-            }
+            "running" | "retryable" | "failing" | "owed" | "warning" | "retry" | "paused"
+            | "retrying" | "in progress" => Self::Busy,
             "unhandled" | "unreachable" | "blocked" | "discarded" | "poisoned" | "problem"
-            | "lost" => Self::Bad,
+            | "lost" | "failed" => Self::Bad,
             "cancelled" | "skipped" | "scheduled" | "deleted" => Self::Faint,
             _ => Self::Plain,
         }

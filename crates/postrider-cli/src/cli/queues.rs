@@ -11,7 +11,6 @@ use serde::Serialize;
 use super::context::Context;
 use super::failure::Failure;
 use super::output::{Table, counted};
-use super::subscriptions::parse_duration;
 
 const LIST_HELP: &str = "Example:\n  postrider queues list";
 

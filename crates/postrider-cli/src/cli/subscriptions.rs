@@ -9,7 +9,6 @@ mod sinks;
 use std::process::ExitCode;
 
 use postrider::admin::SubscriptionInfo;
-pub(super) use postrider::fields::parse_duration;
 use postrider::{Source, Subscription};
 use serde::Serialize;
 
@@ -139,6 +138,7 @@ async fn create(flags: &Flags<Subscription>, context: &Context) -> Result<ExitCo
         if !info.left_out.is_empty() {
             text.push_str(&format!("excluded internal types: {}\n", name_list(&info.left_out)));
         }
+        text.push_str("it receives events fanned out from now on; earlier events never reach it\n");
         text
     })?;
     Ok(ExitCode::SUCCESS)

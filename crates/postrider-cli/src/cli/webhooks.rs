@@ -5,11 +5,11 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use postrider::fields::parse_duration;
 use postrider::webhook::{Client, Guard, MasterKeys, Webhooks};
 
 use super::config::Config;
 use super::failure::Failure;
-use super::subscriptions::parse_duration;
 use super::{files, variables};
 
 /// Options for sending webhooks.

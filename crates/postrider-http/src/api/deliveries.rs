@@ -8,7 +8,8 @@ use std::time::Duration;
 use axum::Json;
 use postrider::admin::{EventRef, JobDetail, Page, Retried};
 use postrider::webhook::{
-    Delivered, DeliveryFilter, EventReceiver, Recalled, Recovered, Recovering, Recovery,
+    Delivered, DeliveryFilter, DeliverySearch, EventReceiver, Recalled, Recovered, Recovering,
+    Recovery,
 };
 use serde::Deserialize;
 use time::OffsetDateTime;
@@ -37,6 +38,10 @@ pub(super) fn router() -> OpenApiRouter<Web> {
 struct ListParams {
     /// The id of the endpoint.
     endpoint: i64,
+    /// Filter by the event's id or seq.
+    event: Option<String>,
+    /// Filter by the event's subject.
+    subject: Option<String>,
     /// Filter by state: `pending`, `running`, `completed`, `discarded` or `cancelled`.
     state: Option<String>,
     /// The `next` value of the previous page.
@@ -59,7 +64,9 @@ async fn list(
         before: params.before,
         limit: params.limit.unwrap_or(50),
     };
-    let mut page = caller.endpoints().deliveries(params.endpoint, &filter).await?;
+    let event = params.event.map(|event| event.parse()).transpose()?;
+    let search = DeliverySearch::default().event(event).subject(params.subject);
+    let mut page = caller.endpoints().search_deliveries(params.endpoint, &filter, &search).await?;
     caller.visibility().deliveries(&mut page.items);
     Ok(Json(page))
 }
@@ -101,6 +108,9 @@ async fn redeliver(
         }
         Recalled::Retried(Retried::Conflict(state)) => {
             format!("delivery {id} is {}", state.as_str())
+        }
+        Recalled::Retried(Retried::NotFound) => {
+            return Err(Problem::not_found(format!("delivery {id} does not exist")));
         }
         sent => return Ok(Json(sent)),
     };

@@ -6,13 +6,14 @@
 use std::time::Duration;
 
 use axum::Json;
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use postrider::Uuid;
 use postrider::admin::Page;
 use postrider::fields::Given;
 use postrider::webhook::{
-    Endpoint, EndpointCreated, EndpointHealth, EndpointMade, EndpointSettings, TestSent, WhyNot,
+    Endpoint, EndpointCreated, EndpointHealth, EndpointMade, EndpointSettings, Endpoints, TestSent,
+    WhyNot,
 };
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
@@ -67,7 +68,8 @@ async fn list(
 /// Create an endpoint
 ///
 /// The endpoint receives events that are fanned out from now on. The response contains its secret,
-/// which is never shown again.
+/// which is never shown again. If a glob matches no external type, the `Postrider-Warning` response
+/// header says so.
 #[utoipa::path(post, path = "/endpoints", tag = "endpoints", request_body = NewEndpoint,
     params(("Idempotency-Key" = Option<String>, Header,
         description = "Repeating the request with the same key within a day has no effect.")),
@@ -82,7 +84,10 @@ async fn create(
     let key = caller.request_key(&idempotency, "endpoint").await?;
     let outcome = caller.endpoints().create_once_from(&new.values, key.as_ref()).await?;
     Ok(match outcome {
-        EndpointMade::Now(created) => (StatusCode::CREATED, Json(created)).into_response(),
+        EndpointMade::Now(created) => {
+            let warning = type_warning(&caller.endpoints(), &created.endpoint).await;
+            (StatusCode::CREATED, warning, Json(created)).into_response()
+        }
         EndpointMade::Before(before) => Json(before).into_response(),
     })
 }
@@ -97,7 +102,8 @@ async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Endpoint>,
 /// Update an endpoint
 ///
 /// Waiting deliveries go to the new URL. Headers are never carried over to a different server: when
-/// moving to one, send all headers again, or an empty object.
+/// moving to one, send all headers again, or an empty object. If a glob matches no external type,
+/// the `Postrider-Warning` response header says so.
 #[utoipa::path(patch, path = "/endpoints/{id}", tag = "endpoints", params(("id" = i64, Path)),
     request_body = EndpointChange,
     responses((status = 200, description = "The updated endpoint.", body = Endpoint)))]
@@ -105,8 +111,22 @@ async fn update(
     caller: As<Operator>,
     Path(id): Path<i64>,
     Body(change): Body<Given<EndpointSettings>>,
-) -> Result<Json<Endpoint>, Problem> {
-    Ok(Json(caller.endpoints().patch_sealed(id, &change.values).await?))
+) -> Result<(HeaderMap, Json<Endpoint>), Problem> {
+    let endpoints = caller.endpoints();
+    let changed = endpoints.patch_sealed(id, &change.values).await?;
+    Ok((type_warning(&endpoints, &changed).await, Json(changed)))
+}
+
+/// Returns the header that warns of globs without an external type. The change has already been
+/// made, so a failure to check does not fail the request.
+async fn type_warning(endpoints: &Endpoints, endpoint: &Endpoint) -> HeaderMap {
+    let mut headers = HeaderMap::new();
+    if let Ok(Some(warning)) = endpoints.type_warning(endpoint).await
+        && let Ok(value) = warning.parse()
+    {
+        headers.insert("postrider-warning", value);
+    }
+    headers
 }
 
 /// Delete an endpoint and its secrets
@@ -225,6 +245,9 @@ async fn test(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<TestSent
 }
 
 /// Explain why an endpoint did not receive an event
+///
+/// Uses the settings at the time of the fan-out. The event's trail gives the details, including
+/// whether the answer is certain.
 #[utoipa::path(get, path = "/endpoints/{id}/why/{event}", tag = "endpoints",
     params(("id" = i64, Path), ("event" = Uuid, Path, description = "The id of the event.")),
     responses((status = 200, description = "The delivery, or the reason there is none.",

@@ -11,7 +11,8 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use postrider::admin::{
-    EventDetail, EventFilter, EventRef, EventSummary, Page, Requeued, Role, Skipped,
+    EventDetail, EventFilter, EventRef, EventSearch, EventSummary, EventTrail, Page, Requeued,
+    Role, Skipped,
 };
 use postrider::{Awaited, Error, ErrorKind, JobState, NewEvent, Uuid, input};
 use serde::{Deserialize, Serialize};
@@ -36,6 +37,7 @@ pub(super) fn router() -> OpenApiRouter<Web> {
         .routes(routes!(list, record))
         .routes(routes!(record_many))
         .routes(routes!(show))
+        .routes(routes!(trail))
         .routes(routes!(requeue))
         .routes(routes!(skip))
 }
@@ -251,6 +253,11 @@ struct ListParams {
     tenant: Option<String>,
     /// Filter by subject.
     subject: Option<String>,
+    /// Filter by ordering key.
+    key: Option<String>,
+    /// Only events whose fan-out, job or webhook is failing or was discarded with an error that
+    /// contains this text, ignoring case. Searches the newest 50,000 failures of each sort.
+    error: Option<String>,
     /// `owed`, `failing`, `poisoned`, `fanned_out` or `skipped`.
     state: Option<String>,
     /// Only events recorded at or after this time.
@@ -282,7 +289,9 @@ async fn list(
         limit: params.limit.unwrap_or(50),
         look_max: Some(super::SCAN_MAX),
     };
-    let mut page = caller.admin().events(&filter).await?;
+    caller.check_search(params.error.as_deref())?;
+    let search = EventSearch::default().key(params.key).error(params.error);
+    let mut page = caller.admin().search_events(&filter, &search).await?;
     caller.visibility().events(&mut page.items);
     Ok(Json(page))
 }
@@ -295,6 +304,19 @@ async fn show(caller: As<Viewer>, Path(event): Path<String>) -> Result<Json<Even
     let event: EventRef = event.parse()?;
     let found = caller.admin().event(event).await?.ok_or_else(|| missing(event))?;
     Ok(Json(caller.visibility().event(found)))
+}
+
+/// Show what became of an event at every subscription and endpoint
+///
+/// Each recipient has either a job, with its error and what it is waiting for, or the reason that
+/// it got none under the settings of that time.
+#[utoipa::path(get, path = "/events/{event}/trail", tag = "events",
+    params(("event" = String, Path, description = "The event's id or seq.")),
+    responses((status = 200, description = "The event and its recipients.", body = EventTrail)))]
+async fn trail(caller: As<Viewer>, Path(event): Path<String>) -> Result<Json<EventTrail>, Problem> {
+    let event: EventRef = event.parse()?;
+    let found = caller.admin().event_trail(event).await?.ok_or_else(|| missing(event))?;
+    Ok(Json(caller.visibility().trail(caller.admin(), found).await?))
 }
 
 /// Retry the fan-out of a failing or poisoned event

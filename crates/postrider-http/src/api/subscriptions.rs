@@ -37,7 +37,9 @@ async fn list(
 /// Create a subscription
 ///
 /// The subscription receives all events that are still owed (not yet fanned out), and all later
-/// ones. Sinks other than `handler` and `pull` require the admin role.
+/// ones. Earlier events never reach it.
+///
+/// Sinks other than `handler` and `pull` require the admin role.
 #[utoipa::path(post, path = "/subscriptions", tag = "subscriptions", request_body = Subscription,
     responses((status = 201, description = "The new subscription.", body = SubscriptionInfo)))]
 async fn create(

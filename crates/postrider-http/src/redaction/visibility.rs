@@ -8,8 +8,8 @@
 use std::sync::Arc;
 
 use postrider::admin::{
-    Admin, Concern, ErrorGroup, EventDetail, EventSummary, HeldKey, JobDetail, JobSummary,
-    PeriodicInfo, Role, SubscriptionInfo,
+    Admin, Concern, ErrorGroup, EventDetail, EventSummary, EventTrail, HeldKey, JobDetail,
+    JobSummary, PeriodicInfo, Role, SubscriptionInfo,
 };
 use postrider::webhook::{DELIVERY, Delivered};
 
@@ -57,6 +57,21 @@ impl Visibility {
             redact_error(&mut failure.last_error, &hidden);
         }
         detail
+    }
+
+    /// Redacts an event and the errors of its recipients' jobs.
+    pub async fn trail(&self, admin: &Admin, mut trail: EventTrail) -> Result<EventTrail, Problem> {
+        trail.detail = self.event(trail.detail);
+        let mut errors = Vec::new();
+        for one in trail.subscriptions.iter_mut().chain(&mut trail.endpoints) {
+            if let Some(job) = &mut one.job
+                && !(one.endpoint_id.is_some() && is_own(DELIVERY, job.last_error.as_deref()))
+            {
+                errors.push((job.id, &mut job.last_error));
+            }
+        }
+        self.errors(admin, errors).await?;
+        Ok(trail)
     }
 
     /// Masks the errors of listed events entirely, since their payloads are not loaded.

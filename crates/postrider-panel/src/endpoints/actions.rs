@@ -122,7 +122,7 @@ pub(super) async fn secret<U: EndpointUser>(
     let ctx = user.context().await?;
     let overlap = Duration::from_secs(overlap);
     let secret = ctx.endpoints.rotate_secret(id, overlap, None).await?;
-    Ok(show_secret(&ctx, id, "New secret", &secret))
+    Ok(show_secret(&ctx, id, "New secret", &secret, &html! {}))
 }
 
 /// Renders the only page that ever shows a secret.
@@ -131,12 +131,14 @@ pub(super) fn show_secret(
     id: i64,
     title: &str,
     secret: &str,
+    warning: &Markup,
 ) -> Html<String> {
     let body = html! {
         div .top { (ctx.crumb(Some(id), "secret")) h1 { (title) } }
         p .lead { "The receiver uses this to verify webhooks. Copy it now: it will not be shown \
                    again." }
         section { pre #secret tabindex="0" { (secret) } }
+        (warning)
         a .button .main href=(ctx.at(id, "")) { "Go to the endpoint" }
     };
     ctx.page(title, &body)

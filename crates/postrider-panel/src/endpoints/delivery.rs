@@ -8,13 +8,14 @@ use std::collections::BTreeMap;
 use axum::response::{Html, Response};
 use maud::{Markup, html};
 use postrider::admin::{JobAttempt, JobDetail, JobView, Retried};
+pub(super) use postrider::webhook::AttemptReport as Report;
 use postrider::webhook::Recalled;
 use postrider_http::{Path, Problem};
 use serde::Deserialize;
 
 use super::{EndpointContext, EndpointUser};
 use crate::event::payload;
-use crate::parts::{ButtonStyle, button, facts, state, time, time_or_none};
+use crate::parts::{ButtonStyle, button, facts, state, time_or_none};
 use crate::query::PageQuery;
 use crate::{FlashQuery, display, flash};
 
@@ -30,20 +31,6 @@ pub(super) struct Ids {
     job: i64,
 }
 
-/// The report of an attempt. Unknown values are omitted.
-#[derive(Debug, Default, Deserialize)]
-#[serde(default)]
-pub(super) struct Report {
-    pub(super) url: String,
-    pub(super) took_ms: i64,
-    pub(super) request: BTreeMap<String, String>,
-    pub(super) status: Option<u16>,
-    pub(super) response: BTreeMap<String, String>,
-    pub(super) body: String,
-    pub(super) body_is_cut: bool,
-    pub(super) failure: Option<String>,
-}
-
 pub(super) async fn page<U: EndpointUser>(
     user: U,
     Path(ids): Path<Ids>,
@@ -52,6 +39,7 @@ pub(super) async fn page<U: EndpointUser>(
     let ctx = user.context().await?.with_flash(did.code());
     let job = read(&ctx, ids).await?;
     let of = &job.summary;
+    let waiting = ctx.endpoints.waiting(&[ids.job]).await?.remove(&ids.job);
     let can_send = of.state != JobView::Running && job.event.is_some();
     let body = html! {
         div .top {
@@ -62,6 +50,9 @@ pub(super) async fn page<U: EndpointUser>(
                 (button(ctx.csrf(), &ctx.at(ids.id, &format!("/deliveries/{}/again", ids.job)),
                     "Send again", ButtonStyle::Primary, ""))
             } }
+        }
+        div #waiting data-live {
+            @if let Some(waiting) = &waiting { p .lead { (display::sentence(&waiting.sentence)) } }
         }
         section #attempts data-live { (attempts(&ctx, &job)) }
         div .two {
@@ -80,7 +71,11 @@ async fn read(ctx: &EndpointContext, ids: Ids) -> Result<JobDetail, Problem> {
     if job.key.as_deref() == Some(&ids.id.to_string()) {
         return Ok(ctx.visibility.job(job));
     }
-    Err(Problem::not_found(format!("endpoint {} has no delivery {}", ids.id, ids.job)))
+    Err(missing(ids))
+}
+
+fn missing(ids: Ids) -> Problem {
+    Problem::not_found(format!("endpoint {} has no delivery {}", ids.id, ids.job))
 }
 
 fn attempts(ctx: &EndpointContext, job: &JobDetail) -> Markup {
@@ -90,12 +85,14 @@ fn attempts(ctx: &EndpointContext, job: &JobDetail) -> Markup {
             h2 { "Attempts" }
             span .note {
                 (of.attempt) " of " (of.attempts_max) " used"
-                @if of.state == JobView::Retryable { @if let Some(due) = of.due_at {
-                    "; next attempt " (time(due, ctx.now()))
-                } }
             }
         }
-        @if job.attempts.is_empty() { div .paper .pad .soft { "No attempts yet." } }
+        @if job.attempts.is_empty() { div .paper .pad .soft {
+            @match &of.last_error {
+                Some(error) => { "Not sent: " (display::truncate(error, BODY_SHOWN)) },
+                None => "No attempts yet.",
+            }
+        } }
         @for (index, attempt) in job.attempts.iter().rev().take(ATTEMPTS_SHOWN).enumerate() {
             (attempt_details(ctx, attempt, index == 0))
         }
@@ -103,8 +100,7 @@ fn attempts(ctx: &EndpointContext, job: &JobDetail) -> Markup {
 }
 
 fn attempt_details(ctx: &EndpointContext, attempt: &JobAttempt, is_newest: bool) -> Markup {
-    let report = attempt.report.as_ref().map(|report| report.get());
-    let report = report.and_then(|report| serde_json::from_str::<Report>(report).ok());
+    let report = Report::of(attempt);
     html! {
         details .paper .attempt open[is_newest] {
             summary {
@@ -196,7 +192,9 @@ pub(super) async fn again<U: EndpointUser>(
         Recalled::NotWanted => "not-wanted",
         Recalled::Retried(Retried::DueNow | Retried::WasDue | Retried::Revived) => "sent-now",
         Recalled::Retried(Retried::EventGone) => "event-gone",
-        Recalled::Retried(_) => "is-running",
+        Recalled::Retried(Retried::SubscriptionDeleted) => "delivery-kind-gone",
+        Recalled::Retried(Retried::Conflict(_)) => "is-running",
+        Recalled::Retried(Retried::NotFound) => return Err(missing(ids)),
     };
     Ok(flash::redirect(&ctx.at(ids.id, &format!("/deliveries/{}", ids.job)), word))
 }

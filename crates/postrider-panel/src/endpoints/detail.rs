@@ -19,6 +19,10 @@ use crate::query::PageQuery;
 pub(super) struct Params {
     #[serde(default)]
     pub(super) state: String,
+    #[serde(default)]
+    pub(super) event: String,
+    #[serde(default)]
+    pub(super) subject: String,
     pub(super) before: Option<i64>,
     did: Option<String>,
 }
@@ -30,6 +34,7 @@ pub(super) async fn page<U: EndpointUser>(
 ) -> Result<Html<String>, Problem> {
     let ctx = user.context().await?.with_flash(params.did.as_deref());
     let endpoint = ctx.endpoints.get(id).await?;
+    let types = type_warning(&ctx, &endpoint).await;
     let deliveries = log::read(&ctx, id, &params).await?;
     let warning = health::warning(&ctx, &endpoint).await?;
     let body = html! {
@@ -41,7 +46,8 @@ pub(super) async fn page<U: EndpointUser>(
         }
         @if !endpoint.description.is_empty() { p .lead { (endpoint.description) } }
         section #trouble data-live { (warning) }
-        section #deliveries data-live { (log::view(&ctx, id, &params, &deliveries)) }
+        (types)
+        section { (log::view(&ctx, id, &params, &deliveries)) }
         div .two {
             section { div .head { h2 { "Settings" } }
                 div .paper .pad { (settings(&ctx, &endpoint)) } }
@@ -50,6 +56,15 @@ pub(super) async fn page<U: EndpointUser>(
         }
     };
     Ok(ctx.page(&format!("Endpoint {id}"), &body))
+}
+
+/// Renders the warning for globs that match no external type. A failure to check is ignored, so
+/// that it cannot keep a new endpoint's secret from being shown.
+pub(super) async fn type_warning(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
+    let warning = ctx.endpoints.type_warning(endpoint).await.ok().flatten();
+    html! { @if let Some(warning) = warning { section #unmatched { ul .alerts { li .mild {
+        strong { (crate::parts::prose(&display::sentence(&warning))) }
+    } } } } }
 }
 
 fn actions(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {

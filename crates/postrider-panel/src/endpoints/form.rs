@@ -83,7 +83,9 @@ async fn save(
         values.set("tenant", frame.tenant.as_str());
     }
     let new = ctx.endpoints.create_from(&values, None).await?;
-    Ok(actions::show_secret(ctx, new.endpoint.id, "Endpoint created", &new.secret).into_response())
+    let warning = super::detail::type_warning(ctx, &new.endpoint).await;
+    Ok(actions::show_secret(ctx, new.endpoint.id, "Endpoint created", &new.secret, &warning)
+        .into_response())
 }
 
 fn view(ctx: &EndpointContext, id: Option<i64>, form: &SettingsForm) -> Html<String> {

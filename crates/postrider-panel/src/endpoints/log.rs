@@ -2,16 +2,19 @@
 //!
 //! An unknown state is rejected. Invariant: the filter is part of the URL.
 
+use std::collections::HashMap;
+
 use maud::{Markup, html};
-use postrider::admin::{JobView, Page};
-use postrider::webhook::{Delivered, DeliveryFilter};
+use postrider::ErrorKind;
+use postrider::admin::{EventRef, JobView, Page, Waiting};
+use postrider::webhook::{Delivered, DeliveryFilter, DeliverySearch};
 use postrider_http::Problem;
 
 use super::EndpointContext;
 use super::detail::Params;
 use crate::display;
 use crate::jobs::non_empty;
-use crate::parts::{Table, address, empty_state, pager, state, time};
+use crate::parts::{Table, address, empty_state, field, pager, state, time};
 
 /// The number of deliveries per page.
 const PAGE_SIZE: i64 = 25;
@@ -25,44 +28,81 @@ const STATES: [(&str, &str); 5] = [
     ("discarded", "discarded"),
 ];
 
-pub(super) async fn read(
-    ctx: &EndpointContext,
-    id: i64,
-    params: &Params,
-) -> Result<Page<Delivered>, Problem> {
-    let state = non_empty(&params.state).map(|word| word.parse::<JobView>()).transpose()?;
-    let filter = DeliveryFilter { state, before: params.before, limit: PAGE_SIZE };
-    let mut found = ctx.endpoints.deliveries(id, &filter).await?;
-    ctx.visibility.deliveries(&mut found.items);
-    Ok(found)
+/// A page of deliveries, with its explanations.
+pub(super) struct Log {
+    found: Page<Delivered>,
+    waiting: HashMap<i64, Waiting>,
+    /// Why the event that was searched for has no delivery.
+    why: Option<String>,
 }
 
-pub(super) fn view(
-    ctx: &EndpointContext,
-    id: i64,
-    params: &Params,
-    found: &Page<Delivered>,
-) -> Markup {
+pub(super) async fn read(ctx: &EndpointContext, id: i64, params: &Params) -> Result<Log, Problem> {
+    let state = non_empty(&params.state).map(|word| word.parse::<JobView>()).transpose()?;
+    let event = non_empty(&params.event).map(|text| text.parse::<EventRef>()).transpose()?;
+    let filter = DeliveryFilter { state, before: params.before, limit: PAGE_SIZE };
+    let search = DeliverySearch::default().event(event).subject(non_empty(&params.subject));
+    let mut found = ctx.endpoints.search_deliveries(id, &filter, &search).await?;
+    ctx.visibility.deliveries(&mut found.items);
+    let ids: Vec<i64> = found.items.iter().map(|item| item.id).collect();
+    let waiting = ctx.endpoints.waiting(&ids).await?;
+    let mut why = None;
+    // Tenants must not learn about internal events.
+    if let Some(event) = event.filter(|_| ids.is_empty() && ctx.sees_tenants()) {
+        why = match ctx.endpoints.trail(id, event).await {
+            Ok(trail) => trail.recipient.why.map(|why| why.sentence),
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                Some(format!("event {event} does not exist, or has expired"))
+            }
+            Err(error) => return Err(error.into()),
+        };
+    }
+    Ok(Log { found, waiting, why })
+}
+
+pub(super) fn view(ctx: &EndpointContext, id: i64, params: &Params, log: &Log) -> Markup {
     let at = |state: &str, before: &str| {
-        address(&ctx.at(id, ""), &[("state", state), ("before", before)])
+        let (event, subject) = (params.event.as_str(), params.subject.as_str());
+        let query = [("state", state), ("event", event), ("subject", subject), ("before", before)];
+        address(&ctx.at(id, ""), &query)
     };
-    let older = found.next.map(|next| at(&params.state, &next.to_string()));
+    let older = log.found.next.map(|next| at(&params.state, &next.to_string()));
+    let note = match older.is_some() && !params.subject.is_empty() {
+        true => "Each page searches up to 10,000 deliveries; older ones may also match.",
+        false => "",
+    };
     html! {
         div .head { h2 { "Deliveries" } }
         ul .tabs { @for (word, name) in STATES { li {
             a href=(at(word, "")) aria-current=[(params.state == word).then_some("page")] { (name) }
         } } }
-        @if found.items.is_empty() { (empty(params)) }
-        @else { div .paper .rows {
-            (table(ctx, id, found))
-            (pager(params.before.map(|_| at(&params.state, "")), older, ""))
-        } }
+        form .sift method="get" action=(ctx.at(id, "")) {
+            @if !params.state.is_empty() { input type="hidden" name="state" value=(params.state); }
+            (field("event", "Event id", &params.event, ""))
+            (field("subject", "Subject", &params.subject, "order:42"))
+            button { "Find" }
+        }
+        div #deliveries data-live {
+            @if let Some(why) = &log.why {
+                (empty_state("No delivery of this event", &display::sentence(why), &[]))
+            } @else if log.found.items.is_empty() && older.is_none() {
+                (empty(params))
+                @if ctx.sees_tenants() && !params.subject.is_empty() { p {
+                    a href=(address("/events", &[("subject", &params.subject)])) {
+                        "Find events with this subject"
+                    }
+                    " to see what became of them."
+                } }
+            } @else { div .paper .rows {
+                @if !log.found.items.is_empty() { (table(ctx, id, log)) }
+                (pager(params.before.map(|_| at(&params.state, "")), older, note))
+            } }
+        }
     }
 }
 
-fn table(ctx: &EndpointContext, id: i64, found: &Page<Delivered>) -> Markup {
+fn table(ctx: &EndpointContext, id: i64, log: &Log) -> Markup {
     let mut table = Table::new(&["Event", "State", "Response", "Attempt", "When"]).dense();
-    for item in &found.items {
+    for item in &log.found.items {
         let label = item.event_type.as_deref().unwrap_or("expired event");
         table.row([
             html! {
@@ -78,7 +118,10 @@ fn table(ctx: &EndpointContext, id: i64, found: &Page<Delivered>) -> Markup {
                 } }
             } },
             html! { (item.attempt) },
-            when(ctx, item),
+            match log.waiting.get(&item.id) {
+                Some(waiting) => html! { span { (waiting.sentence) } },
+                None => when(ctx, item),
+            },
         ]);
     }
     table.render("Deliveries, newest event first")
@@ -98,12 +141,14 @@ fn when(ctx: &EndpointContext, item: &Delivered) -> Markup {
 
 fn empty(params: &Params) -> Markup {
     match params.state.as_str() {
-        "" if params.before.is_none() => empty_state(
-            "No deliveries yet",
-            "New events that match this endpoint appear here, with each attempt's response and \
+        "" if params.before.is_none() && params.event.is_empty() && params.subject.is_empty() => {
+            empty_state(
+                "No deliveries yet",
+                "New events that match this endpoint appear here, with each attempt's response and \
              duration. Send a test to check that the receiver is reachable.",
-            &[],
-        ),
+                &[],
+            )
+        }
         _ => empty_state(
             "No matching deliveries",
             "By default, successful deliveries are kept for 24 hours and discarded ones for 7 \

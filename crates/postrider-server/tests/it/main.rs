@@ -42,6 +42,7 @@ mod sql;
 mod standards;
 mod tail;
 mod telemetry;
+mod trail;
 mod trust;
 mod untrusted_text;
 mod up;

@@ -69,10 +69,9 @@ async fn a_failed_delivery_is_found_from_its_event_and_sent_again_by_hand() {
     let (_, made) = told(served.post("/v1/endpoints", "", &new).await).await;
     let id = &made["id"];
     served.program.ok(&["record", "order.placed", "order:1"]).await;
-    deliveries(&served, id, "discarded", 1).await;
+    let failed = deliveries(&served, id, "discarded", 1).await;
     browser.open("/events/1").await;
-    browser.follow("view endpoints").await;
-    browser.follow("discarded").await;
+    browser.follow(&failed[0]["id"].to_string()).await;
     assert!(browser.text("#attempts").await.contains("returned 404"));
     browser.press("Send again").await;
     assert!(browser.text(".said").await.contains("due now"));

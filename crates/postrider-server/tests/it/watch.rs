@@ -10,7 +10,8 @@ async fn a_table_is_watched_listed_examined_mended_and_unwatched() {
     program.client.batch_execute(table).await.unwrap();
     let watch = ["watch", "public.orders", "order.changed", "order:{id}", "--columns", "state"];
     let dry = program.ok(&[&watch[..], &["--dry-run"]].concat()).await;
-    assert_eq!(program.count("select count(*) from pg_trigger where not tgisinternal").await, 0);
+    let triggers = "select count(*) from pg_trigger where tgrelid = 'public.orders'::regclass";
+    assert_eq!(program.count(triggers).await, 0);
     program.client.batch_execute(&dry.says("create trigger").out).await.unwrap();
     program.ok(&watch).await.says("watched public.orders");
     program.ok(&["watch", "list"]).await.says("order:{id}").says("active");

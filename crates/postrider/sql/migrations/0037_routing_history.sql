@@ -16,9 +16,6 @@ create index routing_history_of_row on {schema}.routing_history (source, key, id
 create index routing_history_deleted on {schema}.routing_history ((settings ->> 'tenant'), replaced_at)
   where is_deleted;
 
--- The history has every change after this time.
-alter table {schema}.routing add column history_since timestamptz not null default now();
-
 -- The arguments name the key column, then the columns to keep. The schema comes from the trigger,
 -- so that it can be renamed.
 create function {schema}.keep_routing_history() returns trigger
@@ -55,3 +52,6 @@ create trigger keep_history
 create trigger keep_history_of_deleted after delete on {schema}.endpoint
   for each row execute function {schema}.keep_routing_history(
     'id', 'tenant', 'created_at', 'globs', 'subject_patterns', 'filter', 'disabled_reason');
+
+-- The history has every change after this time. Comes last, because its lock blocks fan-outs.
+alter table {schema}.routing add column history_since timestamptz not null default now();

@@ -26,13 +26,14 @@ impl Admin {
     pub async fn event_trail(&self, event: EventRef) -> Result<Option<EventTrail>, Error> {
         let Some(detail) = self.event(event).await? else { return Ok(None) };
         let (mut subscriptions, mut endpoints, mut notes) = (Vec::new(), Vec::new(), Vec::new());
-        let mut has_relay = true;
+        let (mut has_relay, mut endpoints_found) = (true, 0);
         if let Some(event) = &detail.event {
             let fanout = self.fanout_of(event, &detail).await?;
             let found = self.store.trail_subscriptions(event, detail.routing_version).await?;
             subscriptions = self.recipients(&fanout, found).await?;
             let (at, limit) = (fanout.endpoints_chosen_at(), i64::from(LISTED_MAX) + 1);
             let found = self.store.trail_endpoints(event, at, None, limit).await?;
+            endpoints_found = found.len();
             endpoints = self.recipients(&fanout, found).await?;
             has_relay = fanout.routing.has_relay;
             if endpoints.is_empty()
@@ -45,11 +46,11 @@ impl Admin {
         let all: Vec<&Recipient> = subscriptions.iter().chain(&endpoints).collect();
         let (mut outcome, summary) = summarize(&detail, &all, has_relay);
         let max = usize::from(LISTED_MAX);
-        let is_complete = subscriptions.len() <= max && endpoints.len() <= max;
+        let is_complete = subscriptions.len() <= max && endpoints_found <= max;
         if subscriptions.len() > max {
             notes.push(format!("only {max} of {} subscriptions are listed", subscriptions.len()));
         }
-        if endpoints.len() > max {
+        if endpoints_found > max {
             outcome = outcome.min(EventOutcome::Unknown);
             notes.push(format!(
                 "the tenant has more than {max} endpoints, so not all were checked; search an \

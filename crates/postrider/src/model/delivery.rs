@@ -1,11 +1,13 @@
 //! Webhook deliveries as operators see them.
 
+use std::collections::BTreeMap;
+
 use postrider_core::Uuid;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
 use super::event::EventRef;
-use super::job::{JobView, Retried};
+use super::job::{JobAttempt, JobView, Retried};
 
 /// A delivery in the log of an endpoint.
 #[derive(Debug, Clone, Serialize)]
@@ -39,6 +41,37 @@ pub struct Delivered {
     pub took_ms: Option<i64>,
     /// The error of the last failed attempt.
     pub last_error: Option<String>,
+}
+
+/// The request and response of one attempt.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct AttemptReport {
+    /// The URL that was called.
+    pub url: String,
+    /// The duration in milliseconds.
+    pub took_ms: i64,
+    /// The request's id, timestamp and signature headers.
+    pub request: BTreeMap<String, String>,
+    /// The status code, if there was a response.
+    pub status: Option<u16>,
+    /// The response headers.
+    pub response: BTreeMap<String, String>,
+    /// The response body.
+    pub body: String,
+    /// Whether only the beginning of the body was kept.
+    pub body_is_cut: bool,
+    /// The reason there was no response.
+    pub failure: Option<String>,
+}
+
+impl AttemptReport {
+    /// Reads the report of a delivery's attempt; `None` if no request was made.
+    #[must_use]
+    pub fn of(attempt: &JobAttempt) -> Option<Self> {
+        serde_json::from_str(attempt.report.as_ref()?.get()).ok()
+    }
 }
 
 /// An endpoint that subscribes to an event's type, with its latest delivery of the event.

@@ -133,7 +133,7 @@ impl Recipient {
         self.why.as_ref().map(|why| why.reason)
     }
 
-    /// Returns whether it simply subscribes to other types or another tenant, and always has.
+    /// Returns whether it simply subscribes to other types or another tenant, now as then.
     #[must_use]
     pub fn is_unrelated(&self) -> bool {
         self.why.as_ref().is_some_and(|why| {
@@ -175,7 +175,7 @@ pub struct Explanation {
     pub reason: NoJobReason,
     /// False if the records of that time are incomplete, so that the reason is only the likeliest.
     pub is_certain: bool,
-    /// Whether the recipient's settings have changed since.
+    /// Whether the recipient's settings or, for an internal type, its exposure have changed since.
     pub has_changed: bool,
     /// The reason in words, including any doubt.
     pub sentence: String,

@@ -16,6 +16,7 @@ mod recover;
 mod request_injection;
 mod reserved_kinds;
 mod secrets;
+mod trail;
 mod unreachable;
 
 use std::time::Duration;

@@ -5,12 +5,12 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
+use postrider::fields::parse_duration;
 use postrider_http::{Keys, Listen, PortalLink};
 
 use crate::cli::context::Context;
 use crate::cli::failure::Failure;
 use crate::cli::output::time;
-use crate::cli::subscriptions::parse_duration;
 use crate::cli::web::AddressArgs;
 
 const AFTER_HELP: &str = "\

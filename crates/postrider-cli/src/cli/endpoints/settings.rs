@@ -64,6 +64,7 @@ pub(super) async fn create(
             created.secret
         )
     })?;
+    super::warn_about_types(&created.endpoint, endpoints).await;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
 use postrider::admin::{BulkAction, BulkProgress, JobSelection, JobView};
+use postrider::fields::parse_duration;
 use serde::Serialize;
 use time::OffsetDateTime;
 
@@ -15,7 +16,6 @@ use crate::cli::context::Context;
 use crate::cli::events::parse_since;
 use crate::cli::failure::Failure;
 use crate::cli::output::counted;
-use crate::cli::subscriptions::parse_duration;
 
 const RETRY_HELP: &str = "\
 Jobs scheduled for later run now. Discarded and cancelled jobs become pending

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use postrider::admin::Admin;
+use postrider::fields::parse_duration;
 use postrider::input::{JsonRecord, timestamp};
 use postrider::{Awaited, Enqueued, Error, JobState, NewJob, Priority, Recorder, Transaction};
 use postrider_http::NewJobBody;
@@ -20,7 +21,6 @@ use crate::cli::failure::Failure;
 use crate::cli::files::json_argument;
 use crate::cli::ndjson::{self, Item};
 use crate::cli::output::safe;
-use crate::cli::subscriptions::parse_duration;
 
 const AFTER_HELP: &str = "\
 This command is for experiments and scripts. A service enqueues jobs in its own

@@ -12,6 +12,7 @@ use serde_json::Value;
 use super::file::{Entry, File, Section, invalid_entry, values};
 use super::instance::Instance;
 use super::step::{Change, Step};
+use crate::cli::endpoints::warn_about_types;
 use crate::cli::failure::Failure;
 
 pub(super) const SECTION: &str = "endpoints";
@@ -118,10 +119,12 @@ pub(super) async fn apply(
     for Compared { name, desired, now } in compared(section, instance).await? {
         let Some(step) = steps.iter().find(|step| step.is_about(SECTION, name)) else { continue };
         if let Some((id, _)) = now {
-            instance.endpoints.patch(id, &desired).await?;
+            let updated = instance.endpoints.patch(id, &desired).await?;
+            warn_about_types(&updated, &instance.endpoints).await;
         } else if step.change == Change::Create {
             let file = Some((instance.file.as_str(), name));
             let created = instance.endpoints.create_from(&desired, file).await?;
+            warn_about_types(&created.endpoint, &instance.endpoints).await;
             if desired.get("secret").is_null() || created.endpoint.public_key.is_some() {
                 secrets.insert(name.to_owned(), created.secret);
             }

@@ -1,5 +1,6 @@
 -- Endpoints with their newest delivery of an event, and their settings at a given time. The
--- conditions mirror those of endpoint_expand.
+-- conditions mirror those of endpoint_expand, and rely on endpoint_type keeping the rows of internal
+-- types and of globs that are no longer used.
 -- $1 seq, $2 occurred_at, $3 the time, or null for the current settings, $4 one endpoint, or null
 -- for those of the event's tenant, $5 maximum endpoints from each source of candidates.
 -- Indexes: event_is_one, an_endpoint_has_a_glob_once, endpoint_of_tenant, routing_history_deleted,

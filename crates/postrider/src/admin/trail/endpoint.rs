@@ -32,14 +32,23 @@ impl Endpoints {
     /// # Errors
     /// [`ErrorKind::NotFound`] when there is no such endpoint, or no such event any more.
     pub async fn why_not(&self, endpoint: i64, event: Uuid) -> Result<WhyNot, Error> {
-        Ok(self.trail(endpoint, EventRef::Id(event)).await?.answer)
+        Ok(self.follow(endpoint, EventRef::Id(event)).await?.answer)
     }
 
     /// Returns an endpoint's latest delivery of an event, or why there is none.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when there is no such endpoint, or no such event any more.
+    /// [`ErrorKind::NotFound`] when there is no such endpoint, or no such event any more;
+    /// [`ErrorKind::Invalid`] for a tenant's handle, because a trail reveals internal events.
     pub async fn trail(&self, endpoint: i64, event: EventRef) -> Result<EndpointTrail, Error> {
+        if self.tenant.is_some() {
+            return Err(Error::new(ErrorKind::Invalid, "trails are not available to tenants")
+                .with_hint("use a handle for all tenants, or search the endpoint's deliveries"));
+        }
+        self.follow(endpoint, event).await
+    }
+
+    async fn follow(&self, endpoint: i64, event: EventRef) -> Result<EndpointTrail, Error> {
         self.get(endpoint).await?;
         let missing = || {
             Error::new(ErrorKind::NotFound, format!("event {event} does not exist"))
@@ -48,10 +57,6 @@ impl Endpoints {
         let admin = &self.admin;
         let detail = admin.event(event).await?.ok_or_else(missing)?;
         let found = detail.event.as_ref().ok_or_else(missing)?;
-        // Unlike ids, sequence numbers can be guessed.
-        if matches!(event, EventRef::Seq(_)) && !self.may_see(&found.tenant) {
-            return Err(missing());
-        }
         let fanout = admin.fanout_of(found, &detail).await?;
         let at = fanout.endpoints_chosen_at();
         let candidates = admin.store.trail_endpoints(found, at, Some(endpoint), 1).await?;
@@ -130,9 +135,11 @@ impl Endpoints {
         let hidden = names
             .find(|name| !name.is_reserved() && unmatched.iter().any(|glob| glob.matches(name)));
         let hint = match hidden {
-            Some(name) => format!("{name} is internal: postrider types declare {name} --external"),
+            Some(name) => {
+                format!("{name} is internal, so run `postrider types declare {name} --external`")
+            }
             None => {
-                "check the spelling, or run: postrider types declare TYPE --external".to_owned()
+                "check the spelling, or run `postrider types declare TYPE --external`".to_owned()
             }
         };
         Ok(Some(format!("no external type matches {globs}{effect}; {hint}")))

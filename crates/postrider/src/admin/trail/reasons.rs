@@ -64,7 +64,10 @@ impl Fanout<'_> {
         Explanation {
             reason,
             is_certain: doubt.is_none() && !matches!(reason, Reason::NoRecord | Reason::Unknown),
-            has_changed: candidate.has_changed,
+            has_changed: match reason {
+                Reason::Internal => !self.routing.is_internal,
+                _ => candidate.has_changed,
+            },
             sentence: match doubt {
                 Some(doubt) => format!("most likely, {sentence} ({doubt})"),
                 None => sentence,
@@ -132,7 +135,6 @@ impl Fanout<'_> {
     }
 
     fn sentence(&self, reason: Reason, candidate: &Candidate) -> String {
-        let noun = if candidate.endpoint_id.is_some() { "endpoint" } else { "subscription" };
         let (subscribes, then) = match candidate.has_changed {
             true => ("subscribed", " at the time"),
             false => ("subscribes", ""),
@@ -143,7 +145,7 @@ impl Fanout<'_> {
             Reason::Skipped => "an operator skipped the event".to_owned(),
             Reason::FanoutCancelled => "the event's webhook fan-out job was cancelled".to_owned(),
             Reason::Internal if self.routing.is_internal => {
-                format!("the type is internal, and this {noun} receives only external types")
+                format!("it {subscribes} only to external types{then}, and this type is internal")
             }
             Reason::Internal => "the type was internal at the time; it is external now".to_owned(),
             Reason::CreatedLater if candidate.endpoint_id.is_some() => {

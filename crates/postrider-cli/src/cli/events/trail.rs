@@ -1,0 +1,92 @@
+//! The text form of an event's trail: one line per recipient, with its details indented below.
+
+use postrider::admin::{EventTrail, NoJobReason, Recipient};
+
+use crate::cli::output::{Output, Table, counted, safe, short, time_or_none};
+
+/// Renders the recipients. Those that subscribe to other events are only counted, unless `all`.
+pub(super) fn render(trail: &EventTrail, all: bool, output: Output) -> String {
+    let is_listed = |one: &&Recipient| all || !one.is_unrelated();
+    let sections = [
+        (&trail.subscriptions, ["SUBSCRIPTION", "URL", "STATE", "JOB", "TRIES", "FINISHED"]),
+        (&trail.endpoints, ["ENDPOINT", "URL", "STATE", "DELIVERY", "TRIES", "FINISHED"]),
+    ];
+    let (mut text, mut omitted) = (String::new(), 0);
+    for (recipients, head) in sections {
+        let listed: Vec<&Recipient> = recipients.iter().filter(is_listed).collect();
+        omitted += recipients.len() - listed.len();
+        if !listed.is_empty() {
+            text.push('\n');
+            text.push_str(&table(&listed, &head, output));
+        }
+    }
+    let mut notes: Vec<String> = trail.notes.iter().map(|note| safe(note)).collect();
+    if omitted > 0 {
+        let count = counted(omitted, "subscriber");
+        notes.push(format!("not shown: {count} to other types or tenants; add --all"));
+    }
+    if trail.endpoints.iter().any(|one| one.job.is_some()) {
+        notes.push("requests and responses: postrider deliveries show DELIVERY".to_owned());
+    }
+    if !notes.is_empty() {
+        text.push_str(&format!("\n{}\n", notes.join("\n")));
+    }
+    text
+}
+
+fn table(recipients: &[&Recipient], head: &[&'static str], output: Output) -> String {
+    let mut table = Table::new(output, head);
+    for one in recipients {
+        let (name, url) = match (one.endpoint_id, one.is_deleted) {
+            (Some(id), false) => (id.to_string(), short(&one.name, 60)),
+            (Some(id), true) => (id.to_string(), "(deleted)".to_owned()),
+            (None, false) => (one.name.clone(), String::new()),
+            (None, true) => (format!("{} (deleted)", one.name), String::new()),
+        };
+        let job = one.job.iter().flat_map(|job| {
+            [job.id.to_string(), job.attempt.to_string(), time_or_none(job.finished_at)]
+        });
+        table.row([name, url, one.state().to_owned()].into_iter().chain(job));
+    }
+    let below = std::iter::once(Vec::new()).chain(recipients.iter().map(|one| details(one)));
+    let mut text = String::new();
+    for (line, details) in table.render("").lines().zip(below) {
+        text.push_str(&format!("{line}\n"));
+        text.extend(details.iter().map(|detail| format!("  {detail}\n")));
+    }
+    text
+}
+
+/// Returns the lines that say what went wrong and what happens next.
+fn details(one: &Recipient) -> Vec<String> {
+    let job = one.job.as_ref();
+    let error = job.and_then(|job| job.last_error.as_deref());
+    let retry = job.filter(|_| one.state() == "discarded" && !one.is_deleted).map(|job| {
+        let command = if one.endpoint_id.is_some() { "deliveries redeliver" } else { "jobs retry" };
+        format!("no more retries; to try again: postrider {command} {}", job.id)
+    });
+    let lines = [
+        one.why.as_ref().map(|why| why.sentence.clone()),
+        one.coalesced_into.map(|seq| format!("coalesced into the job of event {seq}")),
+        error.map(|error| format!("error: {}", short(error, 500))),
+        job.and_then(|job| job.waiting.as_ref()).map(ToString::to_string),
+        retry,
+    ];
+    lines.iter().flatten().map(|line| safe(line)).collect()
+}
+
+/// Renders the answer of `endpoints why`.
+pub(in crate::cli) fn answer(one: &Recipient) -> String {
+    use NoJobReason::{CreatedLater, Disabled, Internal};
+    let mut lines = details(one);
+    if let Some(job) = &one.job {
+        let (id, state) = (job.id, job.state);
+        lines.insert(0, format!("delivery {id} is {state}; see: postrider deliveries show {id}"));
+    } else if let Some(id) = one.endpoint_id
+        && matches!(one.reason(), Some(CreatedLater | Disabled | Internal))
+    {
+        let command = format!("postrider deliveries redeliver --endpoint {id} --since SPAN");
+        lines.push(format!("to send missed events that match now: {command}"));
+    }
+    lines.join("\n")
+}
