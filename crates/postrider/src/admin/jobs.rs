@@ -10,6 +10,7 @@ use serde_json::value::RawValue;
 use tokio::time::Instant;
 
 use super::Admin;
+use crate::model::duration::bounded;
 use crate::model::event::EventRef;
 use crate::model::job::{
     Cancelled, JobAttempt, JobDetail, JobFilter, JobSummary, JobView, Retried,
@@ -117,7 +118,7 @@ impl Admin {
     /// [`crate::ErrorKind::NotFound`] when the job does not exist: its transaction has not
     /// committed, or it has expired.
     pub async fn await_job(&self, id: i64, timeout: Duration) -> Result<Awaited<JobEnd>, Error> {
-        let deadline = Instant::now() + timeout;
+        let deadline = Instant::now() + bounded(timeout);
         loop {
             if let Some(end) = self.store.job_end(id).await? {
                 return Ok(Awaited::Done(end));

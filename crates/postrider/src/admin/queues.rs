@@ -9,6 +9,7 @@ use time::OffsetDateTime;
 
 use super::Admin;
 use crate::model::count::{COUNT_MAX, Count};
+use crate::model::duration::bounded;
 use crate::{Error, ErrorKind, Policy};
 
 /// How often a drain checks the remaining work.
@@ -103,7 +104,7 @@ impl Admin {
         queue: Option<&str>,
         timeout: Duration,
     ) -> Result<Left, Error> {
-        let deadline = tokio::time::Instant::now() + timeout;
+        let deadline = tokio::time::Instant::now() + bounded(timeout);
         let newest = self.store.newest_seq().await?;
         // The last job is only known once the events have created theirs.
         let mut last_job = None;

@@ -10,6 +10,7 @@ use time::OffsetDateTime;
 
 use super::Admin;
 use crate::Error;
+use crate::model::duration::bounded;
 use crate::model::sample::Sample;
 
 /// The throughput between two samples, and the backlog at the end of that interval.
@@ -66,7 +67,7 @@ impl Admin {
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
     pub async fn rates(&self, span: Duration, step: Duration) -> Result<Vec<Rate>, Error> {
-        let since = self.store.now().await? - span;
+        let since = self.store.now().await? - bounded(span);
         Ok(rates(&self.store.samples(since, step.max(Duration::from_secs(1))).await?))
     }
 }

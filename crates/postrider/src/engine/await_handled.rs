@@ -12,6 +12,7 @@ use uuid::Uuid;
 
 use super::Observer;
 use crate::model::awaited::{Awaited, JobEnd};
+use crate::model::duration::bounded;
 use crate::{Error, ErrorKind, JobState};
 
 /// The polling interval of a waiter. Other processes do not notify when they settle a job.
@@ -108,7 +109,7 @@ impl Observer {
         timeout: Duration,
         check: impl Fn() -> Check,
     ) -> Result<Awaited<T>, Error> {
-        let deadline = Instant::now() + timeout;
+        let deadline = Instant::now() + bounded(timeout);
         loop {
             changes.mark_unchanged();
             if let Some(found) = check().await? {

@@ -22,6 +22,7 @@ use super::job::Job;
 use super::lifecycle::{self, Handle, Parts};
 use super::relay::RelayConfig;
 use crate::connect::Pooling;
+use crate::model::duration::bounded;
 use crate::store::Store;
 use crate::{Database, Error, ErrorKind, MasterKeys, Periodic, Schema, admin, migrate};
 
@@ -342,7 +343,7 @@ impl EngineBuilder {
     /// Sets how long running handlers may take to finish at shutdown. Defaults to 20 seconds.
     #[must_use]
     pub fn drain_limit(mut self, limit: Duration) -> Self {
-        self.drain_limit = limit;
+        self.drain_limit = bounded(limit);
         self
     }
 

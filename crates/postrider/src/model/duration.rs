@@ -1,4 +1,11 @@
-//! Durations in the texts of alerts and findings.
+//! Durations in the texts of alerts and findings, and the bound on durations from callers.
+
+use std::time::Duration;
+
+/// Caps a caller's duration at a century, so that adding it to a time cannot overflow and panic.
+pub(crate) fn bounded(duration: Duration) -> Duration {
+    duration.min(Duration::from_secs(100 * 365 * 24 * 60 * 60))
+}
 
 /// Formats a duration for display.
 pub(crate) fn duration(ms: i64) -> String {

@@ -117,3 +117,11 @@ async fn the_sixty_fifth_waiter_is_rejected_immediately() {
     assert_eq!(engine.await_fanout(&[id], PATIENCE).await.unwrap(), Awaited::Done(()));
     relay.shutdown().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_longest_duration_does_not_overflow() {
+    let fixture = Fixture::new().await;
+    let admin = fixture.admin().await;
+    assert!(admin.rates(Duration::MAX, Duration::from_secs(10)).await.unwrap().is_empty());
+    assert!(admin.drain(None, None, Duration::MAX).await.is_ok());
+}
