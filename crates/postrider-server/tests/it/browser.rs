@@ -139,7 +139,7 @@ impl Browser {
         self.tell("/execute/sync", json!({ "script": script, "args": [] })).await
     }
 
-    async fn click(&self, xpath: &str) {
+    pub(crate) async fn click(&self, xpath: &str) {
         let found = self.tell("/element", json!({ "using": "xpath", "value": xpath })).await;
         let id = found[ELEMENT].as_str().unwrap();
         self.tell(&format!("/element/{id}/click"), json!({})).await;

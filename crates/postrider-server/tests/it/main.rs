@@ -6,6 +6,7 @@ mod administration;
 mod alerts;
 mod api;
 mod api_conformance;
+mod attention;
 mod base_path;
 mod browser;
 mod concurrent_starts;

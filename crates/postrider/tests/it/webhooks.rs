@@ -15,6 +15,7 @@ pub(crate) mod receiver;
 mod recover;
 mod request_injection;
 mod reserved_kinds;
+mod retry;
 mod secrets;
 mod trail;
 mod unreachable;
