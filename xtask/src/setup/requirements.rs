@@ -228,6 +228,13 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
         source: PyPi { package: "openapi-spec-validator==0.9.0", programs: &[] },
     },
     Requirement {
+        name: "kubernetes-validate",
+        purpose: "validates `deploy/kubernetes` against the Kubernetes schemas",
+        scope: Packages(&[SERVER]),
+        is_installed: || Path::new(TOOLS).join("bin/kubernetes-validate").is_file(),
+        source: PyPi { package: "kubernetes-validate==1.37.0", programs: &[] },
+    },
+    Requirement {
         name: "prometheus-client",
         purpose: "validates the metrics with the reference parser of OpenMetrics",
         scope: Packages(&[SERVER]),

@@ -22,6 +22,7 @@ mod input;
 mod jobs;
 mod keys;
 mod logs;
+mod manual;
 mod master_keys;
 mod migrate;
 mod pagination;

@@ -1,0 +1,179 @@
+//! Least privileges, backup and restore, retention, replay, and moving from an existing outbox.
+
+use postrider_embedded::PrivateServer;
+use postrider_testkit::TestServer;
+use serde_json::Value;
+
+use super::{Shell, blocks, page, receiver};
+use crate::http::Served;
+use crate::program::{Program, Running};
+
+/// Returns the URL with which a role from [`server_with_roles`] logs in.
+pub(super) fn url_of(server: &PrivateServer, role: &str) -> String {
+    format!("postgres://{role}:secret@127.0.0.1:{}/shop", server.port())
+}
+
+/// Follows the page on privileges as an administrator who, as on a managed service, is not a
+/// superuser. Roles belong to a whole server, so this starts a private one.
+pub(super) async fn server_with_roles() -> PrivateServer {
+    let server = TestServer::own().await;
+    let prepare = r#"psql "$DATABASE_URL" -c "create role admin login createrole password 'secret'" \
+        -c 'create database shop owner admin'"#;
+    Shell::on(&server.url()).ok(prepare).await;
+    let [create, _] = blocks(&page("docs/privileges.md"), "sh");
+    let admin = Shell::on(&url_of(&server, "admin"));
+    admin.ok(&create).await;
+    let passwords = r#"
+        for role in postrider_owner postrider_server shop_worker shop_web shop_billing; do
+            echo "alter role $role password 'secret';"
+        done | psql "$DATABASE_URL" -v ON_ERROR_STOP=1 -f - -c 'create table orders ()'"#;
+    admin.ok(passwords).await;
+    server
+}
+
+/// Tails a subscription up to the event about `last`, and returns the events.
+async fn tail(shell: &Shell, subscription: &str, last: &str) -> Vec<Value> {
+    let tail = Running::spawn(shell.command(&format!("exec postrider tail -s {subscription}")));
+    tail.wait_for(last).await;
+    tail.out().iter().map(|line| serde_json::from_str(line).unwrap()).collect()
+}
+
+#[tokio::test]
+async fn each_role_can_do_its_work_and_no_more() {
+    let server = server_with_roles().await;
+    let shell = |role: &str| Shell::on(&url_of(&server, role));
+    let psql = async |role: &str, sql: &str| {
+        shell(role).with("SQL", sql).run(r#"psql "$DATABASE_URL" -c "$SQL""#).await
+    };
+    let declare = "postrider types declare order.placed
+        postrider subscriptions create mail --type 'order.*'";
+    shell("postrider_server").ok(declare).await;
+    let record = "select postrider.record('order.placed', 'order:42')";
+    psql("shop_web", record).await.code(0);
+    tail(&shell("shop_worker"), "mail", "order:42").await;
+    let first_time = "select postrider.first_time('billing', gen_random_uuid(), now())";
+    psql("shop_billing", first_time).await.code(0);
+    for (role, sql) in [
+        ("shop_web", "table postrider.event"),
+        ("shop_billing", "table postrider.inbox"),
+        ("shop_billing", record),
+        ("shop_worker", "table postrider.access_token"),
+        ("shop_worker", record),
+        ("postrider_server", "create table postrider.extra ()"),
+        ("postrider_server", "delete from postrider.audit"),
+        ("postrider_owner", "table orders"),
+    ] {
+        psql(role, sql).await.code(1).complains("permission denied");
+    }
+    let [_, combine] = blocks(&page("docs/privileges.md"), "sh");
+    shell("admin").ok(&combine).await;
+    psql("shop_worker", record).await.code(0);
+
+    // The scripts work with the roles that their pages name.
+    let [_, replay] = blocks(&page("docs/replay.md"), "sh");
+    shell("postrider_server").ok(&replay).await.says("created jobs");
+    let [_, erase, _, _] = blocks(&page("docs/erasure.md"), "sh");
+    shell("postrider_owner").ok(&erase).await.says("deleted events: 0");
+}
+
+#[tokio::test]
+async fn a_restored_database_delivers_what_was_waiting_and_keeps_its_secrets() {
+    let (source, target) = (Program::migrated().await, Program::empty().await);
+    let shell = Shell::on(&source.db.url())
+        .with("RESTORE_URL", &target.db.url())
+        .with("RECEIVER", &receiver().await);
+    let fill = r#"postrider types declare order.changed --external
+        postrider subscriptions create mail --type '**'
+        postrider endpoints create "$RECEIVER" --type 'order.*'
+        psql "$DATABASE_URL" -c 'create table orders (id integer primary key)'
+        postrider watch orders order.changed 'order:{id}'
+        psql "$DATABASE_URL" -c 'insert into orders values (1)'"#;
+    shell.ok(fill).await;
+    let sent = "select count(*) from postrider.job_completed where key is not null";
+    let mut source = Served::serve(source, &[]).await;
+    let token = source.token("me", "viewer").await;
+    source.program.wait_for_count("the first webhook is sent", sent, 1).await;
+    source.running.signal(nix::sys::signal::Signal::SIGKILL);
+    source.running.exit_code().await;
+    source.program.client.batch_execute("insert into orders values (2)").await.unwrap();
+
+    for script in blocks::<2>(&page("docs/backup.md"), "sh") {
+        assert!(!shell.ok(&script).await.err.contains("ERROR"));
+    }
+    assert_eq!(target.count("select count(*) from postrider.event").await, 2);
+    target.client.batch_execute("insert into orders values (3)").await.unwrap();
+    let target = Served::serve(target, &[]).await;
+    assert_eq!(target.get("/v1/me", &token).await.status(), 200);
+    let tail = target.program.start(&["tail", "--subscription", "mail"]);
+    for subject in ["order:1", "order:2", "order:3"] {
+        tail.wait_for(subject).await;
+    }
+    target.program.wait_for_count("all is done", "select count(*) from postrider.job", 0).await;
+    assert_eq!((tail.out().len(), target.program.count(sent).await), (3, 3));
+}
+
+#[tokio::test]
+async fn the_retention_defaults_are_as_documented_and_can_be_changed() {
+    let (program, text) = (Program::migrated().await, page("docs/retention.md"));
+    let defaults = "select key, extract(day from justify_hours(value::interval))::text
+        from postrider.setting s, jsonb_each_text(to_jsonb(s)) where key ~ '_(retention|window)$'";
+    for row in program.client.query(defaults, &[]).await.unwrap() {
+        let (column, days): (&str, &str) = (row.get(0), row.get(1));
+        let line = text.lines().find(|line| line.ends_with(&format!("`{column}` |")));
+        assert!(line.is_some_and(|line| line.contains(&format!("| {days} day"))), "{column}");
+    }
+    let [change] = blocks(&text, "sh");
+    Shell::on(&program.db.url()).ok(&change).await.says("UPDATE 1");
+}
+
+#[tokio::test]
+async fn a_late_subscriber_gets_past_events_once_and_in_order() {
+    let served = Served::start().await;
+    let (program, shell) = (&served.program, Shell::on(&served.program.db.url()));
+    let declare = "postrider types declare order.placed user.created
+        postrider subscriptions create early --type '**'";
+    shell.ok(declare).await;
+    let record = "select postrider.record('user.created', 'user:1');
+        select postrider.record('order.placed', 'order:' || n, to_jsonb(n), 'one key', 'acme')
+        from generate_series(1, 3) n";
+    program.client.batch_execute(record).await.unwrap();
+    program.wait_for_count("the fan-out", "select count(*) from postrider.fanout", 4).await;
+    let [_, script] = blocks(&page("docs/replay.md"), "sh");
+    shell.ok(&script).await.says("created jobs: 3");
+    let events = tail(&shell, "billing", "order:3").await;
+    assert_eq!(events.iter().map(|event| &event["data"]).collect::<Vec<_>>(), [1, 2, 3]);
+
+    let declare = "postrider subscriptions create big --type 'order.*' --filter '$.data > 2'
+        postrider subscriptions create foreign --type '**' --tenant globex
+        postrider subscriptions create outside --type '**' --sink pull";
+    shell.ok(declare).await;
+    let replay = |name: &str| script.lines().last().unwrap().replace("billing", name);
+    shell.ok(&replay("big").replace("now", "yesterday")).await.says("created jobs: 0");
+    for (name, jobs) in [("billing", 0), ("early", 0), ("big", 1), ("foreign", 0), ("outside", 0)] {
+        shell.ok(&replay(name)).await.says(&format!("created jobs: {jobs}"));
+    }
+    shell.run(&replay("typo")).await.code(3).complains("no subscription");
+}
+
+#[tokio::test]
+async fn an_existing_outbox_moves_over_with_its_ids_and_order() {
+    let (program, text) = (Program::empty().await, page("docs/existing-outbox.md"));
+    let ([table, switch], [subscribe]) = (blocks(&text, "sql"), blocks(&text, "sh"));
+    let shell = Shell::on(&program.db.url());
+    program.client.batch_execute(&table).await.unwrap();
+    let insert = async |payload: &str, age: i32| {
+        let sql = "insert into outbox values (gen_random_uuid(), 'OrderCreated', 'order', '1',
+            to_jsonb($1::text), now() - make_interval(days => $2),
+            case when $1 = 'sent' then now() end) returning id::text";
+        program.client.query_one(sql, &[&payload, &age]).await.unwrap().get::<_, String>(0)
+    };
+    insert("sent", 30).await;
+    let (second, first) = (insert("second", 10).await, insert("first", 20).await);
+    shell.ok(&subscribe).await;
+    program.client.batch_execute(&switch).await.unwrap();
+    let third = insert("third", 0).await;
+    let events = tail(&shell, "billing", &third).await;
+    let ids: Vec<_> = events.iter().map(|event| event["id"].as_str().unwrap()).collect();
+    assert_eq!(ids, [first, second, third]);
+    assert!(events[0]["headers"]["created-at"].is_string(), "{events:?}");
+}
