@@ -13,7 +13,7 @@ postrider endpoints portal acme --portal-address "$RECEIVER"
 postrider keys pause report customer:7 --reason secret_7
 postrider keys limit report customer:1 --tenant acme --running 2
 psql "$DATABASE_URL" -v ON_ERROR_STOP=1 <<'SQL'
-create table customer as
+create table public.customer as
 select tenant, 'customer:' || id as subject, jsonb_build_object('note', 'secret_' || id) as data
 from (values ('acme2', 2), ('acme', 1), ('', 7), ('', 70)) c(tenant, id);
 -- customer:70 waits behind customer:7, because they share a key.

@@ -1,4 +1,4 @@
-//! Least privileges, backup and restore, retention, replay, and moving from an existing outbox.
+//! Least privileges, backup and restore, retention, replay, an existing outbox, troubleshooting.
 
 use postrider_embedded::PrivateServer;
 use postrider_testkit::TestServer;
@@ -17,7 +17,8 @@ pub(super) fn url_of(server: &PrivateServer, role: &str) -> String {
 /// superuser. Roles belong to a whole server, so this starts a private one.
 pub(super) async fn server_with_roles() -> PrivateServer {
     let server = TestServer::own().await;
-    let prepare = r#"psql "$DATABASE_URL" -c "create role admin login createrole password 'secret'" \
+    let prepare = r#"psql "$DATABASE_URL" \
+        -c "create role admin login createrole password 'secret'" \
         -c 'create database shop owner admin'"#;
     Shell::on(&server.url()).ok(prepare).await;
     let [create, _] = blocks(&page("docs/privileges.md"), "sh");
@@ -85,7 +86,7 @@ async fn a_restored_database_delivers_what_was_waiting_and_keeps_its_secrets() {
     let fill = r#"postrider types declare order.changed --external
         postrider subscriptions create mail --type '**'
         postrider endpoints create "$RECEIVER" --type 'order.*'
-        psql "$DATABASE_URL" -c 'create table orders (id integer primary key)'
+        psql "$DATABASE_URL" -c 'create table public.orders (id integer primary key)'
         postrider watch orders order.changed 'order:{id}'
         psql "$DATABASE_URL" -c 'insert into orders values (1)'"#;
     shell.ok(fill).await;
@@ -176,4 +177,26 @@ async fn an_existing_outbox_moves_over_with_its_ids_and_order() {
     let ids: Vec<_> = events.iter().map(|event| event["id"].as_str().unwrap()).collect();
     assert_eq!(ids, [first, second, third]);
     assert!(events[0]["headers"]["created-at"].is_string(), "{events:?}");
+}
+
+#[tokio::test]
+async fn the_troubleshooting_commands_run() {
+    let (served, text) = (Served::start().await, page("docs/troubleshooting.md"));
+    let shell = Shell::on(&served.program.db.url()).with("RECEIVER", &receiver().await);
+    let fill = r#"postrider types declare order.placed --external
+        psql "$DATABASE_URL" -c "create function public.handle(jsonb) returns int return 1"
+        postrider subscriptions create NAME --type '**' --sink sql --set function=public.handle
+        postrider endpoints create "$RECEIVER" --type '**'
+        postrider record order.placed order:42"#;
+    shell.ok(fill).await;
+    served.program.wait_for_count("the fan-out", "select count(*) from postrider.fanout", 1).await;
+    let [first] = blocks(&text, "sh");
+    // The doctor's verdict depends on the other tests that share this server.
+    let first = first.replace("doctor", "doctor || test $? = 1");
+    let in_tables = text.split('`').filter(|code| code.starts_with("postrider "));
+    for script in in_tables.chain([first.as_str()]) {
+        shell.ok(&script.replace("ENDPOINT", "1").replace("EVENT", "1").replace("JOB", "1")).await;
+    }
+    let [redeliver, _] = blocks(&page("docs/replay.md"), "sh");
+    shell.ok(&redeliver.replace("--endpoint 7", "--endpoint 1")).await;
 }

@@ -15,7 +15,7 @@ use std::time::Duration;
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let database = Database::new(&std::env::var("DATABASE_URL")?)?;
     let mut client = database.connect().await?;
-    client.batch_execute("create table if not exists orders (id bigserial primary key)").await?;
+    client.batch_execute("create table if not exists public.orders (id bigserial)").await?;
 
     // Start the engine first: it installs the schema, declares the type and subscribes.
     let engine = Engine::builder(database)
@@ -27,8 +27,9 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
 
     // The order and its event commit together.
     let mut transaction = client.transaction().await?;
-    let row = transaction.query_one("insert into orders default values returning id", &[]).await?;
-    let subject = format!("order:{}", row.get::<_, i64>("id"));
+    let insert = "insert into public.orders default values returning id";
+    let order: i64 = transaction.query_one(insert, &[]).await?.get(0);
+    let subject = format!("order:{order}");
     let event = NewEvent::new("order.placed", subject)?.data(&json!({ "amount": 12 }))?;
     let id = Recorder::default().record(&mut transaction, &event).await?;
     transaction.commit().await?;
