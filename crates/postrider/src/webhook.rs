@@ -13,6 +13,7 @@ pub(crate) mod alerts;
 mod change;
 mod consent;
 mod endpoint;
+pub(crate) mod for_tenant;
 pub(crate) mod health;
 mod message;
 pub(crate) mod policy;

@@ -2,6 +2,7 @@
 
 use serde_json::json;
 
+use crate::endpoints::{declare, deliveries, receiver};
 use crate::http::Served;
 use crate::portal::link;
 
@@ -37,6 +38,36 @@ async fn the_catalogue_describes_external_types_only() {
     assert_eq!(page("/fraud.found").await, page("/never.declared").await);
     assert_eq!(served.get(&format!("{path}?search=%00"), "").await.status(), 400);
     assert_eq!(served.get("/portal/x/types", "").await.status(), 403);
+}
+
+#[tokio::test]
+async fn the_operators_notes_and_internal_errors_stay_in_the_panel() {
+    let served = Served::start().await;
+    declare(&served).await;
+    let (_receiver, url) = receiver(&served, &["--answer", "404"]).await;
+    let new = json!({ "url": url, "types": ["**"], "permanent_statuses": [404] });
+    served.post("/v1/endpoints", "", &new).await;
+    served.post("/v1/events", "", &json!({ "type": "order.placed", "subject": "o:1" })).await;
+    let job = &deliveries(&served, &json!(1), "discarded", 1).await[0]["id"];
+    let (base, delivery) = (link(&served, "").await, format!("/1/deliveries/{job}"));
+    let check = async |expected: &str, in_portal: bool| {
+        for path in ["", "/1", &delivery] {
+            let panel = text(&served, &format!("/endpoints{path}")).await;
+            assert!(panel.contains(expected), "{expected} in {panel}");
+            let portal = text(&served, &format!("{base}{path}")).await;
+            assert!(portal.contains(&url) && !portal.contains("postrider "), "{portal}");
+            assert_eq!(portal.contains(expected), in_portal, "{expected} in {portal}");
+        }
+    };
+    check("receiver returned 404", true).await;
+    let internal = "update postrider.endpoint set last_error = 'not sent: PRIVATE';
+        update postrider.job_history set last_error = 'not sent: PRIVATE' where state = 'discarded';
+        update postrider.attempt set error = 'not sent: PRIVATE', report = null";
+    served.program.client.batch_execute(internal).await.unwrap();
+    check("PRIVATE", false).await;
+    let note = json!({ "reason": "PRIVATE: unpaid bills" });
+    assert_eq!(served.post("/v1/endpoints/1/disable", "", &note).await.status(), 200);
+    check("PRIVATE", false).await;
 }
 
 /// Gives a type a schema, without validating its events.

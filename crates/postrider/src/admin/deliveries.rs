@@ -14,6 +14,7 @@ use crate::model::job::JobDetail;
 use crate::model::page::{Page, check_limit};
 use crate::model::request_key::RequestKey;
 use crate::store::Redelivery;
+use crate::webhook::for_tenant;
 use crate::{Error, ErrorKind};
 
 /// The maximum number of endpoints listed for one event.
@@ -64,6 +65,9 @@ impl Endpoints {
         };
         let mut items = store.deliveries(&endpoint, filter, events.as_deref()).await?;
         items.retain(|item| search.subject.is_none() || item.subject == search.subject);
+        if self.is_portal() {
+            items.iter_mut().for_each(|item| for_tenant::error(&mut item.last_error));
+        }
         Ok(page(items, filter.limit).or_from(scanned_to))
     }
 
@@ -77,6 +81,14 @@ impl Endpoints {
         // The report of the successful attempt is stored as the job's output.
         if let Some(last) = detail.attempts.last_mut().filter(|last| last.outcome == "completed") {
             last.report = detail.output.take();
+        }
+        if self.is_portal() {
+            for_tenant::error(&mut detail.summary.last_error);
+            for attempt in &mut detail.attempts {
+                attempt.worker = None;
+                for_tenant::error(&mut attempt.error);
+                for_tenant::report(&mut attempt.report);
+            }
         }
         Ok(detail)
     }

@@ -19,7 +19,7 @@ use crate::fields::Values;
 use crate::model::page::{Page, check_limit};
 use crate::model::request_key::RequestKey;
 use crate::store::{Encrypting, SecretPut, Store};
-use crate::webhook::{Content, Endpoint, EndpointSettings, Signing, Webhooks, refused};
+use crate::webhook::{Content, Endpoint, EndpointSettings, Signing, Webhooks, for_tenant, refused};
 use crate::{Error, ErrorKind};
 
 /// The maximum time for which requests are signed with both the old and the new secret.
@@ -92,10 +92,15 @@ impl Endpoints {
 
     /// Returns a handle for the portal, through which a tenant can create up to `most` endpoints.
     /// Endpoints created outside the portal do not count. The handle omits the operator's
-    /// description of an endpoint.
+    /// description of an endpoint, the note on why it was disabled, and internal errors.
     #[must_use]
     pub fn of_portal(&self, most: i64) -> Self {
         Self { of_portal_max: Some(most), ..self.clone() }
+    }
+
+    /// Returns whether this handle serves the portal.
+    pub(super) fn is_portal(&self) -> bool {
+        self.of_portal_max.is_some()
     }
 
     /// Returns a store that audits a change to an endpoint.
@@ -185,8 +190,12 @@ impl Endpoints {
     ) -> Result<Vec<Endpoint>, Error> {
         let mut found =
             self.admin.store.endpoints(self.tenant.as_deref(), id, before, limit).await?;
-        if self.of_portal_max.is_some() {
-            found.iter_mut().for_each(|endpoint| endpoint.description.clear());
+        if self.is_portal() {
+            for endpoint in &mut found {
+                endpoint.description.clear();
+                for_tenant::error(&mut endpoint.last_error);
+                for_tenant::disabled_reason(&mut endpoint.disabled_reason);
+            }
         }
         Ok(found)
     }
@@ -298,7 +307,7 @@ impl Endpoints {
     /// [`ErrorKind::NotFound`] when the endpoint does not exist.
     pub async fn disable(&self, id: i64, reason: &str) -> Result<Endpoint, Error> {
         self.get(id).await?;
-        let reason = if reason.trim().is_empty() { "by a person" } else { reason };
+        let reason = if reason.trim().is_empty() { for_tenant::DISABLED_MANUALLY } else { reason };
         let reason = postrider_core::text::storable(reason);
         let store = self.acting("endpoint.disable", id);
         store.disable_endpoint(id, &reason, self.tenant.as_deref()).await?;
@@ -340,12 +349,13 @@ impl Endpoints {
         if delivered {
             self.test_succeeded(id).await?;
         }
-        Ok(TestSent {
-            delivered,
-            status,
-            failure: sent.called.err().map(|failure| failure.to_string()),
-            report: sent.report,
-        })
+        let mut failure = sent.called.err().map(|failure| failure.to_string());
+        let mut report = sent.report;
+        if self.is_portal() {
+            for_tenant::error(&mut failure);
+            for_tenant::report(&mut report);
+        }
+        Ok(TestSent { delivered, status, failure, report })
     }
 
     /// Re-encrypts all endpoint and sink secrets with the first master key, without downtime, and

@@ -1,0 +1,84 @@
+//! Errors and reasons as the portal shows them to tenants.
+//!
+//! Stored texts can quote the operator's notes, master key ids and process names. Only texts that
+//! are known to describe the receiver pass, so a new kind of error is private by default.
+
+use serde_json::Value;
+use serde_json::value::{RawValue, to_raw_value};
+
+/// The reason for an endpoint that was disabled on request, without a note.
+pub(crate) const DISABLED_MANUALLY: &str = "by a person";
+
+/// The beginnings of errors that tenants may read.
+const PUBLIC: [&str; 9] = [
+    "the receiver returned ",
+    "the endpoint was deleted",
+    "the URL ",
+    "the port must ",
+    "TLS failed: ",
+    "no connection",
+    "no complete response",
+    "no response",
+    "invalid or incomplete HTTP response",
+];
+
+/// The reasons for which endpoints are disabled automatically.
+const AUTOMATIC: [&str; 2] =
+    ["the receiver returned 410", "it failed for five days without a success"];
+
+/// Rewrites the error of an endpoint, a delivery or an attempt.
+pub(crate) fn error(error: &mut Option<String>) {
+    *error = error.as_deref().map(|text| public_part(text).to_owned());
+}
+
+fn public_part(text: &str) -> &str {
+    let is_unresolved = text.starts_with('`') && text.ends_with("` could not be resolved");
+    if text.starts_with("the endpoint is disabled") {
+        "the endpoint is disabled"
+    } else if is_unresolved || PUBLIC.iter().any(|start| text.starts_with(start)) {
+        // The rest of this advice names a flag of the server.
+        text.split(", and a private authority").next().unwrap_or(text)
+    } else {
+        "a problem occurred on our side, not at your endpoint"
+    }
+}
+
+/// Replaces the operator's note on why an endpoint was disabled.
+pub(crate) fn disabled_reason(reason: &mut Option<String>) {
+    if let Some(note) = reason.as_mut().filter(|text| !AUTOMATIC.contains(&text.as_str())) {
+        DISABLED_MANUALLY.clone_into(note);
+    }
+}
+
+/// Rewrites the failure in the report of a request.
+pub(crate) fn report(report: &mut Option<Box<RawValue>>) {
+    let parsed = report.as_ref().and_then(|raw| serde_json::from_str::<Value>(raw.get()).ok());
+    if let Some(mut parsed) = parsed
+        && let Some(Value::String(failure)) = parsed.get_mut("failure")
+    {
+        *failure = public_part(failure).to_owned();
+        *report = to_raw_value(&parsed).ok();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_errors_about_the_receiver_pass() {
+        for text in ["the receiver returned 500", "`a.example` could not be resolved"] {
+            assert_eq!(public_part(text), text);
+        }
+        for text in [
+            "not sent: the master key PRIVATE is missing",
+            "the endpoint is disabled: PRIVATE",
+            "the worker PRIVATE died",
+            "TLS failed: send the chain, and a private authority must be in PRIVATE",
+        ] {
+            let mut raw = to_raw_value(&serde_json::json!({ "failure": text })).ok();
+            report(&mut raw);
+            assert!(raw.is_some_and(|raw| !raw.get().contains("PRIVATE")), "{text}");
+        }
+    }
+}
