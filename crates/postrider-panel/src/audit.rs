@@ -1,16 +1,21 @@
 //! The audit log page: who changed what, and through which interface.
 
+use std::collections::HashMap;
+
 use axum::response::Html;
 use maud::{Markup, html};
 use postrider::admin::{AuditEntry, AuditFilter, Page};
 use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
 
-use super::display;
 use super::frame::{Frame, Section};
 use super::jobs::non_empty;
 use super::parts::{Table, address, empty_state, field, pager, time};
 use super::query::PageQuery;
+use super::{display, subscriptions};
+
+/// A longer target, in characters, is collapsed.
+const TARGET_SHOWN: usize = 120;
 
 /// The page's query parameters.
 #[derive(Debug, Deserialize)]
@@ -40,16 +45,48 @@ pub(super) async fn page(
         ..AuditFilter::default()
     };
     let found = caller.admin().audit(&filter).await?;
+    let ids: Vec<i64> = found.items.iter().filter_map(|entry| endpoint_id(&entry.target)).collect();
+    let urls = caller.admin().endpoint_urls(&ids).await?;
     let frame = Frame::of(&caller).await?;
-    Ok(frame.page(Section::Audit, "Audit log", &view(&frame, &params, &found)))
+    Ok(frame.page(Section::Audit, "Audit log", &view(&frame, &params, &found, &urls)))
 }
 
-fn view(frame: &Frame, params: &Params, found: &Page<AuditEntry>) -> Markup {
+fn endpoint_id(target: &str) -> Option<i64> {
+    target.strip_prefix("endpoint/")?.parse().ok()
+}
+
+/// Renders a target in full, with a link if it has a page, and the URL if it is an endpoint.
+fn target(target: &str, urls: &HashMap<i64, String>) -> Markup {
+    if let Some((id, url)) = endpoint_id(target).and_then(|id| urls.get_key_value(&id)) {
+        return html! {
+            a href=(format!("/endpoints/{id}")) { (display::truncate(url, TARGET_SHOWN)) }
+            span .sub { (target) }
+        };
+    }
+    if target.chars().count() > TARGET_SHOWN {
+        return html! { details { summary { (display::truncate(target, 60)) } (target) } };
+    }
+    let path = match target.split_once('/') {
+        Some((noun @ ("job" | "event"), id)) if id.parse::<i64>().is_ok() => {
+            format!("/{noun}s/{id}")
+        }
+        Some(("subscription", name)) if !name.contains(['/', ',']) => subscriptions::path(name),
+        _ => return html! { (target) },
+    };
+    html! { a href=(path) { (target) } }
+}
+
+fn view(
+    frame: &Frame,
+    params: &Params,
+    found: &Page<AuditEntry>,
+    urls: &HashMap<i64, String>,
+) -> Markup {
     let mut table = Table::new(&["Action", "Target", "Actor", "Via", "When"]);
     for entry in &found.items {
         table.row([
             html! { code { (entry.action) } },
-            html! { span { (display::truncate(&entry.target, 200)) } },
+            target(&entry.target, urls),
             html! { a href=(address("/audit", &[("actor", &entry.actor)])) { (entry.actor) } },
             html! { (entry.via) },
             time(entry.at, frame.now),
@@ -65,7 +102,9 @@ fn view(frame: &Frame, params: &Params, found: &Page<AuditEntry>) -> Markup {
             button { "Filter" }
         }
         div #log data-live {
-            @if table.is_empty() { (empty_state(
+            @if table.is_empty() && params.address("") != "/audit" {
+                (empty_state("No matching changes", "Actor and target must match exactly.", &[]))
+            } @else if table.is_empty() { (empty_state(
                 "No changes yet",
                 "Every change made in the panel, on the command line or through the API is logged \
                  in the same transaction as the change.",

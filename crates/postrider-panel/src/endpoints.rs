@@ -16,6 +16,7 @@ use axum::extract::FromRequestParts;
 use axum::response::Html;
 use axum::routing::{get, post};
 use maud::{Markup, html};
+use postrider::ErrorKind;
 use postrider::admin::{JobDetail, Page};
 use postrider::fields::{Access, Field};
 use postrider::webhook::{Endpoint, Endpoints};
@@ -40,6 +41,8 @@ pub(super) struct EndpointContext {
     /// The redaction that applies to the user.
     visibility: Visibility,
     layout: Layout,
+    /// The name of the endpoint that the page is about.
+    name: String,
 }
 
 /// The layout that wraps a page.
@@ -60,7 +63,8 @@ impl<R: RequiredRole> EndpointUser for As<R> {
     async fn context(self) -> Result<EndpointContext, Problem> {
         let layout = Layout::Panel(Frame::of(&self).await?);
         let (endpoints, visibility) = (self.endpoints(), self.visibility());
-        Ok(EndpointContext { endpoints, base: "/endpoints".to_owned(), visibility, layout })
+        let base = "/endpoints".to_owned();
+        Ok(EndpointContext { endpoints, base, visibility, layout, name: String::new() })
     }
 }
 
@@ -72,7 +76,24 @@ impl EndpointContext {
         frame: portal::Frame,
         visibility: Visibility,
     ) -> Self {
-        Self { endpoints, base, visibility, layout: Layout::Portal(frame) }
+        Self { endpoints, base, visibility, layout: Layout::Portal(frame), name: String::new() }
+    }
+
+    /// Loads an endpoint's name for the breadcrumb. Deliveries outlive their endpoint.
+    async fn about(mut self, id: i64) -> Result<Self, Problem> {
+        match self.endpoints.get(id).await {
+            Ok(endpoint) => self.name = name(&endpoint),
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            Err(error) => return Err(error.into()),
+        }
+        Ok(self)
+    }
+
+    /// Renders a link to the catalogue of event types, for tenants only.
+    fn catalogue_link(&self) -> Markup {
+        html! { @if let Layout::Portal(frame) = &self.layout {
+            a href=(frame.catalogue()) target="_blank" { "Browse event types (opens a new tab)" }
+        } }
     }
 
     fn now(&self) -> OffsetDateTime {
@@ -144,11 +165,18 @@ impl EndpointContext {
         html! {
             nav .crumb aria-label="Breadcrumb" {
                 a href=(self.base) { "Endpoints" } " / "
-                @if let Some(id) = endpoint { a href=(self.at(id, "")) { (id) } " / " }
+                @if let Some(id) = endpoint.filter(|_| !self.name.is_empty()) {
+                    a href=(self.at(id, "")) { (self.name) } " / "
+                }
                 (here)
             }
         }
     }
+}
+
+/// Returns an endpoint's label, or else the beginning of its URL.
+fn name(endpoint: &Endpoint) -> String {
+    display::truncate(endpoint.label().unwrap_or(&endpoint.url), 60)
 }
 
 /// The endpoint id in a URL path.

@@ -33,7 +33,10 @@ pub(super) async fn page(
     let found = caller.admin().event_trail(event).await?.ok_or_else(|| missing(event))?;
     let found = caller.visibility().trail(caller.admin(), found).await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
-    let title = format!("Event {}", found.detail.seq);
+    let title = match &found.detail.event {
+        Some(event) => format!("{} {}", event.event_type, display::truncate(&event.subject, 60)),
+        None => format!("Event {}", found.detail.seq),
+    };
     Ok(frame.page(Section::Events, &title, &view(&frame, &found)))
 }
 
@@ -48,7 +51,8 @@ fn view(frame: &Frame, trail: &EventTrail) -> Markup {
         div .top {
             nav .crumb aria-label="Breadcrumb" { a href="/events" { "Events" } " / "
                 (found.seq) }
-            h1 { (name) }
+            h1 { (name) @if let Some(event) = &found.event {
+                " " span .soft { (display::truncate(&event.subject, 60)) } } }
             span #state data-live {
                 @if found.state == EventState::FannedOut { (trail::badge(trail.outcome)) }
                 @else { (state(found.state.as_str())) }

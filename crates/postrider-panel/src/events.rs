@@ -141,7 +141,9 @@ fn list(frame: &Frame, params: &Params, found: &Page<EventSummary>) -> Markup {
         "" => scan_note(found, EventFilter::default().limit),
         _ => ERRORS_SEARCHED,
     };
+    let states: Vec<&str> = found.items.iter().map(|event| event.state.as_str()).collect();
     html! {
+        (super::glossary::legend(&states))
         div .paper .rows { (table.render("Events, newest first")) (pager(newest, older, note)) }
     }
 }
@@ -164,7 +166,7 @@ fn empty(params: &Params) -> Markup {
         ),
         "owed" => empty_state(
             "No owed events",
-            "No events are waiting to be fanned out to subscriptions.",
+            "An event is owed from when it is recorded until its subscribers' jobs are created.",
             &[],
         ),
         _ if params.is_unfiltered() => empty_state(

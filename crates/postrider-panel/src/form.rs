@@ -180,5 +180,10 @@ pub(super) fn settings(
     is_shown: impl Fn(&Field) -> bool,
 ) -> Vec<(&'static str, Markup)> {
     let shown = values.shown().into_iter().filter(|(field, _)| is_shown(field));
-    shown.map(|(field, text)| (field.label, html! { code { (text) } })).collect()
+    let value = |field: &Field, text: &str| {
+        html! { code { (text) } @if field.key == "policy.lanes.by" {
+            div .soft { "Jobs with the same " (text) " form a lane with its own limits and order." }
+        } }
+    };
+    shown.map(|(field, text)| (field.label, value(field, &text))).collect()
 }

@@ -63,7 +63,11 @@ fn list(frame: &Frame, held: &[HeldKey], urls: &HashMap<i64, String>) -> Markup 
         ]);
     }
     let more = held.len().saturating_sub(SHOWN);
+    let states: Vec<&str> = held.iter().map(|key| key.held.as_str()).collect();
     html! {
+        p .lead { "Jobs that share a key, such as one order or one endpoint, form a lane. While \
+            the key is held after a failure or a pause, its jobs wait and other lanes continue." }
+        (super::glossary::legend(&states))
         div .paper .rows { (table.render("Held keys, longest held first")) }
         @if more > 0 { p .soft { (display::many(i64::try_from(more).unwrap_or(0), "more", "more"))
             ": " code { "postrider keys list" } } }

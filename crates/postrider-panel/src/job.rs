@@ -35,10 +35,12 @@ pub(super) async fn page(
     let job = caller.visibility().job(job);
     let waiting = caller.admin().waiting(&[id]).await?.remove(&id);
     let frame = Frame::of(&caller).await?.with_flash(did.code());
-    Ok(frame.page(Section::Jobs, &format!("Job {id}"), &view(&frame, &job, waiting.as_ref())))
+    let urls = caller.admin().endpoint_urls(endpoint_id(&job).as_slice()).await?;
+    let body = view(&frame, &job, waiting.as_ref(), urls.values().next().map(String::as_str));
+    Ok(frame.page(Section::Jobs, &format!("{}, job {id}", job.summary.subscription), &body))
 }
 
-fn view(frame: &Frame, job: &JobDetail, waiting: Option<&Waiting>) -> Markup {
+fn view(frame: &Frame, job: &JobDetail, waiting: Option<&Waiting>, url: Option<&str>) -> Markup {
     let of = &job.summary;
     html! {
         div .top {
@@ -47,7 +49,7 @@ fn view(frame: &Frame, job: &JobDetail, waiting: Option<&Waiting>) -> Markup {
                 a href=(address("/jobs", &[("subscription", &of.subscription)])) {
                     (of.subscription) }
             }
-            h1 { "Job " (of.id) }
+            h1 { (of.subscription) " " span .soft { "job\u{a0}" (of.id) } }
             span #state data-live { (state(of.state.as_str())) " " span .soft {
                 (when(of, frame.now)) } }
             @if frame.may_act { (actions(frame, job)) }
@@ -56,7 +58,7 @@ fn view(frame: &Frame, job: &JobDetail, waiting: Option<&Waiting>) -> Markup {
             (wait(frame, job, waiting)) } }
         section #attempts data-live { (attempts(frame, job)) }
         div .two {
-            section { div .head { h2 { "Job" } } div .paper .pad { (about(frame, job)) } }
+            section { div .head { h2 { "Job" } } div .paper .pad { (about(frame, job, url)) } }
             section { (work(job)) }
         }
     }
@@ -144,7 +146,7 @@ fn took(attempt: &JobAttempt) -> String {
     ms.map(display::span).unwrap_or_default()
 }
 
-fn about(frame: &Frame, job: &JobDetail) -> Markup {
+fn about(frame: &Frame, job: &JobDetail, url: Option<&str>) -> Markup {
     let of = &job.summary;
     let deleted = if of.subscription_deleted { " (deleted)" } else { "" };
     facts([
@@ -159,9 +161,9 @@ fn about(frame: &Frame, job: &JobDetail) -> Markup {
             a href=(format!("/events/{seq}")) { (of.event_type.as_deref().unwrap_or("event")) }
             " " span .soft { (of.subject.as_deref().unwrap_or_default()) } } },
         ),
-        ("Endpoint", endpoint(job)),
+        ("Endpoint", endpoint(job, url)),
         ("Queue", html! { a href=(address("/jobs", &[("queue", &of.queue)])) { (of.queue) } }),
-        ("Key", html! { (job.key.as_deref().unwrap_or_default()) }),
+        ("Key", html! { (job.key.as_deref().filter(|_| url.is_none()).unwrap_or_default()) }),
         ("Tenant", html! { (of.tenant) }),
         ("Origin", html! { (of.origin) }),
         ("Priority", html! { (of.priority) " of 4 (1 is highest)" }),
@@ -179,11 +181,19 @@ fn about(frame: &Frame, job: &JobDetail) -> Markup {
     ])
 }
 
+/// Returns the endpoint of a webhook delivery.
+fn endpoint_id(job: &JobDetail) -> Option<i64> {
+    job.key.as_deref()?.parse().ok().filter(|_| job.summary.subscription == DELIVERY)
+}
+
 /// Renders links to a webhook delivery's endpoint and delivery pages.
-fn endpoint(job: &JobDetail) -> Markup {
-    let is_delivery = job.summary.subscription == DELIVERY;
-    html! { @if let Some(id) = job.key.as_deref().filter(|_| is_delivery) {
-        a href=(format!("/endpoints/{id}")) { (id) } ", "
+fn endpoint(job: &JobDetail, url: Option<&str>) -> Markup {
+    html! { @if let Some(id) = endpoint_id(job) {
+        @match url {
+            Some(url) => a href=(format!("/endpoints/{id}")) { (display::truncate(url, 120)) },
+            None => "deleted",
+        }
+        ", "
         a href=(format!("/endpoints/{id}/deliveries/{}", job.summary.id)) {
             "view request and response" }
     } }

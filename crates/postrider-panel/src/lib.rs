@@ -20,6 +20,7 @@ mod events;
 mod flash;
 mod form;
 mod frame;
+mod glossary;
 mod held_keys;
 mod job;
 mod jobs;

@@ -161,6 +161,7 @@ fn tiles(overview: &Overview, subscriptions: &[SubscriptionInfo]) -> Markup {
             (tile("Poisoned events", "/events?state=poisoned", display::count(overview.poisoned),
                 "need a manual requeue or skip".into()))
         }
+        (super::glossary::legend(&["owed", "poisoned"]))
     }
 }
 

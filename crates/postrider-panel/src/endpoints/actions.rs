@@ -27,7 +27,7 @@ pub(super) async fn test<U: EndpointUser>(
     user: U,
     Path(Id { id }): Path<Id>,
 ) -> Result<Html<String>, Problem> {
-    let ctx = user.context().await?;
+    let ctx = user.context().await?.about(id).await?;
     let before = ctx.endpoints.get(id).await?.state;
     let sent = ctx.endpoints.test(id).await?;
     let after = ctx.endpoints.get(id).await?;
@@ -93,7 +93,7 @@ pub(super) async fn confirm_rotate<U: EndpointUser>(
     user: U,
     Path(Id { id }): Path<Id>,
 ) -> Result<Html<String>, Problem> {
-    let ctx = user.context().await?;
+    let ctx = user.context().await?.about(id).await?;
     ctx.endpoints.get(id).await?;
     let form = html! {
         p { "Requests are signed with both secrets for a while, so the receiver can switch \
@@ -119,7 +119,7 @@ pub(super) async fn secret<U: EndpointUser>(
     Path(Id { id }): Path<Id>,
     Form(Overlap { overlap }): Form<Overlap>,
 ) -> Result<Html<String>, Problem> {
-    let ctx = user.context().await?;
+    let ctx = user.context().await?.about(id).await?;
     let overlap = Duration::from_secs(overlap);
     let secret = ctx.endpoints.rotate_secret(id, overlap, None).await?;
     Ok(show_secret(&ctx, id, "New secret", &secret, &html! {}))
@@ -148,7 +148,7 @@ pub(super) async fn confirm_delete<U: EndpointUser>(
     user: U,
     Path(Id { id }): Path<Id>,
 ) -> Result<Html<String>, Problem> {
-    let ctx = user.context().await?;
+    let ctx = user.context().await?.about(id).await?;
     let endpoint = ctx.endpoints.get(id).await?;
     let form = html! {
         p { code { (endpoint.url) } " will receive no more webhooks. Its waiting deliveries will \

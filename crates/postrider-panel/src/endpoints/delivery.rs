@@ -36,7 +36,7 @@ pub(super) async fn page<U: EndpointUser>(
     Path(ids): Path<Ids>,
     PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
-    let ctx = user.context().await?.with_flash(did.code());
+    let ctx = user.context().await?.about(ids.id).await?.with_flash(did.code());
     let job = read(&ctx, ids).await?;
     let of = &job.summary;
     let waiting = ctx.endpoints.waiting(&[ids.job]).await?.remove(&ids.job);

@@ -39,7 +39,7 @@ pub(super) async fn page<U: EndpointUser>(
     let warning = health::warning(&ctx, &endpoint).await?;
     let body = html! {
         div .top {
-            (ctx.crumb(None, &id.to_string()))
+            (ctx.crumb(None, &super::name(&endpoint)))
             h1 { (display::truncate(&endpoint.url, 120)) }
             span #state data-live { (state(endpoint.state.as_str())) }
             @if ctx.may_act() { (actions(&ctx, &endpoint)) }
@@ -55,7 +55,7 @@ pub(super) async fn page<U: EndpointUser>(
                 div .paper .pad { (details(&ctx, &endpoint)) } }
         }
     };
-    Ok(ctx.page(&format!("Endpoint {id}"), &body))
+    Ok(ctx.page(&super::name(&endpoint), &body))
 }
 
 /// Renders the warning for globs that match no external type. A failure to check is ignored, so
@@ -92,6 +92,7 @@ fn settings(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
 
 fn details(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
     facts([
+        ("Id", html! { (endpoint.id) }),
         ("Public key", html! { @if let Some(key) = &endpoint.public_key { code { (key) } } }),
         ("Old secret expires", time_or_none(endpoint.old_secret_expires_at, ctx.now())),
         ("Receiver's rate limit", html! { (endpoint.receiver_rate()) }),

@@ -31,7 +31,7 @@ pub(super) async fn edit<U: EndpointUser>(
     user: U,
     Path(Id { id }): Path<Id>,
 ) -> Result<Html<String>, Problem> {
-    let ctx = user.context().await?;
+    let ctx = user.context().await?.about(id).await?;
     Ok(view(&ctx, Some(id), &load(&ctx, Some(id), Entered::new()).await?))
 }
 
@@ -40,7 +40,7 @@ pub(super) async fn update<U: EndpointUser>(
     Path(Id { id }): Path<Id>,
     Form(entered): Form<Entered>,
 ) -> Result<Response, Problem> {
-    submit(&user.context().await?, Some(id), entered).await
+    submit(&user.context().await?.about(id).await?, Some(id), entered).await
 }
 
 async fn load(
@@ -95,7 +95,7 @@ fn view(ctx: &EndpointContext, id: Option<i64>, form: &SettingsForm) -> Html<Str
     };
     let body = html! {
         div .top { (ctx.crumb(id, here)) h1 { (title) } }
-        (form.render(ctx.csrf(), &format!("{back}/{here}"), &back, &html! {}))
+        (form.render(ctx.csrf(), &format!("{back}/{here}"), &back, &ctx.catalogue_link()))
     };
     ctx.page(title, &body)
 }

@@ -78,7 +78,7 @@ pub(super) async fn preview<U: EndpointUser>(
     Path(Id { id }): Path<Id>,
     PageQuery(request): PageQuery<ResendRequest>,
 ) -> Result<Html<String>, Problem> {
-    let ctx = user.context().await?;
+    let ctx = user.context().await?.about(id).await?;
     let recovery = request.recovery(&ctx, true, COUNT_TIMEOUT);
     let counted = ctx.endpoints.recover(id, &recovery, |_| ()).await?;
     Ok(ctx.page("Send again", &confirm(&ctx, id, &request, counted)))
@@ -132,7 +132,7 @@ pub(super) async fn send<U: EndpointUser>(
     Path(Id { id }): Path<Id>,
     Form(request): Form<ResendRequest>,
 ) -> Result<Html<String>, Problem> {
-    let ctx = user.context().await?;
+    let ctx = user.context().await?.about(id).await?;
     let recovery = request.recovery(&ctx, false, SEND_TIMEOUT);
     let sent = ctx.endpoints.recover(id, &recovery, |_| ()).await?;
     let body = html! {

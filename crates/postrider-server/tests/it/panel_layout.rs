@@ -83,3 +83,22 @@ async fn long_texts_fit_every_page_at_every_width() {
         assert!(seen.iter().any(|kind| kind.contains(part)), "no {part} in {seen:#?}");
     }
 }
+
+#[tokio::test]
+async fn endpoints_are_shown_by_name_and_special_states_are_explained() {
+    let served = Served::start().await;
+    fill(&served, "shop").await;
+    let job = &deliveries(&served, &json!(1), "discarded", 1).await[0]["id"];
+    let named = r#"<a href="/endpoints/1">http://127.0.0.1:"#;
+    for (path, expected) in [
+        ("/audit", named),
+        ("/endpoints/1/edit", named),
+        (&format!("/endpoints/1/deliveries/{job}"), named),
+        (&format!("/jobs/{job}"), named),
+        ("/", "<dfn>owed</dfn>"),
+        ("/events", "<dfn>poisoned</dfn>"),
+    ] {
+        let page = served.get(path, "").await.text().await.unwrap();
+        assert!(page.contains(expected), "{path}: {page}");
+    }
+}

@@ -62,7 +62,7 @@ async fn the_operators_notes_and_internal_errors_stay_in_the_panel() {
     check("receiver returned 404", true).await;
     let internal = "update postrider.endpoint set last_error = 'not sent: PRIVATE';
         update postrider.job_history set last_error = 'not sent: PRIVATE' where state = 'discarded';
-        update postrider.attempt set error = 'not sent: PRIVATE', report = null";
+        update postrider.job_attempt set error = 'not sent: PRIVATE', report = null";
     served.program.client.batch_execute(internal).await.unwrap();
     check("PRIVATE", false).await;
     let note = json!({ "reason": "PRIVATE: unpaid bills" });

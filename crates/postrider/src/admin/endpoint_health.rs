@@ -74,6 +74,14 @@ impl HeldKey {
 }
 
 impl Admin {
+    /// Returns the URLs of endpoints by id, omitting deleted endpoints.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn endpoint_urls(&self, ids: &[i64]) -> Result<HashMap<i64, String>, Error> {
+        self.store.endpoint_urls(ids).await
+    }
+
     /// Returns the URLs of the endpoints among these keys, by [`HeldKey::endpoint_id`].
     ///
     /// # Errors

@@ -307,7 +307,7 @@ impl Endpoints {
     /// [`ErrorKind::NotFound`] when the endpoint does not exist.
     pub async fn disable(&self, id: i64, reason: &str) -> Result<Endpoint, Error> {
         self.get(id).await?;
-        let reason = if reason.trim().is_empty() { for_tenant::DISABLED_MANUALLY } else { reason };
+        let reason = if reason.trim().is_empty() { "by a person" } else { reason };
         let reason = postrider_core::text::storable(reason);
         let store = self.acting("endpoint.disable", id);
         store.disable_endpoint(id, &reason, self.tenant.as_deref()).await?;

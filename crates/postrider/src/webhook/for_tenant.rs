@@ -6,11 +6,8 @@
 use serde_json::Value;
 use serde_json::value::{RawValue, to_raw_value};
 
-/// The reason for an endpoint that was disabled on request, without a note.
-pub(crate) const DISABLED_MANUALLY: &str = "by a person";
-
 /// The beginnings of errors that tenants may read.
-const PUBLIC: [&str; 9] = [
+const PUBLIC: [&str; 11] = [
     "the receiver returned ",
     "the endpoint was deleted",
     "the URL ",
@@ -18,13 +15,16 @@ const PUBLIC: [&str; 9] = [
     "TLS failed: ",
     "no connection",
     "no complete response",
-    "no response",
     "invalid or incomplete HTTP response",
+    // Stored by earlier releases.
+    "the receiver answered ",
+    "no whole answer",
+    "the answer was no HTTP",
 ];
 
 /// The reasons for which endpoints are disabled automatically.
-const AUTOMATIC: [&str; 2] =
-    ["the receiver returned 410", "it failed for five days without a success"];
+const AUTOMATIC: [&str; 3] =
+    ["the receiver returned 410", "the receiver answered 410", "it failed for five days without a success"];
 
 /// Rewrites the error of an endpoint, a delivery or an attempt.
 pub(crate) fn error(error: &mut Option<String>) {
@@ -32,21 +32,24 @@ pub(crate) fn error(error: &mut Option<String>) {
 }
 
 fn public_part(text: &str) -> &str {
-    let is_unresolved = text.starts_with('`') && text.ends_with("` could not be resolved");
+    let is_unresolved = text.starts_with('`')
+        && (text.ends_with("` could not be resolved") || text.ends_with("` has no address"));
     if text.starts_with("the endpoint is disabled") {
         "the endpoint is disabled"
     } else if is_unresolved || PUBLIC.iter().any(|start| text.starts_with(start)) {
         // The rest of this advice names a flag of the server.
         text.split(", and a private authority").next().unwrap_or(text)
+    } else if text.contains(" for five days: ") {
+        "the receiver was unreachable for five days"
     } else {
-        "a problem occurred on our side, not at your endpoint"
+        "the webhook could not be sent; contact support for details"
     }
 }
 
 /// Replaces the operator's note on why an endpoint was disabled.
 pub(crate) fn disabled_reason(reason: &mut Option<String>) {
     if let Some(note) = reason.as_mut().filter(|text| !AUTOMATIC.contains(&text.as_str())) {
-        DISABLED_MANUALLY.clone_into(note);
+        "it was turned off manually".clone_into(note);
     }
 }
 
@@ -67,7 +70,7 @@ mod tests {
 
     #[test]
     fn only_errors_about_the_receiver_pass() {
-        for text in ["the receiver returned 500", "`a.example` could not be resolved"] {
+        for text in ["the receiver returned 500", "the receiver answered 500", "`a.example` could not be resolved"] {
             assert_eq!(public_part(text), text);
         }
         for text in [
