@@ -3,8 +3,7 @@
 //! If `POSTRIDER_POSTGRES_BIN` is set, that directory must be usable. Otherwise the usual locations
 //! are searched in order and the first usable one wins.
 
-use crate::search;
-use crate::{FindError, Version};
+use crate::{FindError, Version, bundled, search};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -64,29 +63,25 @@ impl Binaries {
 
 /// Finds PostgreSQL's server programs on this machine.
 ///
-/// If `POSTRIDER_POSTGRES_BIN` is set, only that directory is checked. Otherwise searches
-/// `pg_config --bindir`, `PATH`, and the install locations of Debian, Fedora, Homebrew,
-/// Postgres.app and source builds, highest version first. Blocks for a few milliseconds, because it
-/// runs the binaries it finds.
+/// If `POSTRIDER_POSTGRES_BIN` is set, only that directory is checked. Otherwise searches the PyPI
+/// or npm packages installed with the running program, `pg_config --bindir`, `PATH`, and the
+/// install locations of Debian, Fedora, Homebrew, Postgres.app and source builds, highest version
+/// first. Blocks while it runs the binaries, or copies packaged ones that cannot run in place.
 ///
 /// # Errors
 ///
 /// [`FindError::Unusable`] if `POSTRIDER_POSTGRES_BIN` names an unusable directory, and
 /// [`FindError::NotFound`] if the search finds nothing usable; its message says what to install.
 pub fn find_binaries() -> Result<Binaries, FindError> {
-    if let Some(directory) = std::env::var_os(BIN_VARIABLE).filter(|path| !path.is_empty()) {
-        return from_variable(PathBuf::from(directory));
+    if let Some(directory) = configured() {
+        return from_variable(directory);
     }
     let mut looked_at = Vec::new();
-    for candidate in search::candidates() {
-        match Binaries::at(&candidate.directory) {
+    for (origin, found) in installations() {
+        match found {
             Ok(binaries) => return Ok(binaries),
-            Err(FindError::Unusable { reason, .. }) => {
-                looked_at.push(format!(
-                    "{} ({}): {reason}",
-                    candidate.directory.display(),
-                    candidate.origin
-                ));
+            Err(FindError::Unusable { directory, reason }) => {
+                looked_at.push(format!("{} ({origin}): {reason}", directory.display()));
             }
             Err(other) => return Err(other),
         }
@@ -114,10 +109,39 @@ pub async fn find_or_download() -> Result<Binaries, FindError> {
     let found =
         tokio::task::spawn_blocking(find_binaries).await.expect("the search does not panic");
     #[cfg(feature = "download")]
-    if let Err(FindError::NotFound { .. }) = found {
-        return crate::download::binaries().await;
+    if let Err(FindError::NotFound { looked_at }) = &found {
+        return crate::download::binaries().await.map_err(|error| match error {
+            FindError::Download { reason } => {
+                let searched = crate::error::bullets(looked_at);
+                FindError::Download { reason: format!("{reason}\nSearched:\n{searched}") }
+            }
+            other => other,
+        });
     }
     found
+}
+
+/// Finds the binaries of one major version, unless `POSTRIDER_POSTGRES_BIN` rules out a search.
+pub(crate) fn find_major(major: u16) -> Option<Binaries> {
+    if configured().is_some() {
+        return None;
+    }
+    let usable = installations().map(|(_, found)| found.ok());
+    #[cfg(feature = "download")]
+    let usable = usable.chain(std::iter::once_with(crate::download::cached));
+    usable.flatten().find(|binaries| binaries.version.major() == major)
+}
+
+fn configured() -> Option<PathBuf> {
+    std::env::var_os(BIN_VARIABLE).filter(|path| !path.is_empty()).map(PathBuf::from)
+}
+
+/// Checks the installations lazily, best first, and yields each with its origin.
+fn installations() -> impl Iterator<Item = (&'static str, Result<Binaries, FindError>)> {
+    let bundles = std::env::current_exe().into_iter().flat_map(|path| bundled::beside(&path));
+    let system = std::iter::once_with(search::candidates).flatten();
+    let system = system.map(|candidate| (candidate.origin, Binaries::at(candidate.directory)));
+    bundles.map(|bundle| ("installed with Postrider", bundle.binaries())).chain(system)
 }
 
 fn from_variable(directory: PathBuf) -> Result<Binaries, FindError> {
@@ -141,6 +165,10 @@ fn version_of(directory: &Path) -> Result<Version, String> {
         .arg("--version")
         .output()
         .map_err(|error| format!("cannot run `postgres --version`: {error}"))?;
+    if !output.status.success() {
+        let error = String::from_utf8_lossy(&output.stderr);
+        return Err(format!("`postgres --version` failed ({}): {}", output.status, error.trim()));
+    }
     let line = String::from_utf8_lossy(&output.stdout);
     let version = Version::parse(&line).ok_or_else(|| {
         format!("`postgres --version` printed {:?}, which is not a version", line.trim())

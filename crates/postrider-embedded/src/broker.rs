@@ -58,7 +58,7 @@ impl PrivateBroker {
         std::fs::create_dir_all(&directory)?;
         let log = directory.join("output.log");
         let output = std::fs::File::create(&log)?;
-        let mut command = Command::new("sh");
+        let mut command = Command::new("/bin/sh");
         command.args(["-c", WATCHDOG, "sh"]).arg(program);
         kind.configure(&mut command, port, &directory)?;
         let child = command

@@ -4,14 +4,14 @@
 //! renamed, so an interrupted download is never mistaken for a complete one and concurrent
 //! downloads do not interfere.
 
-use crate::{Binaries, FindError};
+use crate::{Binaries, FindError, cache};
 use flate2::read::GzDecoder;
 use sha2::{Digest as _, Sha256};
 use std::fmt::Display;
 use std::fs::Permissions;
 use std::io::Read;
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use ureq::tls::{RootCerts, TlsConfig};
@@ -29,7 +29,7 @@ const ARCHIVE_BYTES_MAX: u64 = 200 * 1024 * 1024;
 
 /// Returns the cached binaries, downloading them first if necessary.
 pub(crate) async fn binaries() -> Result<Binaries, FindError> {
-    let target = cache_directory()?.join(MAJOR);
+    let target = cache::directory().map_err(failed)?.join(MAJOR);
     if !target.exists() {
         let fetched = target.clone();
         tokio::task::spawn_blocking(move || fetch(SOURCE, &fetched))
@@ -37,6 +37,11 @@ pub(crate) async fn binaries() -> Result<Binaries, FindError> {
             .expect("a download does not panic")?;
     }
     Binaries::at(target.join("bin"))
+}
+
+/// Returns the binaries of an earlier download.
+pub(crate) fn cached() -> Option<Binaries> {
+    Binaries::at(cache::directory().ok()?.join(MAJOR).join("bin")).ok()
 }
 
 /// Fetches the archive for this platform and unpacks it as the directory `target`.
@@ -60,7 +65,7 @@ fn fetch(source: &str, target: &Path) -> Result<(), FindError> {
 
 /// Unpacks an archive into `staging` and renames its only directory to `target`.
 fn unpack(archive: &[u8], staging: &Path, target: &Path) -> std::io::Result<()> {
-    std::fs::create_dir_all(staging)?;
+    cache::create_public(staging)?;
     tar::Archive::new(GzDecoder::new(archive)).unpack(staging)?;
     let inner = std::fs::read_dir(staging)?.next();
     let inner = inner.ok_or_else(|| std::io::Error::other("the archive is empty"))??.path();
@@ -98,22 +103,6 @@ fn platform() -> Result<String, FindError> {
     Ok(format!("{}-{system}", std::env::consts::ARCH))
 }
 
-/// Returns the download cache. For root it is outside the home directory, which the server's
-/// account cannot enter.
-fn cache_directory() -> Result<PathBuf, FindError> {
-    let cache = if nix::unistd::geteuid().is_root() {
-        PathBuf::from("/var/cache")
-    } else if let Some(directory) =
-        std::env::var_os("XDG_CACHE_HOME").filter(|path| !path.is_empty())
-    {
-        PathBuf::from(directory)
-    } else {
-        let home = std::env::home_dir().ok_or_else(|| failed("the home directory is unknown"))?;
-        home.join(".cache")
-    };
-    Ok(cache.join("postrider").join("postgresql"))
-}
-
 fn failed(reason: impl Display) -> FindError {
     FindError::Download { reason: reason.to_string() }
 }
@@ -124,6 +113,7 @@ mod tests {
     use flate2::{Compression, write::GzEncoder};
     use std::io::{BufRead as _, BufReader, Write as _};
     use std::net::{TcpListener, TcpStream};
+    use std::path::PathBuf;
 
     /// Builds an archive with the real layout and a single binary.
     fn archive() -> Vec<u8> {

@@ -36,6 +36,8 @@ compile_error!("postrider-embedded runs PostgreSQL through a POSIX shell: it nee
 mod account;
 mod binaries;
 mod broker;
+mod bundled;
+mod cache;
 mod directory;
 #[cfg(feature = "download")]
 mod download;

@@ -78,7 +78,8 @@ impl ServerOptions {
         self
     }
 
-    /// Sets the binaries to run. Defaults to the result of [`crate::find_or_download`].
+    /// Sets the binaries to run. Defaults to the result of [`crate::find_or_download`], or for an
+    /// existing cluster, to an installation of its major version.
     pub fn binaries(mut self, binaries: Binaries) -> Self {
         self.binaries = Some(binaries);
         self

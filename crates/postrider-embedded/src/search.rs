@@ -66,7 +66,7 @@ fn existing(directory: &str) -> Vec<PathBuf> {
 }
 
 /// Returns the existing directories that match `parent/PREFIX*/sub`, highest version first.
-fn versioned(parent: impl AsRef<Path>, prefix: &str, sub: &str) -> Vec<PathBuf> {
+pub(crate) fn versioned(parent: impl AsRef<Path>, prefix: &str, sub: &str) -> Vec<PathBuf> {
     let Ok(entries) = std::fs::read_dir(parent) else {
         return Vec::new();
     };

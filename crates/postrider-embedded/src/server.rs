@@ -2,6 +2,7 @@
 
 mod launch;
 
+use crate::binaries::find_major;
 use crate::directory::Directory;
 use crate::initdb::{SUPERUSER, ensure_cluster};
 use crate::options::ServerOptions;
@@ -62,6 +63,16 @@ impl PrivateServer {
         let start_timeout = options.start_timeout;
         let (directory, password, options, binaries) = blocking(move || {
             let directory = Directory::acquire(options.directory.as_deref())?;
+            // Existing data must stay usable after another version is installed.
+            let major = directory.data_major().and_then(|major| major.parse::<u16>().ok());
+            let binaries = match major {
+                Some(major)
+                    if options.binaries.is_none() && major != binaries.version().major() =>
+                {
+                    find_major(major).unwrap_or(binaries)
+                }
+                _ => binaries,
+            };
             let password = ensure_cluster(&directory, &binaries, &options)?;
             Ok((directory, password, options, binaries))
         })

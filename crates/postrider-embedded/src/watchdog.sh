@@ -5,6 +5,8 @@
 # Arguments: the directory to delete ("" to keep it), the first stop signal, the log, the command.
 temp_dir=$1 stop_signal=$2 log=$3
 shift 3
+# The cleanup needs `sleep` and `rm`, whatever the owner's PATH is.
+PATH=${PATH:+$PATH:}/usr/bin:/bin
 exec 3<&0 </dev/null 2>>"$log"
 
 "$@" >>"$log" 3<&- &

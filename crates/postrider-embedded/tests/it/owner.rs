@@ -6,7 +6,7 @@
 use crate::{Scratch, connect, count};
 use nix::sys::signal::kill;
 use nix::unistd::Pid;
-use postrider_embedded::{PrivateServer, ServerOptions};
+use postrider_embedded::{PrivateServer, ServerOptions, find_binaries};
 use postrider_testkit::wait_until;
 use std::io::{BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
@@ -42,6 +42,9 @@ fn start_owner(directory: &Path) -> Owner {
     let mut process = Command::new(std::env::current_exe().unwrap())
         .args(["--exact", "owner::an_owner_waits_to_be_killed", "--nocapture"])
         .env(DIRECTORY, directory)
+        // The watchdog must not depend on the owner's PATH.
+        .env("PATH", "/nonexistent")
+        .env("POSTRIDER_POSTGRES_BIN", find_binaries().unwrap().directory())
         .stdout(Stdio::piped())
         .spawn()
         .unwrap();
