@@ -23,18 +23,24 @@ impl Purpose<'_> {
         match (self, &need.scope) {
             (Self::Everything, _) | (Self::Tests(_), Scope::Tests) => true,
             (Self::Tests(_), Scope::Checks) => false,
-            (Self::Tests(named), Scope::Packages(packages)) => {
-                // A pattern such as `postrider*` may mean any package.
-                let matches =
-                    |name: &String| name.contains('*') || packages.contains(&name.as_str());
-                named.is_empty() || named.iter().any(matches)
-            }
+            (Self::Tests(named), Scope::Packages(packages)) => may_select(named, packages),
         }
     }
 
     fn missing(self) -> Vec<&'static Requirement> {
         REQUIREMENTS.iter().filter(|need| self.needs(need) && !(need.is_installed)()).collect()
     }
+}
+
+/// Returns whether Cargo treats a package name as a glob.
+pub(crate) fn is_glob(name: &str) -> bool {
+    name.contains(['*', '?', '['])
+}
+
+/// Returns whether the `--package` arguments `named` may select one of `packages`. An empty list
+/// selects all packages, and a glob is assumed to match.
+pub(crate) fn may_select(named: &[String], packages: &[&str]) -> bool {
+    named.is_empty() || named.iter().any(|name| is_glob(name) || packages.contains(&name.as_str()))
 }
 
 /// Installs the tools missing for `purpose`. With `anyway`, installs the other tools even if the

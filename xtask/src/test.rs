@@ -47,7 +47,7 @@ pub(crate) async fn run(
         ensure!(is_anyway, "{error:#}\nTo continue anyway, run `cargo xtask test {ANYWAY}`.");
         announce(&format!("{error:#}\nTests that need it fail."));
     }
-    if selection.packages.iter().any(|name| name == WITH_PROGRAM) {
+    if !selection.packages.is_empty() && setup::may_select(&selection.packages, &[WITH_PROGRAM]) {
         run_command(cargo(["build", "--package=postrider-server", "--all-features"])).await?;
     }
     if !selection.is_doc_only() {

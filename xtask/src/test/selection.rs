@@ -3,6 +3,8 @@
 //! cargo-nextest accepts the same arguments but does not run doc tests. They run separately, unless
 //! the arguments select other targets.
 
+use crate::setup::{is_glob, may_select};
+
 /// `cargo test` options that take a value and also apply to doc tests.
 const WITH_VALUE: [&str; 7] =
     ["-p", "--package", "--exclude", "-F", "--features", "--target", "--manifest-path"];
@@ -86,8 +88,7 @@ impl Selection {
 
     /// Returns whether a selected test may need a broker.
     pub(super) fn needs_brokers(&self) -> bool {
-        self.packages.is_empty()
-            || self.packages.iter().any(|name| WITH_BROKERS.contains(&name.as_str()))
+        may_select(&self.packages, &WITH_BROKERS)
     }
 
     /// Returns the arguments for cargo-nextest.
@@ -100,7 +101,7 @@ impl Selection {
     /// Returns the arguments for `cargo test --doc`, which rejects packages without a library, or
     /// `None` if no selected package has one.
     pub(super) fn for_doc(&self, libraries: &[String]) -> Option<Vec<&str>> {
-        let is_library = |name: &&String| name.contains('*') || libraries.contains(name);
+        let is_library = |name: &&String| is_glob(name) || libraries.contains(name);
         let named: Vec<&String> = self.packages.iter().filter(is_library).collect();
         let mut arguments = match (self.packages.is_empty(), named.is_empty()) {
             (true, _) => vec!["--workspace"],
@@ -163,6 +164,9 @@ mod tests {
         assert!(selected(&[]).needs_brokers());
         assert!(selected(&["--", "-p", "postrider-sinks"]).needs_brokers());
         assert!(selected(&["--package=postrider-server"]).needs_brokers());
+        for glob in ["postrider-*", "postrider-s?nks", "postrider-[s]erver"] {
+            assert!(selected(&["-p", glob]).needs_brokers(), "{glob}");
+        }
         assert!(!selected(&["-p", "postrider", "--test", "it"]).needs_brokers());
     }
 
