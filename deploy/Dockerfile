@@ -1,18 +1,23 @@
 # The server as an image: docker build -f deploy/Dockerfile -t postrider .
-FROM rust:1.94-slim-bookworm AS build
+# After `cargo xtask package`, add `--build-context program=target/portable` to use the packages'
+# program instead of compiling it again.
+FROM rust:1.95-slim-bookworm AS build
 WORKDIR /src
 COPY . .
 RUN --mount=type=cache,target=/usr/local/cargo/registry \
     --mount=type=cache,target=/src/target \
-    cargo build --release --locked --package postrider-server \
-    && cp target/release/postrider /postrider
+    cargo xtask package program && cp -R target/portable /portable
+
+FROM scratch AS program
+COPY --from=build /portable /
 
 FROM debian:bookworm-slim
 # The system's authorities, for TLS to brokers and collectors and for sslrootcert=system.
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends ca-certificates \
     && rm -rf /var/lib/apt/lists/*
-COPY --from=build /postrider /usr/local/bin/postrider
+COPY --from=program /postrider /usr/local/bin/postrider
+COPY --from=program /licenses /usr/share/doc/postrider
 USER 65534:65534
 EXPOSE 8340
 # Other containers reach it by its address; without a token it answers none of them.

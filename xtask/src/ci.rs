@@ -5,7 +5,7 @@
 
 use crate::process::{Failed, announce, cargo, run as run_command, run_quietly};
 use crate::setup::{self, Purpose};
-use crate::{build, documentation, features, packaging, test, tidy};
+use crate::{build, deploy, documentation, features, package, test, tidy};
 use anyhow::ensure;
 use std::collections::BTreeSet;
 use std::process::Stdio;
@@ -25,7 +25,8 @@ pub(crate) async fn run() -> anyhow::Result<()> {
     let mut failures = Vec::new();
     check(&mut failures, run_command(cargo(["fmt", "--all", "--check"]))).await?;
     check(&mut failures, tidy::run()).await?;
-    check(&mut failures, packaging::run()).await?;
+    check(&mut failures, deploy::run()).await?;
+    check(&mut failures, package::lint()).await?;
     check(&mut failures, library_size()).await?;
     check(&mut failures, dependencies()).await?;
     let built = build::run(&["build"], build::EVERYTHING).await?;

@@ -3,7 +3,8 @@
 //! `debootstrap` stands in for the base image and `chroot` for the container, so the task needs
 //! root. An instruction that it cannot replay is an error, never skipped.
 
-use crate::process::{announce, cargo, command, run as run_command};
+use crate::package;
+use crate::process::{announce, command, run as run_command};
 use anyhow::{Context as _, bail, ensure};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, geteuid};
@@ -16,7 +17,9 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 use tokio::time::timeout;
 
-const DOCKERFILE: &str = include_str!("../../deploy/Dockerfile");
+const DOCKERFILE: &str = "deploy/Dockerfile";
+/// The output of `cargo xtask package`, which stands in for the stage `program`.
+const PORTABLE: &str = "target/portable";
 const IMAGE: &str = "target/image";
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 /// How long the server may take to start and to stop.
@@ -27,8 +30,8 @@ const LIMIT: Duration = Duration::from_secs(120);
 struct Stage {
     suite: String,
     scripts: Vec<String>,
-    /// Where the program is copied to.
-    program: String,
+    /// The source and destination of each copy from the stage `program`.
+    copies: Vec<(String, String)>,
     user: String,
     variables: Vec<String>,
     /// `ENTRYPOINT` followed by `CMD`.
@@ -44,8 +47,11 @@ impl Stage {
         for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
             match line.split_once(' ').unwrap_or_default() {
                 ("RUN", script) if stage.user.is_empty() => stage.scripts.push(script.to_owned()),
-                ("COPY", paths) if paths.starts_with("--from=build /postrider /") => {
-                    stage.program = paths.rsplit(' ').next().unwrap_or_default().to_owned();
+                ("COPY", paths) => {
+                    let paths = paths.strip_prefix("--from=program /");
+                    let paths = paths.and_then(|paths| paths.split_once(' '));
+                    let (from, to) = paths.with_context(|| format!("cannot replay {line}"))?;
+                    stage.copies.push((from.to_owned(), to.to_owned()));
                 }
                 ("USER", user) => stage.user = user.to_owned(),
                 ("ENV", pairs) => stage.variables.extend(pairs.split_whitespace().map(Into::into)),
@@ -59,7 +65,7 @@ impl Stage {
         Ok(stage)
     }
 
-    async fn assemble(&self, program: &str) -> anyhow::Result<()> {
+    async fn assemble(&self) -> anyhow::Result<()> {
         // An interrupted debootstrap may have left file systems mounted.
         run_command(command("rm", &["-rf", "--one-file-system", IMAGE])).await?;
         let mut bootstrap = command("debootstrap", &["--variant=minbase", &self.suite, IMAGE]);
@@ -72,7 +78,10 @@ impl Stage {
             step.env("PATH", PATH).env_remove("TMPDIR");
             run_command(step).await?;
         }
-        fs::copy(program, format!("{IMAGE}{}", self.program))?;
+        for (from, to) in &self.copies {
+            let (from, to) = (format!("{PORTABLE}/{from}"), format!("{IMAGE}{to}"));
+            run_command(command("cp", &["-R", &from, &to])).await?;
+        }
         Ok(())
     }
 
@@ -106,20 +115,20 @@ impl Stage {
     }
 }
 
-/// Assembles the image around `program`, or around a release build, and runs it.
+/// Assembles the image around `program`, or around the packaged program, and runs it.
 ///
 /// # Errors
 ///
 /// When a step fails, or the server does not work in the image. The directory is then kept.
 pub(crate) async fn run(program: Option<&str>) -> anyhow::Result<()> {
     ensure!(geteuid().is_root(), "`cargo xtask image` uses chroot, so it must run as root");
-    let stage = Stage::parse(DOCKERFILE)?;
-    if program.is_none() {
-        run_command(cargo(["build", "--release", "--locked", "-p", "postrider-server"])).await?;
+    let stage = Stage::parse(&fs::read_to_string(DOCKERFILE)?)?;
+    if program.is_some() || !Path::new(PORTABLE).is_dir() {
+        let mut arguments = vec!["program".to_owned()];
+        arguments.extend(program.map(|path| format!("--program={path}")));
+        package::build(&arguments).await?;
     }
-    let program = program.unwrap_or("target/release/postrider");
-    ensure!(Path::new(program).is_file(), "the program {program} does not exist");
-    stage.assemble(program).await?;
+    stage.assemble().await?;
     let server = PrivateServer::start(ServerOptions::fast_and_unsafe()).await?;
     timeout(LIMIT, stage.check(&server.url())).await.context("the server hangs")??;
     server.stop().await?;
@@ -132,9 +141,9 @@ mod tests {
 
     #[test]
     fn the_image_installs_certificates_and_runs_the_server_without_root() {
-        let stage = Stage::parse(DOCKERFILE).unwrap();
+        let stage = Stage::parse(include_str!("../../deploy/Dockerfile")).unwrap();
         assert!(stage.scripts.iter().any(|script| script.contains(" ca-certificates ")));
-        assert!(DOCKERFILE.contains(&format!("-{} AS build", stage.suite)), "the same C library");
+        assert_eq!(stage.copies[0], ("postrider".into(), "/usr/local/bin/postrider".into()));
         assert_eq!(stage.user, "65534:65534");
         assert_eq!(stage.command, ["postrider", "serve", "--migrate"]);
     }

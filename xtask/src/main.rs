@@ -2,11 +2,12 @@
 
 mod build;
 mod ci;
+mod deploy;
 mod documentation;
 mod features;
 mod image;
 mod memory;
-mod packaging;
+mod package;
 mod process;
 mod quick;
 mod services;
@@ -15,10 +16,8 @@ mod test;
 mod tidy;
 
 use setup::Purpose;
+use std::path::Path;
 use std::process::ExitCode;
-
-/// The root of the repository, where all tasks run.
-const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
 const HELP: &str = "\
 Development tasks.
@@ -32,8 +31,10 @@ Tasks:
   tidy                 check the project rules that no other tool covers
   quick                formatting, tidy, lints and unit tests; under a minute after a small change
   ci                   everything that must pass before a change is merged
-  image [PROGRAM]      run the runtime stage of deploy/Dockerfile in a chroot, with a release build
-                       or PROGRAM; needs root and debootstrap
+  package [PARTS]      build the portable program and its packages in target/dist; see --help
+  test-install [PARTS] install each package into a clean directory and run it; see --help
+  image [PROGRAM]      run the runtime stage of deploy/Dockerfile in a chroot, with the packaged
+                       program or PROGRAM; needs root and debootstrap
   help                 this text
 
 Examples:
@@ -51,13 +52,21 @@ async fn main() -> ExitCode {
     if ["test", "ci"].contains(&task) {
         memory::use_for_temp_files();
     }
+    // All tasks run in the root of the repository.
+    let xtask =
+        std::env::var_os("CARGO_MANIFEST_DIR").filter(|path| Path::new(path).ends_with("xtask"));
+    let xtask = xtask.unwrap_or_else(|| env!("CARGO_MANIFEST_DIR").into());
+    if let Err(error) = std::env::set_current_dir(Path::new(&xtask).join("..")) {
+        return fail(&error.into());
+    }
     let result = match (task, rest) {
-        _ if let Err(error) = std::env::set_current_dir(ROOT) => Err(error.into()),
         ("test", rest) => test::run(rest, Vec::new()).await,
         ("setup", []) => setup::run(Purpose::Everything, false).await,
         ("tidy", []) => tidy::run().await,
         ("quick", []) => quick::run().await,
         ("ci", []) => ci::run().await,
+        ("package", rest) => package::build(rest).await,
+        ("test-install", rest) => package::test(rest).await,
         ("image", [] | [_]) => image::run(rest.first().map(String::as_str)).await,
         ("image", _) => Err(anyhow::anyhow!("`cargo xtask image` takes at most one program")),
         ("help" | "--help" | "-h", _) => {

@@ -74,14 +74,18 @@ pub(crate) fn command(program: impl AsRef<OsStr>, arguments: &[&str]) -> Command
 pub(crate) fn cargo<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Command {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut command = command(cargo, &arguments.into_iter().collect::<Vec<_>>());
-    // `cargo run` puts xtask's package variables in the environment. Some dependencies are rebuilt
-    // when those change, along with everything that depends on them.
+    remove_package_variables(&mut command);
+    command
+}
+
+/// Removes the variables with which `cargo run` describes xtask. Some dependencies are rebuilt when
+/// those change, along with everything that depends on them.
+pub(crate) fn remove_package_variables(command: &mut Command) {
     for (name, _) in std::env::vars_os() {
         if PACKAGE_VARIABLES.iter().any(|start| name.as_encoded_bytes().starts_with(start)) {
             command.env_remove(name);
         }
     }
-    command
 }
 
 /// Prints a heading that stands out from command output.

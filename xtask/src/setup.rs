@@ -7,7 +7,8 @@ mod requirements;
 
 use crate::process::announce;
 use anyhow::bail;
-use requirements::{REQUIREMENTS, Requirement, Scope, Source};
+pub(crate) use requirements::PYTHON;
+use requirements::{FOR_INSTALL_TESTS, FOR_PACKAGING, REQUIREMENTS, Requirement, Scope, Source};
 
 /// What a run is going to do.
 #[derive(Debug, Clone, Copy)]
@@ -16,13 +17,20 @@ pub(crate) enum Purpose<'a> {
     Tests(&'a [String]),
     /// All tests and all checks.
     Everything,
+    /// Building the packages.
+    Packaging,
+    /// Installing and running the packages.
+    InstallTests,
 }
 
 impl Purpose<'_> {
     fn needs(self, need: &Requirement) -> bool {
         match (self, &need.scope) {
+            (Self::Packaging, Scope::Packaging) => true,
+            (Self::Packaging, _) => FOR_PACKAGING.contains(&need.name),
+            (Self::InstallTests, _) => FOR_INSTALL_TESTS.contains(&need.name),
+            (_, Scope::Packaging) | (Self::Tests(_), Scope::Checks) => false,
             (Self::Everything, _) | (Self::Tests(_), Scope::Tests) => true,
-            (Self::Tests(_), Scope::Checks) => false,
             (Self::Tests(named), Scope::Packages(packages)) => may_select(named, packages),
         }
     }
@@ -82,6 +90,14 @@ mod tests {
 
     fn needed(purpose: Purpose<'_>, name: &str) -> bool {
         purpose.needs(REQUIREMENTS.iter().find(|need| need.name == name).unwrap())
+    }
+
+    #[test]
+    fn only_packaging_requires_its_toolchain() {
+        assert!(needed(Purpose::Packaging, "Zig") && !needed(Purpose::Everything, "Zig"));
+        assert!(!needed(Purpose::Packaging, "PostgreSQL"));
+        assert!(FOR_PACKAGING.iter().all(|name| needed(Purpose::Packaging, name)));
+        assert!(FOR_INSTALL_TESTS.iter().all(|name| needed(Purpose::InstallTests, name)));
     }
 
     #[test]

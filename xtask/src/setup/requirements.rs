@@ -11,7 +11,7 @@ use std::process::{Command, Stdio};
 /// Where programs from PyPI and npm go. Tests look there, too.
 pub(super) const TOOLS: &str = "target/ci-tools";
 /// The Python interpreter that has the PyPI packages.
-pub(super) const PYTHON: &str = "target/ci-tools/bin/python3";
+pub(crate) const PYTHON: &str = "target/ci-tools/bin/python3";
 
 /// A tool or library that must be installed.
 #[derive(Debug)]
@@ -33,6 +33,8 @@ pub(super) enum Scope {
     Packages(&'static [&'static str]),
     /// The checks other than tests.
     Checks,
+    /// Only `cargo xtask package`.
+    Packaging,
 }
 
 /// Where a requirement is installed from.
@@ -48,7 +50,7 @@ pub(super) enum Source {
     Rustup(&'static str),
 }
 
-use Scope::{Checks, Packages, Tests};
+use Scope::{Checks, Packages, Packaging, Tests};
 use Source::{Npm, PyPi, Rustup, System};
 
 const LIBRARY: &str = "postrider";
@@ -56,6 +58,12 @@ const SERVER: &str = "postrider-server";
 const SINKS: &str = "postrider-sinks";
 const CLI: &str = "postrider-cli";
 const RELEASED: &str = "postrider-released";
+
+/// The requirements of other scopes that `cargo xtask package` shares.
+pub(super) const FOR_PACKAGING: [&str; 1] = ["Python with venv"];
+/// The requirements of `cargo xtask test-install`.
+pub(super) const FOR_INSTALL_TESTS: [&str; 5] =
+    ["PostgreSQL", "Python with venv", "pip", "Node.js with npm", "Git"];
 
 /// All requirements. Order matters: PyPI packages need `python3`, and npm packages need `npm`.
 pub(super) const REQUIREMENTS: &[Requirement] = &[
@@ -285,7 +293,7 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     },
     Requirement {
         name: "check-jsonschema",
-        purpose: "validates `deploy/compose.yml`",
+        purpose: "validates `deploy/compose.yml` and the workflows",
         scope: Checks,
         is_installed: || Path::new(TOOLS).join("bin/check-jsonschema").is_file(),
         source: PyPi { package: "check-jsonschema==0.40.0", programs: &[] },
@@ -296,6 +304,41 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
         scope: Checks,
         is_installed: || runs(PYTHON, &["-c", "import yaml"]),
         source: PyPi { package: "PyYAML==6.0.5", programs: &[] },
+    },
+    Requirement {
+        name: "Ruff",
+        purpose: "lints the packaging scripts",
+        scope: Checks,
+        is_installed: || Path::new(TOOLS).join("bin/ruff").is_file(),
+        source: PyPi { package: "ruff==0.17.5", programs: &[] },
+    },
+    Requirement {
+        name: "mypy",
+        purpose: "type-checks the packaging scripts",
+        scope: Checks,
+        is_installed: || Path::new(TOOLS).join("bin/mypy").is_file(),
+        source: PyPi { package: "mypy==2.4.1", programs: &[] },
+    },
+    Requirement {
+        name: "pip",
+        purpose: "installs the wheel",
+        scope: Packaging,
+        is_installed: || Path::new(TOOLS).join("bin/pip").is_file(),
+        source: PyPi { package: "pip>=22.3", programs: &[] },
+    },
+    Requirement {
+        name: "Zig",
+        purpose: "links the program against an old glibc",
+        scope: Packaging,
+        is_installed: || runs(PYTHON, &["-c", "import ziglang"]),
+        source: PyPi { package: "ziglang==0.17.1", programs: &[] },
+    },
+    Requirement {
+        name: "cargo-zigbuild",
+        purpose: "lets Cargo compile and link with Zig",
+        scope: Packaging,
+        is_installed: || Path::new(TOOLS).join("bin/cargo-zigbuild").is_file(),
+        source: PyPi { package: "cargo-zigbuild==0.24.0", programs: &[] },
     },
 ];
 

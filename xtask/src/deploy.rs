@@ -1,4 +1,4 @@
-//! Checks the files of `deploy/` with the programs that read them.
+//! Checks the files of `deploy/` and the workflows with the programs that read them.
 //!
 //! A check whose program is not installed is skipped with a notice. A server test checks that the
 //! dashboard and the alert rules only use metrics that exist.
@@ -8,7 +8,7 @@ use std::process::Stdio;
 use tokio::process::Command;
 
 /// Pairs of shell commands: a probe for whether a program is installed, and the check to run.
-const CHECKS: [(&str, &str); 3] = [
+const CHECKS: &[(&str, &str)] = &[
     // `systemd-analyze` warns about unknown settings but still succeeds, so check its output. The
     // unit's binary need not be installed.
     (
@@ -17,6 +17,7 @@ const CHECKS: [(&str, &str); 3] = [
             >target/postrider.service &&
          ! systemd-analyze verify target/postrider.service 2>&1 | grep postrider.service",
     ),
+    ("actionlint --version", "actionlint"),
     ("promtool --version", "promtool check rules deploy/alerts.yml"),
     // The Python in the tools directory, which has a YAML parser.
     (
@@ -30,13 +31,17 @@ const CHECKS: [(&str, &str); 3] = [
 const COMPOSE: &str =
     "target/ci-tools/bin/check-jsonschema --builtin-schema vendor.compose-spec deploy/compose.yml";
 
-/// Validates the compose file and runs every other check whose program is installed.
+const WORKFLOWS: &str = "target/ci-tools/bin/check-jsonschema \
+    --builtin-schema vendor.github-workflows .github/workflows/*.yml";
+
+/// Validates against the schemas, then runs every other check whose program is installed.
 ///
 /// # Errors
 ///
 /// The error of the first check that fails.
 pub(crate) async fn run() -> anyhow::Result<()> {
     run_command(shell(COMPOSE)).await?;
+    run_command(shell(WORKFLOWS)).await?;
     for (probe, check) in CHECKS {
         let mut command = shell(probe);
         command.stdout(Stdio::null()).stderr(Stdio::null());
@@ -50,6 +55,6 @@ pub(crate) async fn run() -> anyhow::Result<()> {
 
 fn shell(script: &str) -> Command {
     let mut command = Command::new("sh");
-    command.args(["-c", script]).current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/.."));
+    command.args(["-c", script]);
     command
 }

@@ -1,0 +1,114 @@
+"""Describes the crates in the program: their licence notices and a CycloneDX SBOM."""
+
+import json
+import re
+import tomllib
+import uuid
+from collections import defaultdict
+from dataclasses import dataclass, field
+from pathlib import Path
+from urllib.parse import quote
+
+from project import PACKAGE, ROOT, TARGET, require, run
+
+NOTICE = re.compile(r"(licen[cs]e|copying|copyright|notice|unlicense)(?!.*\.rs$)", re.IGNORECASE)
+
+
+@dataclass
+class Crate:
+    name: str
+    version: str
+    license: str
+    authors: list[str]
+    directory: Path
+    # None for the crates of this workspace.
+    checksum: str | None
+    depends_on: set[str] = field(default_factory=set)
+
+    @property
+    def purl(self) -> str:
+        return f"pkg:cargo/{self.name}@{quote(self.version)}"
+
+
+def resolve() -> list[Crate]:
+    """Returns the program's crate, followed by all its dependencies."""
+    # `cargo metadata` alone would include crates that only the features of tests enable.
+    options = ["--locked", "--edges=normal", "--prefix=depth", "--color=never"]
+    tree = run("cargo", "tree", *options, f"--package={PACKAGE}", f"--target={TARGET}")
+    known = workspace_crates_and_dependencies()
+    used: dict[str, Crate] = {}
+    parents: list[Crate] = []
+    for depth, name, version in re.findall(r"^(\d+)(\S+) v(\S+)", tree, re.MULTILINE):
+        crate = known[name, version]
+        require(crate.license, f"{name} {version} declares no licence")
+        used[crate.purl] = crate
+        del parents[int(depth) :]
+        if parents:
+            parents[-1].depends_on.add(crate.purl)
+        parents.append(crate)
+    program, *others = used.values()
+    return [program, *sorted(others, key=lambda crate: crate.purl)]
+
+
+def workspace_crates_and_dependencies() -> dict[tuple[str, str], Crate]:
+    locked = tomllib.loads((ROOT / "Cargo.lock").read_text())["package"]
+    checksums = {(entry["name"], entry["version"]): entry.get("checksum") for entry in locked}
+    options = ["--locked", "--format-version=1", f"--filter-platform={TARGET}"]
+    return {
+        (package["name"], package["version"]): Crate(
+            name=package["name"],
+            version=package["version"],
+            # Old crates separate alternatives with a slash, which is not valid SPDX.
+            license=re.sub(r"\s*/\s*", " OR ", package["license"] or ""),
+            authors=package["authors"],
+            directory=Path(package["manifest_path"]).parent,
+            checksum=checksums[package["name"], package["version"]],
+        )
+        for package in json.loads(run("cargo", "metadata", *options))["packages"]
+    }
+
+
+def notices(crates: list[Crate]) -> str:
+    """Returns each distinct licence text once, below the crates that it applies to."""
+    users: dict[str, list[str]] = defaultdict(list)
+    for crate in crates:
+        if crate.checksum is None:
+            continue
+        # Vendored code has its notices in subdirectories.
+        paths = [path for path in crate.directory.rglob("*") if NOTICE.match(path.name)]
+        texts = {path.read_text(errors="replace").strip() for path in paths if path.is_file()}
+        authors = ", ".join(crate.authors) or f"the authors of {crate.name}"
+        standard = f"By {authors}. Has no licence file; the standard text of its licence applies."
+        for text in sorted(texts) or [standard]:
+            users[text].append(f"{crate.name} {crate.version} ({crate.license})")
+    heading = "Postrider contains the Rust standard library (MIT OR Apache-2.0) and these crates."
+    sections = ["\n".join(["=" * 80, *names, "", text]) for text, names in users.items()]
+    return "\n\n".join([heading, *sections]) + "\n"
+
+
+def sbom(crates: list[Crate], program_sha256: str) -> str:
+    program, *others = crates
+    document = {
+        "bomFormat": "CycloneDX",
+        "specVersion": "1.5",
+        "serialNumber": uuid.uuid5(uuid.NAMESPACE_URL, f"{program.purl}#{program_sha256}").urn,
+        "version": 1,
+        "metadata": {"component": component(program, "application", program_sha256)},
+        "components": [component(crate, "library", crate.checksum) for crate in others],
+        "dependencies": [
+            {"ref": crate.purl, "dependsOn": sorted(crate.depends_on)} for crate in crates
+        ],
+    }
+    return json.dumps(document, indent=2) + "\n"
+
+
+def component(crate: Crate, kind: str, checksum: str | None) -> dict[str, object]:
+    return {
+        "type": kind,
+        "bom-ref": crate.purl,
+        "purl": crate.purl,
+        "name": crate.name,
+        "version": crate.version,
+        "licenses": [{"expression": crate.license}],
+        "hashes": [{"alg": "SHA-256", "content": checksum}] if checksum else [],
+    }

@@ -1,0 +1,52 @@
+"""Builds the portable program, and determines which systems a program runs on.
+
+Zig links against an old glibc without needing an old system. A static musl build would also run
+anywhere, but it would bypass the system's name service configuration and use musl's allocator.
+"""
+
+import os
+import re
+import sys
+from pathlib import Path
+
+from project import PACKAGE, ROOT, TARGET, VERSION, require, run
+
+# The oldest glibc that Rust supports is 2.17.
+GLIBC_MINOR = 17
+# The libraries that every glibc system has.
+SYSTEM_LIBRARY = re.compile(r"(lib(c|m|dl|rt|util|pthread|gcc_s)|ld-linux[-\w]*)\.so\.\d")
+
+
+def build() -> Path:
+    """Compiles the program with the release profile and the default features."""
+    cargo_home = Path(os.environ.get("CARGO_HOME") or Path.home() / ".cargo")
+    target = ROOT / (os.environ.get("CARGO_TARGET_DIR") or "target")
+    environment = os.environ | {
+        "CARGO_ZIGBUILD_PYTHON_PATH": sys.executable,
+        # Keeps the builder's home directory out of panic messages. It also overrides personal
+        # flags such as `target-cpu=native`, which would make the program unportable.
+        "CARGO_ENCODED_RUSTFLAGS": f"--remap-path-prefix={cargo_home}=cargo",
+    }
+    zigbuild = Path(sys.executable).with_name("cargo-zigbuild")
+    options = ["--release", "--locked", f"--package={PACKAGE}", f"--target-dir={target}"]
+    run(zigbuild, "zigbuild", *options, f"--target={TARGET}.2.{GLIBC_MINOR}", env=environment)
+    program = target / TARGET / "release/postrider"
+    minor = glibc_minor(program)
+    require(minor == GLIBC_MINOR, f"{program} needs glibc 2.{minor}, not 2.{GLIBC_MINOR}")
+    return program
+
+
+def check(program: Path) -> None:
+    """Rejects a program that the packages would describe incorrectly."""
+    version = run(program, "--version").strip()
+    expected = f"postrider {VERSION}"
+    require(version == expected, f"{program} is not {expected}: it reports {version[:60]!r}")
+    for library in re.findall(r"\(NEEDED\).*\[(.+)\]", run("readelf", "--dynamic", program)):
+        problem = f"{program} is not portable: it needs {library}. Build with the default features"
+        require(SYSTEM_LIBRARY.fullmatch(library), problem)
+
+
+def glibc_minor(program: Path) -> int:
+    """Returns the minor version of the oldest glibc that can run the program."""
+    versions = re.findall(r"GLIBC_2\.(\d+)", run("readelf", "--version-info", "--wide", program))
+    return max([GLIBC_MINOR, *map(int, versions)])

@@ -1,0 +1,112 @@
+"""Installs Postrider from source. All builds share one unoptimized target directory."""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+from project import DIST, LICENSE_FILES, MANIFEST, PACKAGE, REPOSITORY, ROOT, VERSION, require, run
+from sandbox import TIMEOUT, Sandbox, packaged
+
+TARGET = ROOT / "target/install-test"
+
+SERVICE_MANIFEST = """\
+[package]
+name = "service"
+edition = "2024"
+
+[workspace]
+
+[dependencies]
+serde_json = "1"
+tokio = { version = "1", features = ["macros", "rt-multi-thread", "sync"] }
+"""
+
+
+def cargo(*arguments: str | Path, cwd: Path, target: Path = TARGET) -> None:
+    environment = os.environ | {
+        "CARGO_TARGET_DIR": str(target),
+        "CARGO_INCREMENTAL": "0",
+        "CARGO_PROFILE_DEV_DEBUG": "0",
+        "CARGO_PROFILE_DEV_BUILD_OVERRIDE_DEBUG": "0",
+    }
+    run("cargo", *arguments, cwd=cwd, env=environment)
+
+
+def clone() -> str:
+    """Returns the URL of a clone of the last commit. A stable URL lets Cargo reuse its builds."""
+    directory = TARGET / "postrider.git"
+    if not directory.exists():
+        run("git", "init", "--quiet", "--bare", "--initial-branch=main", directory)
+    run("git", "fetch", "--quiet", ROOT, "+HEAD:main", cwd=directory)
+    return directory.as_uri()
+
+
+def git(box: Sandbox) -> None:
+    # The workspace optimizes some dependencies even in debug builds, unlike the other builds here.
+    unoptimized = [
+        f"--config=profile.dev.package.{name}.{setting}"
+        for name in MANIFEST["profile"]["dev"]["package"]
+        for setting in ("opt-level=0", "debug-assertions=true")
+    ]
+    options = ["--debug", *unoptimized, f"--root={box.home}"]
+    cargo("install", "--locked", "--git", clone(), PACKAGE, *options, cwd=box.home)
+    box.add_to_path(box.home / "bin/postrider")
+    box.demo()
+
+
+def readme_block(language: str, containing: str) -> str:
+    text = (ROOT / "README.md").read_text()
+    blocks: list[str] = re.findall(rf"(?ms)^```{language}[^\n]*\n(.*?)^```", text)
+    blocks = [block for block in blocks if containing in block]
+    require(blocks, f"README.md has no {language} block that contains {containing}")
+    return blocks[0]
+
+
+def readme(box: Sandbox) -> None:
+    run("tar", "-xzf", packaged("*.tar.gz"), "--strip-components=1", cwd=box.bin)
+    dependency = readme_block("toml", REPOSITORY).replace(REPOSITORY, clone())
+    (box.home / "Cargo.toml").write_text(SERVICE_MANIFEST + dependency)
+    shutil.copy(ROOT / "Cargo.lock", box.home)
+    example = (ROOT / "crates/postrider/examples/readme.rs").read_text()
+    before, _, after = re.split(r"// (?:Start|End) of the README's code\.\n", example)
+    (box.home / "src").mkdir()
+    (box.home / "src/main.rs").write_text(before + readme_block("rust", "Engine::") + after)
+    cargo("build", cwd=box.home)
+    with box.up("postrider") as url:
+        output = subprocess.check_output(
+            [TARGET / "debug/service"], env={"DATABASE_URL": url}, text=True, timeout=TIMEOUT
+        )
+    require("receipt for order:42" in output, f"the event was not handled:\n{output}")
+
+
+def crates(box: Sandbox) -> None:
+    """Checks the packaged crates and their examples in one pass, away from the repository."""
+    packaged(f"{PACKAGE}-{VERSION}.crate")
+    members, patches = [], ""
+    for crate in sorted(DIST.glob("*.crate")):
+        # Packaged files have a fixed date, so Cargo would not notice changes without `--touch`.
+        run("tar", "--touch", "-xzf", crate, cwd=box.home)
+        for name in LICENSE_FILES:
+            require((box.home / crate.stem / name).is_file(), f"{crate.name} lacks {name}")
+        members.append(crate.stem)
+        patches += f'{crate.stem.removesuffix(f"-{VERSION}")}.path = "{crate.stem}"\n'
+    for example in ROOT.glob("crates/*/examples/*.rs"):
+        copy = box.home / f"{example.parents[1].name}-{VERSION}/examples" / example.name
+        require(copy.is_file(), f"{example} is not packaged")
+    workspace = f'[workspace]\nresolver = "3"\nmembers = {json.dumps(members)}\n'
+    (box.home / "Cargo.toml").write_text(f"{workspace}[patch.crates-io]\n{patches}")
+    shutil.copy(ROOT / "Cargo.lock", box.home)
+    cargo("check", "--workspace", "--lib", "--bins", "--examples", cwd=box.home)
+
+
+def verify(box: Sandbox) -> None:
+    """Lets Cargo build each packaged crate separately, as it does before publishing."""
+    # Cargo caches the unpacked workspace crates by version and target path. A new path to the
+    # shared directory keeps it from using the sources of an earlier run.
+    TARGET.mkdir(parents=True, exist_ok=True)
+    target = box.home / "target"
+    target.symlink_to(TARGET)
+    cargo("package", "--workspace", "--locked", "--allow-dirty", cwd=ROOT, target=target)

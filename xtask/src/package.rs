@@ -1,0 +1,53 @@
+//! `cargo xtask package` and `test-install`, which run the scripts in `packaging/`.
+//!
+//! The scripts are Python because its standard library has the archive formats and hashes. As
+//! crates, those would slow down the first run of every other task.
+
+use crate::process::{self, command, run as run_command};
+use crate::setup::{self, PYTHON, Purpose};
+
+/// Builds the packages. `arguments` go to the script.
+///
+/// # Errors
+///
+/// If a tool cannot be installed or the script fails.
+pub(crate) async fn build(arguments: &[String]) -> anyhow::Result<()> {
+    setup::run(Purpose::Packaging, false).await?;
+    script("packaging/package.py", arguments).await
+}
+
+/// Installs the packages and runs them. `arguments` go to the script.
+///
+/// # Errors
+///
+/// If a tool cannot be installed or a test fails.
+pub(crate) async fn test(arguments: &[String]) -> anyhow::Result<()> {
+    setup::run(Purpose::InstallTests, false).await?;
+    script("packaging/test_install.py", arguments).await
+}
+
+/// Lints and type-checks the scripts.
+///
+/// # Errors
+///
+/// The error of the first check that fails.
+pub(crate) async fn lint() -> anyhow::Result<()> {
+    for check in [
+        "ruff format --no-cache --check",
+        "ruff check --no-cache",
+        "mypy --strict --python-version=3.11 --cache-dir=target/mypy",
+    ] {
+        let mut python = command(PYTHON, &["-m"]);
+        python.args(check.split(' ')).arg("packaging");
+        run_command(python).await?;
+    }
+    Ok(())
+}
+
+async fn script(path: &str, arguments: &[String]) -> anyhow::Result<()> {
+    // No bytecode files in the repository, unbuffered output, and UTF-8 in any locale.
+    let mut python = command(PYTHON, &["-Bu", "-Xutf8", path]);
+    python.args(arguments);
+    process::remove_package_variables(&mut python);
+    run_command(python).await
+}
