@@ -16,7 +16,7 @@ use super::query::PageQuery;
 use super::{FlashQuery, attention, flash};
 
 /// The number of concerns of each kind shown, which keeps the page small.
-const SHOWN_PER_KIND: usize = 25;
+const SHOWN_PER_KIND: usize = 20;
 
 pub(super) async fn page(
     caller: As<Viewer>,

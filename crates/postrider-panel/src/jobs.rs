@@ -128,19 +128,22 @@ pub(super) async fn page(
     caller.check_search(Some(&params.error))?;
     caller.check_search(Some(&params.arguments))?;
     let (admin, filter, search) = (caller.admin(), params.filter()?, params.search());
-    let mut found = admin.search_jobs(&filter, &search).await?;
-    caller.visibility().jobs(admin, &mut found.items).await?;
-    let unfinished: Vec<i64> =
-        found.items.iter().filter(|job| job.due_at.is_some()).map(|job| job.id).collect();
-    let waiting = admin.waiting(&unfinished).await?;
-    let counts = match search.is_empty() && filter.tenant.is_none() {
-        true => admin.job_counts(filter.subscription.as_deref(), filter.queue.as_deref()).await?,
-        false => Vec::new(),
+    let list = async {
+        let mut found = admin.search_jobs(&filter, &search).await?;
+        caller.visibility().jobs(admin, &mut found.items).await?;
+        let unfinished: Vec<i64> =
+            found.items.iter().filter(|job| job.due_at.is_some()).map(|job| job.id).collect();
+        Ok::<_, Problem>((found, admin.waiting(&unfinished).await?))
     };
-    let groups = match found.items.len() > 1 {
-        true => errors::load(&caller, &filter, &search).await?,
-        false => ErrorGroups::default(),
+    let counts = async {
+        let (subscription, queue) = (filter.subscription.as_deref(), filter.queue.as_deref());
+        match search.is_empty() && filter.tenant.is_none() {
+            true => admin.job_counts(subscription, queue).await.map_err(Problem::from),
+            false => Ok(Vec::new()),
+        }
     };
+    let ((found, waiting), counts, groups) =
+        tokio::try_join!(list, counts, errors::load(&caller, &filter, &search))?;
     let frame = Frame::of(&caller).await?.with_flash(params.did.as_deref());
     let data = PageData { found, waiting, counts, groups };
     Ok(frame.page(Section::Jobs, "Jobs", &view(&frame, &params, &data)))

@@ -62,7 +62,7 @@ fn parse(fields: &[(String, String)]) -> Result<(Action, Vec<i64>), Problem> {
         match name.as_str() {
             "action" => action = Action::ALL.into_iter().find(|known| known.labels().0 == value),
             "id" => {
-                ids.push(value.parse().map_err(|_| Problem::invalid("id", "id: not a number"))?)
+                ids.push(value.parse().map_err(|_| Problem::invalid("id", "id: not a number"))?);
             }
             _ => {}
         }

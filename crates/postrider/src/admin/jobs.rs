@@ -68,7 +68,7 @@ impl Admin {
     }
 
     /// Counts the jobs in each state, optionally of one subscription or queue. A count stops at
-    /// 1,000 jobs, or after reading 5,000 rows, and is then a lower bound.
+    /// 1,000 jobs, or after reading 2,000 rows, and is then a lower bound.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].

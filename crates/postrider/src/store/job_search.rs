@@ -14,7 +14,7 @@ use crate::sql::Statement;
 /// The limit of the count for each state.
 const STATE_COUNT_MAX: i64 = 1_000;
 /// The maximum number of rows read for a count that no index serves.
-const STATE_SCAN_MAX: i64 = 5_000;
+const STATE_SCAN_MAX: i64 = 2_000;
 /// The maximum number of jobs whose errors are grouped.
 const GROUPED_MAX: i64 = 1_000;
 

@@ -4,12 +4,13 @@
 --   failing:   one of the next jobs to become due has failed three times. Endpoints and unreachable
 --              sinks are reported separately.
 -- $1 clock shift in microseconds, $2 maximum rows of each.
--- Indexes: job_due, at most 100 entries per subscription and priority; lane_held, at most 1,000 per
+-- Indexes: job_due, at most 20 entries per subscription and priority; lane_held, at most 1,000 per
 -- subscription; lane_turn and lane_call_due, one probe.
 moment as materialized (
   select now() + $1 * interval '1 microsecond' as at
 ), active as materialized (
-  select s.id, s.name, s.sink, s.lane_by, s.lane_on_failure from {schema}.subscription s
+  select s.id, s.name, coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink, s.lane_by, s.lane_on_failure
+  from {schema}.subscription s
   left join {schema}.queue q on q.name = s.queue collate "C"
   where s.deleted_at is null and s.paused_at is null and q.paused_at is null
 ), unhandled as materialized (
@@ -49,7 +50,7 @@ moment as materialized (
       select j.id, j.created_at, j.last_error, j.unreached_since, j.attempt - coalesce(j.attempts_before, 0) as failures
       from {schema}.job j
       where j.subscription_id = s.id and j.priority = p.priority and j.due_at > (select at from moment)
-      order by j.due_at, j.id limit 100) j
+      order by j.due_at, j.id limit 20) j
     where j.failures >= 3 and j.unreached_since is null limit 1) j
   where s.name <> 'webhook.delivery'
   order by s.name limit $2)
