@@ -47,7 +47,7 @@ const MESSAGES: &[(&str, &str)] = &[
     ("not-wanted", "Nothing was sent: the endpoint is disabled or no longer matches this event."),
     ("delivery-kind-gone", "Nothing was sent: the job kind of this delivery was deleted."),
     ("is-running", "Nothing was changed: the delivery is running."),
-    ("subscribed", "The subscription was created. Events fanned out earlier will never reach it."),
+    ("subscribed", "The subscription was created. Events fanned out earlier do not reach it."),
     ("limits", "The thresholds were saved and apply to every process."),
 ];
 

@@ -18,6 +18,10 @@ use super::failure::Failure;
 use super::fields::{self, Flags};
 use super::output::{Table, name_list, safe, span, time, time_or_none};
 
+/// The notice for a new subscription.
+pub(super) const NO_EARLIER_EVENTS: &str =
+    "it receives events fanned out from now on; earlier events do not reach it";
+
 const CREATE_HELP: &str = "\
 The subscription receives all future events, and those not yet fanned out when
 it is created. In globs, * matches exactly one segment and ** matches any
@@ -138,8 +142,7 @@ async fn create(flags: &Flags<Subscription>, context: &Context) -> Result<ExitCo
         if !info.left_out.is_empty() {
             text.push_str(&format!("excluded internal types: {}\n", name_list(&info.left_out)));
         }
-        text.push_str("it receives events fanned out from now on; earlier events never reach it\n");
-        text
+        text + NO_EARLIER_EVENTS
     })?;
     Ok(ExitCode::SUCCESS)
 }

@@ -171,7 +171,9 @@ async fn subscription(name: &str, types: &[Glob], admin: &Admin) -> Result<Subsc
                 .hint("pass --type GLOB to create it; --type '**' matches every type"));
         }
         let new = Subscription::new(name, globs.to_texts()).map_err(Failure::usage)?;
-        return Ok(admin.create_subscription(&new).await?.declared);
+        let created = admin.create_subscription(&new).await?;
+        eprintln!("created `{name}`: {}", super::subscriptions::NO_EARLIER_EVENTS);
+        return Ok(created.declared);
     };
     let declared = info.declared;
     if declared.source == Source::Enqueue {

@@ -37,7 +37,7 @@ async fn list(
 /// Create a subscription
 ///
 /// The subscription receives all events that are still owed (not yet fanned out), and all later
-/// ones. Earlier events never reach it.
+/// ones. Earlier events do not reach it.
 ///
 /// Sinks other than `handler` and `pull` require the admin role.
 #[utoipa::path(post, path = "/subscriptions", tag = "subscriptions", request_body = Subscription,

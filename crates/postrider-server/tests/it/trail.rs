@@ -23,7 +23,7 @@ async fn two_orders(arguments: &[&str]) -> (Served, String, String) {
     served.post("/v1/events?wait=30", "", &order("order:42")).await;
     declare(&served).await;
     let subscribe = ["subscriptions", "create", "billing", "--type", "order.*"];
-    served.program.ok(&subscribe).await.says("earlier events never reach it");
+    served.program.ok(&subscribe).await.says("earlier events do not reach it");
     served.post("/v1/events", "", &order("order:43")).await;
     let delivery = deliveries(&served, &json!(1), "discarded", 1).await[0]["id"].to_string();
     (served, url, delivery)
@@ -56,7 +56,7 @@ async fn the_event_page_shows_what_became_of_an_event_and_why() {
     browser.press("Filter").await;
     shows("#state", "not sent").await;
     shows("#fanout", "The type was internal at the time").await;
-    shows("#fanout", "earlier events never reach a new subscription").await;
+    shows("#fanout", "earlier events do not reach it").await;
     browser.follow(&url).await;
     browser.fill("subject", "order:43").await;
     browser.press("Find").await;

@@ -9,6 +9,7 @@ use super::file::{Entry, File, invalid_entry, values, with_version};
 use super::instance::Instance;
 use super::step::{Change, Step};
 use crate::cli::failure::Failure;
+use crate::cli::subscriptions::NO_EARLIER_EVENTS;
 
 pub(super) const SECTION: &str = "subscriptions";
 pub(super) const KINDS: &str = "kinds";
@@ -97,6 +98,9 @@ pub(super) async fn apply(
     for step in steps.iter().filter(|step| step.section == section) {
         if step.change == Change::Create {
             instance.record_ownership(step, None).await?;
+            if section == SECTION {
+                eprintln!("note: `{}` is new: {NO_EARLIER_EVENTS}", step.name);
+            }
         }
     }
     Ok(())

@@ -152,7 +152,7 @@ impl Fanout<'_> {
                 "the endpoint was created after the event was fanned out".to_owned()
             }
             Reason::CreatedLater => "the subscription was created after the event was fanned out, \
-                                     and earlier events never reach a new subscription"
+                                     and earlier events do not reach it unless replayed"
                 .to_owned(),
             Reason::Disabled => {
                 format!("the endpoint was disabled{then}: {}", quoted(&candidate.disabled_reason))
