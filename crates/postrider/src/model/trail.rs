@@ -53,21 +53,15 @@ pub enum EventOutcome {
     NotSent,
 }
 
-impl EventOutcome {
-    /// Returns the name used in JSON.
-    #[must_use]
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Failed => "failed",
-            Self::Retrying => "retrying",
-            Self::InProgress => "in_progress",
-            Self::Cancelled => "cancelled",
-            Self::Unknown => "unknown",
-            Self::Completed => "completed",
-            Self::NotSent => "not_sent",
-        }
-    }
-}
+postrider_core::names!(pub EventOutcome {
+    Failed = "failed",
+    Retrying = "retrying",
+    InProgress = "in_progress",
+    Cancelled = "cancelled",
+    Unknown = "unknown",
+    Completed = "completed",
+    NotSent = "not_sent",
+});
 
 impl fmt::Display for EventOutcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
