@@ -7,22 +7,10 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from project import DIST, LICENSE_FILES, MANIFEST, PACKAGE, REPOSITORY, ROOT, VERSION, require, run
+from project import DIST, LICENSE_FILES, MANIFEST, PACKAGE, ROOT, VERSION, require, run
 from sandbox import TIMEOUT, Sandbox, packaged
 
 TARGET = ROOT / "target/install-test"
-
-SERVICE_MANIFEST = """\
-[package]
-name = "service"
-edition = "2024"
-
-[workspace]
-
-[dependencies]
-serde_json = "1"
-tokio = { version = "1", features = ["macros", "rt-multi-thread", "sync"] }
-"""
 
 
 def cargo(*arguments: str | Path, cwd: Path, target: Path = TARGET) -> None:
@@ -67,19 +55,20 @@ def readme_block(language: str, containing: str) -> str:
 
 def readme(box: Sandbox) -> None:
     run("tar", "-xzf", packaged("*.tar.gz"), "--strip-components=1", cwd=box.bin)
-    dependency = readme_block("toml", REPOSITORY).replace(REPOSITORY, clone())
-    (box.home / "Cargo.toml").write_text(SERVICE_MANIFEST + dependency)
+    dependencies = readme_block("toml", "postrider = { path")
+    dependencies = re.sub(r'path = "[^"]+"', f'git = "{clone()}"', dependencies)
+    manifest = '[workspace]\n[package]\nname = "service"\nedition = "2024"\n'
+    (box.home / "Cargo.toml").write_text(manifest + dependencies)
     shutil.copy(ROOT / "Cargo.lock", box.home)
-    example = (ROOT / "crates/postrider/examples/readme.rs").read_text()
-    before, _, after = re.split(r"// (?:Start|End) of the README's code\.\n", example)
     (box.home / "src").mkdir()
-    (box.home / "src/main.rs").write_text(before + readme_block("rust", "Engine::") + after)
+    (box.home / "src/main.rs").write_text(readme_block("rust", "fn main"))
     cargo("build", cwd=box.home)
     with box.up("postrider") as url:
         output = subprocess.check_output(
             [TARGET / "debug/service"], env={"DATABASE_URL": url}, text=True, timeout=TIMEOUT
         )
-    require("receipt for order:42" in output, f"the event was not handled:\n{output}")
+    _, expected = readme_block("console", "receipt for").split("\n", 1)
+    require(output == expected, f"the output differs from the README's:\n{output}")
 
 
 def crates(box: Sandbox) -> None:
