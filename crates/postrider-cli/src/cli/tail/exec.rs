@@ -111,7 +111,7 @@ async fn run(script: &Script, input: Input) -> Outcome {
 
 async fn attempt(script: &Script, input: Input) -> std::io::Result<(ExitStatus, String)> {
     let line = input.line?;
-    let mut command = Command::new("sh");
+    let mut command = Command::new("/bin/sh");
     if let Some(database) = &script.database {
         command.env("DATABASE_URL", &**database);
     }

@@ -98,7 +98,7 @@ fn start() -> io::Result<UnixStream> {
     let (ours, theirs) = UnixStream::pair()?;
     // A hung guard must not block this process.
     ours.set_nonblocking(true)?;
-    Command::new("sh")
+    Command::new("/bin/sh")
         .args(["-c", SCRIPT])
         .current_dir("/")
         .stdin(OwnedFd::from(theirs))
