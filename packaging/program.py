@@ -33,17 +33,24 @@ def build() -> Path:
     program = target / TARGET / "release/postrider"
     minor = glibc_minor(program)
     require(minor == GLIBC_MINOR, f"{program} needs glibc 2.{minor}, not 2.{GLIBC_MINOR}")
+    libraries = extra_libraries(program)
+    require(not libraries, f"{program} is not portable: it needs {libraries}")
     return program
 
 
 def check(program: Path) -> None:
-    """Rejects a program that the packages would describe incorrectly."""
+    """Rejects another version, and warns about libraries such as those of the Kafka sink."""
     version = run(program, "--version").strip()
     expected = f"postrider {VERSION}"
     require(version == expected, f"{program} is not {expected}: it reports {version[:60]!r}")
-    for library in re.findall(r"\(NEEDED\).*\[(.+)\]", run("readelf", "--dynamic", program)):
-        problem = f"{program} is not portable: it needs {library}. Build with the default features"
-        require(SYSTEM_LIBRARY.fullmatch(library), problem)
+    if libraries := extra_libraries(program):
+        print(f"warning: the packages will need {libraries} without declaring it", file=sys.stderr)
+
+
+def extra_libraries(program: Path) -> str:
+    """Lists the shared libraries that the program needs and a system may lack."""
+    needed = re.findall(r"\(NEEDED\).*\[(.+)\]", run("readelf", "--dynamic", program))
+    return ", ".join(name for name in needed if not SYSTEM_LIBRARY.fullmatch(name))
 
 
 def glibc_minor(program: Path) -> int:
