@@ -4,6 +4,7 @@ mod build;
 mod ci;
 mod deploy;
 mod documentation;
+mod examples;
 mod features;
 mod image;
 mod memory;

@@ -307,17 +307,31 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     },
     Requirement {
         name: "Ruff",
-        purpose: "lints the packaging scripts",
+        purpose: "lints Python",
         scope: Checks,
         is_installed: || Path::new(TOOLS).join("bin/ruff").is_file(),
         source: PyPi { package: "ruff==0.17.5", programs: &[] },
     },
     Requirement {
         name: "mypy",
-        purpose: "type-checks the packaging scripts",
+        purpose: "type-checks Python",
         scope: Checks,
         is_installed: || Path::new(TOOLS).join("bin/mypy").is_file(),
         source: PyPi { package: "mypy==2.4.1", programs: &[] },
+    },
+    Requirement {
+        name: "TypeScript",
+        purpose: "type-checks the example worker for Node",
+        scope: Checks,
+        is_installed: || Path::new(TOOLS).join("node_modules/typescript").is_dir(),
+        source: Npm("typescript@5.9.3"),
+    },
+    Requirement {
+        name: "@types/node",
+        purpose: "the types of Node's standard library",
+        scope: Checks,
+        is_installed: || Path::new(TOOLS).join("node_modules/@types/node").is_dir(),
+        source: Npm("@types/node@20.19.43"),
     },
     Requirement {
         name: "pip",
