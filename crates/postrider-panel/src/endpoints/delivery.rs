@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use axum::response::{Html, Response};
 use maud::{Markup, html};
-use postrider::admin::{JobAttempt, JobDetail, JobView, Retried};
+use postrider::admin::{JobAttempt, JobDetail, JobView, Retried, WaitReason};
 pub(super) use postrider::webhook::AttemptReport as Report;
 use postrider::webhook::Recalled;
 use postrider_http::{Path, Problem};
@@ -40,13 +40,16 @@ pub(super) async fn page<U: EndpointUser>(
     let job = read(&ctx, ids).await?;
     let of = &job.summary;
     let waiting = ctx.endpoints.waiting(&[ids.job]).await?.remove(&ids.job);
+    let is_held = waiting.as_ref().is_some_and(|one| one.reason == WaitReason::FailingEndpoint);
     let can_send = of.state != JobView::Running && job.event.is_some();
     let body = html! {
         div .top {
             (ctx.crumb(Some(ids.id), &format!("delivery {}", ids.job)))
             h1 { (of.event_type.as_deref().unwrap_or("Expired event")) }
             span #state data-live { (state(of.state.as_str())) }
-            @if ctx.may_act() && can_send { div .acts {
+            @if ctx.may_act() && is_held { div .acts {
+                (button(ctx.csrf(), &ctx.at(ids.id, "/retry"), "Try now", ButtonStyle::Primary, ""))
+            } } @else if ctx.may_act() && can_send { div .acts {
                 (button(ctx.csrf(), &ctx.at(ids.id, &format!("/deliveries/{}/again", ids.job)),
                     "Send again", ButtonStyle::Primary, ""))
             } }
