@@ -174,6 +174,7 @@ pub fn main(pages: Pages) -> ExitCode {
         Err(failure) => return failure.report(),
     };
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    #[cfg(feature = "demo")]
     if matches!(cli.command, Command::Demo(_) | Command::Bench(_))
         && let Some(Err(error)) = cli.global.url().map(postrider::Database::new)
     {
