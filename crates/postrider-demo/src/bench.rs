@@ -191,7 +191,10 @@ async fn run(
         closed = close => closed,
         () = signals.any() => Err(interrupted()),
     };
-    report.and_then(|report| closed.map(|()| report))
+    if let Err(error) = closed {
+        eprintln!("warning: could not clean up after the benchmark: {error}");
+    }
+    report
 }
 
 /// Runs the chosen benchmark. Leaves its broker in `broker`, so that the caller can clean up even

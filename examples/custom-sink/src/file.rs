@@ -36,6 +36,7 @@ impl FileSink {
             lines.extend(self.envelope.message(&outgoing.event, outgoing.is_replay).body);
             lines.push(b'\n');
         }
+        // A production sink would also guard against partial and interleaved writes.
         file.write_all(&lines).await?;
         file.flush().await?;
         file.sync_data().await

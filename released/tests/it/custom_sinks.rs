@@ -112,7 +112,9 @@ async fn only_the_program_with_a_custom_sink_delivers_its_jobs() {
     let lines = std::fs::read_to_string(&file).unwrap();
     let type_of = |line| serde_json::from_str::<Value>(line).unwrap()["type"].take();
     let external: Vec<_> = (1..=programs.len()).map(|n| format!("order.placed{n}")).collect();
-    assert_eq!(lines.lines().map(type_of).collect::<Vec<_>>(), external);
+    let mut archived: Vec<_> = lines.lines().map(type_of).collect();
+    archived.sort_by_key(Value::to_string);
+    assert_eq!(archived, external);
 
     // An outage is reported as it is for a broker.
     let running = start_example(&example, &directory.join("missing/file"), &current).await;

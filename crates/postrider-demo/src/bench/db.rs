@@ -131,7 +131,8 @@ async fn check_ownership(control: &Client) -> Result<(), BenchError> {
             return Err(BenchError::new(format!(
                 "the schema `{name}` exists in this database and is not marked as a benchmark's; \
                  nothing was changed\n\
-                 hint: choose another database with --database-url, or rename that schema"
+                 hint: choose another database with --database-url, or drop that schema if an \
+                 earlier benchmark left it"
             )));
         }
     }
