@@ -45,6 +45,7 @@ CREATE TABLE function_set (
   revision integer NOT NULL,
   schema_name text,
   schema_version integer,
+  applied_version integer,
   CONSTRAINT function_set_pkey PRIMARY KEY (only_row),
   CONSTRAINT there_is_one_row CHECK (only_row)
 );
@@ -119,10 +120,12 @@ CREATE TABLE subscription (
   lane_rate_per_ms bigint,
   settings jsonb NOT NULL DEFAULT '{}'::jsonb,
   lanes_change_up_to bigint,
+  custom_sink text,
   CONSTRAINT subscription_pkey PRIMARY KEY (id),
   CONSTRAINT a_kind_filters_nothing CHECK (source <> 'enqueue'::text OR filter IS NULL AND tenant IS NULL AND NOT coalesces),
   CONSTRAINT a_rate_is_whole CHECK ((lane_rate_jobs IS NULL) = (lane_rate_per_ms IS NULL) AND (lane_rate_jobs IS NULL OR lane_by IS NOT NULL) AND lane_rate_jobs >= 1 AND lane_rate_jobs <= 1000000 AND lane_rate_per_ms >= 1 AND lane_rate_per_ms <= 86400000),
   CONSTRAINT attempts_are_bounded CHECK (max_attempts >= 1 AND max_attempts <= 1000),
+  CONSTRAINT custom_sink_is_well_formed CHECK (custom_sink ~ '^[a-z][a-z0-9_-]{0,39}$'::text),
   CONSTRAINT filter_error_has_a_time CHECK ((filter_error IS NULL) = (filter_error_at IS NULL)),
   CONSTRAINT globs_are_few CHECK ( CASE source WHEN 'enqueue'::text THEN cardinality(globs) = 0 AND cardinality(declared_globs) = 0 ELSE cardinality(globs) >= 1 AND cardinality(globs) <= 1000 AND cardinality(declared_globs) >= 1 AND cardinality(declared_globs) <= 100 END),
   CONSTRAINT lane_by_is_known CHECK (lane_by = ANY (ARRAY['key'::text, 'tenant'::text, 'subscription'::text])),
@@ -153,6 +156,7 @@ CREATE TABLE routing (
   only_row boolean NOT NULL DEFAULT true,
   version bigint NOT NULL DEFAULT 1,
   batch_max integer NOT NULL DEFAULT 10000,
+  history_since timestamptz NOT NULL DEFAULT now(),
   CONSTRAINT routing_pkey PRIMARY KEY (only_row),
   CONSTRAINT batch_is_positive CHECK (batch_max >= 1 AND batch_max <= 10000),
   CONSTRAINT there_is_one_row CHECK (only_row)
@@ -235,6 +239,7 @@ CREATE TABLE session (
   ended_at timestamptz,
   end_reason text,
   floor bigint[],
+  master_key_ids text[],
   CONSTRAINT session_pkey PRIMARY KEY (id),
   CONSTRAINT an_end_has_a_reason CHECK ((ended_at IS NULL) = (end_reason IS NULL)),
   CONSTRAINT end_reason_is_known CHECK (end_reason = ANY (ARRAY['stopped'::text, 'lost'::text]))
@@ -598,6 +603,7 @@ CREATE TABLE endpoint (
   warned_percent smallint NOT NULL DEFAULT 0,
   is_given_up boolean NOT NULL DEFAULT false,
   allowed_per_minute integer,
+  label text,
   CONSTRAINT endpoint_pkey PRIMARY KEY (id),
   CONSTRAINT a_rate_is_whole CHECK ((rate_jobs IS NULL) = (rate_per_ms IS NULL)),
   CONSTRAINT allowed_rate_is_sane CHECK (allowed_per_minute >= 1 AND allowed_per_minute <= 1000000),
@@ -607,6 +613,7 @@ CREATE TABLE endpoint (
   CONSTRAINT format_is_known CHECK (format = ANY (ARRAY['standard'::text, 'binary'::text, 'structured'::text])),
   CONSTRAINT globs_are_few CHECK (cardinality(globs) >= 1 AND cardinality(globs) <= 100),
   CONSTRAINT headers_are_sealed CHECK ((cardinality(header_names) > 0) = (headers_sealed IS NOT NULL) AND (headers_sealed IS NULL) = (headers_key_id IS NULL) AND cardinality(header_names) <= 20),
+  CONSTRAINT label_fits CHECK (octet_length(label) <= 255) NOT VALID,
   CONSTRAINT running_is_bounded CHECK (running_max >= 1 AND running_max <= 1000),
   CONSTRAINT subjects_are_few CHECK (cardinality(subjects) >= 1 AND cardinality(subjects) <= 100),
   CONSTRAINT subjects_have_patterns CHECK (NOT cardinality(subjects) IS DISTINCT FROM cardinality(subject_patterns)),
@@ -681,3 +688,16 @@ CREATE TABLE request_key (
   CONSTRAINT result_is_known CHECK (result = ANY (ARRAY['inserted'::text, 'exists'::text, 'replaced'::text]))
 );
 CREATE INDEX request_key_age ON request_key (at);
+
+CREATE TABLE routing_history (
+  id bigint NOT NULL GENERATED ALWAYS AS IDENTITY,
+  source text COLLATE "C" NOT NULL,
+  key text COLLATE "C" NOT NULL,
+  settings jsonb NOT NULL,
+  routing_version bigint NOT NULL,
+  replaced_at timestamptz NOT NULL DEFAULT clock_timestamp(),
+  is_deleted boolean NOT NULL,
+  CONSTRAINT routing_history_pkey PRIMARY KEY (id)
+);
+CREATE INDEX routing_history_of_row ON routing_history (source, key, id);
+CREATE INDEX routing_history_deleted ON routing_history ((settings ->> 'tenant'::text), replaced_at) WHERE is_deleted;

@@ -50,7 +50,7 @@ with in_order as materialized (
 ), set_aside as (
   update "postrider".fanout_failure f
   set is_behind = true, retry_at = 'infinity', attempts = 0,
-    last_error = format('waits for event %s of its key', b.first_seq)
+    last_error = format('waits for event %s (same key)', b.first_seq)
   from behind b where f.seq = $1 and b.seq = f.seq and f.attempts = $2
 ), taken as (
   delete from "postrider".fanout_failure f

@@ -53,7 +53,8 @@ kept as materialized (
   from fact f
   join interest i on i.type = f.type
   where (i.tenant is null or i.tenant = f.tenant)
-    and (select "postrider".refuse('PR090', 'subscription', 'a subscription filters, coalesces or has lanes: the relay comes again')::text
+    and (select "postrider".refuse('PR090', 'subscription',
+      'a subscription filters, coalesces or has lanes: the relay will retry')::text
       from interest s where s.is_special limit 1) is null
 ), loose as not materialized (
   select * from kept

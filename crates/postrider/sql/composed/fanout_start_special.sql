@@ -68,7 +68,7 @@ with in_order as materialized (
   insert into "postrider".fanout_failure
     (seq, occurred_at, tenant, key, type, retry_at, is_behind, last_error)
   select r.seq, r.occurred_at, b.tenant, b.key, b.type, 'infinity', true,
-    format('waits for event %s of its key', b.first_seq)
+    format('waits for event %s (same key)', b.first_seq)
   from removed r join behind b on b.seq = r.seq
 ), taken as materialized (
   select r.seq, r.occurred_at from removed r where r.seq not in (select seq from behind)

@@ -5,6 +5,8 @@
 -- A page of jobs, newest first; first half. $1 clock shift in microseconds, $2 below this id,
 -- $3 stored states, $4 due: 'now', 'later', $5 tried before, $6 subscription, $7 queue, $8 tenant,
 -- all of them null for any; $9 maximum rows, $10 not below this id, or null.
+-- Searches, each null for any: $11 subject or key, $12 text and $13 JSON in the arguments, $14 text in
+-- the error.
 -- Indexes: the primary keys of job and job_history, backwards, until the page is full; running jobs are
 -- those that leases name.
 with interest as materialized (
@@ -26,6 +28,12 @@ with interest as materialized (
     and ($3 is null or 'pending' = any($3) or 'running' = any($3))
     and ($10 is null or j.id >= $10) and ($3 is distinct from '{running}'::text[]
          or j.id = any(array(select unnest(l.job_ids) from "postrider".lease l)))
+    and ($11 is null or $11 = case when j.event_seq is null then j.key else (
+      select e.subject::text from "postrider".event e
+      where e.seq = j.event_seq and e.occurred_at = j.event_occurred_at limit 1) end)
+    and ($12 is null or position(lower($12) in lower(j.arguments::text)) > 0)
+    and ($13 is null or j.arguments @> $13::jsonb)
+    and ($14 is null or position(lower($14) in lower(j.last_error)) > 0)
   order by j.id desc limit $9
 ), finished as (
   select h.id, h.event_seq, h.event_occurred_at, h.state, null::timestamptz as due_at, h.started_at,
@@ -42,6 +50,12 @@ with interest as materialized (
     and $4 is null and $5 is null and ($8 is null or h.tenant = $8)
     and (($6 is null and $7 is null) or h.subscription_id = any(array(select id from interest)))
     and ($10 is null or h.id >= $10)
+    and ($11 is null or $11 = case when h.event_seq is null then h.key else (
+      select e.subject::text from "postrider".event e
+      where e.seq = h.event_seq and e.occurred_at = h.event_occurred_at limit 1) end)
+    and ($12 is null or position(lower($12) in lower(h.arguments::text)) > 0)
+    and ($13 is null or h.arguments @> $13::jsonb)
+    and ($14 is null or position(lower($14) in lower(h.last_error)) > 0)
   order by h.id desc limit $9
 ), page as (
   select * from unfinished union all select * from finished order by id desc limit $9

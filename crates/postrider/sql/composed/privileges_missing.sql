@@ -46,6 +46,7 @@ with listed(role, kind, name, privileges) as (values
   ('engine', 'table', 'request_key', 'select, insert, update, delete'),
   ('engine', 'table', 'route', 'select, insert, delete'),
   ('engine', 'table', 'routing', 'select, update'),
+  ('engine', 'table', 'routing_history', 'select, delete'),
   ('engine', 'table', 'sample', 'select, insert, delete'),
   ('engine', 'table', 'session', 'select, insert, update, delete'),
   ('engine', 'table', 'setting', 'select, update'),

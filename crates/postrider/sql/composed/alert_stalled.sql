@@ -1,0 +1,84 @@
+-- Generated for readers by the test `generated_sql`. Edit, in `queries`:
+--   subscription/subscription_handled.sql
+--   alert/alert_stalled.sql
+
+-- First part: the subscriptions and kinds whose jobs a live process takes. Handlers register, a pull
+-- names its subscription in its session, and a process that delivers webhooks also fans them out.
+-- Custom sinks register too. Broker sinks do not, so any engine counts for them.
+-- Indexes: session_live, a_session_registers_once.
+with live as materialized (
+  select o.id, o.name, o.version = 'pull' as is_pull from "postrider".session o
+  where o.ended_at is null and o.expires_at >= now()
+), registered as materialized (
+  select distinct s.id, s.name from live o
+  join "postrider".registration r on r.session_id = o.id
+  join "postrider".subscription s on s.id = r.subscription_id
+), handled as materialized (
+  select s.id from "postrider".subscription s
+  where s.deleted_at is null and case
+    when s.sink = 'webhook' and s.custom_sink is not null then s.id in (select r.id from registered r)
+    when s.sink = 'webhook' then exists (select from registered r where r.name = 'webhook.delivery')
+    when s.sink in ('handler', 'pull') then s.id in (select r.id from registered r)
+      or 'pull ' || s.name in (select o.name from live o where o.is_pull)
+    else exists (select from live o where not o.is_pull) end
+),
+-- Last part: active subscriptions whose jobs make no progress, with an example job.
+--   unhandled: jobs are due, but no process handles them and no client pulled within five minutes.
+--   held:      a job that failed permanently holds its key.
+--   failing:   one of the next jobs to become due has failed three times. Endpoints and unreachable
+--              sinks are reported separately.
+-- $1 clock shift in microseconds, $2 maximum rows of each.
+-- Indexes: job_due, at most 20 entries per subscription and priority; lane_held, at most 1,000 per
+-- subscription; lane_turn and lane_call_due, one probe.
+moment as materialized (
+  select now() + $1 * interval '1 microsecond' as at
+), active as materialized (
+  select s.id, s.name, coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink, s.lane_by, s.lane_on_failure
+  from "postrider".subscription s
+  left join "postrider".queue q on q.name = s.queue collate "C"
+  where s.deleted_at is null and s.paused_at is null and q.paused_at is null
+), unhandled as materialized (
+  select s.*, head.due_at from active s cross join lateral (
+    select j.due_at from generate_series(1, 4) p(priority) cross join lateral (
+      select j.due_at from "postrider".job j
+      where j.subscription_id = s.id and j.priority = p.priority and j.state = 'pending'
+        and j.due_at <= (select at from moment)
+      order by j.due_at, j.id limit 1) j
+    order by j.due_at limit 1) head
+  where s.id not in (select h.id from handled h)
+), stalled as (
+  (select 'unhandled' as stall, s.name, s.sink, s.due_at as since, null::bigint as job_id, null::text as error
+  from unhandled s
+  where 'pull ' || s.name not in (
+      select distinct o.name from "postrider".session o
+      where o.version = 'pull' and o.ended_at > (select at from moment) - interval '5 minutes')
+    -- A client that finds only held lanes opens no session.
+    and (s.lane_by is null or (select at from moment) >= least(
+      (select l.turn_at from "postrider".lane l where l.subscription_id = s.id and l.turn_at is not null
+       order by l.turn_at limit 1),
+      (select c.due_at from "postrider".lane_call c where c.subscription_id = s.id order by c.due_at limit 1)))
+  order by s.due_at limit $2)
+  union all
+  (select 'held', s.name, s.sink, l.held_at, l.held_job_id, l.held_reason
+  from active s cross join lateral (
+    select * from (
+      select l.held_at, l.held_job_id, l.held_reason from "postrider".lane l
+      where l.subscription_id = s.id and l.held is not null order by l.held_at limit 1000) l
+    where l.held_job_id is not null order by l.held_at limit 1) l
+  where s.lane_on_failure is not null
+  order by l.held_at limit $2)
+  union all
+  (select 'failing', s.name, s.sink, j.created_at, j.id, j.last_error
+  from active s cross join lateral (
+    select j.* from generate_series(1, 4) p(priority) cross join lateral (
+      select j.id, j.created_at, j.last_error, j.unreached_since, j.attempt - coalesce(j.attempts_before, 0) as failures
+      from "postrider".job j
+      where j.subscription_id = s.id and j.priority = p.priority and j.due_at > (select at from moment)
+      order by j.due_at, j.id limit 20) j
+    where j.failures >= 3 and j.unreached_since is null limit 1) j
+  where s.name <> 'webhook.delivery'
+  order by s.name limit $2)
+)
+select t.stall, t.name, t.sink, t.job_id, t.error,
+  (extract(epoch from (select at from moment) - t.since) * 1000)::bigint as lasts_ms
+from stalled t

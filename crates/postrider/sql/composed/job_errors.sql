@@ -1,0 +1,85 @@
+-- Generated for readers by the test `generated_sql`. Edit, in `queries`:
+--   job/job_list.sql
+--   job/job_errors.sql
+
+-- A page of jobs, newest first; first half. $1 clock shift in microseconds, $2 below this id,
+-- $3 stored states, $4 due: 'now', 'later', $5 tried before, $6 subscription, $7 queue, $8 tenant,
+-- all of them null for any; $9 maximum rows, $10 not below this id, or null.
+-- Searches, each null for any: $11 subject or key, $12 text and $13 JSON in the arguments, $14 text in
+-- the error.
+-- Indexes: the primary keys of job and job_history, backwards, until the page is full; running jobs are
+-- those that leases name.
+with interest as materialized (
+  select s.id from "postrider".subscription s
+  where ($6 is null or s.name = $6) and ($7 is null or s.queue = $7)
+), unfinished as (
+  select j.id, j.event_seq, j.event_occurred_at, j.state, j.due_at, j.started_at,
+    null::timestamptz as finished_at, j.created_at, j.subscription_id, j.attempt, j.extra_attempts,
+    j.origin, j.priority, j.tenant, j.last_error, null::jsonb as output, j.cancel_requested_at,
+    (select l.session_id from "postrider".lease l where l.token = j.lease_token) as session_id,
+    j.arguments, j.key, j.tick_at
+  from "postrider".job j
+  where ($2 is null or j.id < $2) and ($3 is null or j.state::text = any($3))
+    and ($4 is null or $4 = 'later' and j.due_at > now() + $1 * interval '1 microsecond'
+         or $4 = 'now' and j.due_at <= now() + $1 * interval '1 microsecond')
+    and ($5 is null or (j.attempt > 0 or j.last_error is not null) = $5)
+    and ($8 is null or j.tenant = $8)
+    and (($6 is null and $7 is null) or j.subscription_id = any(array(select id from interest)))
+    and ($3 is null or 'pending' = any($3) or 'running' = any($3))
+    and ($10 is null or j.id >= $10) and ($3 is distinct from '{running}'::text[]
+         or j.id = any(array(select unnest(l.job_ids) from "postrider".lease l)))
+    and ($11 is null or $11 = case when j.event_seq is null then j.key else (
+      select e.subject::text from "postrider".event e
+      where e.seq = j.event_seq and e.occurred_at = j.event_occurred_at limit 1) end)
+    and ($12 is null or position(lower($12) in lower(j.arguments::text)) > 0)
+    and ($13 is null or j.arguments @> $13::jsonb)
+    and ($14 is null or position(lower($14) in lower(j.last_error)) > 0)
+  order by j.id desc limit $9
+), finished as (
+  select h.id, h.event_seq, h.event_occurred_at, h.state, null::timestamptz as due_at, h.started_at,
+    h.finished_at, h.created_at, h.subscription_id, h.attempt, h.extra_attempts, h.origin,
+    h.priority, h.tenant, h.last_error, h.output, null::timestamptz as cancel_requested_at,
+    h.session_id, h.arguments, h.key, h.tick_at
+  from "postrider".job_history h
+  where ($2 is null or h.id < $2)
+    -- Each state by its name, so that the partitions of others are not read.
+    and ($3 is null
+      or h.state = 'completed' and 'completed' = any($3)
+      or h.state = 'discarded' and 'discarded' = any($3)
+      or h.state = 'cancelled' and 'cancelled' = any($3))
+    and $4 is null and $5 is null and ($8 is null or h.tenant = $8)
+    and (($6 is null and $7 is null) or h.subscription_id = any(array(select id from interest)))
+    and ($10 is null or h.id >= $10)
+    and ($11 is null or $11 = case when h.event_seq is null then h.key else (
+      select e.subject::text from "postrider".event e
+      where e.seq = h.event_seq and e.occurred_at = h.event_occurred_at limit 1) end)
+    and ($12 is null or position(lower($12) in lower(h.arguments::text)) > 0)
+    and ($13 is null or h.arguments @> $13::jsonb)
+    and ($14 is null or position(lower($14) in lower(h.last_error)) > 0)
+  order by h.id desc limit $9
+), page as (
+  select * from unfinished union all select * from finished order by id desc limit $9
+)
+-- Second half: the page's 100 largest groups of similar errors, each with its newest job. A pattern
+-- is the error's first line with a line feed for each variable part: a quoted value, an email
+-- address, or a word with a digit that is not a status code.
+, texts as (
+  select p.subscription_id, split_part(ltrim(left(p.last_error, 200), E'\n'), E'\n', 1) as line,
+    count(*) as jobs, max(p.id) as job_id
+  from page p where p.last_error is not null and p.state <> 'completed'
+  group by 1, 2
+), similar_errors as (
+  select t.subscription_id, sum(t.jobs)::bigint as jobs, max(t.job_id) as job_id,
+    case when count(*) = 1 then min(t.line) end as line,
+    regexp_replace(t.line, '"[^"]*"|`[^`]*`|\S+@\S+|[[:xdigit:]-]{36}|\m\w*\d\w*', E'\n', 'g') as pattern
+  from texts t
+  group by t.subscription_id, pattern,
+    substring(t.line from '(?i)(?:returned|answered|status|code|http):? (\d{1,3})\M')
+  order by jobs desc, job_id desc limit 100
+)
+select s.name as subscription, g.jobs, g.job_id, p.last_error as error, coalesce(g.line, g.pattern) as pattern,
+  (select count(*) from page) as scanned
+from similar_errors g
+join page p on p.id = g.job_id
+join "postrider".subscription s on s.id = g.subscription_id
+order by g.jobs desc, g.job_id desc
