@@ -61,3 +61,17 @@ document.addEventListener("change", ({ target }) => {
   if (!target.matches("[data-select-all]")) return;
   for (const box of target.form.querySelectorAll("[name=id]")) box.checked = target.checked;
 });
+
+// On a phone, a long and unused filter form would push the list off the screen.
+for (const form of document.querySelectorAll("form.sift")) {
+  const inputs = [...form.querySelectorAll("label input")];
+  if (inputs.length < 4 || inputs.some((input) => input.value)) continue;
+  const unfold = document.createElement("button");
+  Object.assign(unfold, { type: "button", className: "unfold", textContent: "Show filters" });
+  unfold.addEventListener("click", () => {
+    form.classList.remove("folded");
+    inputs[0].focus();
+  });
+  form.classList.add("folded");
+  form.append(unfold);
+}

@@ -87,6 +87,7 @@ fn limits_form(frame: &Frame, limits: &AlertLimits, may_set: bool) -> Markup {
                     input type="number" min="0" name=(name) value=(value) readonly[!may_set];
                 }
             } }
+            (super::glossary::legend(&["owed"]))
             @if may_set { button { "Save thresholds" } }
         }
     }

@@ -12,7 +12,7 @@ use super::frame::{Frame, Section};
 use super::jobs::non_empty;
 use super::parts::{Table, address, empty_state, field, pager, time};
 use super::query::PageQuery;
-use super::{display, subscriptions};
+use super::{display, periodic, subscriptions};
 
 /// A longer target, in characters, is collapsed.
 const TARGET_SHOWN: usize = 120;
@@ -71,6 +71,7 @@ fn target(target: &str, urls: &HashMap<i64, String>) -> Markup {
             format!("/{noun}s/{id}")
         }
         Some(("subscription", name)) if !name.contains(['/', ',']) => subscriptions::path(name),
+        Some(("periodic", name)) => periodic::path(name),
         _ => return html! { (target) },
     };
     html! { a href=(path) { (target) } }

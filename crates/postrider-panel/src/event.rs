@@ -60,6 +60,8 @@ fn view(frame: &Frame, trail: &EventTrail) -> Markup {
             @if frame.may_act && found.failure.is_some() { (actions(frame, found)) }
         }
         p #summary .lead data-live { (prose(&display::sentence(&trail.summary))) }
+        div #meaning data-live { @if found.state != EventState::FannedOut {
+            (crate::glossary::legend(&[found.state.as_str()])) } }
         @if let Some(failure) = failure { section #failure data-live {
             div .head { h2 { "Fan-out failed" } span .note {
                 (display::many(failure.attempts.into(), "attempt", "attempts"))

@@ -4,6 +4,7 @@
 
 use axum::response::{Html, Response};
 use maud::{Markup, html};
+use postrider::Priority;
 use postrider::admin::{Cancelled, JobAttempt, JobDetail, JobView, Retried, WaitReason, Waiting};
 use postrider::webhook::DELIVERY;
 use postrider_http::{As, Operator, Path, Problem, Viewer};
@@ -148,6 +149,8 @@ fn took(attempt: &JobAttempt) -> String {
 
 fn about(frame: &Frame, job: &JobDetail, url: Option<&str>) -> Markup {
     let of = &job.summary;
+    let priorities = [Priority::High, Priority::Normal, Priority::Low, Priority::Bulk];
+    let priority = priorities.into_iter().find(|priority| priority.number() == of.priority);
     let deleted = if of.subscription_deleted { " (deleted)" } else { "" };
     facts([
         (
@@ -166,7 +169,7 @@ fn about(frame: &Frame, job: &JobDetail, url: Option<&str>) -> Markup {
         ("Key", html! { (job.key.as_deref().filter(|_| url.is_none()).unwrap_or_default()) }),
         ("Tenant", html! { (of.tenant) }),
         ("Origin", html! { (of.origin) }),
-        ("Priority", html! { (of.priority) " of 4 (1 is highest)" }),
+        ("Priority", html! { @if let Some(priority) = priority { (priority.as_str()) } }),
         ("Created", time_or_none(Some(of.created_at), frame.now)),
         ("Due", time_or_none(of.due_at.filter(|_| of.state != JobView::Running), frame.now)),
         ("Finished", time_or_none(of.finished_at, frame.now)),
@@ -193,9 +196,9 @@ fn endpoint(job: &JobDetail, url: Option<&str>) -> Markup {
             Some(url) => a href=(format!("/endpoints/{id}")) { (display::truncate(url, 120)) },
             None => "deleted",
         }
-        ", "
+        br;
         a href=(format!("/endpoints/{id}/deliveries/{}", job.summary.id)) {
-            "view request and response" }
+            "View request and response" }
     } }
 }
 

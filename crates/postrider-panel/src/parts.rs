@@ -30,7 +30,7 @@ impl Table {
 
     /// Adds a row.
     pub(super) fn row(&mut self, cells: impl IntoIterator<Item = Markup>) {
-        let mut cells: Vec<Markup> = cells.into_iter().collect();
+        let mut cells: Vec<Markup> = cells.into_iter().map(without_empty_tags).collect();
         cells.resize_with(self.head.len(), || html! {});
         self.rows.push(cells);
     }
@@ -69,12 +69,21 @@ impl Table {
     }
 }
 
+/// Returns the texts between a cell's tags.
+fn texts(cell: &Markup) -> impl Iterator<Item = &str> {
+    cell.0.split('<').filter_map(|part| part.rsplit('>').next())
+}
+
+/// Empties a cell without text, so that it gets no column or label.
+fn without_empty_tags(cell: Markup) -> Markup {
+    if texts(&cell).all(str::is_empty) { Markup::default() } else { cell }
+}
+
 /// Returns whether a cell needs line breaks within words. Allowing them in every cell would let one
 /// long text squeeze the other columns to a few letters.
 fn has_long_word(cell: &Markup) -> bool {
     const WORD_MAX: usize = 16;
-    let texts = cell.0.split('<').filter_map(|part| part.rsplit('>').next());
-    texts.flat_map(|text| text.split(' ')).any(|word| word.len() > WORD_MAX)
+    texts(cell).flat_map(|text| text.split(' ')).any(|word| word.len() > WORD_MAX)
 }
 
 /// Renders a message, with the parts between backticks as code.
@@ -89,18 +98,17 @@ pub(super) fn prose(text: &str) -> Markup {
 
 /// Renders a state badge. Its colour only reinforces the text.
 pub(super) fn state(word: &str) -> Markup {
-    let tone =
-        match word {
-            "completed" | "fanned_out" | "alive" | "active" | "enabled" | "healthy"
-            | "delivered" => "state good",
-            "running" => "state run",
-            "retryable" | "failing" | "owed" | "paused" | "retry" | "blocked" | "parked" => {
-                "state busy"
-            }
-            "unhandled" | "unreachable" | "discarded" | "poisoned" | "lost" | "dead"
-            | "disabled" => "state bad",
-            _ => "state",
-        };
+    let tone = match word {
+        "completed" | "alive" | "active" | "enabled" | "healthy" | "delivered" => "state good",
+        "running" => "state run",
+        "retryable" | "failing" | "owed" | "paused" | "retry" | "blocked" | "parked" => {
+            "state busy"
+        }
+        "unhandled" | "unreachable" | "discarded" | "poisoned" | "lost" | "dead" | "disabled" => {
+            "state bad"
+        }
+        _ => "state",
+    };
     html! { span class=(tone) { (word.replace('_', " ")) } }
 }
 

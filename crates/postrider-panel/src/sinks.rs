@@ -132,6 +132,6 @@ fn input(setting: &Setting, values: &str) -> Markup {
                 } }
             }
         }
-        small .soft { (setting.help) }
+        small .soft { (crate::parts::prose(setting.help)) }
     } }
 }

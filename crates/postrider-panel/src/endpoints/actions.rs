@@ -77,13 +77,14 @@ async fn confirm(
     title: &str,
     rest: &str,
     form: Markup,
+    submit: Markup,
 ) -> Html<String> {
     let body = html! {
         div .top { (ctx.crumb(Some(id), rest)) h1 { (title) } }
         form .paper .pad .ask method="post" action=(ctx.at(id, &format!("/{rest}"))) {
             input type="hidden" name="csrf" value=(ctx.csrf());
             (form)
-            div { " " a .button href=(ctx.at(id, "")) { "Back" } }
+            div { (submit) " " a .button href=(ctx.at(id, "")) { "Back" } }
         }
     };
     ctx.page(title, &body)
@@ -103,9 +104,9 @@ pub(super) async fn confirm_rotate<U: EndpointUser>(
                 option value=(seconds) { (text) }
             } }
         }
-        button .main { "Rotate secret" }
     };
-    Ok(confirm(&ctx, id, "Rotate the signing secret", "secret", form).await)
+    let submit = html! { button .main { "Rotate secret" } };
+    Ok(confirm(&ctx, id, "Rotate the signing secret", "secret", form, submit).await)
 }
 
 /// How long both secrets stay in use, in seconds.
@@ -154,9 +155,9 @@ pub(super) async fn confirm_delete<U: EndpointUser>(
         p { code { (endpoint.url) } " will receive no more webhooks. Its waiting deliveries will \
             be discarded and its secret deleted. To stop it temporarily, \
             disable it instead." }
-        button .grave { "Delete the endpoint" }
     };
-    Ok(confirm(&ctx, id, "Delete this endpoint?", "delete", form).await)
+    let submit = html! { button .grave { "Delete the endpoint" } };
+    Ok(confirm(&ctx, id, "Delete this endpoint?", "delete", form, submit).await)
 }
 
 pub(super) async fn delete<U: EndpointUser>(

@@ -40,7 +40,7 @@ pub(super) async fn page<U: EndpointUser>(
     let body = html! {
         div .top {
             (ctx.crumb(None, &super::name(&endpoint)))
-            h1 { (display::truncate(&endpoint.url, 120)) }
+            h1 { (super::name(&endpoint)) }
             span #state data-live { (state(endpoint.state.as_str())) }
             @if ctx.may_act() { (actions(&ctx, &endpoint)) }
         }

@@ -112,14 +112,14 @@ fn table(ctx: &EndpointContext, id: i64, log: &Log) -> Markup {
             state(item.state.as_str()),
             html! { span {
                 @if let Some(status) = item.status { (status) }
-                @if let Some(took) = item.took_ms { " in " (display::span(took)) }
+                @if let Some(took) = item.took_ms { "\u{a0}in\u{a0}" (display::span(took)) }
                 @if item.status.is_none() { @if let Some(error) = &item.last_error {
                     span .bad-text { (display::truncate(error, 100)) }
                 } }
             } },
             html! { (item.attempt) },
             match log.waiting.get(&item.id) {
-                Some(waiting) => html! { span { (waiting.sentence) } },
+                Some(waiting) => html! { span .wait { (waiting.sentence) } },
                 None => when(ctx, item),
             },
         ]);

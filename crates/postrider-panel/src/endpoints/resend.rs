@@ -94,7 +94,8 @@ fn confirm(ctx: &EndpointContext, id: i64, request: &ResendRequest, counted: Rec
     html! {
         div .top { (ctx.crumb(Some(id), "send again")) h1 { "Send " (many) " again" } }
         div .paper .pad .ask {
-            p { "Events keep their ids, so a receiver that deduplicates by id ignores repeats." }
+            p { "Events keep their ids, so a receiver that deduplicates by id ignores repeats. \
+                 A maximum of 0 per second means no limit." }
             form .sift method="get" action=(at) {
                 label { "Events"
                     select name="which" { @for (which, word, text) in WHICH {

@@ -77,6 +77,11 @@ async fn long_texts_fit_every_page_at_every_width() {
         let links: Vec<String> = serde_json::from_value(browser.run(LINKS).await).unwrap();
         pending.extend(links.into_iter().filter(|link| seen.insert(kind_of(link))));
     }
+    browser.open("/jobs").await;
+    browser.resize(390, 900).await;
+    assert_eq!(browser.text(".sift").await, "Show filters");
+    browser.run("document.querySelector('.unfold').click()").await;
+    assert!(browser.text(".sift").await.contains("Tenant"));
     browser.close().await;
     assert!(found.is_empty(), "{found:#?}");
     for part in ["/deliveries/", "/types/invoice", "/edit", "/sinks/"] {

@@ -23,8 +23,11 @@ const PUBLIC: [&str; 11] = [
 ];
 
 /// The reasons for which endpoints are disabled automatically.
-const AUTOMATIC: [&str; 3] =
-    ["the receiver returned 410", "the receiver answered 410", "it failed for five days without a success"];
+const AUTOMATIC: [&str; 3] = [
+    "the receiver returned 410",
+    "the receiver answered 410",
+    "it failed for five days without a success",
+];
 
 /// Rewrites the error of an endpoint, a delivery or an attempt.
 pub(crate) fn error(error: &mut Option<String>) {
@@ -70,7 +73,11 @@ mod tests {
 
     #[test]
     fn only_errors_about_the_receiver_pass() {
-        for text in ["the receiver returned 500", "the receiver answered 500", "`a.example` could not be resolved"] {
+        for text in [
+            "the receiver returned 500",
+            "the receiver answered 500",
+            "`a.example` could not be resolved",
+        ] {
             assert_eq!(public_part(text), text);
         }
         for text in [
