@@ -80,8 +80,9 @@ fn list(all: &[&SubscriptionInfo], attention: &Attention, caption: &str) -> Mark
         table.row([
             html! { a href=(path(&declared.name)) { (declared.name) }
             @if declared.sink.as_str() != "handler" { span .sub { (declared.sink.as_str()) } } },
-            html! { span { code { (display::truncate(&globs.join(" "), 80)) }
-            @if info.filter_error.is_some() { span .sub .bad-text { "filter error" } } } },
+            html! { @if !globs.is_empty() { span {
+            code { (display::truncate(&globs.join(" "), 80)) }
+            @if info.filter_error.is_some() { span .sub .bad-text { "filter error" } } } } },
             html! { a href=(address("/jobs", &[("subscription", &declared.name)])) {
             (display::waiting(&info.lag)) } },
             html! { (info.lag.oldest_age_ms.map(display::span).unwrap_or_default()) },

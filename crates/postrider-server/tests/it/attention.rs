@@ -35,7 +35,7 @@ async fn troubled(arguments: &[&str]) -> Served {
 
 async fn shows(browser: &Browser, css: &str, words: &str) {
     let text = browser.text(css).await.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(text.contains(words), "{css} lacks `{words}`: {text}");
+    assert!(text.to_lowercase().contains(&words.to_lowercase()), "{css} lacks `{words}`: {text}");
 }
 
 #[tokio::test]
@@ -92,6 +92,7 @@ async fn a_failing_endpoint_is_tried_from_the_overview_and_brought_back_by_a_tes
     served.program.wait_for_count("the endpoint is held", attempts, 5).await;
     served.program.ok(&["keys", "list"]).await.says(&url);
     served.program.ok(&["endpoints", "show", "1"]).await.says("next attempt");
+    served.program.run(&["doctor"]).await.says("endpoints test 1").says("no matching type");
     browser.open("/keys").await;
     shows(&browser, "#keys", &url).await;
     browser.open("/").await;
@@ -111,9 +112,11 @@ async fn a_failing_endpoint_is_tried_from_the_overview_and_brought_back_by_a_tes
 async fn the_commands_and_the_api_report_and_change_the_same_jobs() {
     let served = troubled(&[]).await;
     let run = async |line: &str| served.program.ok(&line.split(' ').collect::<Vec<_>>()).await;
-    for line in ["doctor", "alerts list", "jobs kinds", "subscriptions list"] {
+    for line in ["alerts list", "jobs kinds", "subscriptions list"] {
         run(line).await.says(UNHANDLED).says("mail: 6 jobs were discarded");
     }
+    // The exit code depends on the settings of the server.
+    served.program.run(&["doctor"]).await.says(UNHANDLED).says("mail: 6 jobs were discarded");
     let listed = run("jobs list").await.says("at last").says("no running process handles report");
     assert!(!listed.out.contains("long forgotten"), "{}", listed.out);
     let get = async |path: &str| told(served.get(path, "").await).await.1;

@@ -173,7 +173,10 @@ pub(super) fn globs(subscriptions: &[SubscriptionInfo]) -> Finding {
 }
 
 pub(super) fn left_out(subscriptions: &[SubscriptionInfo]) -> Finding {
-    let left_out = per_subscription(subscriptions, |info| info.left_out.clone());
+    let left_out = per_subscription(subscriptions, |info| {
+        // Postrider's own types are meant to be internal, and every `**` matches them.
+        info.left_out.iter().filter(|name| !name.starts_with("postrider.")).cloned().collect()
+    });
     if left_out.is_empty() {
         return Finding::ok("exposure", "no matching type is withheld from a subscription");
     }
