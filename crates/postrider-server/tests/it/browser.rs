@@ -140,9 +140,17 @@ impl Browser {
     }
 
     pub(crate) async fn click(&self, xpath: &str) {
-        let found = self.tell("/element", json!({ "using": "xpath", "value": xpath })).await;
-        let id = found[ELEMENT].as_str().unwrap();
-        self.tell(&format!("/element/{id}/click"), json!({})).await;
+        wait_until("the element is clicked", PATIENCE, async || {
+            let found = self.tell("/element", json!({ "using": "xpath", "value": xpath })).await;
+            let id = found[ELEMENT].as_str().unwrap();
+            match self.ask(&format!("/element/{id}/click"), json!({})).await {
+                Ok(_) => Ok(()),
+                // A live update replaced the element after it was found.
+                Err(error) if error["error"] == "stale element reference" => Err(error.to_string()),
+                Err(error) => panic!("{xpath}: {}", error["message"]),
+            }
+        })
+        .await;
     }
 
     /// Types into a field of a form, instead of what is there.
