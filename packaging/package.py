@@ -80,6 +80,8 @@ def main() -> None:
     arguments = parser.parse_intermixed_args()
     parts = select(arguments.parts, PARTS)
     if arguments.program:
+        is_in_dist = arguments.program.resolve().is_relative_to(DIST.resolve())
+        require(not is_in_dist, "move the program out of target/dist, which this task replaces")
         program.check(arguments.program)
     recreate(DIST)
     if "crates" in parts:
