@@ -26,7 +26,7 @@ const PAGES: [&str; 18] = [
     "/",
     "/events",
     "/events?subject=order:7",
-    "/events/1000",
+    "/events/100",
     "/jobs",
     "/jobs?state=running",
     "/jobs?state=discarded&subscription=sub7",
