@@ -87,12 +87,13 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     if matches!(args.engine.listen, Some(Listen::At(_))) {
         eprintln!("warning: --listen has no effect on `tail`; `postrider serve` serves HTTP");
     }
-    let admin = context.admin().await?;
+    // Not audited: the engine role cannot write the audit log, which even an audited read requires.
+    let admin = Admin::connect(&context.database()?, &context.schema).await?;
     // clap guarantees exactly one of the two.
     let name = args.kind.as_deref().or(args.subscription.as_deref()).unwrap_or_default();
     let subscription = match args.kind.is_some() {
         true => kind(name, &admin).await?,
-        false => subscription(name, &args.types, &admin).await?,
+        false => subscription(name, &args.types, &admin, context).await?,
     };
     drop(admin);
     let default = if args.exec.is_some() { 1 } else { 50 };
@@ -163,7 +164,12 @@ async fn kind(name: &str, admin: &Admin) -> Result<Subscription, Failure> {
 }
 
 /// Returns the named subscription, creating it if necessary.
-async fn subscription(name: &str, types: &[Glob], admin: &Admin) -> Result<Subscription, Failure> {
+async fn subscription(
+    name: &str,
+    types: &[Glob],
+    admin: &Admin,
+    context: &Context,
+) -> Result<Subscription, Failure> {
     let globs = postrider::Globs::new(types.iter().cloned());
     let Some(info) = admin.subscription(name).await? else {
         if globs.is_empty() {
@@ -171,7 +177,7 @@ async fn subscription(name: &str, types: &[Glob], admin: &Admin) -> Result<Subsc
                 .hint("pass --type GLOB to create it; --type '**' matches every type"));
         }
         let new = Subscription::new(name, globs.to_texts()).map_err(Failure::usage)?;
-        let created = admin.create_subscription(&new).await?;
+        let created = context.admin().await?.create_subscription(&new).await?;
         eprintln!("created `{name}`: {}", super::subscriptions::NO_EARLIER_EVENTS);
         return Ok(created.declared);
     };
