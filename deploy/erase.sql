@@ -15,7 +15,7 @@ set local jit = off;
 
 create temporary table wanted on commit drop as
 select ''::text as tenant, null::text as subject, null::jsonb as payload,
-  not (:{?subject} or :{?payload}) as is_whole_tenant;
+  not (:{?subject} or :{?payload}) as is_whole_tenant, :{?tenant} as has_tenant;
 \if :{?tenant} \\ update wanted set tenant = :'tenant'; \endif
 \if :{?subject} \\ update wanted set subject = :'subject'; \endif
 \if :{?payload} \\ update wanted set payload = :'payload'; \endif
@@ -44,7 +44,7 @@ declare
 begin
   select * into w from wanted;
   -- An unset shell variable must not select everything.
-  if w.is_whole_tenant and w.tenant = '' or w.subject = '' then
+  if (w.is_whole_tenant or w.has_tenant) and w.tenant = '' or w.subject = '' then
     raise 'the tenant or subject is missing or empty'
       using hint = 'Pass -v tenant=NAME, -v subject=SUBJECT or both.';
   end if;

@@ -74,6 +74,8 @@ pub use queues::{Left, QueueInfo};
 pub use rates::Rate;
 #[cfg(feature = "webhook")]
 pub use recovery::{Recovered, Recovering, Recovery};
+#[doc(hidden)]
+pub use reserved::reject as reject_reserved;
 pub use roles::{DatabaseRole, database_role};
 #[cfg(feature = "webhook")]
 pub use trail::endpoint::EndpointTrail;

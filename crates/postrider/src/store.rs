@@ -96,7 +96,6 @@ pub(crate) use job_settle::{Ended, PendingAgain};
 pub(crate) use lane::{HeldLane, LaneName};
 pub(crate) use lane::{InLane, LaneClaim};
 pub(crate) use lease::Taken;
-pub(crate) use master_key::Encrypting;
 pub(crate) use owed::{OwedRows, Snapshot};
 pub(crate) use periodic::{DuePeriodic, Fired};
 pub(crate) use privileges::Lacking;

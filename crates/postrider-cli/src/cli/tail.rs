@@ -170,6 +170,7 @@ async fn subscription(
     admin: &Admin,
     context: &Context,
 ) -> Result<Subscription, Failure> {
+    postrider::admin::reject_reserved("name", name).map_err(Failure::usage)?;
     let globs = postrider::Globs::new(types.iter().cloned());
     let Some(info) = admin.subscription(name).await? else {
         if globs.is_empty() {

@@ -116,6 +116,15 @@ async fn start_postgres(
     Ok(server)
 }
 
+/// Keeps the user's tables out of Postrider's schema, which has the role's name and would therefore
+/// lead the default search path. Existing data may already rely on that path.
+async fn set_search_path(context: &Context) -> Result<(), Failure> {
+    let client = context.database()?.connect().await?;
+    let sql = "do $$ begin if to_regnamespace(current_user) is null then
+        alter role current_user set search_path = public; end if; end $$";
+    Ok(client.batch_execute(sql).await.map_err(postrider::Error::from)?)
+}
+
 /// Starts the engine, using the data directory's master key unless one was given.
 async fn start(
     args: &mut Args,
@@ -124,6 +133,7 @@ async fn start(
     context: &Context,
 ) -> Result<Serving, Failure> {
     args.webhooks.for_development(directory)?;
+    set_search_path(context).await?;
     if args.engine.session_url.take().is_some() {
         eprintln!("warning: `up` ignores the session URL, which is meant for another database");
     }

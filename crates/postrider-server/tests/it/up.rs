@@ -85,6 +85,10 @@ async fn data_key_and_addresses_survive_restarts_and_a_temporarily_taken_port() 
 
     let (up, third) = project.up("").await;
     assert_eq!(third, first);
+    let database = postrider::Database::new(third["database_url"].as_str().unwrap()).unwrap();
+    let client = database.connect().await.unwrap();
+    let schema = client.query_one("select current_schema()::text", &[]).await.unwrap();
+    assert_eq!(schema.get::<_, &str>(0), "public", "where the user's tables are created");
     // This would fail if the secret were encrypted with another key.
     project.run("endpoints rewrap").await.code(0);
     stop(up).await;

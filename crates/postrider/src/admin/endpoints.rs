@@ -18,7 +18,7 @@ use super::Admin;
 use crate::fields::Values;
 use crate::model::page::{Page, check_limit};
 use crate::model::request_key::RequestKey;
-use crate::store::{Encrypting, SecretPut, Store};
+use crate::store::{SecretPut, Store};
 use crate::webhook::{Content, Endpoint, EndpointSettings, Signing, Webhooks, for_tenant, refused};
 use crate::{Error, ErrorKind};
 
@@ -270,7 +270,7 @@ impl Endpoints {
         let (_, secret_id) = self.admin.store.endpoint_numbers().await?;
         let put = new_secret.put(secret_id, overlap);
         let (store, keys) = (self.acting("endpoint.rotate", id), self.webhooks.keys()?);
-        self.admin.store.check_master_key(keys, Encrypting::Replacement).await?;
+        self.admin.store.check_master_key(keys).await?;
         let is_failing = endpoint.state == crate::webhook::EndpointState::Failing;
         let lacked_key = is_failing && !self.can_decrypt(id).await?;
         if !store.rotate_secret(id, &endpoint.tenant, &put, keys).await? {
@@ -366,7 +366,7 @@ impl Endpoints {
     /// already re-encrypted keep the new key.
     pub async fn rewrap(&self) -> Result<i64, Error> {
         let keys = self.webhooks.keys()?;
-        self.admin.store.check_master_key(keys, Encrypting::Replacement).await?;
+        self.admin.store.check_master_key(keys).await?;
         let store = self.admin.store.acting("endpoint.rewrap", "endpoints");
         // Sink secrets use the same master keys.
         let mut wrapped = store.reseal_settings(keys).await?;

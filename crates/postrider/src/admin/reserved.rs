@@ -9,7 +9,10 @@ use crate::Invalid;
 const NAMES: [&str; 3] = ["webhook.alert", "webhook.delivery", "webhook.fanout"];
 
 /// Rejects a reserved name in `field`.
-pub(crate) fn reject(field: &'static str, name: &str) -> Result<(), Invalid> {
+///
+/// # Errors
+/// When the name is reserved.
+pub fn reject(field: &'static str, name: &str) -> Result<(), Invalid> {
     if NAMES.contains(&name) {
         return Err(Invalid::new(
             field,

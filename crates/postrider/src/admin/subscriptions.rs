@@ -12,7 +12,7 @@ use super::{Admin, reserved};
 use crate::model::count::Count;
 use crate::model::page::{PageAfter, check_limit};
 use crate::model::subscription::{Lag, SubscriptionInfo};
-use crate::store::{Encrypting, Store, StoredSubscription, StoredType};
+use crate::store::{Store, StoredSubscription, StoredType};
 use crate::{Error, ErrorKind, Subscription};
 
 /// The timeout for a sink's health check.
@@ -35,7 +35,7 @@ impl Admin {
         reserved::reject("name", &new.name)?;
         reject_encrypted(new)?;
         self.check_settings(new).await?;
-        self.store.check_master_key_for(&new.settings, Encrypting::New).await?;
+        self.store.check_master_key_for(&new.settings).await?;
         let store = self.acting_on("subscription.create", &new.name);
         store.create_subscription(&self.canonical_subscription(new)).await?;
         self.subscription(&new.name).await?.ok_or_else(|| not_found(&new.name))
@@ -126,9 +126,7 @@ impl Admin {
         for subscription in declared {
             reserved::reject("name", &subscription.name)?;
             self.check_settings(subscription).await?;
-            self.store
-                .check_master_key_for(&subscription.settings, Encrypting::Replacement)
-                .await?;
+            self.store.check_master_key_for(&subscription.settings).await?;
         }
         let declared: Vec<_> =
             declared.iter().map(|new| self.canonical_subscription(new)).collect();

@@ -9,15 +9,6 @@ use postrider_core::settings::{SEALED, holds_secret};
 use super::{PULL_VERSION, Store};
 use crate::{Error, ErrorKind, MasterKeys};
 
-/// The reason for encrypting a secret.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Encrypting {
-    /// The secret is new.
-    New,
-    /// The secret replaces one whose key may be lost.
-    Replacement,
-}
-
 /// The ids of the master keys in use.
 struct InUse {
     of_engines: Vec<String>,
@@ -39,11 +30,7 @@ impl Store {
     }
 
     /// Rejects encrypting with a key that differs from those in use.
-    pub(crate) async fn check_master_key(
-        &self,
-        keys: &MasterKeys,
-        encrypting: Encrypting,
-    ) -> Result<(), Error> {
+    pub(crate) async fn check_master_key(&self, keys: &MasterKeys) -> Result<(), Error> {
         let InUse { of_engines, engines_have_none, of_secrets } = self.master_keys_in_use().await?;
         let current = keys.current_id();
         if of_engines.iter().any(|id| id == current) {
@@ -54,7 +41,7 @@ impl Store {
         if !of_engines.is_empty() && !is_stored(current) {
             return Err(mismatch(current, "the running servers", &of_engines));
         }
-        if encrypting == Encrypting::New && !of_secrets.is_empty() && !keys.ids().any(is_stored) {
+        if !of_secrets.is_empty() && !keys.ids().any(is_stored) {
             return Err(mismatch(current, "the stored secrets", &of_secrets));
         }
         if engines_have_none || !of_engines.is_empty() {
@@ -67,16 +54,12 @@ impl Store {
     }
 
     /// Checks the master key, if it will encrypt any of these sink settings.
-    pub(crate) async fn check_master_key_for(
-        &self,
-        settings: &Settings,
-        encrypting: Encrypting,
-    ) -> Result<(), Error> {
+    pub(crate) async fn check_master_key_for(&self, settings: &Settings) -> Result<(), Error> {
         let has_secret = settings
             .iter()
             .any(|(name, value)| holds_secret(name, value) && !value.starts_with(SEALED));
         match &self.keys {
-            Some(keys) if has_secret => self.check_master_key(keys, encrypting).await,
+            Some(keys) if has_secret => self.check_master_key(keys).await,
             _ => Ok(()),
         }
     }

@@ -90,6 +90,10 @@ async fn compared<'a>(
         let given = read(entry.clone(), now.is_none()).map_err(reject)?;
         let mut desired = endpoints.checked(given).map_err(|error| reject(error.to_string()))?;
         if let Some((_, stored)) = &now {
+            // The label is the tenant's, unless the file sets it.
+            if !entry.contains_key("label") {
+                desired.set("label", stored.get("label").clone());
+            }
             let changes = desired.clone().changed_from(stored);
             if let Some(field) = ENDPOINT.fields().find(|f| f.is_fixed && changes.has(f.key)) {
                 let problem = format!("`{}` cannot be changed", field.key);

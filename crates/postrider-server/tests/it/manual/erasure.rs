@@ -66,6 +66,7 @@ async fn an_empty_selection_or_a_running_job_changes_nothing() {
     for (variables, error) in [
         ("", "missing or empty"),
         ("-v tenant=", "missing or empty"),
+        ("-v tenant= -v subject=customer:7", "missing or empty"),
         ("-v tenant=acme -v subject=", "missing or empty"),
         ("-v payload={}", "identifying value"),
         (r#"-v payload='{"customer": {"name": ""}}'"#, "identifying value"),

@@ -8,7 +8,7 @@ use postrider_http_client::Target;
 use super::{EndpointCreated, EndpointMade, Endpoints, NewSecret, not_found};
 use crate::fields::Values;
 use crate::model::request_key::RequestKey;
-use crate::store::{Encrypting, EndpointChange, EndpointPut};
+use crate::store::{EndpointChange, EndpointPut};
 use crate::webhook::{Endpoint, EndpointSettings, Headers, refused};
 use crate::{Error, ErrorKind};
 
@@ -47,7 +47,7 @@ impl Endpoints {
         if !self.may_see(tenant) {
             return Err(refused("tenant", "must be your own tenant"));
         }
-        self.admin.store.check_master_key(self.webhooks.keys()?, Encrypting::New).await?;
+        self.admin.store.check_master_key(self.webhooks.keys()?).await?;
         let values = &self.checked(values.clone())?;
         let new_secret = NewSecret::new(values.typed("signing")?, values.get("secret").as_str())?;
         let consent = self.webhooks.consent(values.text("url")).await?;
@@ -79,7 +79,7 @@ impl Endpoints {
         let before = self.values(&self.get(id).await?).await?;
         let after = self.checked(before.clone().with(given))?;
         if !EndpointSettings::of(&after)?.headers.is_empty() {
-            self.admin.store.check_master_key(self.webhooks.keys()?, Encrypting::New).await?;
+            self.admin.store.check_master_key(self.webhooks.keys()?).await?;
         }
         // Check before asking the new server for consent. The store checks again when it writes.
         headers.check(&before, &after, self.webhooks.client.guard())?;

@@ -140,6 +140,8 @@ async fn nothing_is_encrypted_with_a_key_that_neither_engines_nor_stored_secrets
     engine.shutdown().await;
     let error = wrong.create("", &settings, Signing::Hmac, None).await.unwrap_err();
     assert!(error.to_string().contains("the stored secrets use"), "{error}");
+    let error = wrong.rotate_secret(id, Duration::ZERO, None).await.unwrap_err();
+    assert!(error.to_string().contains("the stored secrets use"), "{error}");
     assert_eq!(stage.fixture.count("select count(*) from postrider.endpoint_secret").await, 1);
 }
 
