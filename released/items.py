@@ -8,7 +8,7 @@ body that calls the original, so the compiler says what no longer fits: a type t
 that is tighter, a future that is no longer `Send`. Types are taken apart, built and matched; what
 they implement is asked for; traits are implemented as users do.
 
-How it fails: it says which item it cannot write, and what to add here.
+On failure it says which item it cannot write, and what to add here.
 """
 
 import json

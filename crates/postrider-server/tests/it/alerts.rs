@@ -3,7 +3,7 @@
 use postrider_testkit::wait_until;
 use serde_json::Value;
 
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 use crate::program::PATIENCE;
 
 /// An event whose fan-out keeps failing.
@@ -16,7 +16,7 @@ async fn the_command_line_the_api_and_the_panel_report_the_same_alerts() {
     let served = Served::start().await;
     served.program.client.batch_execute(POISONED).await.unwrap();
     let alert = wait_until("the alert is raised", PATIENCE, async || {
-        let (_, page) = told(served.get("/v1/alerts", "").await).await;
+        let (_, page) = read_json(served.get("/v1/alerts", "").await).await;
         let mut items = page["items"].as_array().into_iter().flatten();
         let found = items.find(|alert| alert["cause"] == "poisoned_events").cloned();
         found.ok_or_else(|| page.to_string())

@@ -3,7 +3,7 @@
 use reqwest::{Method, StatusCode};
 use serde_json::{Value, json};
 
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 
 /// The operations of the document: method, path, and whether they need a body.
 async fn operations(served: &Served) -> Vec<(Method, String, bool)> {
@@ -67,10 +67,14 @@ async fn an_event_keeps_its_digits_and_its_trace_and_its_fan_out_can_be_awaited(
         let url = format!("{}/v1/events?wait=30", served.url);
         served.client.post(url).header("traceparent", trace).body(body.clone()).send()
     };
-    let (status, recorded) = told(record().await.unwrap()).await;
+    let (status, recorded) = read_json(record().await.unwrap()).await;
     let expected = json!({ "id": id, "fanned_out": true });
     assert_eq!((status, &recorded), (StatusCode::CREATED, &expected));
-    assert_eq!(told(record().await.unwrap()).await.1, expected, "the same id twice is one event");
+    assert_eq!(
+        read_json(record().await.unwrap()).await.1,
+        expected,
+        "the same id twice is one event"
+    );
     assert_eq!(served.program.count("select count(*) from postrider.event").await, 1);
     let shown = served.get(&format!("/v1/events/{id}"), "").await.text().await.unwrap();
     assert!(shown.contains("1234567890.123456789012345678901234567890"), "{shown}");
@@ -78,7 +82,7 @@ async fn an_event_keeps_its_digits_and_its_trace_and_its_fan_out_can_be_awaited(
     assert_eq!(shown["event"]["headers"]["traceparent"], trace);
     assert_eq!(shown["jobs"][0]["subscription"], "mail");
     let taken = body.replace("o:1", "o:2");
-    let (status, problem) = told(
+    let (status, problem) = read_json(
         served.client.post(format!("{}/v1/events", served.url)).body(taken).send().await.unwrap(),
     )
     .await;
@@ -92,7 +96,7 @@ async fn an_event_keeps_its_digits_and_its_trace_and_its_fan_out_can_be_awaited(
 async fn lists_are_paginated_and_bulk_cancels_are_counted_first() {
     let served = Served::start().await;
     let kind = served.post("/v1/kinds", "", &json!({ "name": "report" })).await;
-    assert_eq!(told(kind).await.1["result"], "declared");
+    assert_eq!(read_json(kind).await.1["result"], "declared");
     for number in 0..5 {
         let job = json!({ "kind": "report", "arguments": { "number": number } });
         assert_eq!(served.post("/v1/jobs", "", &job).await.status(), StatusCode::CREATED);
@@ -100,7 +104,7 @@ async fn lists_are_paginated_and_bulk_cancels_are_counted_first() {
     let (mut seen, mut next) = (Vec::new(), Value::Null);
     loop {
         let before = next.as_i64().map(|next| format!("&before={next}")).unwrap_or_default();
-        let (_, page) = told(served.get(&format!("/v1/jobs?limit=2{before}"), "").await).await;
+        let (_, page) = read_json(served.get(&format!("/v1/jobs?limit=2{before}"), "").await).await;
         seen.extend(
             page["items"].as_array().unwrap().iter().map(|job| job["id"].as_i64().unwrap()),
         );
@@ -111,10 +115,11 @@ async fn lists_are_paginated_and_bulk_cancels_are_counted_first() {
     }
     assert!(seen.len() == 5 && seen.is_sorted_by(|a, b| a > b), "{seen:?}");
     let bulk = json!({ "action": "cancel", "subscription": "report" });
-    let count = async |path: &str| told(served.post(path, "", &bulk).await).await.1["jobs"].clone();
+    let count =
+        async |path: &str| read_json(served.post(path, "", &bulk).await).await.1["jobs"].clone();
     assert_eq!(count("/v1/jobs/bulk/preview").await, 5);
     let further = json!({ "action": "cancel", "after": "finished.0.0" });
-    let (_, none) = told(served.post("/v1/jobs/bulk/preview", "", &further).await).await;
+    let (_, none) = read_json(served.post("/v1/jobs/bulk/preview", "", &further).await).await;
     assert_eq!(none, json!({ "jobs": 0, "is_all": true, "next": null }));
     assert_eq!(count("/v1/jobs/bulk").await, 5);
     assert_eq!(count("/v1/jobs/bulk/preview").await, 0);
@@ -129,7 +134,7 @@ async fn an_idempotency_key_deduplicates_a_repeat_and_rejects_a_different_reques
     served.post("/v1/types", "", &json!([{ "name": "order.placed" }])).await;
     let call = async |path: &str, key: &str, body: &Value| {
         let request = served.client.post(format!("{}{path}", served.url)).json(body);
-        told(request.header("idempotency-key", key).send().await.unwrap()).await
+        read_json(request.header("idempotency-key", key).send().await.unwrap()).await
     };
     let event = json!({ "type": "order.placed", "subject": "o:1" });
     let endpoint = json!({ "url": "https://example.com/", "types": ["**"] });
@@ -169,7 +174,7 @@ async fn an_event_that_nobody_is_there_to_handle_is_refused_before_it_is_recorde
     let served = Served::start().await;
     served.post("/v1/types", "", &json!([{ "name": "order.placed" }])).await;
     let event = json!({ "type": "order.placed", "subject": "o:1" });
-    let refused = told(served.post("/v1/events?handled_by=nobody", "", &event).await).await;
+    let refused = read_json(served.post("/v1/events?handled_by=nobody", "", &event).await).await;
     assert_eq!(refused.0, StatusCode::NOT_FOUND, "{refused:?}");
     assert_eq!(served.program.count("select count(*) from postrider.event").await, 0);
 }
@@ -178,7 +183,7 @@ async fn an_event_that_nobody_is_there_to_handle_is_refused_before_it_is_recorde
 async fn an_error_says_what_was_wrong_where_and_what_to_do() {
     let served = Served::start().await;
     let undeclared = json!({ "type": "order.placed", "subject": "o:1" });
-    let (status, problem) = told(served.post("/v1/events", "", &undeclared).await).await;
+    let (status, problem) = read_json(served.post("/v1/events", "", &undeclared).await).await;
     assert_eq!(status, StatusCode::BAD_REQUEST);
     assert_eq!(problem["type"], "urn:postrider:undeclared_type");
     assert!(problem["detail"].as_str().unwrap().contains("order.placed"), "{problem}");
@@ -189,11 +194,11 @@ async fn an_error_says_what_was_wrong_where_and_what_to_do() {
         ("/v1/events?type=a..b", "glob"),
         ("/v1/jobs/one", "one"),
     ] {
-        let (status, problem) = told(served.get(path, "").await).await;
+        let (status, problem) = read_json(served.get(path, "").await).await;
         assert_eq!(status, StatusCode::BAD_REQUEST, "{path}");
         assert!(problem["detail"].as_str().unwrap().contains(words), "{path}: {problem}");
     }
-    let (status, _) = told(served.get("/v1/nothing", "").await).await;
+    let (status, _) = read_json(served.get("/v1/nothing", "").await).await;
     assert_eq!(status, StatusCode::NOT_FOUND);
     let text = served.client.post(format!("{}/v1/events", served.url));
     let text = text.header("content-type", "text/plain").body("x").send().await.unwrap();
@@ -212,11 +217,13 @@ async fn a_consumer_pulls_events_and_acknowledges_them_once() {
     served.post("/v1/events?wait=30", "", &event).await;
     let token = served.token("client", "consumer").await;
     let path = "/v1/subscriptions/shop/pull";
-    let (_, pulled) = told(served.post(path, &token, &json!({ "wait_ms": 30000 })).await).await;
+    let (_, pulled) =
+        read_json(served.post(path, &token, &json!({ "wait_ms": 30000 })).await).await;
     assert_eq!(pulled[0]["event"]["subject"], "o:1");
     let receipts = json!({ "receipts": [pulled[0]["receipt"]] });
-    let done = async || told(served.post("/v1/pull/acknowledge", &token, &receipts).await).await.1;
+    let done =
+        async || read_json(served.post("/v1/pull/acknowledge", &token, &receipts).await).await.1;
     assert_eq!((done().await, done().await), (json!(["taken"]), json!(["stale"])));
-    assert_eq!(told(served.post(path, &token, &json!({})).await).await.1, json!([]));
+    assert_eq!(read_json(served.post(path, &token, &json!({})).await).await.1, json!([]));
     assert_eq!(served.get("/v1/jobs", &token).await.status(), StatusCode::FORBIDDEN);
 }

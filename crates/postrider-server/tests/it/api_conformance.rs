@@ -8,7 +8,7 @@ use tokio::process::Command;
 
 use crate::browser::goes_without;
 use crate::endpoints::declare;
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 
 /// What is looked at in each answer.
 const CHECKS: &str = "not_a_server_error,status_code_conformance,content_type_conformance,\
@@ -79,7 +79,7 @@ async fn input_that_cannot_be_stored_or_computed_is_a_client_error() {
         "/v1/periodic/%00",
         "/v1/keys?after=1.x",
     ] {
-        let (status, problem) = told(served.get(path, "").await).await;
+        let (status, problem) = read_json(served.get(path, "").await).await;
         assert_eq!(status, StatusCode::BAD_REQUEST, "{path}: {problem}");
     }
     let (late, long) = ("9999-12-31T23:59:59-23:59", "x".repeat(300));
@@ -97,7 +97,7 @@ async fn input_that_cannot_be_stored_or_computed_is_a_client_error() {
         ("/v1/jobs/bulk", json!({ "action": "purge", "after": "1" })),
         ("/v1/deliveries/redeliver", json!({ "endpoint": 1, "since": late })),
     ] {
-        let (status, problem) = told(served.post(path, "", &body).await).await;
+        let (status, problem) = read_json(served.post(path, "", &body).await).await;
         assert_eq!(status, StatusCode::BAD_REQUEST, "{path} {body}: {problem}");
         assert_eq!(problem["status"], 400, "{path} {body}");
     }
@@ -109,7 +109,7 @@ async fn the_server_encrypts_secrets_in_sink_settings() {
     declare(&served).await;
     let settings = json!({ "url": "nats://app:hunter2@127.0.0.1:1", "subject": "orders" });
     let new = json!({ "name": "out", "globs": ["order.*"], "sink": "nats", "settings": settings });
-    let (status, made) = told(served.post("/v1/subscriptions", "", &new).await).await;
+    let (status, made) = read_json(served.post("/v1/subscriptions", "", &new).await).await;
     assert_eq!(status, StatusCode::CREATED, "{made}");
     assert!(!made.to_string().contains("hunter2"), "{made}");
     let open = "select count(*) from postrider.subscription where settings::text like '%hunter2%'";
@@ -126,7 +126,7 @@ async fn an_out_of_range_value_is_rejected_under_its_request_field_name() {
         ("/v1/portal/links", json!({ "lifetime_s": 59 }), "lifetime_s"),
         ("/v1/jobs", json!({ "kind": "report", "delay_ms": 99_999_999_999_u64 }), "delay_ms"),
     ] {
-        let (status, problem) = told(served.post(path, "", &body).await).await;
+        let (status, problem) = read_json(served.post(path, "", &body).await).await;
         assert_eq!(status, StatusCode::BAD_REQUEST, "{path}: {problem}");
         assert_eq!(problem["field"], field, "{path}: {problem}");
         assert!(problem["detail"].as_str().unwrap().starts_with(field), "{path}: {problem}");

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::browser::Browser;
 use crate::endpoints::{declare, deliveries, receiver};
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 use crate::program::Program;
 
 /// Jobs 1 to 6 of `mail` were discarded and 7 completed after an error; nothing handles job 8.
@@ -85,7 +85,7 @@ async fn a_failing_endpoint_is_tried_from_the_overview_and_brought_back_by_a_tes
     let (_receiver, url) = receiver(&served, &["--answer", "500", "--times", "6"]).await;
     declare(&served).await;
     let new = json!({ "url": url, "types": ["**"] });
-    let (_, endpoint) = told(served.post("/v1/endpoints", "", &new).await).await;
+    let (_, endpoint) = read_json(served.post("/v1/endpoints", "", &new).await).await;
     let record = "select postrider.record('order.placed', 'o' || n) from generate_series(1, 8) n";
     served.program.client.batch_execute(record).await.unwrap();
     let attempts = "select count(*) from postrider.job_attempt";
@@ -119,7 +119,7 @@ async fn the_commands_and_the_api_report_and_change_the_same_jobs() {
     served.program.run(&["doctor"]).await.says(UNHANDLED).says("mail: 6 jobs were discarded");
     let listed = run("jobs list").await.says("at last").says("no running process handles report");
     assert!(!listed.out.contains("long forgotten"), "{}", listed.out);
-    let get = async |path: &str| told(served.get(path, "").await).await.1;
+    let get = async |path: &str| read_json(served.get(path, "").await).await.1;
     assert_eq!(get("/v1/attention").await["items"][0]["found"], UNHANDLED);
     assert_eq!(get("/v1/jobs/errors").await, run("jobs errors --json").await.json());
     assert_eq!(get("/v1/jobs/counts").await, run("jobs counts --json").await.json());

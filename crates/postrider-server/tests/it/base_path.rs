@@ -6,7 +6,7 @@ use reqwest::{Method, RequestBuilder, StatusCode};
 use serde_json::{Value, json};
 
 use crate::endpoints::{deliveries, receiver};
-use crate::http::{Served, proof_in, told};
+use crate::http::{Served, proof_in, read_json};
 use crate::program::Program;
 
 /// Sends requests the way a proxy forwards them.
@@ -61,13 +61,13 @@ async fn fill(served: &Served) {
     served.post("/v1/types", "", &json!([{ "name": "a.b", "exposure": "external" }])).await;
     let (_receiver, url) = receiver(served, &[]).await;
     let endpoint = json!({ "url": url, "types": ["a.b"] });
-    let (_, endpoint) = told(served.post("/v1/endpoints", "", &endpoint).await).await;
+    let (_, endpoint) = read_json(served.post("/v1/endpoints", "", &endpoint).await).await;
     served.post("/v1/events", "", &json!({ "type": "a.b", "subject": "s" })).await;
     deliveries(served, &endpoint["id"], "completed", 1).await;
 }
 
 async fn portal_link(served: &Served) -> String {
-    let (_, link) = told(served.post("/v1/portal/links", "", &json!({})).await).await;
+    let (_, link) = read_json(served.post("/v1/portal/links", "", &json!({})).await).await;
     link["url"].as_str().unwrap().to_owned()
 }
 

@@ -15,7 +15,7 @@ fn findings<'a>(report: &'a Value, check: &str) -> Vec<&'a Value> {
 }
 
 /// The level of a check and all its words.
-fn told(report: &Value, check: &str) -> (String, String) {
+fn first_of(report: &Value, check: &str) -> (String, String) {
     let found = findings(report, check);
     let first = found.first().unwrap_or_else(|| panic!("no {check} in {report:#}"));
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
@@ -28,7 +28,7 @@ fn told(report: &Value, check: &str) -> (String, String) {
 /// Asserts the level of a check and words that it says.
 #[track_caller]
 fn expect(report: &Value, check: &str, level: &str, words: &[&str]) {
-    let (found, said) = told(report, check);
+    let (found, said) = first_of(report, check);
     assert_eq!(found, level, "{check}: {said}");
     for word in words {
         assert!(said.contains(word), "{check} does not say {word:?}: {said}");
@@ -212,7 +212,7 @@ async fn missing_privileges_are_reported_with_the_grants_to_run() {
     // Granting all that it lists makes it well, but for what it asks a superuser for.
     for _ in 0..3 {
         let report = examine_at(&url, &[]).await.json();
-        if told(&report, "privileges").0 == "ok" {
+        if first_of(&report, "privileges").0 == "ok" {
             break;
         }
         let advice = findings(&report, "privileges")[0]["advice"].as_str().unwrap().to_owned();
@@ -251,7 +251,7 @@ async fn a_table_that_is_not_vacuumed_is_found_with_its_dead_rows() {
     program.client.batch_execute(dead).await.unwrap();
     postrider_testkit::wait_until("statistics know of it", Duration::from_secs(30), async || {
         let report = examine(&program).await;
-        let (level, words) = told(&report, "autovacuum");
+        let (level, words) = first_of(&report, "autovacuum");
         let found = words.contains("overdue for owed: 120000 dead rows, last vacuum: never");
         (level == "warning" && found).then_some(()).ok_or(words)
     })
@@ -261,7 +261,7 @@ async fn a_table_that_is_not_vacuumed_is_found_with_its_dead_rows() {
     program.client.batch_execute(off).await.unwrap();
     let report = program.run(&["doctor", "--json"]).await.code(1).json();
     let words = ["disabled for job", "alter table \"postrider\".job reset (autovacuum_enabled)"];
-    let said = told(&report, "autovacuum").1;
+    let said = first_of(&report, "autovacuum").1;
     assert!(words.iter().all(|word| said.contains(word)), "{said}");
 }
 
@@ -321,7 +321,7 @@ async fn the_faults_of_a_whole_server_are_found() {
     }
     postrider_testkit::wait_until("the setting holds", Duration::from_secs(30), async || {
         let report = examine_at(&server.url(), &[]).await.json();
-        let (level, words) = told(&report, "autovacuum");
+        let (level, words) = first_of(&report, "autovacuum");
         (level == "problem" && words.contains("whole server")).then_some(()).ok_or(words)
     })
     .await;
@@ -347,7 +347,7 @@ async fn the_faults_of_a_whole_server_are_found() {
     }
     postrider_testkit::wait_until("the setting holds", Duration::from_secs(30), async || {
         let report = examine_at(&server.url(), &[]).await.json();
-        let (level, words) = told(&report, "server");
+        let (level, words) = first_of(&report, "server");
         (level == "problem" && words.contains("read-only")).then_some(()).ok_or(words)
     })
     .await;

@@ -76,7 +76,7 @@ impl Served {
 }
 
 /// The status of an answer and its body.
-pub(crate) async fn told(response: Response) -> (StatusCode, Value) {
+pub(crate) async fn read_json(response: Response) -> (StatusCode, Value) {
     let status = response.status();
     (status, response.json().await.unwrap())
 }
@@ -84,7 +84,7 @@ pub(crate) async fn told(response: Response) -> (StatusCode, Value) {
 #[tokio::test]
 async fn without_a_token_only_this_machine_under_its_own_name_is_answered() {
     let served = Served::start().await;
-    let (status, me) = told(served.get("/v1/me", "").await).await;
+    let (status, me) = read_json(served.get("/v1/me", "").await).await;
     assert_eq!((status, me), (StatusCode::OK, json!({ "name": "local", "role": "admin" })));
     let url = format!("{}/v1/me", served.url);
     for (header, value) in [("host", "rebound.example"), ("x-forwarded-for", "10.1.1.1")] {
@@ -93,7 +93,7 @@ async fn without_a_token_only_this_machine_under_its_own_name_is_answered() {
     }
     let token = served.token("alice", "viewer").await;
     assert_eq!(served.get("/v1/me", "").await.status(), StatusCode::UNAUTHORIZED);
-    let (status, me) = told(served.get("/v1/me", &token).await).await;
+    let (status, me) = read_json(served.get("/v1/me", &token).await).await;
     assert_eq!((status, me), (StatusCode::OK, json!({ "name": "alice", "role": "viewer" })));
     served.program.ok(&["tokens", "revoke", "alice"]).await;
     assert_eq!(served.get("/v1/me", &token).await.status(), StatusCode::UNAUTHORIZED);
@@ -123,7 +123,7 @@ async fn changes_are_audited_with_actor_and_channel_and_reads_are_not() {
     let served = Served::start().await;
     let token = served.token("bob", "operator").await;
     let types = json!([{ "name": "order.placed", "description": "An order was placed." }]);
-    let (status, declared) = told(served.post("/v1/types", &token, &types).await).await;
+    let (status, declared) = read_json(served.post("/v1/types", &token, &types).await).await;
     assert_eq!((status, &declared[0]["result"]), (StatusCode::OK, &json!("declared")));
     assert_eq!(served.get("/v1/types", &token).await.status(), StatusCode::OK);
     let noted = "select via || ' ' || action || ' ' || target from postrider.audit
@@ -265,7 +265,7 @@ async fn readiness_follows_the_database_and_liveness_does_not() {
     let end = "select pg_terminate_backend(pid) from pg_stat_activity where datname = $1";
     server.query(end, &[&name]).await.unwrap();
     wait_until("it is not ready", PATIENCE, async || {
-        let (status, health) = told(served.get("/health/ready", "").await).await;
+        let (status, health) = read_json(served.get("/health/ready", "").await).await;
         let is_told =
             health["troubles"].as_array().is_some_and(|all| all.contains(&"database".into()));
         (status == StatusCode::SERVICE_UNAVAILABLE && is_told)
@@ -277,7 +277,7 @@ async fn readiness_follows_the_database_and_liveness_does_not() {
     let allow = format!("alter database {name} allow_connections true");
     server.batch_execute(&allow).await.unwrap();
     wait_until("it is ready again", PATIENCE, async || {
-        let (status, health) = told(served.get("/health/ready", "").await).await;
+        let (status, health) = read_json(served.get("/health/ready", "").await).await;
         (status == StatusCode::OK).then_some(()).ok_or(health.to_string())
     })
     .await;

@@ -4,7 +4,7 @@ use reqwest::StatusCode;
 use serde_json::json;
 
 use crate::endpoints::{declare, deliveries, receiver};
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 
 #[tokio::test]
 async fn manual_runs_and_resends_happen_once_per_idempotency_key() {
@@ -12,7 +12,7 @@ async fn manual_runs_and_resends_happen_once_per_idempotency_key() {
     declare(&served).await;
     let (_receiver, url) = receiver(&served, &[]).await;
     let new = json!({ "url": url, "types": ["**"] });
-    let (_, made) = told(served.post("/v1/endpoints", "", &new).await).await;
+    let (_, made) = read_json(served.post("/v1/endpoints", "", &new).await).await;
     served.program.ok(&["record", "order.placed", "o:1"]).await;
     let sent = deliveries(&served, &made["id"], "completed", 1).await;
     served.post("/v1/kinds", "", &json!({ "name": "report" })).await;
@@ -22,7 +22,7 @@ async fn manual_runs_and_resends_happen_once_per_idempotency_key() {
     }
     let call = async |path: &str, key: &str| {
         let request = served.client.post(format!("{}{path}", served.url));
-        told(request.header("idempotency-key", key).send().await.unwrap()).await
+        read_json(request.header("idempotency-key", key).send().await.unwrap()).await
     };
     let count = async |sql: &str| served.program.count(sql).await;
     let redeliver = format!("/v1/deliveries/{}/redeliver", sent[0]["id"]);
@@ -50,7 +50,7 @@ async fn an_event_that_is_sent_again_within_another_span_is_the_same_event() {
         let trace = format!("00-0af7651916cd43dd8448eb211c80319c-b7ad6b71692033{span:02x}-01");
         let request = served.client.post(format!("{}/v1/events", served.url)).json(&event);
         let request = request.header("traceparent", trace).header("idempotency-key", "k");
-        told(request.send().await.unwrap()).await
+        read_json(request.send().await.unwrap()).await
     };
     let first = record(1).await;
     assert_eq!(first.0, StatusCode::CREATED, "{first:?}");
@@ -65,7 +65,7 @@ async fn a_deduplicated_job_gets_the_same_response_when_repeated() {
     let job = json!({ "kind": "report", "unique_by": [] });
     let enqueue = async |key: &str| {
         let request = served.client.post(format!("{}/v1/jobs", served.url)).json(&job);
-        told(request.header("idempotency-key", key).send().await.unwrap()).await
+        read_json(request.header("idempotency-key", key).send().await.unwrap()).await
     };
     assert_eq!(enqueue("one").await.1["result"], "inserted");
     let second = enqueue("two").await;
@@ -85,7 +85,8 @@ async fn a_token_does_not_inherit_the_idempotency_keys_of_an_earlier_namesake() 
     ];
     let ask = async |token: &str, path: &str, body: &serde_json::Value, key: &str| {
         let request = served.client.post(format!("{}{path}", served.url)).json(body);
-        told(request.bearer_auth(token).header("idempotency-key", key).send().await.unwrap()).await
+        read_json(request.bearer_auth(token).header("idempotency-key", key).send().await.unwrap())
+            .await
     };
     let made = "select (select count(*) from postrider.event) + count(*) from postrider.job
         where subscription_id = (select id from postrider.subscription where name = 'report')";

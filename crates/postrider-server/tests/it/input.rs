@@ -3,7 +3,7 @@
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 use crate::program::{Program, command, end};
 
 /// A text as Windows PowerShell saves it.
@@ -94,7 +94,7 @@ async fn the_api_decodes_bodies_and_names_the_refused_field() {
             "" => served.client.get(url),
             body => served.client.post(url).body(utf16(body)),
         };
-        let (status, problem) = told(request.send().await.unwrap()).await;
+        let (status, problem) = read_json(request.send().await.unwrap()).await;
         let part = match body {
             "" if path.contains('?') => "query",
             "" => "path",
@@ -115,7 +115,7 @@ async fn declaring_a_schedule_shows_how_it_was_understood() {
     let ended = program.ok(&["periodic", "declare", "p", "k", cron, "--time-zone", zone]).await;
     ended.says("Sunday 2090-01-15 12:00:00 +09:00").complains("in Quartz");
     let body = json!({"name": "p", "kind": "k", "cron": cron, "time_zone": zone});
-    let (_, answer) = told(served.post("/v1/periodic", "", &body).await).await;
+    let (_, answer) = read_json(served.post("/v1/periodic", "", &body).await).await;
     let ticks = ["01", "08", "15"].map(|day| format!("2090-01-{day}T12:00:00+09:00"));
     assert_eq!((&answer["result"], &answer["next_ticks"]), (&json!("unchanged"), &json!(ticks)));
     assert!(answer["warnings"][0].as_str().unwrap().contains("in Quartz"));

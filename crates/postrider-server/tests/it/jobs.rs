@@ -4,7 +4,7 @@ use reqwest::StatusCode;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 use crate::program::Program;
 
 /// Does what the handler of a job would.
@@ -125,7 +125,7 @@ async fn over_http_a_job_is_still_returned_when_the_waiter_limit_is_reached() {
         let call = call.json(&json!({ "kind": "report" }));
         calls.spawn(async move { call.send().await.unwrap() });
     }
-    let (status, made) = told(calls.join_next().await.unwrap().unwrap()).await;
+    let (status, made) = read_json(calls.join_next().await.unwrap().unwrap()).await;
     assert_eq!((status, &made["result"]), (StatusCode::CREATED, &json!("inserted")), "{made}");
     assert_eq!(made["ended"], Value::Null);
 }
@@ -142,16 +142,17 @@ async fn over_http_the_end_of_a_job_is_waited_for_and_a_batch_is_enqueued_whole_
     };
     let (answer, ()) = tokio::join!(served.post("/v1/jobs?wait=30", "", &job), handled);
     let made = json!({ "result": "inserted", "job_id": 1, "ended": "completed" });
-    assert_eq!(told(answer).await, (StatusCode::CREATED, made));
-    let again = told(served.post("/v1/jobs", "", &job).await).await.1;
+    assert_eq!(read_json(answer).await, (StatusCode::CREATED, made));
+    let again = read_json(served.post("/v1/jobs", "", &job).await).await.1;
     assert_eq!(again, json!({ "result": "exists", "job_id": 1 }), "a completed one stands for it");
     let good = json!({ "kind": "report" });
     let batch = json!([good, { "kind": "report", "debounce_ms": 5 }]);
-    let (status, problem) = told(served.post("/v1/jobs/batch", "", &batch).await).await;
+    let (status, problem) = read_json(served.post("/v1/jobs/batch", "", &batch).await).await;
     assert_eq!((status, &problem["field"]), (StatusCode::BAD_REQUEST, &json!("unique_by")));
     let detail = problem["detail"].as_str().unwrap();
     assert!(detail.starts_with("job 2 of the batch: "), "{detail}");
-    let (status, made) = told(served.post("/v1/jobs/batch", "", &json!([good, good])).await).await;
+    let (status, made) =
+        read_json(served.post("/v1/jobs/batch", "", &json!([good, good])).await).await;
     assert_eq!((status, made.as_array().unwrap().len()), (StatusCode::CREATED, 2));
     let url = format!("{}/v1/jobs/batch", served.url);
     let keyed = served.client.post(url).header("idempotency-key", "k").json(&json!([good]));
@@ -214,7 +215,7 @@ async fn reserved_names_cannot_be_enqueued_declared_or_tailed() {
     for kind in ["webhook.delivery", "webhook.alert", "webhook.fanout"] {
         let job = json!({ "kind": kind, "key": "1" });
         for (path, body) in [("/v1/jobs", job.clone()), ("/v1/jobs/batch", json!([job]))] {
-            let (status, problem) = told(served.post(path, &token, &body).await).await;
+            let (status, problem) = read_json(served.post(path, &token, &body).await).await;
             assert_eq!(status, StatusCode::BAD_REQUEST, "{path}: {problem}");
             assert!(problem["detail"].as_str().unwrap().contains("Postrider's own"), "{problem}");
         }

@@ -4,7 +4,7 @@ use reqwest::StatusCode;
 use serde_json::{Value, json};
 
 use crate::endpoints::{declare, deliveries, receiver};
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 use crate::program::Program;
 
 /// What must be in no log.
@@ -17,7 +17,7 @@ async fn each_line_is_json_and_none_has_a_payload_whatever_fails() {
     declare(&served).await;
     let (_receiver, url) = receiver(&served, &["--answer", "404"]).await;
     let new = json!({ "url": url, "types": ["**"], "permanent_statuses": [404] });
-    let (_, made) = told(served.post("/v1/endpoints", "", &new).await).await;
+    let (_, made) = read_json(served.post("/v1/endpoints", "", &new).await).await;
     let event =
         |data: &str| json!({ "type": "order.placed", "subject": "o:1", "data": { "card": data } });
     let recorded = served.post("/v1/events", "", &event(SECRET)).await;

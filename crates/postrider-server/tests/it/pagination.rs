@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 
 /// A list, the parameter that goes on with it, what tells its rows apart, and all of them.
 const LISTS: &[(&str, &str, &str, &str)] = &[
@@ -59,7 +59,7 @@ async fn a_paginated_list_is_complete_and_in_order() {
     for (path, on, field, all) in LISTS {
         let (mut seen, mut rest) = (Vec::new(), String::new());
         loop {
-            let (_, page) = told(served.get(&format!("{path}?limit=2{rest}"), "").await).await;
+            let (_, page) = read_json(served.get(&format!("{path}?limit=2{rest}"), "").await).await;
             let items = page["items"].as_array().unwrap_or_else(|| panic!("{path}: {page}"));
             assert!(items.len() <= 2, "{path}: {page}");
             seen.extend(items.iter().map(|item| item[field].as_str().unwrap().to_owned()));

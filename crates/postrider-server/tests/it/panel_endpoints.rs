@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::browser::Browser;
 use crate::endpoints::{declare, deliveries, receiver};
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 
 #[tokio::test]
 async fn an_endpoint_is_made_changed_tested_disabled_and_deleted_by_hand() {
@@ -66,7 +66,7 @@ async fn a_failed_delivery_is_found_from_its_event_and_sent_again_by_hand() {
     let (_receiver, url) = receiver(&served, &["--answer", "404", "--times", "1"]).await;
     declare(&served).await;
     let new = json!({ "url": url, "types": ["**"], "permanent_statuses": [404] });
-    let (_, made) = told(served.post("/v1/endpoints", "", &new).await).await;
+    let (_, made) = read_json(served.post("/v1/endpoints", "", &new).await).await;
     let id = &made["id"];
     served.program.ok(&["record", "order.placed", "order:1"]).await;
     let failed = deliveries(&served, id, "discarded", 1).await;
@@ -119,7 +119,7 @@ async fn a_delivery_has_a_button_to_send_it_again_while_its_event_is_there() {
     let (_receiver, url) = receiver(&served, &[]).await;
     declare(&served).await;
     let new = json!({ "url": url, "types": ["**"] });
-    let (_, made) = told(served.post("/v1/endpoints", "", &new).await).await;
+    let (_, made) = read_json(served.post("/v1/endpoints", "", &new).await).await;
     served.program.ok(&["record", "order.placed", "order:1"]).await;
     let sent = deliveries(&served, &made["id"], "completed", 1).await;
     let path = format!("/endpoints/{}/deliveries/{}", made["id"], sent[0]["id"]);

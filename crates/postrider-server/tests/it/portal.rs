@@ -7,13 +7,13 @@ use sha2::Sha256;
 
 use crate::browser::Browser;
 use crate::endpoints::{declare, deliveries, receiver};
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 use crate::program::Program;
 
 /// Makes a link for a tenant and returns its path.
 pub(crate) async fn link(served: &Served, tenant: &str) -> String {
     let (status, link) =
-        told(served.post("/v1/portal/links", "", &json!({ "tenant": tenant })).await).await;
+        read_json(served.post("/v1/portal/links", "", &json!({ "tenant": tenant })).await).await;
     assert_eq!(status, StatusCode::CREATED, "{link}");
     let url = link["url"].as_str().unwrap().to_owned();
     url.strip_prefix(&served.url).unwrap().to_owned()
@@ -22,7 +22,7 @@ pub(crate) async fn link(served: &Served, tenant: &str) -> String {
 /// An endpoint of a tenant with a delivery: their ids.
 async fn endpoint(served: &Served, tenant: &str, url: &str) -> (Value, Value) {
     let new = json!({ "url": url, "types": ["**"], "tenant": tenant, "label": tenant });
-    let (_, made) = told(served.post("/v1/endpoints", "", &new).await).await;
+    let (_, made) = read_json(served.post("/v1/endpoints", "", &new).await).await;
     let event = json!({ "type": "order.placed", "subject": tenant, "tenant": tenant });
     served.post("/v1/events", "", &event).await;
     let sent = deliveries(served, &made["id"], "completed", 1).await;
@@ -105,7 +105,7 @@ async fn the_operators_encrypted_headers_cannot_be_sent_elsewhere_via_portal_or_
     let (other, away) = receiver(&served, &[]).await;
     let headers = json!({ "x-secret": "of-the-operator" });
     let new = json!({ "url": url, "types": ["**"], "tenant": "acme", "headers": headers });
-    let (_, made) = told(served.post("/v1/endpoints", "", &new).await).await;
+    let (_, made) = read_json(served.post("/v1/endpoints", "", &new).await).await;
     let id = &made["id"];
     let edit = format!("{}{}/{id}/edit", served.url, link(&served, "acme").await);
     let change = async |more: &[(&str, &str)]| {
@@ -118,16 +118,16 @@ async fn the_operators_encrypted_headers_cannot_be_sent_elsewhere_via_portal_or_
     assert!(page.contains("another server") && !page.contains("of-the-operator"), "{page}");
     let path = format!("/v1/endpoints/{id}");
     let patch = served.send(Method::PATCH, &path, "", &json!({ "url": away })).await;
-    let (status, problem) = told(patch).await;
+    let (status, problem) = read_json(patch).await;
     assert_eq!((status, &problem["field"]), (StatusCode::BAD_REQUEST, &json!("headers")));
     let (status, page) = change(&[("no_headers", "yes")]).await;
     assert_eq!(status, StatusCode::SEE_OTHER, "{page}");
     let test = served.post(&format!("{path}/test"), "", &json!({})).await;
-    assert_eq!(told(test).await.1["delivered"], true);
+    assert_eq!(read_json(test).await.1["delivered"], true);
     assert!(!other.out().concat().contains("of-the-operator"));
     // Whoever gives them anew knows them.
     let back = json!({ "url": url, "headers": headers });
-    let (status, changed) = told(served.send(Method::PATCH, &path, "", &back).await).await;
+    let (status, changed) = read_json(served.send(Method::PATCH, &path, "", &back).await).await;
     assert_eq!((status, &changed["header_names"]), (StatusCode::OK, &json!(["x-secret"])));
 }
 
@@ -149,7 +149,7 @@ async fn a_tenant_can_create_fifty_endpoints_in_addition_to_the_operators() {
 async fn arbitrarily_long_durations_are_handled() {
     let served = Served::start().await;
     let new = json!({ "url": "https://example.com/", "types": ["**"], "tenant": "acme" });
-    let (_, made) = told(served.post("/v1/endpoints", "", &new).await).await;
+    let (_, made) = read_json(served.post("/v1/endpoints", "", &new).await).await;
     let base = link(&served, "acme").await;
     let path = format!("{base}/{}/again?hours=4294967295", made["id"]);
     let page = served.get(&path, "").await;

@@ -3,7 +3,7 @@
 use reqwest::StatusCode;
 use serde_json::json;
 
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 
 #[tokio::test]
 async fn a_client_fetches_an_event_and_acknowledges_it_with_its_receipt() {
@@ -14,12 +14,13 @@ async fn a_client_fetches_an_event_and_acknowledges_it_with_its_receipt() {
     served.program.client.execute(to_pull, &[]).await.unwrap();
     served.program.ok(&["record", "order.placed", "order:1"]).await;
     let wanted = json!({ "wait_ms": 30_000 });
-    let (status, events) = told(served.post("/v1/subscriptions/out/pull", "", &wanted).await).await;
+    let (status, events) =
+        read_json(served.post("/v1/subscriptions/out/pull", "", &wanted).await).await;
     assert_eq!(status, StatusCode::OK, "{events}");
     assert_eq!(events[0]["event"]["subject"], "order:1");
     let receipts = json!({ "receipts": [events[0]["receipt"]] });
     for word in ["taken", "stale"] {
-        let answer = told(served.post("/v1/pull/acknowledge", "", &receipts).await).await;
+        let answer = read_json(served.post("/v1/pull/acknowledge", "", &receipts).await).await;
         assert_eq!(answer, (StatusCode::OK, json!([word])));
     }
     let odd = json!({ "receipts": ["1.2"] });
@@ -50,10 +51,10 @@ async fn a_consumer_whose_token_is_revoked_while_it_waits_gets_no_event() {
         served.program.ok(&["record", "order.placed", "order:1"]).await;
     };
     let (answer, ()) = tokio::join!(served.post(path, &token, &wanted), after);
-    let (status, problem) = told(answer).await;
+    let (status, problem) = read_json(answer).await;
     assert_eq!(status, StatusCode::UNAUTHORIZED, "{problem}");
     assert!(!problem.to_string().contains("order:1"), "{problem}");
-    let (_, events) = told(served.post(path, &other, &wanted).await).await;
+    let (_, events) = read_json(served.post(path, &other, &wanted).await).await;
     let first = &events[0];
     assert_eq!((&first["event"]["subject"], &first["attempt"]), (&json!("order:1"), &json!(1)));
 }
@@ -85,7 +86,7 @@ async fn a_producer_whose_token_is_revoked_while_waiting_sees_only_what_it_creat
             served.post("/v1/jobs/bulk", &admin, &cancel).await;
         };
         let (answer, ()) = tokio::join!(served.post(path, &token, &body), after);
-        let (status, told) = told(answer).await;
+        let (status, told) = read_json(answer).await;
         assert_eq!(status, StatusCode::CREATED, "{told}");
         assert!(!told[made].is_null(), "{told}");
         assert!(came_of_it.iter().all(|field| told[field].is_null()), "{told}");
@@ -103,7 +104,7 @@ async fn a_producer_sees_only_a_subscriptions_outcome_for_its_own_event() {
     let event = json!({ "type": "order.placed", "subject": "o:1" });
     for name in ["mail", "nobody"] {
         let path = format!("/v1/events?handled_by={name}");
-        let (status, mut answer) = told(served.post(&path, &token, &event).await).await;
+        let (status, mut answer) = read_json(served.post(&path, &token, &event).await).await;
         answer["id"].take();
         let expected = json!({ "id": null, "fanned_out": true });
         assert_eq!((status, answer), (StatusCode::CREATED, expected), "{name}");

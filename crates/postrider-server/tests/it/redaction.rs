@@ -8,7 +8,7 @@ use reqwest::StatusCode;
 use serde_json::{Value, json};
 
 use crate::endpoints::{declare, deliveries};
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 use crate::program::{PATIENCE, Program};
 
 async fn answer(body: String) -> ([(&'static str, String); 2], String) {
@@ -33,7 +33,7 @@ async fn redaction_cannot_be_bypassed() {
     let data = json!({ "email": "a@b.example" });
     // What a receiver repeats is the output of the job that completed.
     let new = json!({ "url": echo().await, "types": ["**"] });
-    let (_, made) = told(served.post("/v1/endpoints", "", &new).await).await;
+    let (_, made) = read_json(served.post("/v1/endpoints", "", &new).await).await;
     let event = json!({ "type": "order.placed", "subject": "o:1", "data": data });
     served.post("/v1/events", "", &event).await;
     let sent = deliveries(&served, &made["id"], "completed", 1).await;
@@ -59,7 +59,8 @@ async fn redaction_cannot_be_bypassed() {
     }
     // A portal shows whole payloads.
     let link = json!({ "tenant": "" });
-    let (status, problem) = told(served.post("/v1/portal/links", &operator, &link).await).await;
+    let (status, problem) =
+        read_json(served.post("/v1/portal/links", &operator, &link).await).await;
     assert_eq!(status, StatusCode::FORBIDDEN, "{problem}");
     let made = served.post("/v1/portal/links", &admin, &link).await;
     assert_eq!(made.status(), StatusCode::CREATED);
@@ -114,10 +115,10 @@ async fn handler_errors_omit_redacted_payload_values() {
     let data = json!({ "email": "ann@b.example" });
     let event = json!({ "type": "order.placed", "subject": "o:1", "data": data });
     let recorded = served.post("/v1/events?handled_by=mail", "", &event).await;
-    assert_eq!(told(recorded).await.1["handled"], "discarded");
+    assert_eq!(read_json(recorded).await.1["handled"], "discarded");
     let admin = served.token("root", "admin").await;
     let viewer = served.token("eve", "viewer").await;
-    let job = told(served.get("/v1/jobs", &admin).await).await.1["items"][0]["id"].clone();
+    let job = read_json(served.get("/v1/jobs", &admin).await).await.1["items"][0]["id"].clone();
     for path in [
         "/v1/jobs".to_owned(),
         "/jobs".to_owned(),
@@ -146,7 +147,7 @@ async fn bytes_are_also_masked_in_the_receivers_response() {
     let served = Served::serve(Program::migrated().await, &["--redact", "email"]).await;
     declare(&served).await;
     let new = json!({ "url": echo().await, "types": ["**"], "format": "structured" });
-    let (_, made) = told(served.post("/v1/endpoints", "", &new).await).await;
+    let (_, made) = read_json(served.post("/v1/endpoints", "", &new).await).await;
     let record = "select postrider.record('order.placed', 'o:1', body => 'the secret text',
         content_type => 'text/plain')";
     served.program.client.execute(record, &[]).await.unwrap();
@@ -171,7 +172,7 @@ async fn endpoint_filter_errors_are_shown_only_to_admins() {
     declare(&served).await;
     let filter = "$.data.email.datetime()";
     let new = json!({ "url": echo().await, "types": ["**"], "filter": filter });
-    let (_, made) = told(served.post("/v1/endpoints", "", &new).await).await;
+    let (_, made) = read_json(served.post("/v1/endpoints", "", &new).await).await;
     let data = json!({ "email": "ann@b.example" });
     let event = json!({ "type": "order.placed", "subject": "o:1", "data": data });
     served.post("/v1/events", "", &event).await;

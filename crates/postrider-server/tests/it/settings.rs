@@ -6,7 +6,7 @@ use postrider::fields::{
 };
 use serde_json::{Value, json};
 
-use crate::http::{MASTER_KEY, Served, told};
+use crate::http::{MASTER_KEY, Served, read_json};
 use crate::portal::link;
 use crate::program::end;
 
@@ -91,7 +91,7 @@ impl Object {
             values.set(field.key, field.kind.parse(&[text]).unwrap());
         }
         let path = format!("/v1/{}", self.section);
-        let (status, body) = told(served.post(&path, "", &values.to_json()).await).await;
+        let (status, body) = read_json(served.post(&path, "", &values.to_json()).await).await;
         assert!(status.is_success(), "{body}");
     }
 
@@ -132,7 +132,7 @@ impl Object {
         let path = format!("/{}/{id}", self.shown_in);
         let (lines, html) =
             (run(served, &[self.shown_in, "show", id]).await, page(served, &path).await);
-        let body = told(served.get(&format!("/v1{path}"), "").await).await.1;
+        let body = read_json(served.get(&format!("/v1{path}"), "").await).await.1;
         assert!(!format!("{lines}{html}{body}").contains("Bearer abc"));
         for (field, text) in self.examples(id) {
             let text = if field.key == "filter" { r#"($."data"."amount" > 100)"# } else { text };
@@ -178,7 +178,7 @@ async fn submit(served: &Served, path: &str, entered: Vec<(String, &str)>) {
 }
 
 async fn endpoint(served: &Served, id: i64) -> Value {
-    told(served.get(&format!("/v1/endpoints/{id}"), "").await).await.1
+    read_json(served.get(&format!("/v1/endpoints/{id}"), "").await).await.1
 }
 
 #[tokio::test]

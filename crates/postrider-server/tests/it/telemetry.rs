@@ -14,7 +14,7 @@ use prost::Message as _;
 use serde_json::{Value, json};
 
 use crate::endpoints::{declare, deliveries};
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 use crate::program::{PATIENCE, Program, Running};
 
 /// Serves on a port of its own, and returns the address.
@@ -112,7 +112,7 @@ async fn a_webhook_that_fails_once_is_one_trace_up_to_its_receiver() {
     declare(&served).await;
     let (url, parents) = fails_once().await;
     let endpoint = json!({ "url": url, "types": ["**"] });
-    let (_, made) = told(served.post("/v1/endpoints", "", &endpoint).await).await;
+    let (_, made) = read_json(served.post("/v1/endpoints", "", &endpoint).await).await;
     let (trace, caller) = CALLER;
     let header = format!("traceparent=00-{trace}-{caller}-01");
     served.program.ok(&["record", "order.placed", "o:1", "--header", &header]).await;

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use crate::browser::Browser;
 use crate::endpoints::{declare, deliveries, receiver};
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 use crate::program::Program;
 
 /// Records event 1 while its type is internal, and event 2, whose webhook is rejected. Returns the
@@ -116,7 +116,7 @@ async fn a_trail_is_redacted_and_viewers_cannot_search_redacted_errors() {
         let text = served.get(path, &viewer).await.text().await.unwrap();
         assert!(text.contains("cannot bill") && !text.contains("a@b.example"), "{text}");
     }
-    let (_, trail) = told(served.get("/v1/events/1/trail", &viewer).await).await;
+    let (_, trail) = read_json(served.get("/v1/events/1/trail", &viewer).await).await;
     assert_eq!(trail["endpoints"][0]["why"]["reason"], "internal");
     assert_eq!(trail["subscriptions"][0]["why"]["reason"], "created_later");
 }

@@ -4,7 +4,7 @@
 use reqwest::StatusCode;
 use serde_json::Value;
 
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 use crate::program::Program;
 
 /// Clears a screen in two ways, and turns the direction of what follows.
@@ -94,7 +94,7 @@ async fn lists_that_are_too_deep_and_numbers_that_are_too_long_are_the_callers_m
         ] {
             let request = served.client.post(format!("{}{path}", served.url));
             let request = request.header("content-type", "application/json").body(body);
-            let (answered, problem) = told(request.send().await.unwrap()).await;
+            let (answered, problem) = read_json(request.send().await.unwrap()).await;
             assert_eq!(answered, status, "{path}: {problem}");
             assert!(problem["detail"].as_str().is_some_and(|text| text.len() > 20), "{problem}");
         }

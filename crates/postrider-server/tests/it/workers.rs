@@ -7,7 +7,7 @@ use reqwest::StatusCode;
 use serde_json::json;
 use tokio::process::Command;
 
-use crate::http::{Served, told};
+use crate::http::{Served, read_json};
 use crate::program::{Running, end};
 
 const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples");
@@ -144,8 +144,9 @@ async fn a_consumer_pulls_a_kind_only_after_an_operator_has_opened_it() {
         let token = served.token(role, role).await;
         assert_eq!(served.post(path, &token, &json!({})).await.status(), StatusCode::FORBIDDEN);
     }
-    let (_, problem) = told(served.post(path, &consumer, &json!({ "jobs_max": 0 })).await).await;
+    let (_, problem) =
+        read_json(served.post(path, &consumer, &json!({ "jobs_max": 0 })).await).await;
     assert_eq!(problem["field"], "jobs_max");
-    let (_, jobs) = told(served.post(path, &consumer, &json!({})).await).await;
+    let (_, jobs) = read_json(served.post(path, &consumer, &json!({})).await).await;
     assert_eq!((&jobs[0]["arguments"], &jobs[0]["timeout_ms"]), (&json!([7]), &json!(60_000)));
 }

@@ -10,14 +10,14 @@ use crate::maintenance::keeper;
 
 /// Causes, what they are about, and what is said, of the alerts that stand.
 async fn standing(admin: &Admin) -> Vec<(AlertCause, String, String)> {
-    let mut all: Vec<_> = admin.alerts(false).await.unwrap().into_iter().map(told).collect();
+    let mut all: Vec<_> = admin.alerts(false).await.unwrap().into_iter().map(summary_of).collect();
     // Whoever else uses the server may hold a snapshot.
     all.retain(|(cause, ..)| *cause != AlertCause::HeldSnapshot);
     all.sort();
     all
 }
 
-fn told(alert: Alert) -> (AlertCause, String, String) {
+fn summary_of(alert: Alert) -> (AlertCause, String, String) {
     (alert.cause, alert.about, alert.found)
 }
 

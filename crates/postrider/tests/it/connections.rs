@@ -91,7 +91,7 @@ fn engine(database: &Database, seen: &Seen) -> EngineBuilder {
 }
 
 /// What the doctor says of connections, as a role.
-async fn told(database: &Database) -> Vec<(Level, String)> {
+async fn findings_of(database: &Database) -> Vec<(Level, String)> {
     let report = admin::examine(database, &Schema::default(), Limits::default()).await.unwrap();
     let findings = report.findings.into_iter().filter(|finding| finding.check == "connections");
     findings.map(|finding| (finding.level, finding.found)).collect()
@@ -108,7 +108,7 @@ async fn an_engine_works_with_fewer_connections_than_its_pool_may_have() {
     wait_well(&running).await;
     running.shutdown().await;
     assert_eq!(seen.subjects("s").len(), 300);
-    let found = told(&database).await;
+    let found = findings_of(&database).await;
     assert!(found.iter().any(|(_, found)| found.contains("of the 4 allowed")), "{found:?}");
     forget(&fixture, &role).await;
 }
@@ -118,7 +118,7 @@ async fn an_engine_that_gets_no_connection_waits_for_one_and_the_doctor_says_so(
     let fixture = Fixture::new().await;
     let (role, database) = role(&fixture, 3).await;
     let held = join_all((0..3).map(async |_| database.connect().await.unwrap())).await;
-    let found = told(&database).await;
+    let found = findings_of(&database).await;
     assert!(
         found[0].0 == Level::Problem && found[0].1.contains("too many connections"),
         "{found:?}"

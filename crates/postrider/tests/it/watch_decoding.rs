@@ -149,7 +149,7 @@ fn expected(shape: &Shape, line: &str) -> Option<Change> {
 }
 
 /// What an event tells.
-fn told(shape: &Shape, data: &str) -> Change {
+fn change_of(shape: &Shape, data: &str) -> Change {
     let data: Value = serde_json::from_str(data).unwrap();
     let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     let key = |name: &str| -> Option<Vec<String>> {
@@ -195,7 +195,7 @@ async fn events_are_what_logical_decoding_says_was_changed() {
         let events = "delete from postrider.event returning data::text";
         let events = format!("with gone as ({events}, seq) select data from gone order by seq");
         let events: Vec<Change> =
-            fixture.texts(&events).await.iter().map(|data| told(&shape, data)).collect();
+            fixture.texts(&events).await.iter().map(|data| change_of(&shape, data)).collect();
         assert_eq!(events, changes, "seed {seed}: {}", shape.made());
         all += events.len();
     }

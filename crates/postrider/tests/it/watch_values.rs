@@ -73,7 +73,7 @@ async fn custom_types_are_recorded_and_a_value_without_json_fails_no_write() {
 }
 
 /// What `body` makes of a watched table `t (id, v)`: `op subject` of each event.
-async fn told(table: &str, body: &str) -> Vec<String> {
+async fn events_of(table: &str, body: &str) -> Vec<String> {
     let fixture: Fixture = orders().await;
     let watch = "select postrider.watch('t', 'order.changed', '{id}')";
     fixture.sql(&format!("{table}; {watch}; {body}")).await;
@@ -90,7 +90,7 @@ async fn children_and_partitions_are_watched_with_their_root() {
         "insert into child values (1, 1, 1); update t set v = 2; update child set more = 2;
         delete from t; truncate t";
     assert_eq!(
-        told(&inherited, written).await,
+        events_of(&inherited, written).await,
         ["created 1", "updated 1", "deleted 1", "truncated public.t"]
     );
     // An attached partition may have its columns in another order, and dropped ones between.
@@ -101,7 +101,7 @@ async fn children_and_partitions_are_watched_with_their_root() {
         insert into t values (1, 1), (2, 2); update t set id = 5 where v = 2;
           update t set v = 2 where id = 1";
     let expected = ["created 1", "created 2", "updated 5", "deleted 1", "created 1"];
-    assert_eq!(told(partitioned, written).await, expected);
+    assert_eq!(events_of(partitioned, written).await, expected);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -110,7 +110,7 @@ async fn deferred_constraints_and_replication_are_as_the_documentation_says() {
     let swap = "insert into t values (1, 1), (2, 2); begin; update t set id = 3 - id; commit;
         set session_replication_role = replica; insert into t values (8, 8)";
     let expected = ["created 1", "created 2", "updated 2", "updated 1"];
-    assert_eq!(told(deferred, swap).await, expected);
+    assert_eq!(events_of(deferred, swap).await, expected);
 }
 
 #[tokio::test(flavor = "multi_thread")]

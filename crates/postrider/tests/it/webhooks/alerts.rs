@@ -21,7 +21,7 @@ fn body(request: &Request) -> Value {
 }
 
 /// What the operator was told of lost endpoints, once it was so much.
-async fn told(operator: &Receiver, count: usize) -> Vec<Request> {
+async fn alerts_of(operator: &Receiver, count: usize) -> Vec<Request> {
     wait_until("the operator is told", PATIENCE, async || {
         let mut seen = operator.seen();
         seen.retain(|request| body(request)["data"]["cause"] == "disabled_endpoint");
@@ -49,11 +49,11 @@ async fn a_lost_endpoint_alert_is_sent_to_the_operators_webhook_until_accepted()
     stage.fixture.record("a.b", "x").await;
     stage.fixture.wait_finished().await;
     engine.maintain().await.unwrap();
-    told(&operator, 1).await;
+    alerts_of(&operator, 1).await;
     let running = "select count(*) from postrider.job where state = 'running'";
     stage.fixture.wait_count(running, 0).await;
     engine.advance_clock(Duration::from_secs(10));
-    let seen = told(&operator, 2).await;
+    let seen = alerts_of(&operator, 2).await;
     assert!(seen.iter().all(|request| request.verifies(SECRET)));
     assert_eq!(seen[0].header("webhook-id"), seen[1].header("webhook-id"));
     assert_eq!(seen[0].body, seen[1].body);
@@ -69,7 +69,7 @@ async fn a_lost_endpoint_alert_is_sent_to_the_operators_webhook_until_accepted()
     stage.endpoints.enable(lost.endpoint.id).await.unwrap();
     engine.advance_clock(Duration::from_secs(61));
     engine.maintain().await.unwrap();
-    let seen = told(&operator, 3).await;
+    let seen = alerts_of(&operator, 3).await;
     assert_eq!(body(&seen[2])["type"], "postrider.alert.cleared", "what stands is told once");
     engine.shutdown().await;
 }
@@ -87,11 +87,11 @@ async fn alerts_of_two_databases_have_ids_of_their_own_and_say_where_they_are_fr
         stage.fixture.record("a.b", "x").await;
         stage.fixture.wait_finished().await;
         engine.maintain().await.unwrap();
-        told(&operator, count).await;
+        alerts_of(&operator, count).await;
         engine.shutdown().await;
         names.push(stage.fixture.db.name().to_owned());
     }
-    let seen = told(&operator, 2).await;
+    let seen = alerts_of(&operator, 2).await;
     assert_ne!(seen[0].header("webhook-id"), seen[1].header("webhook-id"));
     for (request, name) in seen.iter().zip(names) {
         let raised = body(request);
