@@ -186,6 +186,10 @@ async fn errors(
     let (filter, search) = params.read(&caller)?;
     let mut groups = caller.admin().job_errors(&filter, &search).await?;
     caller.visibility().error_groups(caller.admin(), &mut groups.items).await?;
+    for group in &mut groups.items {
+        // Do not offer a search that would be refused.
+        group.common_text.take_if(|text| caller.check_search(Some(text.as_str())).is_err());
+    }
     Ok(Json(groups))
 }
 

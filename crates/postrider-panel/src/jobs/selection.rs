@@ -1,7 +1,7 @@
 //! Actions on the jobs that are ticked in a list.
 
 use axum::Form;
-use axum::response::Response;
+use axum::response::{Html, IntoResponse, Response};
 use maud::{Markup, html};
 use postrider::admin::JobSummary;
 use postrider_http::{As, Operator, Problem};
@@ -9,7 +9,7 @@ use postrider_http::{As, Operator, Problem};
 use super::Params;
 use crate::bulk::Action;
 use crate::flash;
-use crate::frame::Frame;
+use crate::frame::{Frame, Section};
 use crate::query::PageQuery;
 
 pub(super) fn checkbox(id: i64) -> Markup {
@@ -44,6 +44,11 @@ pub(crate) async fn act(
     Form(fields): Form<Vec<(String, String)>>,
 ) -> Result<Response, Problem> {
     let (action, ids) = parse(&fields)?;
+    let is_confirmed = fields.iter().any(|(name, _)| name == "confirmed");
+    if action == Action::Purge && !ids.is_empty() && !is_confirmed {
+        let frame = Frame::of(&caller).await?;
+        return Ok(confirm_delete(&frame, &params, &ids).into_response());
+    }
     let done = caller.admin().change_jobs_by_id(action.bulk(), &ids).await?;
     let code = match action {
         _ if ids.is_empty() => "none-selected",
@@ -54,6 +59,25 @@ pub(crate) async fn act(
         Action::Purge => "jobs-deleted",
     };
     Ok(flash::redirect(&params.same_page_at("/jobs"), code))
+}
+
+fn confirm_delete(frame: &Frame, params: &Params, ids: &[i64]) -> Html<String> {
+    let title = "Delete the selected jobs?";
+    let body = html! {
+        div .top { h1 { (title) } }
+        form .paper .pad .ask method="post" action=(params.same_page_at("/jobs/selected")) {
+            input type="hidden" name="csrf" value=(frame.csrf);
+            input type="hidden" name="action" value="purge";
+            input type="hidden" name="confirmed" value="true";
+            @for id in ids { input type="hidden" name="id" value=(id); }
+            p { (ids.len()) " selected. Deleted jobs cannot be retried or restored." }
+            div {
+                button .grave { "Delete permanently" } " "
+                a .button href=(params.same_page_at("/jobs")) { "Back" }
+            }
+        }
+    };
+    frame.page(Section::Jobs, title, &body)
 }
 
 fn parse(fields: &[(String, String)]) -> Result<(Action, Vec<i64>), Problem> {

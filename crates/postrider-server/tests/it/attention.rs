@@ -72,6 +72,8 @@ async fn discarded_jobs_are_found_from_the_overview_and_retried_by_selection_or_
     assert!(!browser.text("main").await.contains("all…"), "it would ignore the search");
     browser.click("//input[@data-select-all]").await;
     browser.press("Delete selected").await;
+    assert_eq!(served.program.count(DISCARDED).await, 1);
+    browser.press("Delete permanently").await;
     assert_eq!(served.program.count(DISCARDED).await, 0);
     browser.open("/").await;
     assert!(!browser.text("#needs").await.contains("discarded"));
@@ -142,6 +144,9 @@ async fn concerns_error_groups_and_searches_respect_redaction() {
         let text = served.get(path, &token).await.text().await.unwrap();
         assert!(text.contains("bounced from") && !text.contains("example.com"), "{path}: {text}");
     }
+    let (_, groups) = read_json(served.get("/v1/jobs/errors", &token).await).await;
+    assert_eq!(groups["items"][0]["jobs"], 4);
+    assert!(groups["items"][0]["common_text"].is_null(), "{groups}");
     for path in ["/jobs", "/v1/jobs", "/v1/jobs/errors"] {
         for filter in ["error", "arguments"] {
             let path = format!("{path}?{filter}=eve");

@@ -40,7 +40,8 @@ impl Store {
         let (rows, scanned_to) =
             self.scan_jobs(&self.statements.job_errors, filter, search, GROUPED_MAX).await?;
         let scanned: i64 = rows.first().map_or(Ok(0), |row| row.try_get("scanned"))?;
-        let items = rows.iter().map(error_group).collect::<Result<_, Error>>()?;
+        let mut items = rows.iter().map(error_group).collect::<Result<Vec<_>, Error>>()?;
+        remove_ambiguous_texts(&mut items);
         Ok(ErrorGroups { items, is_partial: scanned_to.is_some() || scanned == GROUPED_MAX })
     }
 
@@ -118,6 +119,23 @@ fn state_count(row: &Row) -> Result<StateCount, Error> {
     let mut jobs = Count::up_to(STATE_COUNT_MAX, row.try_get("jobs")?);
     jobs.exact &= !row.try_get::<_, bool>("is_cut")?;
     Ok(StateCount { state: row.try_get::<_, &str>("state")?.parse()?, jobs })
+}
+
+/// Removes each common text that would also select another group of the same subscription.
+fn remove_ambiguous_texts(groups: &mut [ErrorGroup]) {
+    let errors: Vec<_> = groups
+        .iter()
+        .map(|group| (group.job_id, group.subscription.clone(), group.error.to_lowercase()))
+        .collect();
+    for group in groups {
+        let Some(text) = group.common_text.as_deref().map(str::to_lowercase) else { continue };
+        let is_ambiguous = errors.iter().any(|(job_id, subscription, error)| {
+            *job_id != group.job_id && *subscription == group.subscription && error.contains(&text)
+        });
+        if is_ambiguous {
+            group.common_text = None;
+        }
+    }
 }
 
 fn error_group(row: &Row) -> Result<ErrorGroup, Error> {

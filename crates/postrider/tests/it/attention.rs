@@ -22,6 +22,10 @@ const TROUBLE: &str = "
       from subscription join (values ('flaky', '1 h', 3, 'secret'), ('fresh', '1 h', 2, 'once'),
         ('idle', '-3 h', 0, null), ('paused', '-3 h', 0, null), ('pulled', '-3 h', 0, null)
       ) v(name, due, attempt, error) using (name);
+    -- Early retries must not hide the job that keeps failing.
+    insert into job (due_at, created_at, subscription_id, origin, priority, tenant, attempt)
+      select now() + '30 min', now(), id, 'enqueue', 2, '', 1
+      from subscription, generate_series(1, 20) where name = 'flaky';
     insert into job_history (id, finished_at, created_at, subscription_id, attempt,
         extra_attempts, state, origin, priority, tenant, last_error)
       values (99, now(), now(), 1, 1, 0, 'discarded', 'enqueue', 2, '', 'secret');

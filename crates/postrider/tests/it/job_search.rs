@@ -74,6 +74,17 @@ async fn errors_are_grouped_despite_their_values_but_not_their_status_codes() {
 }
 
 #[tokio::test]
+async fn a_group_has_no_common_text_that_would_select_another_group() {
+    let (fixture, admin) = filled().await;
+    let errors = "update job_history set last_error = last_error || ' for the order ' || id
+        where id > 3";
+    fixture.sql(errors).await;
+    let groups = admin.job_errors(&JobFilter::default(), &JobSearch::default()).await.unwrap();
+    let texts: Vec<_> = groups.items.iter().map(|one| one.common_text.as_deref()).collect();
+    assert_eq!(texts, [Some("has no mailbox"), None, Some("returned 404 for the order 6")]);
+}
+
+#[tokio::test]
 async fn counts_are_exact_until_they_reach_a_limit() {
     let (fixture, admin) = filled().await;
     assert_eq!(counts(&admin, None).await, ["1 pending", "1 retryable", "6 discarded"]);

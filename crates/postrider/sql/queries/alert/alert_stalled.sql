@@ -1,10 +1,10 @@
 -- Last part: active subscriptions whose jobs make no progress, with an example job.
 --   unhandled: jobs are due, but no process handles them and no client pulled within five minutes.
 --   held:      a job that failed permanently holds its key.
---   failing:   one of the next jobs to become due has failed three times. Endpoints and unreachable
+--   failing:   one of the next or last jobs to become due has failed three times. Endpoints and unreachable
 --              sinks are reported separately.
 -- $1 clock shift in microseconds, $2 maximum rows of each.
--- Indexes: job_due, at most 20 entries per subscription and priority; lane_held, at most 1,000 per
+-- Indexes: job_due, at most 40 entries per subscription and priority; lane_held, at most 1,000 per
 -- subscription; lane_turn and lane_call_due, one probe.
 moment as materialized (
   select now() + $1 * interval '1 microsecond' as at
@@ -47,10 +47,18 @@ moment as materialized (
   (select 'failing', s.name, s.sink, j.created_at, j.id, j.last_error
   from active s cross join lateral (
     select j.* from generate_series(1, 4) p(priority) cross join lateral (
-      select j.id, j.created_at, j.last_error, j.unreached_since, j.attempt - coalesce(j.attempts_before, 0) as failures
+      (select j.id, j.created_at, j.last_error, j.unreached_since,
+        j.attempt - coalesce(j.attempts_before, 0) as failures
       from {schema}.job j
       where j.subscription_id = s.id and j.priority = p.priority and j.due_at > (select at from moment)
-      order by j.due_at, j.id limit 20) j
+      order by j.due_at, j.id limit 20)
+      union all
+      -- Under steady traffic the next jobs are all early retries, whose backoff is short.
+      (select j.id, j.created_at, j.last_error, j.unreached_since,
+        j.attempt - coalesce(j.attempts_before, 0) as failures
+      from {schema}.job j
+      where j.subscription_id = s.id and j.priority = p.priority and j.due_at > (select at from moment)
+      order by j.due_at desc, j.id desc limit 20)) j
     where j.failures >= 3 and j.unreached_since is null limit 1) j
   where s.name <> 'webhook.delivery'
   order by s.name limit $2)
