@@ -105,9 +105,10 @@ async fn an_externally_killed_worker_is_reported_and_replaced() {
                     Command::new("kill").args(["-KILL", pid]).stderr(Stdio::null()).status().await;
             }
         }
-        text
+        (text, errors)
     });
-    let text =
+    // The pipe stays open, because the demo still writes to it.
+    let (text, _errors) =
         tokio::time::timeout(TIMEOUT, reader).await.expect("it is replaced in time").unwrap();
     assert!(text.contains("ended unexpectedly (signal 9)"), "{text}");
     send("-TERM", &child.id().unwrap().to_string()).await;

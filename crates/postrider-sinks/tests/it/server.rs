@@ -11,8 +11,8 @@ use postrider_testkit::wait_until;
 
 use crate::support::{free_port, unique};
 
-/// The startup timeout. The slowest broker takes about ten seconds on a busy machine.
-const STARTS_WITHIN: Duration = Duration::from_secs(90);
+/// The startup timeout. The slowest broker takes minutes while other tests keep the cores busy.
+const STARTS_WITHIN: Duration = Duration::from_secs(240);
 
 /// Builds a broker's command from its data directory and port.
 type BuildCommand = fn(&Path, u16) -> Command;

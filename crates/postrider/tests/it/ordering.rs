@@ -145,9 +145,9 @@ async fn a_blocked_key_goes_on_by_itself_when_its_first_delivery_succeeds() {
         engine.advance_clock(Duration::from_secs(4000));
     }
     fixture.wait_finished().await;
+    fixture.wait_count("select count(*) from postrider.lane", 0).await;
     engine.shutdown().await;
     assert_eq!(numbers(&seen, "k"), [(1, 1), (1, 2), (1, 3), (1, 4), (1, 5), (2, 1)]);
-    assert_eq!(fixture.count("select count(*) from postrider.lane").await, 0);
 }
 
 #[tokio::test(flavor = "multi_thread")]
