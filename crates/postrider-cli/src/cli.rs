@@ -34,6 +34,8 @@ mod signals;
 mod subscriptions;
 mod tail;
 mod tokens;
+#[cfg(feature = "torture")]
+mod torture_worker;
 mod types;
 mod up;
 mod usage;
@@ -158,6 +160,10 @@ enum Command {
     /// server unless a database is given.
     #[cfg(feature = "demo")]
     Bench(postrider_demo::bench::Args),
+    /// Run the handlers of a torture run.
+    #[cfg(feature = "torture")]
+    #[command(hide = true)]
+    TortureWorker(torture_worker::Args),
 }
 
 /// Runs the command line and returns the exit code. `serve`, `up` and `bench` serve `pages`.
@@ -280,6 +286,8 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Subscriptions(command) => subscriptions::run(command, context).await,
         Command::Record(args) => record::run(args, context).await,
         Command::Tail(args) => Box::pin(tail::run(args, context)).await,
+        #[cfg(feature = "torture")]
+        Command::TortureWorker(args) => Box::pin(torture_worker::run(args, context)).await,
         Command::Events(command) => events::run(command, context).await,
         Command::Jobs(command) => jobs::run(command, context).await,
         Command::Keys(command) => held_keys::run(command, context).await,

@@ -47,7 +47,7 @@ impl Discovery {
     /// Looks for the server, unless the command line or the configuration names another database.
     pub(in crate::cli) fn of(matches: &ArgMatches) -> Self {
         let Some((name, arguments)) = matches.subcommand() else { return Self::None };
-        if ["up", "serve", "demo", "bench"].contains(&name)
+        if ["up", "serve", "demo", "bench", "torture"].contains(&name)
             || matches!(arguments.try_get_raw("session_url"), Ok(Some(_)))
             || LOCATORS.into_iter().any(|name| variables::get(name).is_some())
         {

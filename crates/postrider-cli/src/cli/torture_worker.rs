@@ -1,0 +1,187 @@
+//! `postrider torture-worker`: the processes of a torture run that need the library.
+//!
+//! The driver makes every decision. A worker reports the start and the end of each attempt as a
+//! line of JSON, and in between waits for a line `CALL OUTCOME` on standard input. Drivers of other
+//! versions run this command too, so its arguments and lines may only be extended.
+
+use std::collections::BTreeMap;
+use std::io::Write as _;
+use std::process::ExitCode;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, UNIX_EPOCH};
+
+use postrider::admin::Admin;
+use postrider::{Delivery, Engine, HandlerError, Job, Kind, Outcome, SinkKind, Source};
+use serde_json::value::RawValue;
+use serde_json::{Value, json};
+use tokio::sync::oneshot;
+use tokio_postgres::types::Type;
+
+use super::context::Context;
+use super::failure::Failure;
+use super::serve::EngineArgs;
+use super::signals::Signals;
+
+/// The effect of a transactional handler. The driver creates the table.
+const EFFECT: &str = "insert into torture.effect (subscription, event_id) values ($1, $2)";
+/// The interval between reads from a broker, and the length of a snooze.
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// The attempts that wait for their outcome, by call number.
+type Waiting = BTreeMap<u64, oneshot::Sender<String>>;
+
+/// Arguments of `torture-worker`.
+#[derive(Debug, clap::Args)]
+#[command(after_help = "`postrider torture` runs this command.")]
+pub(super) struct Args {
+    /// The existing subscriptions and job kinds to handle.
+    names: Vec<String>,
+    /// Those of the subscriptions whose handler runs in a transaction.
+    #[arg(long, value_name = "NAME")]
+    in_transaction: Vec<String>,
+    /// The number of concurrent jobs per queue, except for handlers in a transaction.
+    #[arg(long, value_name = "N", default_value_t = 50)]
+    concurrency: usize,
+    /// Instead of handling jobs, create a destination on a broker and print what arrives.
+    #[arg(long, num_args = 2, value_names = ["SINK", "URL"])]
+    consume: Vec<String>,
+    #[command(flatten)]
+    engine: EngineArgs,
+}
+
+pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    if let [sink, url] = args.consume.as_slice() {
+        let sink: SinkKind = sink.parse().map_err(Failure::usage)?;
+        return consume(sink, url).await.map_err(Failure::operation);
+    }
+    let signals = Signals::new();
+    let admin = Admin::connect(&context.database()?, &context.schema).await?;
+    let builder = Engine::builder(args.engine.database(context)?).schema(context.schema.clone());
+    let mut builder = args.engine.with_session_mode(builder)?;
+    for name in &args.names {
+        let missing = || Failure::operation(format!("`{name}` does not exist"));
+        let declared = admin.subscription(name).await?.ok_or_else(missing)?.declared;
+        let queue = declared.policy.queue.clone();
+        builder = if declared.source == Source::Enqueue {
+            let kind = Kind::named(name.as_str()).map_err(Failure::usage)?;
+            let kind = kind.policy(declared.policy).version(declared.version);
+            builder.queue(queue, args.concurrency).handle(kind, |job| attempt(of_job(&job)))
+        } else if args.in_transaction.contains(name) {
+            builder.queue(queue, 2).subscribe_in_transaction(declared, |delivery, transaction| {
+                Box::pin(attempt_in(delivery, transaction))
+            })
+        } else {
+            let handler = |delivery: Delivery| attempt(of_delivery(&delivery));
+            builder.queue(queue, args.concurrency).subscribe(declared, handler)
+        };
+    }
+    drop(admin);
+    std::thread::spawn(read_outcomes);
+    let handle = builder.start().await?;
+    handle.run_until(signals.first()).await?;
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn consume(sink: SinkKind, url: &str) -> Result<ExitCode, HandlerError> {
+    let trial = postrider_sinks::trial::open(sink, url, "torture").await?;
+    let settings = trial.settings();
+    let settings: Vec<String> =
+        settings.iter().map(|(name, value)| format!("{name}={value}")).collect();
+    report(json!({ "settings": settings }));
+    loop {
+        report(json!({ "arrived": trial.arrived().await? }));
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+fn of_delivery(delivery: &Delivery) -> Value {
+    json!({
+        "subscription": &*delivery.subscription,
+        "event": delivery.event.id,
+        "replay": delivery.is_replay,
+        "job": delivery.lease.job_id,
+        "token": delivery.lease.token,
+        "attempt": delivery.attempt,
+    })
+}
+
+fn of_job(job: &Job<Box<RawValue>>) -> Value {
+    json!({
+        "subscription": &*job.kind,
+        "arguments": job.arguments.get(),
+        "tick": job.tick_at.map(time::OffsetDateTime::unix_timestamp),
+        "job": job.lease.job_id,
+        "token": job.lease.token,
+        "attempt": job.attempt,
+    })
+}
+
+/// Reports the end of an attempt, even if the engine drops the handler.
+struct Call {
+    number: u64,
+    outcome: String,
+}
+
+impl Drop for Call {
+    fn drop(&mut self) {
+        waiting().remove(&self.number);
+        report(json!({ "call": self.number, "end": self.outcome }));
+    }
+}
+
+async fn attempt(mut start: Value) -> Outcome {
+    static NEXT: AtomicU64 = AtomicU64::new(0);
+    let number = NEXT.fetch_add(1, Ordering::Relaxed);
+    let mut call = Call { number, outcome: "stopped".to_owned() };
+    let (sender, outcome) = oneshot::channel();
+    waiting().insert(number, sender);
+    start["call"] = number.into();
+    report(start);
+    call.outcome = outcome.await.unwrap_or_default();
+    match call.outcome.as_str() {
+        "done" => Outcome::Done(None),
+        "snooze" => Outcome::Snooze(PAUSE),
+        "discard" => Outcome::Discard("discarded on purpose".to_owned()),
+        _ => Outcome::Retry("failed on purpose".to_owned()),
+    }
+}
+
+async fn attempt_in(
+    delivery: Delivery,
+    transaction: &tokio_postgres::Transaction<'_>,
+) -> Result<Option<Box<RawValue>>, HandlerError> {
+    let name: &str = &delivery.subscription;
+    let values: [(&(dyn tokio_postgres::types::ToSql + Sync), Type); 2] =
+        [(&name, Type::TEXT), (&delivery.event.id, Type::UUID)];
+    transaction.execute_typed(EFFECT, &values).await?;
+    match attempt(of_delivery(&delivery)).await {
+        Outcome::Done(_) => Ok(None),
+        _ => Err("failed on purpose".into()),
+    }
+}
+
+fn waiting() -> MutexGuard<'static, Waiting> {
+    static WAITING: Mutex<Waiting> = Mutex::new(BTreeMap::new());
+    WAITING.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn read_outcomes() {
+    for line in std::io::stdin().lines().map_while(Result::ok) {
+        if let Some((number, outcome)) = line.split_once(' ')
+            && let Ok(number) = number.parse::<u64>()
+            && let Some(sender) = waiting().remove(&number)
+        {
+            // The attempt may have been stopped meanwhile.
+            let _ = sender.send(outcome.to_owned());
+        }
+    }
+}
+
+/// Prints a line with the time in microseconds.
+fn report(mut line: Value) {
+    let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_micros();
+    line["at"] = u64::try_from(now).unwrap_or_default().into();
+    // Fails only if the driver is gone, and then this process is about to be killed.
+    let _ = std::io::stdout().write_all(format!("{line}\n").as_bytes());
+}
