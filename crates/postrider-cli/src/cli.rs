@@ -4,6 +4,7 @@
 //! and `hint: …`. Only results go to standard output; everything else goes to standard error.
 
 mod alerts;
+mod backpressure;
 mod completions;
 mod config;
 mod context;
@@ -71,7 +72,7 @@ Commands find an `up` that runs in the same directory. For your own database:
 
 Exit codes: 0 success, 1 a negative result or a failed operation (including an
 invalid NDJSON line), 2 invalid usage, configuration or command-line input, 3
-database unreachable.";
+database unreachable, 4 event refused by a backlog limit.";
 
 /// Returns the end of the help, without the demo if this build lacks it.
 fn after_help() -> String {
@@ -123,6 +124,9 @@ enum Command {
     /// Limit, pause and resume queues across all processes; wait until work is done.
     #[command(subcommand)]
     Queues(queues::Command),
+    /// Refuse new events while a tenant or type has too many undelivered ones.
+    #[command(subcommand)]
+    Backpressure(backpressure::Command),
     /// Declare, list, pause, resume, run and delete periodic jobs.
     #[command(subcommand)]
     Periodic(periodic::Command),
@@ -292,6 +296,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Jobs(command) => jobs::run(command, context).await,
         Command::Keys(command) => held_keys::run(command, context).await,
         Command::Queues(command) => queues::run(command, context).await,
+        Command::Backpressure(command) => backpressure::run(command, context).await,
         Command::Periodic(command) => periodic::run(command, context).await,
         Command::Alerts(command) => alerts::run(command, context).await,
         Command::Roles(args) => roles::run(args, context).await,

@@ -6,6 +6,7 @@
 
 mod alerts;
 mod audit;
+mod backpressure;
 mod bulk;
 mod deliveries;
 mod document;
@@ -57,6 +58,7 @@ fn routes() -> (Router<Web>, OpenApi) {
     let resources = [
         alerts::router(),
         audit::router(),
+        backpressure::router(),
         bulk::router(),
         deliveries::router(),
         endpoints::router(),

@@ -2,7 +2,7 @@
 //!
 //! Returns 503 if the database is unreachable, which is itself worth alerting on. Invariants: every
 //! metric is documented in `docs/telemetry.md`; label values come from small sets: parts, causes,
-//! and at most [`SUBSCRIPTIONS_MAX`] subscriptions.
+//! backlog limits, and at most [`SUBSCRIPTIONS_MAX`] subscriptions.
 
 use std::fmt;
 use std::sync::atomic::AtomicU64;
@@ -12,7 +12,7 @@ use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse;
 use axum::routing::get;
-use postrider::admin::{Admin, ProcessState};
+use postrider::admin::{Admin, BacklogLimit, BacklogState, ProcessState};
 use postrider::{ATTEMPT_BUCKETS_MS, Counts, Part};
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::text::encode;
@@ -46,6 +46,7 @@ async fn metrics(caller: As<Viewer>, State(web): State<Web>) -> Result<impl Into
     registry.register("build", "Build information", build);
     process(&web, &mut registry);
     instance(caller.admin(), &mut registry).await?;
+    backpressure(caller.admin().backlog_limits().await?, &mut registry);
     let mut text = String::new();
     // Writing to a `String` cannot fail.
     let _ = encode(&mut text, &registry);
@@ -137,6 +138,21 @@ async fn instance(admin: &Admin, registry: &mut Registry) -> Result<(), Problem>
         oldest,
     );
     Ok(())
+}
+
+/// Registers the backlogs that have a limit, labelled with their tenant or type.
+fn backpressure(limits: Vec<BacklogLimit>, registry: &mut Registry) {
+    let (backlog, max, refusing) = (Gauges::default(), Gauges::default(), Gauges::default());
+    for limit in limits {
+        let label = [("limit", format!("{}/{}", limit.scope.as_str(), limit.name))];
+        let is_refusing = limit.state == BacklogState::Refusing;
+        backlog.get_or_create(&label).set(limit.backlog as f64);
+        max.get_or_create(&label).set(f64::from(limit.backlog_max));
+        refusing.get_or_create(&label).set(f64::from(u8::from(is_refusing)));
+    }
+    registry.register("backlog", "Undelivered events that count towards a limit", backlog);
+    registry.register("backlog_max", "The backlog at which events are refused", max);
+    registry.register("backlog_refusing", "1 if this limit refuses events", refusing);
 }
 
 fn register(registry: &mut Registry, name: &str, help: &str, value: f64) {

@@ -170,6 +170,7 @@ fn status_of(error: &Error) -> (StatusCode, &'static str) {
         ErrorKind::Conflict => (StatusCode::CONFLICT, "conflict"),
         ErrorKind::NotFound => (StatusCode::NOT_FOUND, "not_found"),
         ErrorKind::Busy => (StatusCode::TOO_MANY_REQUESTS, "busy"),
+        ErrorKind::Backpressure => (StatusCode::TOO_MANY_REQUESTS, "backpressure"),
         // The caller can choose another sink, whichever features this build has.
         ErrorKind::Configuration if error.field() == Some("sink") => {
             (StatusCode::BAD_REQUEST, "invalid")
@@ -198,7 +199,11 @@ impl From<Error> for Problem {
         let mut problem = Self::new(status, code, error.to_string());
         problem.0.hint = error.hint().map(str::to_owned);
         problem.0.field = error.field().map(str::to_owned);
-        if status == StatusCode::TOO_MANY_REQUESTS { problem.retry_after(1) } else { problem }
+        match error.kind() {
+            ErrorKind::Busy => problem.retry_after(1),
+            ErrorKind::Backpressure => problem.retry_after(5),
+            _ => problem,
+        }
     }
 }
 

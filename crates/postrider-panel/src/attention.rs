@@ -73,6 +73,9 @@ fn details(concern: &Concern) -> (&'static str, String) {
             ("View events", "/events?state=poisoned".to_owned())
         }
         ConcernKind::UnhandledJobs => ("View jobs", jobs("pending")),
+        ConcernKind::RefusedEvents | ConcernKind::UnmeasuredBacklog => {
+            ("View subscriptions", "/subscriptions".to_owned())
+        }
         ConcernKind::HeldKeys => ("View held keys", "/keys".to_owned()),
         ConcernKind::DiscardedJobs => ("View errors", jobs("discarded")),
         ConcernKind::FailingJobs | ConcernKind::UnreachableSink => {

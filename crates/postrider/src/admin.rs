@@ -24,6 +24,7 @@ mod alerts;
 mod applied;
 pub(crate) mod attention;
 mod audit;
+mod backpressure;
 mod bulk;
 #[cfg(feature = "webhook")]
 mod catalogue;
@@ -86,6 +87,7 @@ pub use crate::model::alert::{Alert, AlertCause, AlertLimits};
 pub use crate::model::applied::Applied;
 pub use crate::model::attention::{Attention, Concern, ConcernKind};
 pub use crate::model::audit::{AuditEntry, AuditFilter, Via};
+pub use crate::model::backpressure::{BacklogLimit, BacklogScope, BacklogState};
 pub use crate::model::bulk::{BulkAction, JobSelection};
 pub use crate::model::count::{COUNT_MAX, Count};
 #[cfg(feature = "webhook")]

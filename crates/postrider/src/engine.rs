@@ -11,6 +11,7 @@
 mod alerts;
 mod attempt;
 mod await_handled;
+mod backpressure;
 mod builder;
 mod capacity;
 mod connectivity;

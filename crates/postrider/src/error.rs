@@ -43,6 +43,8 @@ pub enum ErrorKind {
     Sink,
     /// A bug in Postrider; please report it.
     Bug,
+    /// The backlog of the event's tenant or type is at its limit. Try again after a pause.
+    Backpressure,
 }
 
 /// Whose fault an error is.
@@ -79,6 +81,7 @@ impl ErrorKind {
             | Self::Stale
             | Self::NotFound
             | Self::Conflict
+            | Self::Backpressure
             | Self::Busy => Blame::Caller,
             Self::Configuration | Self::Schema => Blame::Configuration,
             Self::Unreachable | Self::Database => Blame::Database,
@@ -242,6 +245,7 @@ fn kind_of_sqlstate(sqlstate: Option<&str>) -> ErrorKind {
         Some("PR006") => ErrorKind::Bug,
         Some("PR007") => ErrorKind::UndeclaredKind,
         Some("PR009") => ErrorKind::Forgotten,
+        Some("PR010") => ErrorKind::Backpressure,
         // Text or JSON that PostgreSQL cannot store: NUL, lone surrogates, numbers out of range,
         // excessive nesting.
         Some(

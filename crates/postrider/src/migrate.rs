@@ -95,6 +95,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(35, "session_master_keys", "0035_session_master_keys"),
     migration!(36, "endpoint_label", "0036_endpoint_label"),
     migration!(37, "routing_history", "0037_routing_history"),
+    migration!(38, "backpressure_and_erasure", "0038_backpressure_and_erasure"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released
@@ -111,6 +112,7 @@ pub const PATIENCE: Duration = Duration::from_secs(300);
 const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/size.sql"),
     include_str!("../sql/functions/record.sql"),
+    include_str!("../sql/functions/backpressure.sql"),
     include_str!("../sql/functions/enqueue.sql"),
     include_str!("../sql/functions/settle.sql"),
     include_str!("../sql/functions/filter.sql"),
@@ -138,7 +140,7 @@ const FUNCTIONS_REVISION: i32 = 19;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x7ff7_3c59_8f9a_c26f;
+const FUNCTIONS_HASH: u64 = 0x0e8d_fead_86a3_f224;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

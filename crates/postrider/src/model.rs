@@ -9,6 +9,7 @@ pub(crate) mod attempt;
 pub(crate) mod attention;
 pub(crate) mod audit;
 pub(crate) mod awaited;
+pub(crate) mod backpressure;
 pub(crate) mod bulk;
 pub(crate) mod count;
 #[cfg(feature = "webhook")]

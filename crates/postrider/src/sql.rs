@@ -71,6 +71,10 @@ statements! {
     audit_list: ["audit/audit_list"] (INT8, TEXT, TEXT, INT8);
     audit_mark: ["audit/audit_mark"] ();
 
+    backlog_limit_list: ["backlog_limit/backlog_limit_list"] ();
+    backlog_limit_put: ["backlog_limit/backlog_limit_put"] (TEXT, TEXT, INT4);
+    backlog_measure: ["backlog_limit/backlog_measure"] (BOOL);
+
     delivery_again: ["delivery/delivery_again"]
         (INT8, TIMESTAMPTZ, INT8, INT8, TEXT, BOOL, INT8, INT8, INT8, INT8);
     delivery_of_event: ["delivery/delivery_of_event"] (INT8, TIMESTAMPTZ, INT8);

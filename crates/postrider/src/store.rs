@@ -11,6 +11,7 @@ mod alert;
 mod alert_causes;
 mod applied;
 mod audit;
+mod backlog_limit;
 mod connection;
 #[cfg(feature = "webhook")]
 mod delivery;

@@ -16,6 +16,8 @@ pub(super) const FAILED: u8 = 1;
 pub(super) const USAGE: u8 = 2;
 /// Exit code for an unreachable database.
 pub(super) const UNREACHABLE: u8 = 3;
+/// Exit code for an event that a backlog limit refused.
+const BACKPRESSURE: u8 = 4;
 
 /// The reason a command failed.
 #[derive(Debug)]
@@ -58,9 +60,9 @@ impl Failure {
         self
     }
 
-    /// Replaces the exit code, unless it is [`UNREACHABLE`].
+    /// Replaces the exit code, unless it tells scripts to try again later.
     pub(super) fn code(mut self, code: u8) -> Self {
-        if self.code != UNREACHABLE {
+        if !matches!(self.code, UNREACHABLE | BACKPRESSURE) {
             self.code = code;
         }
         self
@@ -144,6 +146,7 @@ impl From<Error> for Failure {
     fn from(error: Error) -> Self {
         let code = match (error.kind(), error.blame()) {
             (ErrorKind::Unreachable, _) => UNREACHABLE,
+            (ErrorKind::Backpressure, _) => BACKPRESSURE,
             (_, Blame::Configuration) => USAGE,
             // Like an undeclared type, an unmatched glob depends on the state of the database.
             (ErrorKind::Invalid, _) if error.field() == Some("globs") => FAILED,

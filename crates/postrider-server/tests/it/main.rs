@@ -7,6 +7,7 @@ mod alerts;
 mod api;
 mod api_conformance;
 mod attention;
+mod backpressure;
 mod base_path;
 mod browser;
 mod concurrent_starts;

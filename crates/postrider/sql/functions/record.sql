@@ -38,8 +38,8 @@ $$;
 
 -- Raises a Postrider error: PR001 undeclared type, PR002 invalid input, PR003 too large, PR004 id
 -- taken, PR005 stale lease, PR006 broken invariant, PR007 undeclared kind, PR008 types that the
--- relay must declare first, PR009 older than the inbox retention. The code is repeated as the
--- constraint name, because Diesel exposes that but not the SQLSTATE.
+-- relay must declare first, PR009 older than the inbox retention, PR010 backlog at its limit. The
+-- code is repeated as the constraint name, because Diesel exposes that but not the SQLSTATE.
 create or replace function {schema}.refuse(
   code text, field text, problem text, hint text default null, batch_position integer default null)
   returns void language plpgsql as $$
@@ -213,6 +213,9 @@ begin
   if not found then
     perform {schema}.check_undeclared($1, $3);
     return;
+  elsif declared.rules is null or {schema}.data_fit($2, declared.broken, declared.texts) then
+    -- The event is valid: its type has a backlog limit, or the relay has just declared it.
+    return;
   end if;
   select format('data: %s must %s', case r ->> 'at' when '' then 'it' else r ->> 'at' end, r ->> 'must')
     into problem
@@ -221,7 +224,6 @@ begin
       else jsonb_path_match($2, ('strict ' || (r ->> 'path'))::jsonpath, '{}', true) end
     limit 1;
   if problem is null then
-    -- The event is valid: the relay declared the type after the insert was attempted.
     return;
   end if;
   if declared.schema_check = 'enforce' and ($3 is distinct from 0 or pg_trigger_depth() = 0) then
@@ -365,10 +367,11 @@ begin
   insert into {schema}.event as e
       (seq, occurred_at, id, tenant, type, subject, key, data, body, content_type, headers)
     select seq, occurred_at, event_id, $5, t.type, $2, coalesce($4, $2), $3, $8, $9, $6
-    from {schema}.event_type t where t.type = $1
+    from {schema}.event_type t where t.type = $1 and not t.is_limited
       and (t.rules is null or {schema}.data_fit($3, t.broken, t.texts));
   if not found then
     perform {schema}.check_unfit($1, $3, $10);
+    perform {schema}.check_backlog($1, $5, seq, $10);
     insert into {schema}.event as e
         (seq, occurred_at, id, tenant, type, subject, key, data, body, content_type, headers)
       values (seq, occurred_at, event_id, $5, $1, $2, coalesce($4, $2), $3, $8, $9, $6);

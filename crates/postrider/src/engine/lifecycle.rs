@@ -91,8 +91,7 @@ pub struct Handle {
 /// Opens the session and starts every task.
 pub(crate) async fn start(parts: Parts) -> Result<Handle, Error> {
     let wakes = Arc::new(Wakes::new());
-    let health = wakes.health.clone();
-    let is_leader = Arc::new(AtomicBool::new(false));
+    let (health, is_leader) = (wakes.health.clone(), Arc::new(AtomicBool::new(false)));
     let (stop_relay, relay_stops) = watch::channel(false);
     let (stop_worker, worker_stops) = watch::channel(false);
     let (stop_rest, rest_stops) = watch::channel(false);
@@ -127,6 +126,7 @@ pub(crate) async fn start(parts: Parts) -> Result<Handle, Error> {
             health.clone(),
             rest_stops.clone(),
         )),
+        tokio::spawn(super::backpressure::run(store.clone(), rest_stops.clone())),
         tokio::spawn(alerts::run(store.clone(), health, rest_stops.clone())),
     ];
     if parts.relay.is_some() {

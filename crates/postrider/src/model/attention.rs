@@ -21,6 +21,8 @@ use super::subscription::SubscriptionInfo;
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum ConcernKind {
+    /// New events of a tenant or type are refused, because its backlog is at its limit.
+    RefusedEvents,
     /// An event has been waiting too long for fan-out.
     OldBacklog,
     /// Too many events are waiting for fan-out.
@@ -43,6 +45,8 @@ pub enum ConcernKind {
     FailingEndpoint,
     /// Jobs of a subscription or kind have failed repeatedly and are still being retried.
     FailingJobs,
+    /// A backlog limit is not enforced, because no running engine measures the backlog.
+    UnmeasuredBacklog,
     /// A session, slot or standby holds vacuum back.
     HeldSnapshot,
     /// Many events are kept past their retention.
@@ -65,6 +69,7 @@ impl ConcernKind {
             AlertCause::OldBacklog => Self::OldBacklog,
             AlertCause::FailingEndpoint if details.contains_key("sink") => Self::UnreachableSink,
             AlertCause::FailingEndpoint => Self::FailingEndpoint,
+            AlertCause::Backlog if details.contains_key("limit") => Self::RefusedEvents,
             AlertCause::Backlog => Self::Backlog,
             AlertCause::PoisonedEvents => Self::PoisonedEvents,
             AlertCause::DiscardedJobs => Self::DiscardedJobs,
@@ -81,7 +86,7 @@ impl ConcernKind {
             Self::OldBacklog | Self::UnhandledJobs | Self::HeldKeys => AlertCause::OldBacklog,
             Self::FailingEndpoint | Self::UnreachableSink => AlertCause::FailingEndpoint,
             Self::DiscardedJobs | Self::FailingJobs => AlertCause::DiscardedJobs,
-            Self::Backlog => AlertCause::Backlog,
+            Self::Backlog | Self::RefusedEvents | Self::UnmeasuredBacklog => AlertCause::Backlog,
             Self::PoisonedEvents => AlertCause::PoisonedEvents,
             Self::DisabledEndpoint => AlertCause::DisabledEndpoint,
             Self::HeldSnapshot => AlertCause::HeldSnapshot,
@@ -93,6 +98,8 @@ impl ConcernKind {
     /// Returns the suggested fix.
     pub(crate) fn advice(self) -> &'static str {
         match self {
+            Self::RefusedEvents => "deliver or cancel the waiting jobs, or raise the limit",
+            Self::UnmeasuredBacklog => "run an engine of this version, or remove the limit",
             Self::UnhandledJobs => "start a worker for these jobs, or pause or cancel them",
             Self::HeldKeys => "fix the cause, then retry or skip the job",
             Self::FailingJobs => "fix the cause before the jobs run out of attempts",
@@ -121,6 +128,11 @@ impl ConcernKind {
         let (age, lasts) = (duration(number("owed_age_ms")), lasted("lasts_ms"));
         let (endpoint, reason) = (endpoint_name(about, text("url")), text("reason"));
         match self {
+            Self::RefusedEvents => {
+                let (waiting, limit) = (events("owed"), number("limit"));
+                format!("{about}: new events are refused; {waiting} waiting, the limit is {limit}")
+            }
+            Self::UnmeasuredBacklog => format!("{about}: its backlog limit is not enforced"),
             Self::Backlog => format!("{} waiting for fan-out", events("owed")),
             Self::OldBacklog => format!("an event has been waiting {age} for fan-out"),
             Self::PoisonedEvents => {

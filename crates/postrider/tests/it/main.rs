@@ -9,6 +9,7 @@ mod ageing;
 mod alerts;
 mod attention;
 mod awaiting;
+mod backpressure;
 mod broken_text;
 mod bulk;
 mod clock_skew;

@@ -1,4 +1,4 @@
-//! Statements that violate the constraints on alerts and samples.
+//! Statements that violate the constraints on alerts, samples, backlog limits and erasures.
 
 /// What `schema.rs` runs beside the rest: table, rule, SQL.
 pub(crate) const OF_ALERTS: &[(&str, &str, &str)] = &[
@@ -38,4 +38,29 @@ pub(crate) const OF_ALERTS: &[(&str, &str, &str)] = &[
          select cause, about, details, raised_at, seen_at from postrider.alert",
     ),
     ("sample", "sample_pkey", "insert into postrider.sample select * from postrider.sample"),
+    (
+        "backlog_limit",
+        "backlog_limit_pkey",
+        "insert into postrider.backlog_limit values ('type', 'a', 1), ('type', 'a', 2)",
+    ),
+    (
+        "backlog_limit",
+        "scope_is_known",
+        "insert into postrider.backlog_limit values ('key', 'a', 1)",
+    ),
+    (
+        "backlog_limit",
+        "backlog_limit_is_sane",
+        "insert into postrider.backlog_limit values ('type', 'a', 0)",
+    ),
+    (
+        "erasure",
+        "erasure_pkey",
+        "insert into postrider.erasure overriding system value values (1, 'a'), (1, 'b')",
+    ),
+    (
+        "erasure",
+        "a_selection_has_one_erasure",
+        "insert into postrider.erasure (selection_hash) values ('a'), ('a')",
+    ),
 ];

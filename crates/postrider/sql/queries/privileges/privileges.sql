@@ -9,6 +9,7 @@ with listed(role, kind, name, privileges) as (values
   ('producer', 'function', 'record_many', 'execute'),
   ('consumer', 'function', 'first_time', 'execute'),
   ('engine', 'table', 'alert', 'select, insert, update, delete'),
+  ('engine', 'table', 'backlog_limit', 'select'),
   ('engine', 'table', 'endpoint', 'select, insert, update, delete'),
   ('engine', 'table', 'endpoint_fanout', 'select, insert, update, delete'),
   ('engine', 'table', 'endpoint_glob', 'select, insert, delete'),
@@ -54,9 +55,12 @@ with listed(role, kind, name, privileges) as (values
   ('engine', 'function', 'drop_event_day', 'execute'),
   ('engine', 'function', 'drop_history_day', 'execute'),
   ('engine', 'function', 'filter_verdict', 'execute'),
+  ('engine', 'function', 'is_engine_running', 'execute'),
+  ('engine', 'function', 'is_unmeasured', 'execute'),
   ('engine', 'function', 'lane_of', 'execute'),
   ('engine', 'function', 'forget_inbox', 'execute'),
   ('engine', 'function', 'make_partitions', 'execute'),
+  ('engine', 'function', 'measure_backlogs', 'execute'),
   ('engine', 'function', 'notice', 'execute'),
   ('engine', 'function', 'partitions_of', 'execute'),
   ('engine', 'function', 'refuse', 'execute'),
@@ -69,6 +73,7 @@ with listed(role, kind, name, privileges) as (values
   ('operator', 'table', 'web_session', 'select, insert, delete'),
   ('operator', 'function', 'enqueue', 'execute'),
   ('operator', 'function', 'enqueue_many', 'execute'),
+  ('operator', 'function', 'limit_backlog', 'execute'),
   ('operator', 'function', 'record', 'execute'),
   ('operator', 'function', 'record_many', 'execute')
 ), needed as (

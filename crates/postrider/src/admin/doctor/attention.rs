@@ -10,7 +10,12 @@ use crate::model::attention::{Concern, ConcernKind};
 const ERROR_SHOWN: usize = 200;
 
 /// Each check's name, the concerns that it reports, and its text when there are none.
-const CHECKS: [(&str, &[ConcernKind], &str); 4] = [
+const CHECKS: [(&str, &[ConcernKind], &str); 5] = [
+    (
+        "backpressure",
+        &[ConcernKind::RefusedEvents, ConcernKind::UnmeasuredBacklog],
+        "no backlog limit refuses events",
+    ),
     ("handlers", &[ConcernKind::UnhandledJobs], "no jobs are waiting for a missing handler"),
     (
         "jobs",
@@ -53,6 +58,7 @@ fn finding(check: &'static str, concern: &Concern) -> Finding {
     let command = match concern.kind {
         ConcernKind::DiscardedJobs => format!("jobs errors --subscription {about}"),
         ConcernKind::FailingJobs => format!("jobs errors --state retryable --subscription {about}"),
+        ConcernKind::RefusedEvents | ConcernKind::UnmeasuredBacklog => "backpressure list".into(),
         ConcernKind::HeldKeys => format!("keys list {about}"),
         ConcernKind::DisabledEndpoint => format!("endpoints enable {about}"),
         ConcernKind::FailingEndpoint => format!("endpoints test {about}"),

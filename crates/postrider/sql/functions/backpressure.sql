@@ -1,0 +1,162 @@
+-- Backpressure: `record` refuses events while the backlog of their tenant or type is at its limit.
+--
+-- A shared counter would make writers wait for each other, so engines measure the backlog and
+-- `record` reads the result. While no engine runs, the backlog only grows, and writers add the new
+-- events to the last measurement themselves.
+
+-- Returns whether any engine has a live session.
+create or replace function {schema}.is_engine_running() returns boolean language plpgsql as $$
+begin
+  return exists (
+    select from {schema}.session s where s.ended_at is null and s.expires_at > statement_timestamp());
+end
+$$;
+
+-- Returns whether a measurement is outdated: engines work off the backlog, but none measures it, as
+-- after a rollback to an older program. Its limit is then not enforced.
+create or replace function {schema}.is_unmeasured(due_at timestamptz) returns boolean
+  language sql as $$
+  select $1 < clock_timestamp() - interval '5 minutes' and {schema}.is_engine_running()
+$$;
+
+-- Adds up to 1,000 further events to a limit's backlog, ending with `seq`, which is being recorded.
+-- Does nothing if another writer is counting, or where an update could abort the transaction.
+create or replace function {schema}.count_new_events(scope text, name text, seq bigint) returns void
+  language plpgsql as $$
+declare
+  known record;
+  up_to bigint;
+  total bigint;
+begin
+  if current_setting('transaction_isolation') <> 'read committed' then
+    return;
+  end if;
+  select l.* into known from {schema}.backlog_limit l
+    where l.scope = $1 and l.name = $2 and l.counted_seq < $3 for no key update skip locked;
+  if not found then
+    return;
+  end if;
+  up_to := least($3, known.counted_seq + 1000);
+  -- Planned for each call, so that only recent partitions are locked.
+  execute format('select $1 + count(*) from %s.event e
+      where e.seq > $2 and e.seq <= $3 and e.occurred_at >= $4 and e.%I = $5', {schema_literal}, $1)
+    into total using known.backlog + (up_to = $3)::integer, known.counted_seq, up_to,
+      known.measured_at - interval '1 hour', $2;
+  update {schema}.backlog_limit l
+    set backlog = total, counted_seq = up_to, is_refusing = l.is_refusing or total >= l.backlog_max
+    where l.scope = $1 and l.name = $2;
+end
+$$;
+
+-- Raises PR010 if a limit refuses the event. Watched tables are exempt, as in `check_unfit`.
+create or replace function {schema}.check_backlog(
+  type text, tenant text, seq bigint, batch_position integer) returns void language plpgsql as $$
+declare
+  near record;
+begin
+  if $4 = 0 and pg_trigger_depth() > 0 then
+    return;
+  end if;
+  for near in
+    select l.* from {schema}.backlog_limit l
+    where (l.scope = 'type' and l.name = $1 or l.scope = 'tenant' and l.name = $2)
+      and (l.is_refusing or $3 - l.counted_seq >= least(l.backlog_max - l.backlog, 1000))
+  loop
+    if near.is_refusing and not {schema}.is_unmeasured(near.due_at) then
+      perform {schema}.refuse('PR010', near.scope,
+        format('%s: the backlog of %s reached its limit of %s', near.scope, near.name, near.backlog_max),
+        'Try again once more events are delivered: see `postrider backpressure list`.', $4);
+    elsif not {schema}.is_engine_running() then
+      perform {schema}.count_new_events(near.scope, near.name, $3);
+    end if;
+  end loop;
+end
+$$;
+
+-- Updates `event_type.is_limited`. Locked types are left to the next measurement.
+create or replace function {schema}.mark_limited_types() returns void language sql as $$
+  update {schema}.event_type e set is_limited = not e.is_limited
+  where e.type = any(array(
+    select t.type from {schema}.event_type t
+    where t.is_limited <> (exists (select from {schema}.backlog_limit l where l.scope = 'tenant')
+      or t.type in (select l.name from {schema}.backlog_limit l where l.scope = 'type'))
+    for no key update of t skip locked))
+$$;
+
+-- Measures all backlogs if that is due, and returns whether there are any limits. A refusal ends at
+-- nine tenths of the limit. Measurements are spaced so that they take a twentieth of the time.
+create or replace function {schema}.measure_backlogs(at timestamptz) returns boolean
+  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+declare
+  started_at timestamptz := clock_timestamp();
+  first_due_at timestamptz := (select min(l.due_at) from {schema}.backlog_limit l);
+  last_seq bigint;
+  backlogs jsonb;
+begin
+  if first_due_at is null or first_due_at > at
+     or not pg_try_advisory_xact_lock(hashtextextended({schema_literal} || ' backlogs', 11)) then
+    return first_due_at is not null;
+  end if;
+  select s.last_value - (not s.is_called)::integer into last_seq from {schema}.event_seq s;
+  with unfinished as (
+    (select o.seq, o.occurred_at from {schema}.owed o order by o.seq desc limit 2000000)
+    union
+    (select f.seq, f.occurred_at from {schema}.fanout_failure f order by f.seq desc limit 2000000)
+    union
+    -- Replays and redeliveries must not stop business writes.
+    (select j.event_seq, j.event_occurred_at from {schema}.job j where j.origin = 'fanout'
+     order by j.id desc limit 2000000)
+  ), counted as (
+    select coalesce('tenant ' || e.tenant, 'type ' || e.type collate "default") as label, count(*) as events
+    from unfinished u cross join lateral (
+      select e.tenant, e.type from {schema}.event e
+      where e.seq = u.seq and e.occurred_at = u.occurred_at limit 1) e
+    where u.seq <= last_seq
+    group by grouping sets (e.tenant, e.type)
+  )
+  select jsonb_object_agg(c.label, c.events) into backlogs from counted c
+  where c.label in (select l.scope || ' ' || l.name collate "default" from {schema}.backlog_limit l);
+  with measured as materialized (
+    select l.scope, l.name, coalesce((backlogs ->> (l.scope || ' ' || l.name))::bigint, 0) as backlog
+    from {schema}.backlog_limit l for no key update skip locked
+  )
+  update {schema}.backlog_limit l
+  set backlog = m.backlog, counted_seq = last_seq, measured_at = started_at,
+    due_at = started_at + greatest(interval '1 second', 20 * (clock_timestamp() - started_at)),
+    is_refusing = m.backlog >= l.backlog_max or l.is_refusing and m.backlog > 0.9 * l.backlog_max
+  from measured m where l.scope = m.scope and l.name = m.name;
+  perform {schema}.mark_limited_types();
+  return true;
+end
+$$;
+
+-- Sets a limit and measures its backlog, or removes the limit if `backlog_max` is null. Returns
+-- 'set', 'removed' or 'not_found'.
+create or replace function {schema}.limit_backlog(scope text, name text, backlog_max integer)
+  returns text language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+begin
+  perform {schema}.check_text($1, nullif($2, ''), 255, null);
+  if $3 not between 1 and 1000000 then
+    perform {schema}.refuse('PR002', 'backlog_max', 'backlog_max: must be between 1 and 1,000,000');
+  end if;
+  perform pg_advisory_xact_lock(hashtextextended({schema_literal} || ' backlogs', 11));
+  delete from {schema}.backlog_limit l where l.scope = $1 and l.name = $2;
+  if $3 is null then
+    if not found then
+      return 'not_found';
+    end if;
+    perform {schema}.mark_limited_types();
+    return 'removed';
+  end if;
+  if $1 = 'type' and not exists (select from {schema}.event_type t where t.type = $2) then
+    perform {schema}.check_undeclared($2, null);
+  end if;
+  if (select count(*) from {schema}.backlog_limit) >= 1000 then
+    perform {schema}.refuse('PR002', $1, $1 || ': there are already 1,000 backlog limits',
+      'Remove one with `postrider backpressure remove`.');
+  end if;
+  insert into {schema}.backlog_limit (scope, name, backlog_max) values ($1, $2, $3);
+  perform {schema}.measure_backlogs('infinity');
+  return 'set';
+end
+$$;

@@ -1,0 +1,41 @@
+//! The loop that measures the backlogs that have a limit.
+//!
+//! Every process asks, and the database lets one of them measure when that is due.
+
+use std::time::Duration;
+
+use tokio::sync::watch;
+
+use crate::jitter::jittered;
+use crate::store::Store;
+
+/// The interval while there are limits.
+const MEASURE_EVERY: Duration = Duration::from_secs(1);
+/// The interval while there are none, and after a failure.
+const LOOK_EVERY: Duration = Duration::from_secs(10);
+/// How long the last measurement may delay a shutdown.
+const LAST_WITHIN: Duration = Duration::from_millis(500);
+
+/// Measures periodically until `stop` turns true.
+pub(crate) async fn run(store: Store, mut stop: watch::Receiver<bool>) {
+    let (store, mut has_limits, mut wait) = (store.patient(), true, MEASURE_EVERY);
+    while !*stop.borrow() {
+        let turn = async {
+            tokio::time::sleep(jittered(wait)).await;
+            let measured = store.measure_backlogs(false).await;
+            has_limits = matches!(measured, Ok(true));
+            wait = if has_limits { MEASURE_EVERY } else { LOOK_EVERY };
+            if let Err(error) = measured {
+                tracing::debug!(%error, "measuring the backlogs failed; will retry");
+            }
+        };
+        tokio::select! {
+            () = turn => {}
+            _ = stop.wait_for(|stop| *stop) => break,
+        }
+    }
+    // If this is the last engine, its last measurement stays in force.
+    if has_limits {
+        let _ = tokio::time::timeout(LAST_WITHIN, store.measure_backlogs(true)).await;
+    }
+}

@@ -1,0 +1,43 @@
+//! Table `backlog_limit`: the limits behind backpressure, and their measurements.
+
+use tokio_postgres::Row;
+
+use super::{Param, Store};
+use crate::Error;
+use crate::model::backpressure::{BacklogLimit, BacklogScope};
+
+impl Store {
+    /// All limits, by scope and name.
+    pub(crate) async fn backlog_limits(&self) -> Result<Vec<BacklogLimit>, Error> {
+        self.query(&self.statements.backlog_limit_list, &[]).await?.iter().map(limit).collect()
+    }
+
+    /// Sets or removes a limit. Returns false if there was none to remove.
+    pub(crate) async fn put_backlog_limit(
+        &self,
+        scope: BacklogScope,
+        name: &str,
+        backlog_max: Option<i32>,
+    ) -> Result<bool, Error> {
+        let params: &[Param<'_>] = &[&scope.as_str(), &name, &backlog_max];
+        let row = self.only_row(&self.statements.backlog_limit_put, params).await?;
+        Ok(row.try_get::<_, &str>("result")? != "not_found")
+    }
+
+    /// Measures the backlogs if that is due or `always` is set. Returns whether there are limits.
+    pub(crate) async fn measure_backlogs(&self, always: bool) -> Result<bool, Error> {
+        let row = self.only_row(&self.statements.backlog_measure, &[&always]).await?;
+        Ok(row.try_get("has_limits")?)
+    }
+}
+
+fn limit(row: &Row) -> Result<BacklogLimit, Error> {
+    Ok(BacklogLimit {
+        scope: row.try_get::<_, &str>("scope")?.parse()?,
+        name: row.try_get("name")?,
+        backlog_max: row.try_get("backlog_max")?,
+        backlog: row.try_get("backlog")?,
+        state: row.try_get::<_, &str>("state")?.parse()?,
+        measured_at: row.try_get("measured_at")?,
+    })
+}

@@ -1,0 +1,101 @@
+//! Backlog limits: when `record` refuses events, and when it accepts them again.
+
+use postrider::admin::{BacklogScope, BacklogState, ConcernKind};
+use postrider::{ErrorKind, NewEvent};
+
+use crate::fixture::Fixture;
+
+const REFUSING: &str = "select count(*) from postrider.backlog_limit where is_refusing";
+const MEASURE: &str = "select postrider.measure_backlogs('infinity')";
+
+/// Records an event with these SQL arguments, and returns whether a limit refused it.
+async fn is_refused(fixture: &Fixture, arguments: &str) -> bool {
+    let sql = format!("select postrider.record({arguments})");
+    let Err(error) = fixture.client.batch_execute(&sql).await else { return false };
+    assert_eq!(error.code().unwrap().code(), "PR010", "{error:?}");
+    true
+}
+
+#[tokio::test]
+async fn without_an_engine_a_limit_refuses_exactly_the_new_events_of_its_tenant_or_type() {
+    let mut fixture = Fixture::new().await;
+    fixture.declare(&["a", "b"]).await;
+    let admin = fixture.admin().await;
+    for (scope, name, max, kind) in [
+        (BacklogScope::Type, "c", 1, ErrorKind::UndeclaredType),
+        (BacklogScope::Type, "a", 0, ErrorKind::Invalid),
+        (BacklogScope::Tenant, "", 1, ErrorKind::Invalid),
+    ] {
+        assert_eq!(admin.limit_backlog(scope, name, max).await.unwrap_err().kind(), kind);
+    }
+    admin.limit_backlog(BacklogScope::Type, "a", 2).await.unwrap();
+    admin.limit_backlog(BacklogScope::Tenant, "acme", 1).await.unwrap();
+    let with_id = "'a', 's', id => '00000000-0000-4000-8000-000000000001'";
+    for (arguments, expected) in [
+        (with_id, false),
+        ("'b', 's', tenant => 'acme'", false),
+        ("'b', 's', tenant => 'acme'", true),
+        ("'b', 's', tenant => 'other'", false),
+        ("'a', 's'", false),
+        ("'a', 's', batch_position => 0", true),
+        (with_id, false),
+    ] {
+        assert_eq!(is_refused(&fixture, arguments).await, expected, "{arguments}");
+    }
+    let event = NewEvent::new("a", "s").unwrap();
+    let error = fixture.recorder.record(&mut fixture.client, &event).await.unwrap_err();
+    assert_eq!((error.kind(), error.field()), (ErrorKind::Backpressure, Some("type")));
+    assert_eq!(fixture.count("select count(*) from postrider.event").await, 4);
+
+    admin.remove_backlog_limit(BacklogScope::Type, "a").await.unwrap();
+    admin.remove_backlog_limit(BacklogScope::Tenant, "acme").await.unwrap();
+    assert!(!is_refused(&fixture, "'a', 's', tenant => 'acme'").await);
+    let limited = "select count(*) from postrider.event_type where is_limited";
+    assert_eq!(fixture.count(limited).await, 0);
+}
+
+#[tokio::test]
+async fn a_writer_that_counts_and_then_crashes_delays_nobody_and_leaves_no_count() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a"]).await;
+    fixture.admin().await.limit_backlog(BacklogScope::Type, "a", 1).await.unwrap();
+    let writer = fixture.db.client().await;
+    writer.batch_execute("begin; select postrider.record('a', 'lost')").await.unwrap();
+    fixture.sql("set lock_timeout = '10s'; begin").await;
+    assert!(!is_refused(&fixture, "'a', 's'").await);
+    fixture.sql(&format!("{MEASURE}; rollback")).await;
+    drop(writer);
+    assert_eq!(fixture.count("select backlog from postrider.backlog_limit for update").await, 0);
+}
+
+#[tokio::test]
+async fn an_engine_counts_undelivered_events_once_and_accepts_again_at_nine_tenths() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a"]).await;
+    fixture.subscription("one", &["a"]).await;
+    fixture.subscription("two", &["a"]).await;
+    let admin = fixture.admin().await;
+    admin.limit_backlog(BacklogScope::Type, "a", 20).await.unwrap();
+    let engine = fixture.engine().start().await.unwrap();
+    fixture.record_many("a", "s", 20).await;
+    fixture.wait_fanned_out().await;
+    fixture.wait_count(REFUSING, 1).await;
+    let concern = admin.attention().await.unwrap().items.remove(0);
+    assert_eq!((concern.kind, concern.about.as_str()), (ConcernKind::RefusedEvents, "type a"));
+    engine.shutdown().await;
+    fixture.sql(&format!("delete from postrider.job where event_seq = 1; {MEASURE}")).await;
+    assert_eq!(admin.backlog_limits().await.unwrap()[0].backlog, 19);
+
+    // An old measurement holds while nothing is delivered, but not beside an older program.
+    fixture.sql("update postrider.backlog_limit set due_at = now() - interval '1 hour'").await;
+    assert!(is_refused(&fixture, "'a', 's'").await);
+    let older = "update postrider.session
+        set ended_at = null, end_reason = null, expires_at = now() + interval '1 hour'";
+    fixture.sql(older).await;
+    assert_eq!(admin.backlog_limits().await.unwrap()[0].state, BacklogState::Unmeasured);
+    assert!(!is_refused(&fixture, "'a', 's'").await);
+
+    fixture.sql(&format!("delete from postrider.job where event_seq <= 3; {MEASURE}")).await;
+    let limit = admin.backlog_limits().await.unwrap().remove(0);
+    assert_eq!((limit.backlog, limit.state), (18, BacklogState::Accepting));
+}
