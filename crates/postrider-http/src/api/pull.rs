@@ -33,6 +33,7 @@ pub(super) fn router() -> OpenApiRouter<Web> {
         .routes(routes!(pull_jobs))
         .routes(routes!(acknowledge))
         .routes(routes!(refuse))
+        .routes(routes!(snooze))
         .routes(routes!(extend))
 }
 
@@ -215,6 +216,17 @@ struct Refused {
     permanent: bool,
 }
 
+/// A request to postpone events or jobs.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct Snooze {
+    /// Up to 500 receipts.
+    #[schema(max_items = 500)]
+    receipts: Vec<String>,
+    /// The delay in milliseconds. A delay of more than a year is shortened to a year.
+    delay_ms: u64,
+}
+
 /// A request to extend leases.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -253,6 +265,18 @@ async fn refuse(
     let Refused { receipts, error, delay_ms, permanent } = refused;
     let refusal = Refusal { error, delay: delay_ms.map(Duration::from_millis), permanent };
     Ok(Json(caller.admin().refuse(&parse_receipts(&receipts)?, &refusal).await?))
+}
+
+/// Postpone events or jobs without using an attempt
+#[utoipa::path(post, path = "/pull/snooze", tag = "pull", request_body = Snooze, responses(
+    (status = 200, description = "The result for each receipt.", body = Vec<Told>),
+))]
+async fn snooze(
+    caller: As<Consumer>,
+    Body(body): Body<Snooze>,
+) -> Result<Json<Vec<Told>>, Problem> {
+    let delay = Duration::from_millis(body.delay_ms);
+    Ok(Json(caller.admin().snooze(&parse_receipts(&body.receipts)?, delay).await?))
 }
 
 /// Extend the lease of events or jobs

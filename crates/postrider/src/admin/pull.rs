@@ -32,6 +32,8 @@ pub const PULL_MAX: usize = 500;
 /// The minimum and maximum lease duration.
 const LEASE_MIN: Duration = Duration::from_secs(1);
 const LEASE_MAX: Duration = Duration::from_secs(12 * 60 * 60);
+/// The longest snooze, as for handlers.
+const SNOOZE_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 /// The maximum time that a pull waits for an event; proxies often time out after a minute.
 const WAIT_MAX: Duration = Duration::from_secs(50);
 
@@ -187,14 +189,33 @@ impl Admin {
     /// # Errors
     /// See [`Admin::acknowledge`].
     pub async fn return_unseen(&self, receipts: &[Receipt]) -> Result<Vec<Told>, Error> {
-        let unseen = |lease, _: &RetryState| {
-            let (delay_us, outcome, may_be_settled) = (0, AttemptOutcome::Unstarted, false);
+        self.return_uncounted(receipts, Duration::ZERO, AttemptOutcome::Unstarted).await
+    }
+
+    /// Postpones events or jobs by `delay`, or by a year if it is longer. The attempt does not
+    /// count. Returns one result per receipt.
+    ///
+    /// # Errors
+    /// See [`Admin::acknowledge`].
+    pub async fn snooze(&self, receipts: &[Receipt], delay: Duration) -> Result<Vec<Told>, Error> {
+        self.return_uncounted(receipts, delay.min(SNOOZE_MAX), AttemptOutcome::Snoozed).await
+    }
+
+    /// Makes jobs pending again, with an outcome that uses no attempt.
+    async fn return_uncounted(
+        &self,
+        receipts: &[Receipt],
+        delay: Duration,
+        outcome: AttemptOutcome,
+    ) -> Result<Vec<Told>, Error> {
+        let uncounted = |lease, _: &RetryState| {
+            let (delay_us, may_be_settled) = (micros(delay), false);
             let (error, report, blocks) = (None, None, None);
             let pending =
                 PendingAgain { lease, delay_us, outcome, error, may_be_settled, report, blocks };
             Returned::Retry(pending)
         };
-        self.give_back(receipts, unseen).await
+        self.give_back(receipts, uncounted).await
     }
 
     /// Settles unsuccessful attempts, with the outcome that `decide` chooses for each.

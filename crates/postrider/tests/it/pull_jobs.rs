@@ -114,3 +114,18 @@ async fn no_lease_outlasts_the_timeout_by_more_than_five_seconds() {
     assert_eq!(admin.extend(&[slow.receipt], HOUR).await.unwrap(), [Told::Stale]);
     assert_eq!(fixture.count(LEASE).await, 605);
 }
+
+#[tokio::test]
+async fn a_snooze_uses_no_attempt_and_lasts_at_most_a_year() {
+    let (fixture, admin) = with_jobs(Policy::default(), &["a"]).await;
+    let first = pull(&admin).await.remove(0);
+    admin.snooze(&[first.receipt], Duration::ZERO).await.unwrap();
+    let second = pull(&admin).await.remove(0);
+    assert_eq!(second.attempt, 1);
+    let results = admin.snooze(&[first.receipt, second.receipt], Duration::MAX).await.unwrap();
+    assert_eq!(results, [Told::Stale, Told::Taken]);
+    let days = "select (extract(epoch from due_at - now()) / 86400)::bigint from postrider.job";
+    assert_eq!(fixture.count(days).await, 365);
+    let outcomes = fixture.texts("select outcome::text from postrider.job_attempt").await;
+    assert_eq!(outcomes, ["snoozed", "snoozed"]);
+}
