@@ -13,6 +13,8 @@ use crate::release::RELEASES;
 
 const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../examples/custom-sink");
 const SUBSCRIPTION: &str = "select s::text from postrider.subscription s where name = 'archive'";
+const LIVE_REGISTRATIONS: &str = "select count(*)::text from postrider.registration r
+    join postrider.session s on s.id = r.session_id where s.ended_at is null";
 const UNTOUCHED_JOBS: &str = "select count(*)::text from postrider.job j
     join postrider.subscription s on s.id = j.subscription_id
     where s.name = 'archive' and j.state = 'pending' and j.attempt = 0
@@ -107,7 +109,7 @@ async fn only_the_program_with_a_custom_sink_delivers_its_jobs() {
 
     let running = start_example(&example, &file, &current).await;
     wait_for_text(&client, "select count(*)::text from postrider.job", "0").await;
-    wait_for_text(&client, "select count(*)::text from postrider.registration", "1").await;
+    wait_for_text(&client, LIVE_REGISTRATIONS, "1").await;
     running.stop().await;
     let lines = std::fs::read_to_string(&file).unwrap();
     let type_of = |line| serde_json::from_str::<Value>(line).unwrap()["type"].take();

@@ -35,18 +35,21 @@ impl Store {
         for row in &self.query(&self.statements.alert_stalled, params).await? {
             let (name, sink): (&str, &str) = (row.try_get("name")?, row.try_get("sink")?);
             let lasts_ms: i64 = row.try_get("lasts_ms")?;
+            // A backlog may be much older than the restart of its handler.
+            let unhandled_ms: Option<i64> = row.try_get("unhandled_ms")?;
+            let stalled_ms = unhandled_ms.map_or(lasts_ms, |ms| ms.min(lasts_ms));
             let is_webhook = sink == "webhook" || name == "webhook.delivery";
             let (kind, waits_for) = match row.try_get::<_, &str>("stall")? {
                 "failing" => (ConcernKind::FailingJobs, "retry"),
                 "held" => (ConcernKind::HeldKeys, "key"),
-                _ if lasts_ms < UNHANDLED_AFTER_MS.min(alert_after_ms) => continue,
+                _ if stalled_ms < UNHANDLED_AFTER_MS.min(alert_after_ms) => continue,
                 _ if sink == "pull" => (ConcernKind::UnhandledJobs, "pull"),
                 _ if is_webhook => (ConcernKind::UnhandledJobs, "webhooks"),
                 _ => (ConcernKind::UnhandledJobs, "handler"),
             };
             // Released programs read the age of an `old_backlog` alert from `owed_age_ms`.
             let details = json!({"waits_for": waits_for, "owed_age_ms": lasts_ms});
-            let raises_alert = kind != ConcernKind::FailingJobs && lasts_ms > alert_after_ms;
+            let raises_alert = kind != ConcernKind::FailingJobs && stalled_ms > alert_after_ms;
             let concern = Concern { raises_alert, ..Concern::new(kind, name, details) };
             concerns.push(with_job(concern, row)?);
         }

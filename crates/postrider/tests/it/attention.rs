@@ -5,6 +5,7 @@ use postrider::admin::{self, Admin, Concern, ConcernKind, Level, Limits};
 
 use crate::fixture::Fixture;
 use crate::maintenance::keeper;
+use crate::support::{Seen, eager};
 
 const KINDS: [&str; 7] = ["dead", "flaky", "fresh", "held", "idle", "paused", "pulled"];
 
@@ -102,5 +103,30 @@ async fn two_concerns_with_the_same_cause_and_subscription_share_an_alert() {
     engine.maintain().await.unwrap();
     assert_eq!(admin.attention().await.unwrap().of_subscription("held").count(), 2);
     assert_eq!(fixture.count("select count(*) from alert where about = 'held'").await, 1);
+    engine.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_old_backlog_counts_as_unhandled_only_from_when_its_handler_stopped() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a.b"]).await;
+    let worker = fixture.engine().subscribe(eager("mail", &["a.b"], 3), Seen::default().handler());
+    worker.start().await.unwrap().shutdown().await;
+    let backlog = "set search_path = postrider;
+        insert into job (due_at, created_at, subscription_id, origin, priority, tenant)
+          select now() - interval '3 h', now(), id, 'enqueue', 2, '' from subscription";
+    fixture.sql(backlog).await;
+    let (admin, engine) = (fixture.admin().await, keeper(&fixture).await);
+    for (ago, expected) in [("0 s", vec![]), ("1 min", vec![false]), ("6 min", vec![true])] {
+        let stop = format!("ended_at = now() - interval '{ago}' where ended_at is not null");
+        fixture.sql(&format!("update session set {stop}")).await;
+        engine.maintain().await.unwrap();
+        let all = concerns(&admin).await;
+        let raised: Vec<_> = all.iter().map(|one| one.raised_at.is_some()).collect();
+        assert_eq!(raised, expected, "stopped {ago} ago: {all:?}");
+    }
+    let left = "select count(*) from registration r join session s on s.id = r.session_id
+        where s.ended_at is not null";
+    assert_eq!(fixture.count(left).await, 0);
     engine.shutdown().await;
 }
