@@ -126,7 +126,7 @@ impl ConcernKind {
             ms.map(|ms| format!(" for {}", duration(ms))).unwrap_or_default()
         };
         let (age, lasts) = (duration(number("owed_age_ms")), lasted("lasts_ms"));
-        let (endpoint, reason) = (endpoint_name(about, text("url")), text("reason"));
+        let (endpoint, reason) = (endpoint_name(about, text("label"), text("url")), text("reason"));
         match self {
             Self::RefusedEvents => {
                 let (waiting, limit) = (events("owed"), number("limit"));
@@ -174,12 +174,13 @@ impl ConcernKind {
     }
 }
 
-/// Names an endpoint by id and host. The rest of its URL may contain a token.
-fn endpoint_name(id: &str, url: &str) -> String {
+/// Names an endpoint by id, label and host. The rest of its URL may contain a token.
+fn endpoint_name(id: &str, label: &str, url: &str) -> String {
+    let label = if label.is_empty() { String::new() } else { format!(" \"{label}\"") };
     let authority = url.split(['/', '?', '#']).nth(2);
     match authority.and_then(|authority| authority.rsplit('@').next()) {
-        Some(host) => format!("endpoint {id} ({host})"),
-        None => format!("endpoint {id}"),
+        Some(host) => format!("endpoint {id}{label} ({host})"),
+        None => format!("endpoint {id}{label}"),
     }
 }
 

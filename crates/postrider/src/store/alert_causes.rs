@@ -76,6 +76,7 @@ fn endpoint(row: &Row) -> Result<Concern, Error> {
     let text = |name: &str| row.try_get::<_, Option<String>>(name);
     let details = json!({
         "url": text("url")?,
+        "label": text("label")?,
         "tenant": text("tenant")?,
         "reason": text("reason")?,
         "percent": percent,
