@@ -190,3 +190,20 @@ async fn the_timeout_can_be_set_within_its_limits() {
         stage.run(&test(timeout)).await.code(2).complains("from 1s to 30s");
     }
 }
+
+#[tokio::test]
+async fn creating_an_endpoint_and_rotating_its_secret_write_one_audit_entry_each() {
+    let program = Program::migrated().await;
+    for line in ["endpoints create http://127.0.0.1/ --type **", "endpoints rotate 1"] {
+        // The next `nextval` then writes to the log, and so takes a transaction id.
+        let reset = "select setval(s, nextval(s))
+            from to_regclass('postrider.endpoint_secret_id_seq') s";
+        program.client.batch_execute(reset).await.unwrap();
+        let mut command = program.command(&line.split(' ').collect::<Vec<_>>());
+        command.env("POSTRIDER_MASTER_KEY", KEY).env("POSTRIDER_WEBHOOK_ALLOW", "127.0.0.1");
+        end(command).await.code(0);
+    }
+    let actions = "select string_agg(action, ' ' order by id) from postrider.audit";
+    let row = program.client.query_one(actions, &[]).await.unwrap();
+    assert_eq!(row.get::<_, &str>(0), "endpoint.create endpoint.rotate");
+}

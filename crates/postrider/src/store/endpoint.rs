@@ -51,7 +51,8 @@ impl Store {
 
     /// Draws the ids of a new endpoint and of a new secret.
     pub(crate) async fn endpoint_numbers(&self) -> Result<(i64, i64), Error> {
-        let rows = self.query(&self.statements.endpoint_number, &[]).await?;
+        // Now and then `nextval` takes a transaction id, which would count as a change.
+        let rows = self.unaudited().query(&self.statements.endpoint_number, &[]).await?;
         let row = one(&rows)?;
         Ok((row.try_get("endpoint_id")?, row.try_get("secret_id")?))
     }

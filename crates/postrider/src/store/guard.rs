@@ -121,6 +121,13 @@ impl Store {
         Self { guard, ..self.clone() }
     }
 
+    /// Returns a store for writes that are not changes, such as drawing an id.
+    #[cfg(feature = "webhook")]
+    pub(super) fn unaudited(&self) -> Self {
+        let Guard::Audited(_) = &self.guard else { return self.clone() };
+        Self { guard: Guard::Free, ..self.clone() }
+    }
+
     fn note(
         &self,
         actor: String,
