@@ -45,10 +45,13 @@ fn title(status: StatusCode) -> &'static str {
 }
 
 fn message(problem: &Problem) -> Markup {
+    // Tenants cannot run commands.
+    let hint =
+        problem.hinted().filter(|hint| problem.portal().is_none() || !hint.contains("postrider "));
     html! {
         p .status-code { "Error " (problem.status().as_u16()) }
         h1 { (title(problem.status())) }
         p { (prose(&display::sentence(problem.detail()))) }
-        @if let Some(hint) = problem.hinted() { p .soft { (prose(&display::sentence(hint))) } }
+        @if let Some(hint) = hint { p .soft { (prose(&display::sentence(hint))) } }
     }
 }

@@ -14,6 +14,8 @@ use tokio::sync::mpsc;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
+use crate::http::{Served, proof_in};
+use crate::portal::link;
 use crate::program::{PATIENCE, Program, Running, end};
 use crate::webhooks::KEY;
 
@@ -154,4 +156,32 @@ async fn a_sink_with_exclusive_trust_ignores_the_system_store() {
         let error = end(check).await.out;
         assert_eq!(error.contains("invalid peer certificate"), only == "true", "{error}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn errors_in_the_portal_name_no_flag_command_or_master_key() {
+    let (program, receiver) = (Program::migrated().await, Server::start().await);
+    let served = Served::serve(program, &["--webhook-origin", "hooks.example"]).await;
+    let portal = link(&served, "acme").await;
+    let get = async |path: String| served.get(&path, "").await.text().await.unwrap();
+    let create = async |base: &str| {
+        let csrf = proof_in(&get(format!("{base}/new")).await);
+        let request = served.client.post(format!("{}{base}/new", served.url));
+        let request = request.header("content-type", "application/x-www-form-urlencoded");
+        let body = format!("csrf={csrf}&url={}&types=**", receiver.url);
+        request.body(body).send().await.unwrap().text().await.unwrap()
+    };
+    let page = create("/endpoints").await;
+    assert!(page.contains("--webhook-ca-file"), "{page}");
+    let page = create(&portal).await;
+    assert!(page.contains("certificate chain") && !page.contains("--webhook"), "{page}");
+
+    let page = get(format!("{portal}/7")).await;
+    assert!(page.contains("does not exist") && !page.contains("endpoints list"), "{page}");
+
+    let other_key = "update postrider.session set master_key_ids = '{0badc0de}'";
+    served.program.client.batch_execute(other_key).await.unwrap();
+    assert!(create("/endpoints").await.contains("0badc0de"));
+    let page = create(&portal).await;
+    assert!(page.contains("contact support") && !page.contains("0badc0de"), "{page}");
 }

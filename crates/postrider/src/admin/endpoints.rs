@@ -20,7 +20,7 @@ use crate::model::page::{Page, check_limit};
 use crate::model::request_key::RequestKey;
 use crate::store::{SecretPut, Store};
 use crate::webhook::{Content, Endpoint, EndpointSettings, Signing, Webhooks, for_tenant, refused};
-use crate::{Error, ErrorKind};
+use crate::{Error, ErrorKind, MasterKeys};
 
 /// The maximum time for which requests are signed with both the old and the new secret.
 const OVERLAP_MAX: Duration = Duration::from_secs(30 * 24 * 60 * 60);
@@ -101,6 +101,24 @@ impl Endpoints {
     /// Returns whether this handle serves the portal.
     pub(super) fn is_portal(&self) -> bool {
         self.of_portal_max.is_some()
+    }
+
+    /// Returns the master keys, provided that they are the ones in use.
+    async fn master_keys(&self) -> Result<&MasterKeys, Error> {
+        let hide = |error| self.without_key_details(error);
+        let keys = self.webhooks.keys().map_err(hide)?;
+        self.admin.store.check_master_key(keys).await.map_err(hide)?;
+        Ok(keys)
+    }
+
+    /// In the portal, logs an error about master keys and replaces it with one for the tenant.
+    fn without_key_details(&self, error: Error) -> Error {
+        if !self.is_portal() || error.field() != Some("master_key") {
+            return error;
+        }
+        tracing::error!(%error, hint = error.hint(), "a portal request failed");
+        let message = "the endpoint's secrets are unavailable; contact support";
+        Error::new(error.kind(), message).with_field("master_key")
     }
 
     /// Returns a store that audits a change to an endpoint.
@@ -269,8 +287,7 @@ impl Endpoints {
         let new_secret = NewSecret::new(signing, secret)?;
         let (_, secret_id) = self.admin.store.endpoint_numbers().await?;
         let put = new_secret.put(secret_id, overlap);
-        let (store, keys) = (self.acting("endpoint.rotate", id), self.webhooks.keys()?);
-        self.admin.store.check_master_key(keys).await?;
+        let (store, keys) = (self.acting("endpoint.rotate", id), self.master_keys().await?);
         let is_failing = endpoint.state == crate::webhook::EndpointState::Failing;
         let lacked_key = is_failing && !self.can_decrypt(id).await?;
         if !store.rotate_secret(id, &endpoint.tenant, &put, keys).await? {
@@ -338,7 +355,8 @@ impl Endpoints {
         self.get(id).await?;
         self.admin.note("endpoint.test", &format!("endpoint/{id}")).await?;
         let mut found = self.admin.store.endpoints_to_call(&[id], &self.webhooks).await?;
-        let endpoint = found.remove(&id).ok_or_else(|| not_found(id))??;
+        let endpoint = found.remove(&id).ok_or_else(|| not_found(id))?;
+        let endpoint = endpoint.map_err(|error| self.without_key_details(error))?;
         let data = serde_json::value::to_raw_value(&serde_json::json!({ "endpoint_id": id }));
         let data = data.map_err(|error| refused("data", &error.to_string()))?;
         let (test, now) = (Uuid::new_v4().simple(), OffsetDateTime::now_utc());
@@ -365,8 +383,7 @@ impl Endpoints {
     /// [`ErrorKind::Configuration`] when a key needed for decryption is missing. Secrets that were
     /// already re-encrypted keep the new key.
     pub async fn rewrap(&self) -> Result<i64, Error> {
-        let keys = self.webhooks.keys()?;
-        self.admin.store.check_master_key(keys).await?;
+        let keys = self.master_keys().await?;
         let store = self.admin.store.acting("endpoint.rewrap", "endpoints");
         // Sink secrets use the same master keys.
         let mut wrapped = store.reseal_settings(keys).await?;

@@ -5,7 +5,7 @@
 use postrider_core::Rate;
 use postrider_http_client::{Bytes, HeaderMap, HeaderName, HeaderValue, Method, Target};
 
-use super::{Webhooks, refused};
+use super::{Webhooks, for_tenant, refused};
 use crate::Error;
 
 /// The header that identifies the sender, in the handshake and in later deliveries.
@@ -23,7 +23,12 @@ pub(crate) struct Consent {
 
 impl Webhooks {
     /// Asks the receiver at `url` for consent. Returns `None` if this instance does not require it.
-    pub(crate) async fn consent(&self, url: &str) -> Result<Option<Consent>, Error> {
+    /// With `is_for_tenant`, the error omits advice for the operator.
+    pub(crate) async fn consent(
+        &self,
+        url: &str,
+        is_for_tenant: bool,
+    ) -> Result<Option<Consent>, Error> {
         let Some(origin) = &self.consent_origin else { return Ok(None) };
         let denied =
             |reason: &str| refused("url", &format!("the receiver does not consent: {reason}"));
@@ -34,7 +39,10 @@ impl Webhooks {
         let headers = HeaderMap::from_iter([(HeaderName::from_static(REQUEST_ORIGIN), value)]);
         let request =
             self.client.send(&target, Method::OPTIONS, headers, Bytes::new(), self.deadline);
-        let response = request.await.map_err(|failure| denied(&failure.to_string()))?;
+        let response = request.await.map_err(|failure| {
+            let text = failure.to_string();
+            denied(if is_for_tenant { for_tenant::public_part(&text) } else { &text })
+        })?;
         let header = |name| response.headers.get(name).and_then(|value| value.to_str().ok());
         match header("webhook-allowed-origin").map(str::trim) {
             Some(allowed) if allowed == "*" || allowed.eq_ignore_ascii_case(origin) => {}

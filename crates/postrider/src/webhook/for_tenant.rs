@@ -34,7 +34,8 @@ pub(crate) fn error(error: &mut Option<String>) {
     *error = error.as_deref().map(|text| public_part(text).to_owned());
 }
 
-fn public_part(text: &str) -> &str {
+/// Returns the part of an error that a tenant may read.
+pub(super) fn public_part(text: &str) -> &str {
     let is_unresolved = text.starts_with('`')
         && (text.ends_with("` could not be resolved") || text.ends_with("` has no address"));
     if text.starts_with("the endpoint is disabled") {

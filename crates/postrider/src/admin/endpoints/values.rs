@@ -47,10 +47,10 @@ impl Endpoints {
         if !self.may_see(tenant) {
             return Err(refused("tenant", "must be your own tenant"));
         }
-        self.admin.store.check_master_key(self.webhooks.keys()?).await?;
+        self.master_keys().await?;
         let values = &self.checked(values.clone())?;
         let new_secret = NewSecret::new(values.typed("signing")?, values.get("secret").as_str())?;
-        let consent = self.webhooks.consent(values.text("url")).await?;
+        let consent = self.webhooks.consent(values.text("url"), self.is_portal()).await?;
         let (id, secret_id) = self.admin.store.endpoint_numbers().await?;
         let store = self.acting("endpoint.create", id);
         store.set_up_endpoints().await?;
@@ -79,7 +79,7 @@ impl Endpoints {
         let before = self.values(&self.get(id).await?).await?;
         let after = self.checked(before.clone().with(given))?;
         if !EndpointSettings::of(&after)?.headers.is_empty() {
-            self.admin.store.check_master_key(self.webhooks.keys()?).await?;
+            self.master_keys().await?;
         }
         // Check before asking the new server for consent. The store checks again when it writes.
         headers.check(&before, &after, self.webhooks.client.guard())?;
@@ -89,7 +89,7 @@ impl Endpoints {
             changes.set("headers", after.get("headers").clone());
         }
         let consent = match changes.has("url") {
-            true => self.webhooks.consent(changes.text("url")).await?,
+            true => self.webhooks.consent(changes.text("url"), self.is_portal()).await?,
             false => None,
         };
         let change = EndpointChange { id, changes: &changes, headers, consent };
@@ -101,8 +101,8 @@ impl Endpoints {
 
     /// Returns an endpoint's settings, including header values.
     pub async fn values(&self, endpoint: &Endpoint) -> Result<Values, Error> {
-        let headers = self.admin.store.endpoint_headers(endpoint.id, &self.webhooks).await?;
-        Ok(endpoint.values_with(&headers))
+        let headers = self.admin.store.endpoint_headers(endpoint.id, &self.webhooks).await;
+        Ok(endpoint.values_with(&headers.map_err(|error| self.without_key_details(error))?))
     }
 
     /// Validates settings and returns them as they would be stored, with their defaults.
