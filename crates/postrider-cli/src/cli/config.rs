@@ -40,7 +40,7 @@ pub(super) struct Setting {
     pub(super) key: String,
     /// `None` if the setting is unset and has no default.
     pub(super) value: Option<String>,
-    /// `environment`, `file` or `default`.
+    /// `environment`, `file`, `up` or `default`.
     pub(super) source: &'static str,
 }
 
@@ -101,7 +101,8 @@ impl Config {
         self.value(key).or_else(|| self.development.value(key))
     }
 
-    /// Returns the settings that `serve` would use if started now without flags.
+    /// Returns the settings that `serve` would use if started now without flags, and those that
+    /// the development server supplies in place of defaults.
     pub(super) fn effective_settings(&self, command: &Command) -> Result<Vec<Setting>, Failure> {
         let for_serve = Self { development: Discovery::None, ..self.clone() };
         let parsed = for_serve.apply(command.clone()).try_get_matches_from(["postrider", SERVER]);
@@ -109,9 +110,14 @@ impl Config {
         let Some((_, matches)) = matches.subcommand() else { return Ok(Vec::new()) };
         let setting = |arg: &Arg| {
             let key = arg.get_id().as_str();
+            let from_up = match key {
+                "database_url" => self.development.url().map(|_| "(set)"),
+                _ => self.development.value(key),
+            };
             let source = match (variables::value_of(arg), self.value(key)) {
                 (Some(_), _) => "environment",
                 (None, Some(_)) => "file",
+                (None, None) if from_up.is_some() => "up",
                 (None, None) => "default",
             };
             let value = matches.get_raw(key).map(|items| match arg.get_action() {
@@ -119,6 +125,7 @@ impl Config {
                 clap::ArgAction::SetTrue => matches.get_flag(key).to_string(),
                 _ => items.map(std::ffi::OsStr::to_string_lossy).collect::<Vec<_>>().join(","),
             });
+            let value = if source == "up" { from_up.map(str::to_owned) } else { value };
             Setting { key: key.to_owned(), value, source }
         };
         Ok(keys(command).iter().map(setting).collect())

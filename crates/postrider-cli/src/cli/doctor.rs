@@ -46,9 +46,13 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         Vec::new()
     });
     let diagnosis = Diagnosis { report: &report, settings };
+    let heading = match context.config.development.url() {
+        Some(_) => "settings of commands beside `postrider up`",
+        None => "settings of `postrider serve`",
+    };
     context.output.print(&diagnosis, |diagnosis| {
         let settings: String = diagnosis.settings.iter().map(setting).collect();
-        format!("{}\nsettings of `postrider serve`:\n{settings}", render(&report, context.output))
+        format!("{}\n{heading}:\n{settings}", render(&report, context.output))
     })?;
     Ok(match report.level {
         Level::Ok | Level::Warning => ExitCode::SUCCESS,

@@ -102,6 +102,9 @@ async fn its_settings_apply_only_to_its_own_database() {
     let own = ready["database_url"].as_str().unwrap();
     project.run(&format!("{create} --database-url {own}")).await.code(0);
 
+    let doctor = project.run("doctor").await.says("shop (up)").says("master-key (up)");
+    assert!(!doctor.says("(set) (up)").out.contains(own), "the URL has a password");
+
     project.run("jobs declare report").await.code(0);
     project.run("jobs enqueue report").await.code(0);
     let mut tail = project.command("tail --kind report --exec");
