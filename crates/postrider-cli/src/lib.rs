@@ -5,6 +5,9 @@
 //!
 //! The caller supplies the panel's pages, so that changing them does not recompile this crate.
 
+#[macro_use]
+mod printing;
+
 mod cli;
 mod database_url;
 mod telemetry;

@@ -110,6 +110,8 @@ pub(super) async fn run(url: &str, name: &str, seed: u64) -> Result<bool, Failur
     let _ = tracing_subscriber::fmt()
         .with_env_filter(filter)
         .with_writer(std::io::stderr)
+        // Reporting a closed stream would panic.
+        .log_internal_errors(false)
         .with_ansi(false)
         .try_init();
     let application = std::env::var(APPLICATION_NAME).unwrap_or_else(|_| name.to_owned());

@@ -131,3 +131,15 @@ async fn an_unreachable_database_and_an_invalid_url_have_distinct_exit_codes() {
         assert!(!output.stderr.is_empty());
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_demo_finishes_and_cleans_up_when_its_output_is_closed() {
+    let database = TestDatabase::create().await;
+    let client = database.client().await;
+    let mut child = demo(&database, "--events 10").spawn().unwrap();
+    drop((child.stdout.take(), child.stderr.take()));
+    assert_eq!(child.wait().await.unwrap().code(), Some(0));
+    assert_eq!(schemas(&client).await, 0);
+    all_gone(&client).await;
+    database.drop().await;
+}

@@ -138,3 +138,13 @@ async fn completions_name_the_commands() {
         end(command(&["completions", shell])).await.code(0).says("subscriptions");
     }
 }
+
+#[tokio::test]
+async fn a_closed_standard_error_does_not_fail_a_command() {
+    let program = Program::migrated().await;
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+    let mut command = program.command(&["tokens", "create", "ada", "--role", "admin"]);
+    let child = command.stderr(writer).spawn().unwrap();
+    assert_eq!(child.wait_with_output().await.unwrap().status.code(), Some(0));
+}
