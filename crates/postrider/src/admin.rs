@@ -95,7 +95,7 @@ pub use crate::model::delivery::{
     Delivered, DeliveryFilter, DeliverySearch, EventReceiver, Recalled, WhyNot,
 };
 pub use crate::model::event::{
-    EventDetail, EventFilter, EventJob, EventRef, EventSearch, EventState, EventSummary,
+    EventDetail, EventFilter, EventJob, EventPage, EventRef, EventSearch, EventState, EventSummary,
     FanoutFailure, Requeued, Skipped,
 };
 pub use crate::model::job::{

@@ -122,6 +122,7 @@ statements! {
     endpoint_warn: ["endpoint/endpoint_warn"] (INT8, INT2);
     endpoint_recovered: ["endpoint/endpoint_recovered"] (INT8, INT4, INT8);
 
+    event_errors_cut: ["event/event_errors_cut"] (INT8);
     event_find: ["event/event_find"] (UUID, INT8);
     event_jobs: ["event/event_jobs"] (INT8, TIMESTAMPTZ);
     event_scan_bound: ["event/event_scan_bound"] (INT8, INT8);

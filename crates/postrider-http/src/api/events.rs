@@ -11,8 +11,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use postrider::admin::{
-    EventDetail, EventFilter, EventRef, EventSearch, EventSummary, EventTrail, Page, Requeued,
-    Role, Skipped,
+    EventDetail, EventFilter, EventPage, EventRef, EventSearch, EventTrail, Requeued, Role, Skipped,
 };
 use postrider::{Awaited, Error, ErrorKind, JobState, NewEvent, Uuid, input};
 use serde::{Deserialize, Serialize};
@@ -256,7 +255,8 @@ struct ListParams {
     /// Filter by ordering key.
     key: Option<String>,
     /// Only events whose fan-out, job or webhook is failing or was discarded with an error that
-    /// contains this text, ignoring case. Searches the newest 50,000 failures of each sort.
+    /// contains this text, ignoring case. Searches the newest 50,000 failures of each sort, and
+    /// sets `is_partial` if there are more.
     error: Option<String>,
     /// `owed`, `failing`, `poisoned`, `fanned_out` or `skipped`.
     state: Option<String>,
@@ -273,12 +273,12 @@ struct ListParams {
 
 /// List events, newest first
 #[utoipa::path(get, path = "/events", tag = "events", params(ListParams), responses(
-    (status = 200, description = "A page of events.", body = Page<EventSummary>),
+    (status = 200, description = "A page of events.", body = EventPage),
 ))]
 async fn list(
     caller: As<Viewer>,
     Query(params): Query<ListParams>,
-) -> Result<Json<Page<EventSummary>>, Problem> {
+) -> Result<Json<EventPage>, Problem> {
     let filter = EventFilter {
         type_glob: params.r#type.map(postrider::Glob::parse).transpose()?,
         tenant: params.tenant,
@@ -291,7 +291,7 @@ async fn list(
     };
     caller.check_search(params.error.as_deref())?;
     let search = EventSearch::default().key(params.key).error(params.error);
-    let mut page = caller.admin().search_events(&filter, &search).await?;
+    let mut page = caller.admin().event_page(&filter, &search).await?;
     caller.visibility().events(&mut page.items);
     Ok(Json(page))
 }

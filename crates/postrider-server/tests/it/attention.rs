@@ -154,3 +154,22 @@ async fn concerns_error_groups_and_searches_respect_redaction() {
         }
     }
 }
+
+#[tokio::test]
+async fn a_search_of_events_by_error_says_when_it_skips_older_failures() {
+    let served = Served::start().await;
+    let program = &served.program;
+    let search = async || read_json(served.get("/v1/events?error=rare", "").await).await.1;
+    assert_eq!(search().await["is_partial"], false);
+    let failures = "set search_path = postrider;
+        insert into event values (1, now(), gen_random_uuid(), '', 'a', 'order:1', 'k');
+        insert into fanout_failure (seq, occurred_at, tenant, key, poisoned_at, last_error)
+          select n, now(), '', 'k', now(), case n when 1 then 'rare' else 'common' end
+          from generate_series(1, 50001) n";
+    program.client.batch_execute(failures).await.unwrap();
+    assert_eq!(search().await, json!({ "items": [], "next": null, "is_partial": true }));
+    program.ok(&["events", "list", "--error", "rare"]).await.says("--all-failures");
+    let all = program.ok(&["events", "list", "--error", "rare", "--all-failures", "--json"]).await;
+    assert_eq!(all.json()["items"][0]["seq"], 1);
+    assert_eq!(all.json()["is_partial"], false);
+}

@@ -5,7 +5,7 @@
 use super::Admin;
 use crate::Error;
 use crate::model::event::{
-    EventDetail, EventFilter, EventRef, EventSearch, EventSummary, Requeued, Skipped,
+    EventDetail, EventFilter, EventPage, EventRef, EventSearch, EventSummary, Requeued, Skipped,
 };
 use crate::model::page::{Page, check_limit};
 
@@ -30,6 +30,21 @@ impl Admin {
         check_limit(filter.limit)?;
         let (items, scanned_to) = self.store.events(filter, search).await?;
         Ok(Page::new(items, filter.limit, |event| event.seq).or_from(scanned_to))
+    }
+
+    /// Searches like [`Admin::search_events`], and reports whether a search by error hit its limit.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Invalid`] for a limit out of range.
+    pub async fn event_page(
+        &self,
+        filter: &EventFilter,
+        search: &EventSearch,
+    ) -> Result<EventPage, Error> {
+        let Page { items, next } = self.search_events(filter, search).await?;
+        let is_bounded = search.error.is_some() && filter.look_max.is_some();
+        let is_partial = is_bounded && self.store.is_error_search_cut().await?;
+        Ok(EventPage { items, next, is_partial })
     }
 
     /// Returns the details of an event, or `None` if it does not exist.

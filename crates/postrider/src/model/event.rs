@@ -139,6 +139,19 @@ impl EventSearch {
     }
 }
 
+/// A page of events, and whether the search was complete.
+#[derive(Debug, Clone, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Page_EventSummary))]
+#[non_exhaustive]
+pub struct EventPage {
+    /// The events, newest first.
+    pub items: Vec<EventSummary>,
+    /// Pass this as `before` to get the next page; `None` at the end.
+    pub next: Option<i64>,
+    /// Whether a search by error skipped older failures, which later pages do not cover either.
+    pub is_partial: bool,
+}
+
 /// An event in a list.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

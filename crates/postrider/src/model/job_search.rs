@@ -64,8 +64,9 @@ pub struct ErrorGroup {
     pub job_id: i64,
     /// The error of the newest job.
     pub error: String,
-    /// Text that all these errors contain, for the `error` filter of lists and bulk actions. It may
-    /// match other errors too. Absent if they share no text or the error is redacted.
+    /// Text that all these errors contain, for the `error` filter of lists and bulk actions. Absent
+    /// if they share no text, if it would also select another listed group of the subscription, or
+    /// if the caller may not search errors. It may still match jobs that were not examined.
     pub common_text: Option<String>,
 }
 

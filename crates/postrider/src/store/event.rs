@@ -91,6 +91,12 @@ impl Store {
         Ok((rows.iter().map(summary).collect::<Result<_, Error>>()?, scanned_to))
     }
 
+    /// Whether there are more failures than a bounded search by error scans.
+    pub(crate) async fn is_error_search_cut(&self) -> Result<bool, Error> {
+        let row = self.only_row(&self.statements.event_errors_cut, &[&ERROR_SCAN_MAX]).await?;
+        Ok(row.try_get("is_cut")?)
+    }
+
     /// Finds an event.
     pub(crate) async fn find_event(&self, event: EventRef) -> Result<Option<FoundEvent>, Error> {
         let (id, seq): (Option<Uuid>, Option<i64>) = match event {

@@ -205,6 +205,7 @@ const NOT_HOT: &[&str] = &[
     "endpoint_urls",
     "endpoint_warn",
     "event_day_drop",
+    "event_errors_cut",
     "event_find",
     "event_jobs",
     "event_kept_forget",
