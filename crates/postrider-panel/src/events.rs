@@ -5,14 +5,14 @@
 
 use axum::response::{IntoResponse as _, Redirect, Response};
 use maud::{Markup, html};
-use postrider::admin::{EventFilter, EventRef, EventSearch, EventState, EventSummary, Page};
+use postrider::admin::{Count, EventFilter, EventRef, EventSearch, EventState, EventSummary, Page};
 use postrider::{Glob, Invalid};
 use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
 
 use super::display;
 use super::frame::{Frame, Section};
-use super::parts::{Table, address, empty_state, field, pager, scan_note, state, time};
+use super::parts::{Table, address, empty_state, field, pager, scan_note, state, state_tab, time};
 use super::query::PageQuery;
 
 /// The scope of a search by error.
@@ -70,8 +70,12 @@ impl Params {
         address("/events", &query)
     }
 
+    fn is_search(&self) -> bool {
+        self.address("", "") != "/events"
+    }
+
     fn is_unfiltered(&self) -> bool {
-        self.address("", "") == "/events" && self.state.is_empty() && self.before.is_none()
+        !self.is_search() && self.state.is_empty() && self.before.is_none()
     }
 }
 
@@ -87,18 +91,27 @@ pub(super) async fn page(
     let search = EventSearch::default().key(non_empty(&params.key)).error(non_empty(&params.error));
     let mut found = caller.admin().search_events(&params.filter()?, &search).await?;
     caller.visibility().events(&mut found.items);
+    // The counts cannot follow a search.
+    let counts =
+        if params.is_search() { Vec::new() } else { caller.admin().event_counts().await? };
     let frame = Frame::of(&caller).await?;
-    Ok(frame.page(Section::Events, "Events", &view(&frame, &params, &found)).into_response())
+    let body = view(&frame, &params, &found, &counts);
+    Ok(frame.page(Section::Events, "Events", &body).into_response())
 }
 
-fn view(frame: &Frame, params: &Params, found: &Page<EventSummary>) -> Markup {
+fn view(
+    frame: &Frame,
+    params: &Params,
+    found: &Page<EventSummary>,
+    counts: &[(EventState, Count)],
+) -> Markup {
     let tab = |word: &str, name: &str| {
-        html! { li { a href=(params.address(word, ""))
-        aria-current=[(params.state == word).then_some("page")] { (name) } } }
+        let count = counts.iter().find(|(state, _)| state.as_str() == word);
+        state_tab(&params.address(word, ""), name, params.state == word, count.map(|found| found.1))
     };
     html! {
         div .top { h1 { "Events" } }
-        ul .tabs {
+        ul #states .tabs data-live[!counts.is_empty()] {
             (tab("", "All"))
             @for state in EventState::ALL {
                 (tab(state.as_str(), &state.as_str().replace('_', " "))) }

@@ -19,7 +19,7 @@ use serde::Deserialize;
 use time::OffsetDateTime;
 
 use super::frame::{Frame, Section};
-use super::parts::{Table, address, empty_state, field, pager, scan_note, state, time};
+use super::parts::{Table, address, empty_state, field, pager, scan_note, state, state_tab, time};
 use super::query::PageQuery;
 use super::{bulk, display};
 
@@ -152,15 +152,12 @@ pub(super) async fn page(
 fn view(frame: &Frame, params: &Params, data: &PageData) -> Markup {
     let tab = |word: &str, name: &str| {
         let count = data.counts.iter().find(|count| count.state.as_str() == word);
-        let count = count.map(|count| count.jobs).filter(|jobs| jobs.exact || jobs.at_least > 0);
-        html! { li { a href=(params.address(word, ""))
-            aria-current=[(params.state == word).then_some("page")] {
-            (name)
-            @if let Some(count) = count {
-                " " span .count .bad-text[word == "discarded" && count.at_least > 0] {
-                    (display::count(count)) }
-            }
-        } } }
+        state_tab(
+            &params.address(word, ""),
+            name,
+            params.state == word,
+            count.map(|count| count.jobs),
+        )
     };
     html! {
         div .top {

@@ -4,7 +4,7 @@
 //! be shown as cards on a phone.
 
 use maud::{Markup, html};
-use postrider::admin::Page;
+use postrider::admin::{Count, Page};
 use time::OffsetDateTime;
 
 use super::display;
@@ -212,6 +212,17 @@ pub(super) fn scan_note<T>(found: &Page<T>, limit: i64) -> &'static str {
         (Some(_), false) => "Only the newest 50,000 were searched; older ones may also match.",
         _ => "",
     }
+}
+
+/// Renders the tab of a state. A count that stopped before it found anything is left out.
+pub(super) fn state_tab(url: &str, name: &str, is_current: bool, count: Option<Count>) -> Markup {
+    let is_bad = matches!(name, "discarded" | "poisoned");
+    html! { li { a href=(url) aria-current=[is_current.then_some("page")] {
+        (name)
+        @if let Some(count) = count.filter(|count| count.exact || count.at_least > 0) {
+            " " span .count .bad-text[is_bad && count.at_least > 0] { (display::count(count)) }
+        }
+    } } }
 }
 
 /// Renders a filter input.

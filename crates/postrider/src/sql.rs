@@ -77,6 +77,7 @@ statements! {
 
     delivery_again: ["delivery/delivery_again"]
         (INT8, TIMESTAMPTZ, INT8, INT8, TEXT, BOOL, INT8, INT8, INT8, INT8);
+    delivery_counts: ["delivery/delivery_counts"] (INT8, TEXT, INT8);
     delivery_of_event: ["delivery/delivery_of_event"] (INT8, TIMESTAMPTZ, INT8);
     delivery_owner: ["delivery/delivery_owner"] (INT8);
     delivery_page: ["delivery/delivery_page"]
@@ -122,6 +123,7 @@ statements! {
     endpoint_warn: ["endpoint/endpoint_warn"] (INT8, INT2);
     endpoint_recovered: ["endpoint/endpoint_recovered"] (INT8, INT4, INT8);
 
+    event_counts: ["owed/watermark_checkpoint", "event/event_counts"] (INT8);
     event_errors_cut: ["event/event_errors_cut"] (INT8);
     event_find: ["event/event_find"] (UUID, INT8);
     event_jobs: ["event/event_jobs"] (INT8, TIMESTAMPTZ);

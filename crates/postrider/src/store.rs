@@ -57,6 +57,7 @@ mod route;
 mod sample;
 pub(crate) mod scan_bounds;
 mod session;
+mod state_counts;
 mod subscription;
 mod subscription_secret;
 pub(crate) mod trail;

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 
 use maud::{Markup, html};
 use postrider::ErrorKind;
-use postrider::admin::{EventRef, JobView, Page, Waiting};
+use postrider::admin::{EventRef, JobView, Page, StateCount, Waiting};
 use postrider::webhook::{Delivered, DeliveryFilter, DeliverySearch};
 use postrider_http::Problem;
 
@@ -14,7 +14,7 @@ use super::EndpointContext;
 use super::detail::Params;
 use crate::display;
 use crate::jobs::non_empty;
-use crate::parts::{Table, address, empty_state, field, pager, state, time};
+use crate::parts::{Table, address, empty_state, field, pager, state, state_tab, time};
 
 /// The number of deliveries per page.
 const PAGE_SIZE: i64 = 25;
@@ -32,6 +32,8 @@ const STATES: [(&str, &str); 5] = [
 pub(super) struct Log {
     found: Page<Delivered>,
     waiting: HashMap<i64, Waiting>,
+    /// Empty during a search, which the counts cannot follow.
+    counts: Vec<StateCount>,
     /// Why the event that was searched for has no delivery.
     why: Option<String>,
 }
@@ -56,7 +58,9 @@ pub(super) async fn read(ctx: &EndpointContext, id: i64, params: &Params) -> Res
             Err(error) => return Err(error.into()),
         };
     }
-    Ok(Log { found, waiting, why })
+    let is_search = event.is_some() || non_empty(&params.subject).is_some();
+    let counts = if is_search { Vec::new() } else { ctx.endpoints.delivery_counts(id).await? };
+    Ok(Log { found, waiting, counts, why })
 }
 
 pub(super) fn view(ctx: &EndpointContext, id: i64, params: &Params, log: &Log) -> Markup {
@@ -72,9 +76,10 @@ pub(super) fn view(ctx: &EndpointContext, id: i64, params: &Params, log: &Log) -
     };
     html! {
         div .head { h2 { "Deliveries" } }
-        ul .tabs { @for (word, name) in STATES { li {
-            a href=(at(word, "")) aria-current=[(params.state == word).then_some("page")] { (name) }
-        } } }
+        ul #states .tabs data-live { @for (word, name) in STATES {
+            @let count = log.counts.iter().find(|count| count.state.as_str() == word);
+            (state_tab(&at(word, ""), name, params.state == word, count.map(|count| count.jobs)))
+        } }
         form .sift method="get" action=(ctx.at(id, "")) {
             @if !params.state.is_empty() { input type="hidden" name="state" value=(params.state); }
             (field("event", "Event id", &params.event, ""))

@@ -103,9 +103,16 @@ async fn a_failing_endpoint_is_tried_from_the_overview_and_brought_back_by_a_tes
     served.program.wait_for_count("one delivery is tried", attempts, 6).await;
     assert_eq!(browser.barriers("/endpoints/1").await, [""; 0]);
     shows(&browser, "#trouble", "8 deliveries are waiting; the next attempt is in").await;
+    shows(&browser, "#states", "Delivered 0 Waiting 8 Running 0 Discarded 0").await;
     browser.press("Send a test").await;
     shows(&browser, ".said", "healthy again").await;
     deliveries(&served, &endpoint["id"], "completed", 8).await;
+    browser.open("/endpoints/1").await;
+    shows(&browser, "#states", "Delivered 8 Waiting 0").await;
+    browser.open("/events").await;
+    shows(&browser, "#states", "Owed 0 Failing 0 Poisoned 0 Fanned out 8 Skipped 0").await;
+    browser.open("/events?subject=o1").await;
+    shows(&browser, "#states", "Owed Failing Poisoned").await;
     served.program.ok(&["endpoints", "retry", "1"]).await.says("no delivery is waiting");
     browser.close().await;
 }
@@ -172,4 +179,6 @@ async fn a_search_of_events_by_error_says_when_it_skips_older_failures() {
     let all = program.ok(&["events", "list", "--error", "rare", "--all-failures", "--json"]).await;
     assert_eq!(all.json()["items"][0]["seq"], 1);
     assert_eq!(all.json()["is_partial"], false);
+    let page = served.get("/events", "").await.text().await.unwrap();
+    assert!(page.contains(">1,000+<"), "the count of poisoned events is capped: {page}");
 }

@@ -11,6 +11,7 @@ use super::endpoints::Endpoints;
 use crate::model::delivery::{Delivered, DeliveryFilter, DeliverySearch, EventReceiver, Recalled};
 use crate::model::event::EventRef;
 use crate::model::job::JobDetail;
+use crate::model::job_search::StateCount;
 use crate::model::page::{Page, check_limit};
 use crate::model::request_key::RequestKey;
 use crate::store::Redelivery;
@@ -69,6 +70,15 @@ impl Endpoints {
             items.iter_mut().for_each(|item| for_tenant::error(&mut item.last_error));
         }
         Ok(page(items, filter.limit).or_from(scanned_to))
+    }
+
+    /// Counts an endpoint's pending, running, completed and discarded deliveries, up to 1,000 each.
+    /// Pending deliveries include those that are due later.
+    ///
+    /// # Errors
+    /// [`ErrorKind::NotFound`] when there is no such endpoint.
+    pub async fn delivery_counts(&self, endpoint: i64) -> Result<Vec<StateCount>, Error> {
+        self.admin.store.delivery_counts(&self.get(endpoint).await?).await
     }
 
     /// Returns the details of a delivery, with the request and response of each attempt.

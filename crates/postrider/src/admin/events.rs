@@ -4,8 +4,10 @@
 
 use super::Admin;
 use crate::Error;
+use crate::model::count::Count;
 use crate::model::event::{
-    EventDetail, EventFilter, EventPage, EventRef, EventSearch, EventSummary, Requeued, Skipped,
+    EventDetail, EventFilter, EventPage, EventRef, EventSearch, EventState, EventSummary, Requeued,
+    Skipped,
 };
 use crate::model::page::{Page, check_limit};
 
@@ -45,6 +47,14 @@ impl Admin {
         let is_bounded = search.error.is_some() && filter.look_max.is_some();
         let is_partial = is_bounded && self.store.is_error_search_cut().await?;
         Ok(EventPage { items, next, is_partial })
+    }
+
+    /// Counts the events in each state, up to 1,000. A count that is not exact is a lower bound.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn event_counts(&self) -> Result<Vec<(EventState, Count)>, Error> {
+        self.store.event_counts().await
     }
 
     /// Returns the details of an event, or `None` if it does not exist.

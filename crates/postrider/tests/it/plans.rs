@@ -121,6 +121,8 @@ const CASES: &[Case] = &[
     ("subscription_lag", "1000, 0, '{1,2,3}'", &["job_due"]),
     ("alert_stalled", "0, 100", &["job_due", "lane_held"]),
     ("job_counts", "0, 's1', null, 1000, 5000", &["job_due", "job_completed_*_pkey"]),
+    ("event_counts", "1001", &["owed_pkey", "fanout_*_pkey"]),
+    ("delivery_counts", "1, '', 1001", &["job_of_endpoint"]),
     ("endpoint_health", "1, 1000", &["job_due_in_lane"]),
     ("endpoint_run_now", "1, '', '1', 0, 10000", &["job_due_in_lane", "job_pkey"]),
     ("job_waiting", "'{1,2,3}', 0", &["job_pkey", "lane_pkey", "job_place_in_lane"]),

@@ -1,0 +1,44 @@
+//! Bounded counts of events and deliveries by state.
+
+use tokio_postgres::Row;
+
+use super::Store;
+use crate::Error;
+use crate::model::count::Count;
+use crate::model::event::EventState;
+#[cfg(feature = "webhook")]
+use crate::{model::job_search::StateCount, webhook::Endpoint};
+
+/// The maximum number of rows read for a count: its limit, and one more to detect the rest.
+const SCAN_MAX: i64 = 1_001;
+
+impl Store {
+    /// The number of events in each state.
+    pub(crate) async fn event_counts(&self) -> Result<Vec<(EventState, Count)>, Error> {
+        let rows = self.query(&self.statements.event_counts, &[&SCAN_MAX]).await?;
+        rows.iter().map(|row| Ok((state(row)?.parse()?, count(row)?))).collect()
+    }
+
+    /// The number of an endpoint's deliveries in each stored state except `cancelled`.
+    #[cfg(feature = "webhook")]
+    pub(crate) async fn delivery_counts(
+        &self,
+        endpoint: &Endpoint,
+    ) -> Result<Vec<StateCount>, Error> {
+        let params: &[super::Param<'_>] = &[&endpoint.id, &endpoint.tenant, &SCAN_MAX];
+        let rows = self.query(&self.statements.delivery_counts, params).await?;
+        rows.iter()
+            .map(|row| Ok(StateCount { state: state(row)?.parse()?, jobs: count(row)? }))
+            .collect()
+    }
+}
+
+fn state(row: &Row) -> Result<&str, Error> {
+    Ok(row.try_get("state")?)
+}
+
+fn count(row: &Row) -> Result<Count, Error> {
+    let mut count = Count::up_to(SCAN_MAX - 1, row.try_get("counted")?);
+    count.exact &= !row.try_get::<_, bool>("is_cut")?;
+    Ok(count)
+}
