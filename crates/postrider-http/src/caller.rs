@@ -15,7 +15,7 @@ use axum::http::header::{AUTHORIZATION, FORWARDED, HOST};
 use axum::http::request::Parts;
 use postrider::SinkKind;
 use postrider::Uuid;
-use postrider::admin::{Admin, Holder, RequestKey, Role, TOKEN_LOCAL, Via};
+use postrider::admin::{Admin, Attention, Holder, RequestKey, Role, TOKEN_LOCAL, Via};
 use postrider::webhook::Endpoints;
 
 use super::hashing::Purpose;
@@ -117,6 +117,29 @@ impl<R: RequiredRole> As<R> {
     /// admins.
     pub fn admin(&self) -> &Admin {
         &self.admin
+    }
+
+    /// Returns the current concerns, redacted for the caller.
+    ///
+    /// # Errors
+    /// Any database error.
+    pub async fn attention(&self) -> Result<Attention, Problem> {
+        let mut attention = self.admin.attention().await?;
+        self.visibility().concerns(&self.admin, &mut attention.items).await?;
+        self.web.concern_count().set(Some(attention.items.len()));
+        Ok(attention)
+    }
+
+    /// Returns the number of concerns that [`As::attention`] last found. Counts again after ten
+    /// seconds, or after an operator's request.
+    ///
+    /// # Errors
+    /// Any database error.
+    pub async fn concern_count(&self) -> Result<usize, Problem> {
+        match self.web.concern_count().get() {
+            Some(count) => Ok(count),
+            None => Ok(Box::pin(self.attention()).await?.items.len()),
+        }
     }
 
     /// Returns a handle to the endpoints and deliveries of all tenants.
@@ -259,6 +282,7 @@ impl<R: RequiredRole> FromRequestParts<Web> for As<R> {
             // Their actions are already recorded as events and jobs.
             Role::Producer | Role::Consumer => web.admin().clone(),
             _ => {
+                web.concern_count().set(None);
                 let has_token = caller.credential.token_id().is_some();
                 let name = caller.name.as_str();
                 web.admin().on_behalf_of(if has_token { actor(name) } else { name }, caller.via)

@@ -12,6 +12,7 @@ mod base_path;
 mod budget;
 mod caller;
 mod color;
+mod concern_count;
 mod cookie;
 mod declared_schedule;
 mod error_page;

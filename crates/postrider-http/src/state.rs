@@ -16,6 +16,7 @@ use tokio::sync::watch;
 use super::BasePath;
 use super::budget::ResponseBudget;
 use super::caller::form_session;
+use super::concern_count::ConcernCount;
 use super::hashing::{Keys, Purpose};
 use super::settings::Settings;
 use super::throttle::Throttle;
@@ -31,6 +32,7 @@ struct Shared {
     keys: Keys,
     throttle: Throttle,
     budget: ResponseBudget,
+    concern_count: ConcernCount,
     /// Whether a token has ever been created. This never reverts.
     is_closed: AtomicBool,
     stopping: watch::Receiver<bool>,
@@ -56,6 +58,7 @@ impl Web {
             keys,
             throttle,
             budget: ResponseBudget::default(),
+            concern_count: ConcernCount::default(),
             is_closed,
             stopping,
             settings: RwLock::new(Arc::new(settings)),
@@ -105,6 +108,10 @@ impl Web {
 
     pub(super) fn throttle(&self) -> &Throttle {
         &self.0.throttle
+    }
+
+    pub(super) fn concern_count(&self) -> &ConcernCount {
+        &self.0.concern_count
     }
 
     /// Returns the memory budget for pull responses.

@@ -23,7 +23,7 @@ async function refresh() {
     stale = !response.ok || response.redirected;
     if (stale || paused) return;
     const fresh = new DOMParser().parseFromString(await response.text(), "text/html");
-    for (const part of document.querySelectorAll("[data-live]")) {
+    for (const part of document.querySelectorAll("[data-live], #concerns")) {
       const next = fresh.getElementById(part.id);
       if (next && next.innerHTML !== part.innerHTML && !isInUse(part)) part.replaceWith(next);
     }

@@ -23,7 +23,7 @@ pub(super) async fn page(
     PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
     let alerts = caller.admin().alerts(true).await?;
-    let concerns = attention::load(&caller).await?.items;
+    let concerns = caller.attention().await?.items;
     let limits = caller.admin().alert_limits().await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let may_set = caller.may(postrider::admin::Role::Admin);

@@ -3,8 +3,7 @@
 //! Invariant: every banner gives the cause, and links to the page where it can be resolved.
 
 use maud::{Markup, html};
-use postrider::admin::{Attention, Concern, ConcernKind};
-use postrider_http::{As, Problem, Viewer};
+use postrider::admin::{Concern, ConcernKind};
 
 use super::display;
 use super::frame::Frame;
@@ -12,13 +11,6 @@ use super::parts::{ButtonStyle, address, button, prose, time};
 
 /// The number of concerns of each kind in a summary, so that one kind cannot hide the others.
 const SUMMARY_PER_KIND: usize = 4;
-
-/// Loads the current concerns, redacted for the caller.
-pub(super) async fn load(caller: &As<Viewer>) -> Result<Attention, Problem> {
-    let mut attention = caller.admin().attention().await?;
-    caller.visibility().concerns(caller.admin(), &mut attention.items).await?;
-    Ok(attention)
-}
 
 /// Renders the first few concerns of each kind, and a link to the rest.
 pub(super) fn summary(frame: &Frame, concerns: &[Concern]) -> Markup {

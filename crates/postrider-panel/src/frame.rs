@@ -62,7 +62,7 @@ impl Frame {
             may_act: caller.may(Role::Operator),
             name: caller.name().to_owned(),
             has_token: caller.has_token(),
-            alerts: caller.admin().alerts(false).await?.len(),
+            alerts: caller.concern_count().await?,
             did: None,
         })
     }
@@ -97,8 +97,10 @@ fn navigation(current: Option<Section>, alerts: usize) -> Markup {
         nav aria-label="Main" { ul { @for (to, path, text) in SECTIONS { li {
             a href=(path) aria-current=[(Some(to) == current).then_some("page")] {
                 (text)
-                @if to == Section::Alerts && alerts > 0 {
-                    span .flag { (alerts) span .unseen { " active" } }
+                @if to == Section::Alerts {
+                    span #concerns .flag hidden[alerts == 0] {
+                        @if alerts > 0 { (alerts) span .unseen { " active" } }
+                    }
                 }
             }
         } } } }

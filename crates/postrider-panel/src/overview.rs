@@ -71,13 +71,16 @@ pub(super) async fn page(
 ) -> Result<Html<String>, Problem> {
     let admin = caller.admin();
     let (span, step) = params.span.times();
-    let (overview, mut attention, subscriptions, rates) = tokio::try_join!(
-        admin.overview(),
-        admin.attention(),
-        admin.subscriptions_at_a_glance(),
-        admin.rates(span, step),
-    )?;
-    caller.visibility().concerns(admin, &mut attention.items).await?;
+    let figures = async {
+        tokio::try_join!(
+            admin.overview(),
+            admin.subscriptions_at_a_glance(),
+            admin.rates(span, step)
+        )
+        .map_err(Problem::from)
+    };
+    let ((overview, subscriptions, rates), attention) =
+        tokio::try_join!(figures, caller.attention())?;
     let frame = Frame::of(&caller).await?;
     let data = PageData { overview, attention, subscriptions, rates, span: params.span };
     Ok(frame.page(Section::Overview, "Overview", &view(&frame, &data)))

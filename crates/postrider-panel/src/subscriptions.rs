@@ -27,7 +27,7 @@ pub(super) async fn page(
     _: PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
     let mut all = caller.admin().subscriptions_at_a_glance().await?;
-    let attention = attention::load(&caller).await?;
+    let attention = caller.attention().await?;
     all.sort_by_cached_key(|info| attention.of_subscription(&info.declared.name).next().is_none());
     let frame = Frame::of(&caller).await?;
     let brokers = caller.admin().sinks().iter().map(|sink| sink.kind);
@@ -146,7 +146,7 @@ pub(super) async fn one(
     let info = info.map(|info| caller.visibility().subscription(info));
     let info =
         info.ok_or_else(|| Problem::not_found(format!("there is no subscription `{name}`")))?;
-    let mut attention = attention::load(&caller).await?;
+    let mut attention = caller.attention().await?;
     attention.items.retain(|concern| concern.subscription() == Some(name.as_str()));
     let counts = caller.admin().job_counts(Some(&name), None).await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());

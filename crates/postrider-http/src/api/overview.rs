@@ -26,7 +26,5 @@ async fn overview(caller: As<Viewer>) -> Result<Json<Overview>, Problem> {
     (status = 200, description = "The current concerns.", body = Attention),
 ))]
 async fn attention(caller: As<Viewer>) -> Result<Json<Attention>, Problem> {
-    let mut found = caller.admin().attention().await?;
-    caller.visibility().concerns(caller.admin(), &mut found.items).await?;
-    Ok(Json(found))
+    Ok(Json(caller.attention().await?))
 }

@@ -38,6 +38,11 @@ async fn shows(browser: &Browser, css: &str, words: &str) {
     assert!(text.to_lowercase().contains(&words.to_lowercase()), "{css} lacks `{words}`: {text}");
 }
 
+async fn sidebar_counts_the_banners(browser: &Browser) {
+    let script = "return parseInt(concerns.textContent) - needs.querySelectorAll('li').length";
+    assert_eq!(browser.run(script).await, 0);
+}
+
 #[tokio::test]
 async fn discarded_jobs_are_found_from_the_overview_and_retried_by_selection_or_error() {
     let served = troubled(&[]).await;
@@ -51,6 +56,7 @@ async fn discarded_jobs_are_found_from_the_overview_and_retried_by_selection_or_
     for words in [UNHANDLED, "mail: 6 jobs were discarded", "bounced from"] {
         shows(&browser, "#needs", words).await;
     }
+    sidebar_counts_the_banners(&browser).await;
     browser.follow("View errors mail").await;
     shows(&browser, "#states", "Completed 1 Discarded 6").await;
     shows(&browser, "#errors tbody tr", "at last mail 4").await;
@@ -77,6 +83,9 @@ async fn discarded_jobs_are_found_from_the_overview_and_retried_by_selection_or_
     assert_eq!(served.program.count(DISCARDED).await, 0);
     browser.open("/").await;
     assert!(!browser.text("#needs").await.contains("discarded"));
+    sidebar_counts_the_banners(&browser).await;
+    browser.run("concerns.textContent = 'old'; return refresh()").await;
+    sidebar_counts_the_banners(&browser).await;
     browser.close().await;
 }
 
@@ -99,6 +108,8 @@ async fn a_failing_endpoint_is_tried_from_the_overview_and_brought_back_by_a_tes
     shows(&browser, "#keys", &url).await;
     browser.open("/").await;
     shows(&browser, "#needs", "the receiver returned 500").await;
+    // The failure is too recent for an alert.
+    sidebar_counts_the_banners(&browser).await;
     browser.press("Try now 1").await;
     served.program.wait_for_count("one delivery is tried", attempts, 6).await;
     assert_eq!(browser.barriers("/endpoints/1").await, [""; 0]);
