@@ -43,10 +43,8 @@ impl Store {
             return Ok(());
         }
         // Lanes first, because only the leases record them.
-        let rows = self.query(&self.statements.lease_lanes, &[&tokens]).await?;
-        let lanes: Result<Vec<i64>, Error> =
-            rows.iter().map(|row| Ok(row.try_get("id")?)).collect();
-        self.free_lanes(&lanes?).await?;
-        self.release_leases(tokens).await
+        let row = self.only_row(&self.statements.lease_lanes, &[&tokens]).await?;
+        self.free_lanes(&row.try_get::<_, Vec<i64>>("lanes")?).await?;
+        self.release_leases(&row.try_get::<_, Vec<i64>>("emptied")?).await
     }
 }
