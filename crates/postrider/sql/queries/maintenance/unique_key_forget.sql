@@ -1,9 +1,9 @@
--- Deletes unique keys whose job has left the history, unless they were given a longer lifetime. The
--- remaining keys are checked again one window later.
+-- Deletes unique keys whose job has left the history, unless they were given a longer lifetime or list an
+-- earlier job that is unfinished. The remaining keys are checked again one window later.
 -- $1 maximum rows, $2 clock shift in microseconds.
 -- Indexes: unique_key_looked, the primary keys of job and job_history, one probe per key.
 with due as materialized (
-  select u.hash, u.job_id, u.kept_until from {schema}.unique_key u, {schema}.setting s
+  select u.hash, u.job_id, u.earlier_job_ids, u.kept_until from {schema}.unique_key u, {schema}.setting s
   where u.looked_at < clock_timestamp() + $2 * interval '1 microsecond' - s.idempotency_window
   order by u.looked_at
   limit $1
@@ -12,7 +12,9 @@ with due as materialized (
   select d.hash, j.id is null and h.id is null and coalesce(
       d.kept_until < clock_timestamp() + $2 * interval '1 microsecond', true) as gone
   from due d
-  left join lateral (select j.id from {schema}.job j where j.id = d.job_id limit 1) j on true
+  left join lateral (
+    select j.id from unnest(d.job_id || d.earlier_job_ids) w(id)
+    cross join lateral (select j.id from {schema}.job j where j.id = w.id limit 1) j limit 1) j on true
   left join lateral (select h.id from {schema}.job_history h where h.id = d.job_id limit 1) h on true
 ), forgotten as (
   delete from {schema}.unique_key u where u.hash = any(array(select hash from judged where gone))
