@@ -145,3 +145,4 @@ mod watch_writes;
 mod watermark;
 #[cfg(feature = "webhook")]
 mod webhooks;
+mod worlds;
