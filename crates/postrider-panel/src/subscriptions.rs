@@ -141,8 +141,7 @@ pub(super) async fn one(
     Path(name): Path<String>,
     PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
-    let all = caller.admin().subscriptions_at_a_glance().await?;
-    let info = all.into_iter().find(|info| info.declared.name == name);
+    let info = caller.admin().subscription(&name).await?;
     let info = info.map(|info| caller.visibility().subscription(info));
     let info =
         info.ok_or_else(|| Problem::not_found(format!("there is no subscription `{name}`")))?;

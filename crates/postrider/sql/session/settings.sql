@@ -39,6 +39,8 @@ cross join lateral (values
   -- JIT compilation takes longer than our small statements run, and the planner would use it on
   -- tables that were never analyzed.
   ('jit', 'off', true, true),
+  -- Starting parallel workers takes tens of milliseconds, even if every partition is then pruned.
+  ('max_parallel_workers_per_gather', '0', true, true),
   -- Our rows are recent and cached. With the default, PostgreSQL 17 and later plan a sequential
   -- scan of an empty table and keep that plan as the table grows.
   ('random_page_cost', '1.1', true, true),

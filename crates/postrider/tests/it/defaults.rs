@@ -49,6 +49,7 @@ const WATCH: &str = "
       if current_setting('application_name') like 'postrider%' then
         insert into public.told select tg_table_name, s, current_setting(s)
         from unnest(array['transaction_isolation', 'statement_timeout', 'jit', 'synchronous_commit',
+          'max_parallel_workers_per_gather',
           'idle_in_transaction_session_timeout']) s on conflict do nothing;
       end if;
       return null;
@@ -66,6 +67,7 @@ const WRONG: &str =
     when 'transaction_isolation' then value = 'read committed'
     when 'statement_timeout' then value = '0'
     when 'jit' then value = 'off'
+    when 'max_parallel_workers_per_gather' then value = '0'
     when 'synchronous_commit' then place <> 'lease' or value <> 'off'
     else value in ('30s', '5s') end order by 1";
 
