@@ -3,6 +3,7 @@
 //! clap rejects invalid arguments with exit code 2. [`main`] prints other failures as `error: …`
 //! and `hint: …`. Only results go to standard output; everything else goes to standard error.
 
+mod adopt;
 mod alerts;
 mod backpressure;
 mod completions;
@@ -148,6 +149,9 @@ enum Command {
     Unwatch(watch::UnwatchArgs),
     /// Recreate a watched table's triggers, optionally around a schema change that they block.
     Rewatch(watch::RewatchArgs),
+    /// Turn the rows of an existing outbox table into events, without changing its writers.
+    #[command(subcommand)]
+    Adopt(adopt::Command),
     /// Show what `apply` would change to make the database match a file.
     Plan(plan::PlanArgs),
     /// Create and update types, subscriptions, endpoints and more to match a file.
@@ -307,6 +311,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Watch(args) => watch::watch(args, context).await,
         Command::Unwatch(args) => watch::unwatch(args, context).await,
         Command::Rewatch(args) => watch::rewatch(args, context).await,
+        Command::Adopt(command) => Box::pin(adopt::run(command, context)).await,
         Command::Plan(args) => plan::plan(args, context).await,
         Command::Apply(args) => plan::apply(args, context).await,
         Command::Doctor(args) => doctor::run(args, context).await,

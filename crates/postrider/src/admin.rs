@@ -20,6 +20,7 @@
 //! ```
 
 mod access;
+mod adoptions;
 mod alerts;
 mod applied;
 pub(crate) mod attention;
@@ -83,6 +84,9 @@ pub use trail::endpoint::EndpointTrail;
 pub use types::{Declaration, DeclaredType, TypeInfo};
 
 pub use crate::model::access::{Holder, NewToken, Role, TokenInfo};
+pub use crate::model::adoption::{
+    Adoption, AdoptionOutcome, AdoptionPlan, AdoptionState, Outbox, SetAsideRow,
+};
 pub use crate::model::alert::{Alert, AlertCause, AlertLimits};
 pub use crate::model::applied::Applied;
 pub use crate::model::attention::{Attention, Concern, ConcernKind};

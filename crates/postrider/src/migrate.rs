@@ -96,6 +96,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(36, "endpoint_label", "0036_endpoint_label"),
     migration!(37, "routing_history", "0037_routing_history"),
     migration!(38, "backpressure_and_erasure", "0038_backpressure_and_erasure"),
+    migration!(39, "adoption", "0039_adoption"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released
@@ -125,6 +126,10 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/watch_expressions.sql"),
     include_str!("../sql/functions/watch_body.sql"),
     include_str!("../sql/functions/watch.sql"),
+    include_str!("../sql/functions/adopt_mapping.sql"),
+    include_str!("../sql/functions/adopt_decode.sql"),
+    include_str!("../sql/functions/adopt_forward.sql"),
+    include_str!("../sql/functions/adopt.sql"),
     include_str!("../sql/functions/inbox.sql"),
 ];
 
@@ -140,7 +145,7 @@ const FUNCTIONS_REVISION: i32 = 19;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x0e8d_fead_86a3_f224;
+const FUNCTIONS_HASH: u64 = 0x32b6_8fb0_f2d9_f17b;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -3,6 +3,7 @@
 //! Users reach the public types through [`crate::admin`].
 
 pub(crate) mod access;
+pub(crate) mod adoption;
 pub(crate) mod alert;
 pub(crate) mod applied;
 pub(crate) mod attempt;

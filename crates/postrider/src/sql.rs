@@ -52,6 +52,16 @@ statements! {
     token_list: ["access_token/token_list"] (INT8, INT8);
     token_revoke: ["access_token/token_revoke"] (TEXT, INT8);
 
+    adoption_begin: ["adoption/adoption_begin"] (TEXT, JSONB);
+    adoption_discard: ["adoption/adoption_discard"] (INT4, INT8_ARRAY);
+    adoption_find: ["adoption/adoption_find"] (TEXT);
+    adoption_finish: ["adoption/adoption_finish"] (INT4);
+    adoption_list: ["adoption/adoption_list"] (INT4, INT8);
+    adoption_plan: ["adoption/adoption_plan"] (TEXT, JSONB);
+    adoption_rows: ["adoption/adoption_rows"] (INT4);
+    adoption_step: ["adoption/adoption_step"] (INT4, BOOL);
+    adoption_undo: ["adoption/adoption_undo"] (INT4, BOOL);
+
     alert_discarded: ["alert/alert_discarded"] (INT8, INT4, INT8);
     alert_endpoints: ["alert/alert_endpoints"] (INT8, INT8, TEXT);
     alert_limits: ["alert/alert_limits"] ();

@@ -7,6 +7,7 @@
 //! statements run. Time comes from the database, shifted by [`Clock`] only in tests.
 
 mod access_token;
+mod adoption;
 mod alert;
 mod alert_causes;
 mod applied;

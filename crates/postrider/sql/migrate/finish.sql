@@ -16,3 +16,4 @@ end
 $$;
 update {schema}.function_set set revision = {revision}, schema_name = {schema_literal};
 select {schema}.watch_renew();
+select {schema}.adopt_renew();

@@ -3,6 +3,7 @@
 //! It fails only when the database is unreachable; everything else is a [`Finding`]. Checks change
 //! nothing and read a bounded number of rows. Every warning or problem comes with advice.
 
+mod adoptions;
 mod attention;
 mod backlog;
 mod connection;
@@ -216,6 +217,7 @@ async fn check_tables(admin: &Admin) -> Result<Vec<Finding>, Error> {
     findings.push(upkeep::partitions(&tables, &admin.store.schema));
     findings.push(upkeep::default_partitions(&tables));
     findings.extend(watches::watches(admin.watches().await)?);
+    findings.extend(adoptions::adoptions(admin.adoptions().await)?);
     Ok(findings)
 }
 

@@ -55,7 +55,7 @@ impl Store {
 }
 
 /// Reports a missing table as the caller's error rather than a schema error.
-fn no_table(error: Error, table: &str) -> Error {
+pub(super) fn no_table(error: Error, table: &str) -> Error {
     match error.sqlstate() {
         Some("42P01" | "42602" | "3F000") => {
             Error::new(ErrorKind::Invalid, format!("there is no table `{table}`"))
@@ -66,7 +66,7 @@ fn no_table(error: Error, table: &str) -> Error {
     }
 }
 
-fn one(rows: Vec<Row>) -> Result<Row, Error> {
+pub(super) fn one(rows: Vec<Row>) -> Result<Row, Error> {
     let none = || Error::new(ErrorKind::Bug, "a statement returned no row");
     rows.into_iter().next().ok_or_else(none)
 }

@@ -5,6 +5,7 @@
 
 mod adapters;
 mod admin;
+mod adoption;
 mod ageing;
 mod alerts;
 mod attention;
@@ -107,6 +108,7 @@ mod scale;
 mod schema;
 mod schema_violations;
 mod schema_violations_access;
+mod schema_violations_adoptions;
 mod schema_violations_alerts;
 mod schema_violations_endpoints;
 mod schema_violations_jobs;

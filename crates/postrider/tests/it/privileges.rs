@@ -65,7 +65,8 @@ async fn explains(client: &Client, but: &[&str]) -> String {
 
 /// Those of the HTTP server are run by no engine, and those of `apply` and of watched tables only
 /// by the owner.
-const OF_SERVER: [&str; 6] = ["access_", "applied_", "audit_", "token_", "watch_", "web_session_"];
+const OF_SERVER: [&str; 7] =
+    ["access_", "adoption_", "applied_", "audit_", "token_", "watch_", "web_session_"];
 
 /// A role that may use the schema and nothing else; it goes with the database's name.
 async fn role(fixture: &Fixture) -> String {
@@ -123,7 +124,7 @@ async fn an_engine_asks_for_exactly_the_privileges_that_its_statements_need() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_operator_may_run_every_statement_but_those_of_watched_tables() {
+async fn an_operator_may_run_every_statement_but_those_of_watched_and_adopted_tables() {
     let fixture = Fixture::new().await;
     let role = role(&fixture).await;
     let statements = for_tests::statements(&Schema::default());
@@ -131,7 +132,7 @@ async fn an_operator_may_run_every_statement_but_those_of_watched_tables() {
     for row in fixture.client.query(text, &[&"operator", &role]).await.unwrap() {
         fixture.sql(row.get(0)).await;
     }
-    let explains = explains(&fixture.client, &["watch_"]).await;
+    let explains = explains(&fixture.client, &["adoption_", "watch_"]).await;
     fixture.sql(&format!("set role {role}")).await;
     fixture.client.batch_execute(&explains).await.unwrap();
     forget(&fixture, &role).await;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use crate::fixture::Fixture;
 use crate::schema_violations::VIOLATIONS;
 use crate::schema_violations_access::OF_ACCESS;
+use crate::schema_violations_adoptions::OF_ADOPTIONS;
 use crate::schema_violations_alerts::OF_ALERTS;
 use crate::schema_violations_endpoints::OF_ENDPOINTS;
 use crate::schema_violations_jobs::OF_JOBS;
@@ -76,6 +77,7 @@ fn violations() -> impl Iterator<Item = &'static (&'static str, &'static str, &'
     let all = [
         VIOLATIONS, //
         OF_ACCESS,
+        OF_ADOPTIONS,
         OF_ALERTS,
         OF_ENDPOINTS,
         OF_JOBS,

@@ -1,0 +1,374 @@
+-- Adopts an outbox table. Each step is a transaction, so an interrupted takeover can be resumed.
+--
+-- 1. `adopt_begin` creates the trigger, which first waits for open inserts. From then on, new rows
+--    wait in `adoption_row`, so that they cannot overtake the unsent ones.
+-- 2. `adopt_step` copies the unsent rows in front of them, and then records both in batches.
+-- 3. When few are left, it locks out writers, records the rest, and lets the trigger record directly.
+--
+-- The trigger's mode is an argument and not a row, which a writer with an old snapshot would misread.
+
+-- Returns the name of an adoption's trigger function.
+create or replace function {schema}.adopt_function(adoption_id integer) returns text
+  language sql immutable as $$ select format('%s.adoption_%s()', {schema_literal}, adoption_id) $$;
+
+-- Returns the name of an adoption's trigger. Two Postrider schemas may adopt one table.
+create or replace function {schema}.adopt_trigger(adoption_id integer) returns text
+  language sql stable as $$
+  select coalesce(
+    (select g.tgname::text from pg_trigger g where g.tgfoid = to_regprocedure({schema}.adopt_function($1)) limit 1),
+    format('postrider_adoption_%s_%s', $1, left(encode(sha256(convert_to({schema_literal}, 'UTF8')), 'hex'), 8)))
+$$;
+
+-- Returns an adoption's table, or null if it was dropped, and whether all its inserts are forwarded.
+create or replace function {schema}.adopt_table(a {schema}.adoption, out relation regclass, out is_active boolean)
+  language sql stable security definer set search_path = pg_catalog, pg_temp as $$
+  select coalesce(min(g.tgrelid) filter (where g.tgparentid = 0), (
+      select c.oid from pg_class c join pg_namespace n on n.oid = c.relnamespace
+      where n.nspname = a.schema_name and c.relname = a.table_name))::regclass,
+    coalesce(bool_and(g.tgenabled in ('O', 'A')), false)
+  from pg_trigger g where g.tgfoid = to_regprocedure({schema}.adopt_function(a.id))
+$$;
+
+-- Returns the statement that creates the trigger function. It runs with the rights of Postrider's
+-- owner, so writers need none.
+create or replace function {schema}.adopt_function_sql(a {schema}.adoption, relation regclass) returns text
+  language sql stable as $$
+  select format(E'create or replace function %s returns trigger language plpgsql security definer\n'
+      '  set search_path = pg_catalog, pg_temp set timezone = ''UTC'' set datestyle = ''ISO''\n'
+      '  set bytea_output = ''hex'' as %s', {schema}.adopt_function(a.id),
+    case when strpos(body, '$adopt$') = 0 then '$adopt$' || body || '$adopt$' else quote_literal(body) end)
+  from format($body$
+declare
+  source jsonb;
+  outcome text;
+begin
+  begin
+    source := %2$s;
+  exception when undefined_column or datatype_mismatch then
+    source := %1$s.adopt_source(tg_relid, new);
+  end;
+  outcome := %1$s.adopt_forward(%3$s, %4$L, tg_argv[0], source,
+    %5$s);
+  return null;
+end
+$body$, {schema_literal}, {schema}.adopt_source_sql(relation), a.id,
+    format('%I.%I', a.schema_name, a.table_name), {schema}.adopt_fields_sql(a.mapping)) body
+$$;
+
+-- Returns the statement that creates the trigger for the adoption's phase.
+create or replace function {schema}.adopt_trigger_sql(a {schema}.adoption, relation regclass) returns text
+  language sql stable as $$
+  select format(E'create or replace trigger %I after insert on %s\n  for each row %sexecute function %s(%L)',
+    {schema}.adopt_trigger(a.id), relation, 'when (' || {schema}.adopt_only_sql(a.mapping) || ') ',
+    left({schema}.adopt_function(a.id), -2), case a.phase when 'forwarding' then 'forward' else 'wait' end)
+$$;
+
+-- Returns the name of the function that deletes forwarded rows once an adoption is finished.
+create or replace function {schema}.adopt_deleter(a {schema}.adoption) returns text
+  language sql stable as $$
+  select coalesce(
+    (select g.tgfoid::regprocedure::text from pg_trigger g where g.tgrelid = t.relation and g.tgname = name),
+    format('%s.%I()', coalesce((select c.relnamespace::regnamespace::text from pg_class c where c.oid = t.relation),
+      quote_ident(a.schema_name)), name))
+  from {schema}.adopt_table(a) t, concat({schema}.adopt_trigger(a.id), '_delete') name
+$$;
+
+-- Returns the statements that make each forwarded row disappear at commit. Until then the writer can
+-- read, update or delete it, as ORMs expect. The function belongs to the table's owner, because a
+-- delete may run that role's triggers. It deletes nothing unless the row was forwarded.
+create or replace function {schema}.adopt_deleter_sql(a {schema}.adoption, relation regclass) returns text[]
+  language sql stable as $$
+  select array[
+    format('drop function if exists %s cascade', name),
+    format('create function %s returns trigger language plpgsql security definer '
+      'set search_path = pg_catalog, pg_temp as %L', name, format($body$
+begin
+  if exists (select from pg_trigger where tgrelid = tg_relid and tgname = %L and tgenabled in ('O', 'A')) then
+    execute format('delete from only %%s where ctid = $1', tg_relid::regclass) using new.ctid;
+  end if;
+  return null;
+end$body$, {schema}.adopt_trigger(a.id))),
+    format('revoke all on function %s from public', name),
+    format('alter function %s owner to %s', name, c.relowner::regrole),
+    format('create constraint trigger %I after insert on %s initially deferred for each row %sexecute function %s',
+      {schema}.adopt_trigger(a.id) || '_delete', relation,
+      'when (' || {schema}.adopt_only_sql(a.mapping) || ') ', name)]
+  from {schema}.adopt_deleter(a) name, pg_class c where c.oid = relation
+$$;
+
+-- Returns the statements that install an adoption, in order.
+create or replace function {schema}.adopt_statements(a {schema}.adoption, relation regclass) returns text[]
+  language sql stable as $$
+  select array[{schema}.adopt_function_sql(a, relation),
+      format('revoke all on function %s from public', {schema}.adopt_function(a.id)),
+      format('alter function %s owner to %s', {schema}.adopt_function(a.id), c.relowner::regrole),
+      {schema}.adopt_trigger_sql(a, relation)]
+    || case when a.finished_at is not null then {schema}.adopt_deleter_sql(a, relation) end
+  from pg_class c where c.oid = '{schema_in_literal}.adoption'::regclass
+$$;
+
+-- Validates a table and a mapping, and returns the adoption as `adopt_begin` would store it.
+create or replace function {schema}.adopt_row(relation regclass, given jsonb) returns {schema}.adoption
+  language plpgsql as $$
+declare
+  a {schema}.adoption;
+  class pg_class := (select c from pg_class c where c.oid = relation);
+  mapping jsonb;
+begin
+  if class.relkind not in ('r', 'p') or class.relpersistence = 't' or class.relispartition
+      or class.relnamespace in ({schema_literal}::regnamespace, 'pg_catalog'::regnamespace)
+      or class.relkind = 'r' and exists (select from pg_inherits i where i.inhparent = relation) then
+    perform {schema}.refuse('PR002', 'table', format('table: %s cannot be adopted', relation),
+      'Name an ordinary or partitioned table of the application: no view, partition or inheritance parent.');
+  elsif not pg_has_role(class.relowner, 'usage') then
+    perform {schema}.refuse('PR002', 'table', format('table: %s belongs to %s', relation, class.relowner::regrole),
+      'Connect as a role that is a member of both the table''s owner and Postrider''s owner.');
+  end if;
+  mapping := {schema}.adopt_mapping(relation, given);
+  begin
+    execute format('select from (%s) u order by u.place limit 0',
+      {schema}.adopt_rows_sql(relation, mapping, mapping ->> 'unsent'));
+  exception when syntax_error_or_access_rule_violation or data_exception then
+    perform {schema}.refuse('PR002', 'unsent', 'unsent: cannot read the rows: ' || sqlerrm,
+      'Write an SQL condition on the table''s columns, and qualify other names with their schema.');
+  end;
+  select k.* into a from {schema}.adoption k, {schema}.adopt_table(k) t where t.relation = $1;
+  if not found then
+    select coalesce(pg_sequence_last_value('{schema_in_literal}.adoption_id_seq'), 0) + 1, n.nspname,
+        class.relname, 0, clock_timestamp() into a.id, a.schema_name, a.table_name, a.taken_over, a.adopted_at
+      from pg_namespace n where n.oid = class.relnamespace;
+  end if;
+  -- Look for unsent rows again if the trigger has missed some, or other rows are wanted now.
+  if not ({schema}.adopt_table(a)).is_active
+      or (a.mapping -> 'unsent', a.mapping -> 'only') is distinct from (mapping -> 'unsent', mapping -> 'only') then
+    a.phase := 'copying';
+  end if;
+  a.mapping := mapping;
+  return a;
+end
+$$;
+
+-- Returns what `adopt_begin` would do, judging by up to 10,000 unsent and 1,000 other rows.
+create or replace function {schema}.adopt_plan(relation regclass, given jsonb, out mapping jsonb,
+  out statements text[], out unsent bigint, out undeclared text[], out unrouted text[], out problems text[])
+  language plpgsql set search_path = pg_catalog, pg_temp set timezone = 'UTC' set datestyle = 'ISO'
+  set bytea_output = 'hex' set row_security = off set client_min_messages = error as $$
+declare
+  a {schema}.adoption := {schema}.adopt_row(relation, given);
+  unsent_rows text := {schema}.adopt_rows_sql(relation, a.mapping,
+    case a.phase when 'copying' then a.mapping ->> 'unsent' else 'false' end);
+begin
+  mapping := a.mapping;
+  statements := {schema}.adopt_statements(a, relation);
+  execute format('select count(*) from (%s limit 1000001) u', unsent_rows) into unsent;
+  if unsent > 1000000 then
+    perform {schema}.refuse('PR002', 'unsent', format('unsent: over 1000000 rows of %s match', relation),
+      'Let the old relay catch up, or narrow the condition with --unsent.');
+  end if;
+  execute format($query$
+    with seen as materialized (
+      select distinct e.type, e.problem, e.problem like 'type: %% is not declared' as is_undeclared
+      from ((%2$s limit 10000) union all (%3$s limit 1000)) u, %1$s.adopt_decode('', u.fields, now()) e)
+    select array(select type from seen where is_undeclared order by 1 limit 200),
+      array(select t.type from %1$s.event_type t
+        where t.type in (select type from seen) and not %1$s.adopt_is_routed(t.type) order by 1 limit 200),
+      array(select distinct problem from seen where not is_undeclared order by 1 limit 5)
+    $query$, {schema_literal}, unsent_rows, {schema}.adopt_rows_sql(relation, a.mapping, 'true'))
+    into undeclared, unrouted, problems;
+end
+$$;
+
+-- Returns whether a subscription or an endpoint wants a type.
+create or replace function {schema}.adopt_is_routed(type text) returns boolean
+  language sql stable as $$
+  select exists (
+    select from {schema}.route r join {schema}.subscription s on s.id = r.subscription_id
+    where r.type = $1 and s.deleted_at is null and (s.name <> 'webhook.fanout' or exists (
+      select from {schema}.endpoint_type t join {schema}.endpoint_glob g on g.glob = t.glob where t.type = $1)))
+$$;
+
+-- Installs the trigger, or replaces the mapping of an adopted table. Returns the adoption's id.
+create or replace function {schema}.adopt_begin(relation regclass, given jsonb) returns integer
+  language plpgsql set search_path = pg_catalog, pg_temp set client_min_messages = warning
+  set row_security = off set lock_timeout = '50ms' as $$
+declare
+  a {schema}.adoption;
+  statement text;
+  since timestamptz := clock_timestamp();
+begin
+  for tries in 1..1000 loop
+    begin
+      lock table {schema}.adoption in exclusive mode;
+      a := {schema}.adopt_row(relation, given);
+      foreach statement in array {schema}.adopt_statements(a, relation) loop
+        execute statement;
+      end loop;
+      update {schema}.adoption k set mapping = a.mapping, phase = a.phase where k.id = a.id;
+      if not found then
+        insert into {schema}.adoption select (a).*;
+        perform setval('{schema_in_literal}.adoption_id_seq', a.id);
+      end if;
+      return a.id;
+    exception when lock_not_available or deadlock_detected then null;
+    end;
+    perform {schema}.await_table(relation, since, tries);
+  end loop;
+end
+$$;
+
+-- Returns how many rows wait, counting up to 1,000.
+create or replace function {schema}.adopt_waiting(adoption_id integer) returns bigint
+  language sql as $$
+  select count(*) from (select from {schema}.adoption_row r
+    where r.adoption_id = $1 and r.problem is null order by r.is_new, r.id limit 1000) w
+$$;
+
+-- Takes the next step. With `retries`, that is to let the rows that were set aside wait again.
+-- Returns 'more' (call again now), 'done' or 'missing'.
+create or replace function {schema}.adopt_step(adoption_id integer, retries boolean) returns text
+  language plpgsql set search_path = pg_catalog, pg_temp set timezone = 'UTC' set datestyle = 'ISO'
+  set bytea_output = 'hex' set row_security = off set lock_timeout = '50ms' as $$
+declare
+  a {schema}.adoption;
+  adopted record;
+  since timestamptz := clock_timestamp();
+begin
+  select t.* into adopted from {schema}.adoption k, {schema}.adopt_table(k) t where k.id = $1;
+  for tries in 1..1000 loop
+    begin
+      select * into a from {schema}.adoption k where k.id = $1 for update;
+      if not found then
+        return 'missing';
+      elsif retries then
+        update {schema}.adoption_row r set problem = null where r.adoption_id = $1 and r.problem is not null;
+      elsif a.phase = 'copying' and adopted.relation is not null then
+        perform {schema}.adopt_copy(a, adopted.relation);
+        update {schema}.adoption k set phase = 'draining' where k.id = $1;
+        -- Without statistics, each batch would sort all rows.
+        analyze (skip_locked) {schema}.adoption_row (adoption_id, problem, key);
+      elsif {schema}.adopt_waiting($1) > 100 then
+        perform {schema}.adopt_drain(a);
+      else
+        if adopted.is_active then
+          execute format('lock table %s in share row exclusive mode', adopted.relation);
+        end if;
+        -- A large transaction may have committed meanwhile. Writers must not wait for all its rows.
+        if {schema}.adopt_waiting($1) <= 200 then
+          perform {schema}.adopt_drain(a);
+          if adopted.is_active and a.phase <> 'forwarding' then
+            update {schema}.adoption k set phase = 'forwarding' where k.id = $1 returning * into a;
+            execute {schema}.adopt_trigger_sql(a, adopted.relation);
+          end if;
+          return 'done';
+        end if;
+      end if;
+      return 'more';
+    exception when lock_not_available or deadlock_detected then null;
+    end;
+    perform {schema}.await_table(adopted.relation, since, tries);
+  end loop;
+end
+$$;
+
+-- Rejects an adoption whose rows cannot safely be deleted as they are inserted.
+create or replace function {schema}.check_adopt_finish(a {schema}.adoption, relation regclass) returns void
+  language plpgsql as $$
+declare
+  reason text := case
+    when a.mapping ->> 'layout' in ('wolverine', 'modulith')
+      then 'its library sends from memory, and needs them to recover from a crash'
+    when exists (select from pg_constraint c where c.confrelid = relation) then 'a foreign key refers to them'
+    when exists (select from pg_trigger g where g.tgrelid = relation and g.tgtype & 8 > 0 and not g.tgisinternal)
+      then 'the table has a delete trigger'
+    when exists (select from pg_class c
+        where c.relkind = 'r' and c.relreplident <> 'f' and pg_get_replica_identity_index(c.oid) is null
+          and c.oid in (select relation union select t.relid from pg_partition_tree(relation) t))
+      then 'the table has no primary key or replica identity' end;
+begin
+  if reason is not null then
+    perform {schema}.refuse('PR002', 'table', format('the rows of %s cannot be deleted: %s', relation, reason),
+      'Stop the old relay yourself. Inserts are forwarded until you run `postrider adopt undo`.');
+  end if;
+end
+$$;
+
+-- Leaves no new rows for the old relay. Returns 'finished', 'not_forwarding' or 'missing'.
+create or replace function {schema}.adopt_finish(adoption_id integer) returns text
+  language plpgsql set search_path = pg_catalog, pg_temp set client_min_messages = warning
+  set lock_timeout = '50ms' as $$
+declare
+  a {schema}.adoption;
+  relation regclass := (select t.relation from {schema}.adoption k, {schema}.adopt_table(k) t where k.id = $1);
+  statement text;
+  since timestamptz := clock_timestamp();
+begin
+  for tries in 1..1000 loop
+    begin
+      select * into a from {schema}.adoption k where k.id = $1 for update;
+      if not found then
+        return 'missing';
+      elsif a.phase <> 'forwarding' or not ({schema}.adopt_table(a)).is_active then
+        return 'not_forwarding';
+      end if;
+      perform {schema}.check_adopt_finish(a, relation);
+      foreach statement in array {schema}.adopt_deleter_sql(a, relation) loop
+        execute statement;
+      end loop;
+      update {schema}.adoption k set finished_at = coalesce(k.finished_at, clock_timestamp()) where k.id = $1;
+      return 'finished';
+    exception when lock_not_available or deadlock_detected then null;
+    end;
+    perform {schema}.await_table(relation, since, tries);
+  end loop;
+end
+$$;
+
+-- Removes an adoption and its triggers. Returns 'undone', 'missing', or 'has_rows' if some rows are
+-- not events yet and `discards` is false.
+create or replace function {schema}.adopt_undo(adoption_id integer, discards boolean) returns text
+  language plpgsql set search_path = pg_catalog, pg_temp set client_min_messages = warning
+  set lock_timeout = '50ms' as $$
+declare
+  a {schema}.adoption;
+  relation regclass := (select t.relation from {schema}.adoption k, {schema}.adopt_table(k) t where k.id = $1);
+  since timestamptz := clock_timestamp();
+begin
+  -- Most rows are deleted before writers are locked out.
+  delete from {schema}.adoption_row r where r.adoption_id = $1 and discards;
+  for tries in 1..1000 loop
+    begin
+      delete from {schema}.adoption k where k.id = $1 returning * into a;
+      if not found then
+        return 'missing';
+      end if;
+      if a.finished_at is not null then
+        execute format('drop function if exists %s cascade', {schema}.adopt_deleter(a));
+      end if;
+      execute format('drop function if exists %s cascade', {schema}.adopt_function($1));
+      delete from {schema}.adoption_row r where r.adoption_id = $1 and discards;
+      if exists (select from {schema}.adoption_row r where r.adoption_id = $1) then
+        raise restrict_violation;
+      end if;
+      return 'undone';
+    exception
+      when restrict_violation then return 'has_rows';
+      when lock_not_available or deadlock_detected then null;
+    end;
+    perform {schema}.await_table(relation, since, tries);
+  end loop;
+end
+$$;
+
+-- Regenerates every trigger function for this version and schema name. Called by `migrate`.
+create or replace function {schema}.adopt_renew() returns void
+  language plpgsql set search_path = pg_catalog, pg_temp as $$
+declare
+  statement text;
+begin
+  for statement in select {schema}.adopt_function_sql(a, t.relation)
+    from {schema}.adoption a, {schema}.adopt_table(a) t where t.relation is not null
+  loop
+    execute statement;
+  end loop;
+end
+$$;

@@ -1,0 +1,189 @@
+-- Turns the fields of an outbox row into an event. Nothing here writes, so catching an error takes
+-- no transaction id, and a writer may insert any number of rows.
+
+-- Reads an unsigned little-endian integer of four bytes.
+create or replace function {schema}.adopt_integer(bytes bytea, at integer) returns bigint
+  language sql immutable as $$
+  select get_byte($1, $2) + get_byte($1, $2 + 1) * 256 + get_byte($1, $2 + 2) * 65536
+    + get_byte($1, $2 + 3) * 16777216::bigint
+$$;
+
+-- Unpacks a Wolverine envelope, written by .NET's BinaryWriter: the time, the number of headers,
+-- their names and values, the length of the message, and the message.
+create or replace function {schema}.adopt_wolverine(fields jsonb) returns jsonb
+  language plpgsql stable as $$
+declare
+  envelope bytea := (fields ->> 'bytes')::bytea;
+  at integer := 12;
+  size integer;
+  texts text[] := '{}';
+  headers jsonb;
+  ticks bigint;
+begin
+  for n in 1..2 * {schema}.adopt_integer(envelope, 8) loop
+    -- A length has seven bits in each byte. The eighth says that another byte follows.
+    size := 0;
+    for shift in 0..28 by 7 loop
+      size := size | ((get_byte(envelope, at) & 127) << shift);
+      at := at + 1;
+      exit when get_byte(envelope, at - 1) < 128;
+    end loop;
+    texts := texts || convert_from(substr(envelope, at + 1, size), 'UTF8');
+    at := at + size;
+  end loop;
+  if {schema}.adopt_integer(envelope, at) <> length(envelope) - at - 4 then
+    raise data_exception;
+  end if;
+  headers := jsonb_object(texts);
+  -- Units of 100 ns since the year 1. The top two bits say that the time is in UTC.
+  ticks := (({schema}.adopt_integer(envelope, 4) & 1073741823) << 32) + {schema}.adopt_integer(envelope, 0);
+  return jsonb_build_object('time', (ticks - 621355968000000000) / 10,
+      'subject', coalesce(headers -> 'partition-key', headers -> 'group-id', headers -> 'saga-id'),
+      'tenant', nullif(headers ->> 'tenant-id', '*DEFAULT*'),
+      'content_type', headers -> 'content-type', 'not_before', headers -> 'time-to-send',
+      'headers', headers - '{id,content-type,attempts,accepted-content-types}'::text[]
+        || jsonb_build_object('traceparent', substring(headers ->> 'parent-id', '^00-[0-9a-f-]{52}$')))
+    || fields || jsonb_build_object('bytes', substr(envelope, at + 5));
+exception when data_exception then
+  raise 'payload: is not a Wolverine envelope';
+end
+$$;
+
+-- Unpacks a MassTransit row. Its types are URNs joined by semicolons, the most specific one first.
+create or replace function {schema}.adopt_masstransit(fields jsonb) returns jsonb
+  language plpgsql stable as $$
+declare
+  envelope jsonb;
+  headers jsonb := (fields ->> 'headers')::jsonb;
+begin
+  if starts_with(fields ->> 'content_type', 'application/vnd.masstransit+json') then
+    envelope := (fields ->> 'payload')::jsonb;
+    fields := fields
+      || jsonb_build_object('payload', (envelope -> 'message')::text, 'content_type', 'application/json');
+  end if;
+  return fields || jsonb_build_object(
+    'type', regexp_replace(coalesce(nullif(fields ->> 'type', ''), envelope #>> '{messageType,0}'),
+      'urn:message:|;.*', '', 'g'),
+    'headers', jsonb_build_object('traceparent', substring(headers ->> 'MT-Activity-Id', '^00-[0-9a-f-]{52}$'))
+      || headers);
+end
+$$;
+
+-- Makes an object valid as headers: values become text, and reserved names get a prefix.
+create or replace function {schema}.adopt_headers(headers jsonb) returns jsonb
+  language plpgsql stable as $$
+begin
+  if jsonb_typeof(headers) not in ('object', 'null') then
+    perform {schema}.check_headers(headers, null);
+  end if;
+  return (select jsonb_object_agg(
+      case when h.key ~* '^(postrider-|webhook-|ce-|content-type$)' then 'outbox-' else '' end
+        || regexp_replace(h.key, '[^A-Za-z0-9._-]', '-', 'g'),
+      regexp_replace(h.value, '[\u0001-\u001f\u007f-\u009f]', ' ', 'g'))
+    from jsonb_each_text(nullif(headers, 'null')) h where h.value is not null);
+end
+$$;
+
+-- Parses a timestamp, or a Unix time whose unit (s, ms, us or ns) follows from its length.
+create or replace function {schema}.adopt_time(value text) returns timestamptz
+  language plpgsql stable as $$
+begin
+  if value ~ '^[0-9]{10}([0-9]{3})*$' then
+    return timestamptz 'epoch' + rpad(value, 16, '0')::bigint * interval '1 microsecond';
+  elsif value::timestamptz < 'epoch' then
+    -- A placeholder, such as the default of a .NET DateTime.
+    return null;
+  end if;
+  return value::timestamptz;
+end
+$$;
+
+-- Sets the payload: JSON as data, and anything else unchanged as a body.
+create or replace function {schema}.adopt_payload(e {schema}.adoption_row, fields jsonb)
+  returns {schema}.adoption_row language plpgsql stable as $$
+begin
+  if coalesce(fields ->> 'content_type' ~* '^(application/json *(;.*)?)?$', fields ->> 'bytes' is null) then
+    begin
+      e.data := coalesce(fields ->> 'payload', convert_from((fields ->> 'bytes')::bytea, 'UTF8'), 'null')::jsonb;
+      return e;
+    exception when data_exception then null;
+    end;
+  end if;
+  e.body := coalesce((fields ->> 'bytes')::bytea, convert_to(fields ->> 'payload', 'UTF8'), '');
+  e.content_type := coalesce(nullif(fields ->> 'content_type', ''),
+    case when fields ? 'bytes' then 'application/octet-stream' else 'text/plain; charset=utf-8' end);
+  return e;
+end
+$$;
+
+-- Returns the event for a row, with a `problem` if `record` would refuse it. `origin` names the
+-- table, and `seen_at` is the latest time that the event can have.
+create or replace function {schema}.adopt_decode(origin text, fields jsonb, seen_at timestamptz)
+  returns {schema}.adoption_row language plpgsql as $$
+declare
+  e {schema}.adoption_row;
+  id text := fields ->> 'id';
+begin
+  if fields ->> 'layout' in ('wolverine', 'masstransit') then
+    fields := case fields ->> 'layout' when 'wolverine' then {schema}.adopt_wolverine(fields)
+      else {schema}.adopt_masstransit(fields) end;
+  end if;
+  e.type := btrim(regexp_replace(fields ->> 'type', '[^A-Za-z0-9_\u0080-\U0010ffff-]+', '.', 'g'), '.');
+  e.subject := coalesce(nullif(fields ->> 'subject', ''), e.type);
+  e.key := coalesce(nullif(fields ->> 'key', ''), e.subject);
+  e.tenant := coalesce(fields ->> 'tenant', '');
+  if not {schema}.is_name(e.subject || e.key || e.tenant, 255) then
+    e.subject := {schema}.watch_fit(e.subject, 1024);
+    e.key := {schema}.watch_fit(e.key, 1024);
+    e.tenant := coalesce({schema}.watch_fit(nullif(e.tenant, ''), 255), '');
+  end if;
+  e := {schema}.adopt_payload(e, fields);
+  e.headers := coalesce(jsonb_strip_nulls(fields -> 'named'), '{}');
+  if id ~* '^[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}$' then
+    e.event_id := id::uuid;
+  elsif id <> '' then
+    -- A UUIDv8. The time tells rows apart after the table's sequence was restarted.
+    e.event_id := overlay(overlay(left(encode(sha256(convert_to(
+      concat_ws(' ', origin, id, fields ->> 'time'), 'UTF8')), 'hex'), 32) placing '8' from 13) placing '8' from 17);
+    e.headers := e.headers || jsonb_build_object('outbox-id', id);
+  else
+    raise '%', case when fields is null then 'a column was renamed or dropped: adopt the table again'
+      else 'id: is empty' end;
+  end if;
+  e.occurred_at := least(seen_at, case when fields ? 'time' then {schema}.adopt_time(fields ->> 'time') end);
+  if fields ->> 'headers' <> '' then
+    e.headers := coalesce({schema}.adopt_headers((fields ->> 'headers')::jsonb), '{}') || e.headers;
+  end if;
+  -- Typical rows skip the full check: the names of mapped headers were checked with the mapping.
+  if (fields ->> 'headers' is null and e.headers::text !~ '[\\\u007f-\u009f]' and pg_column_size(e.headers) < 2000
+      and {schema}.is_short(e.data) and not starts_with(e.type, 'postrider.') and not fields ? 'not_before')
+      is not true then
+    perform {schema}.check_text('type', e.type, 255, null);
+    -- The header that `adopt_record` adds counts towards the limit.
+    perform {schema}.checked_data(e.type, e.subject, coalesce(e.data, '{}'), e.key, e.tenant,
+      e.headers || '{"outbox-adoption": "2147483647"}', e.body, e.content_type, null);
+    if (fields ->> 'not_before')::timestamptz > clock_timestamp() then
+      raise 'the message is scheduled for %', (fields ->> 'not_before')::timestamptz;
+    end if;
+  end if;
+  perform from {schema}.event_type t
+    where t.type = e.type and (t.rules is null or {schema}.data_fit(e.data, t.broken, t.texts));
+  if not found then
+    -- `check_unfit` would search for similar types, which is too slow to do for each row.
+    if e.type ~ '^[A-Za-z0-9_.-]{1,255}$' and not exists (select from {schema}.event_type t where t.type = e.type)
+        and not (select s.undeclared_types from {schema}.setting s) then
+      raise 'type: % is not declared', e.type;
+    end if;
+    perform {schema}.check_unfit(e.type, e.data, null);
+  end if;
+  return e;
+exception when lock_not_available or transaction_rollback then
+  raise;
+when others then
+  e.problem := left(sqlerrm, 1000);
+  e.key := {schema}.watch_fit(e.key, 1024);
+  e.tenant := coalesce({schema}.watch_fit(nullif(coalesce(e.tenant, fields ->> 'tenant'), ''), 255), '');
+  e.occurred_at := coalesce(e.occurred_at, seen_at);
+  return e;
+end
+$$;

@@ -1,0 +1,159 @@
+-- Records outbox rows as events: new rows from the trigger, and waiting rows in batches.
+
+-- Records a decoded row as `record` would, but with the row's time, and with its id however old.
+-- Returns 'recorded', 'duplicate', or 'taken' if the id belongs to a different event.
+create or replace function {schema}.adopt_record(adoption_id integer, e {schema}.adoption_row) returns text
+  language plpgsql as $$
+declare
+  -- The transaction id first, the sequence second: the relay's watermark relies on this order.
+  number bigint := case when pg_current_xact_id() is not null then nextval('{schema_in_literal}.event_seq') end;
+  -- The same hash as in `record`, so that a writer may do both with one id.
+  hash bytea := sha256(convert_to(jsonb_build_array(e.type, e.subject, e.data, encode(e.body, 'base64'),
+    e.content_type, e.key, e.tenant, nullif(e.headers - '{traceparent,tracestate}'::text[], '{}'))::text, 'UTF8'));
+begin
+  -- The idempotency window starts now, whatever the age of the row.
+  insert into {schema}.record_key (id, content_hash, seq, occurred_at)
+    values (e.event_id, hash, number, clock_timestamp()) on conflict do nothing;
+  if not found then
+    perform from {schema}.record_key k where k.id = e.event_id and k.content_hash = hash;
+    return case when found then 'duplicate' else 'taken' end;
+  end if;
+  -- The doctor finds these events by the header. A counter would make writers wait for each other.
+  insert into {schema}.event (seq, occurred_at, id, tenant, type, subject, key, data, body, content_type, headers)
+    values (number, e.occurred_at, e.event_id, e.tenant, e.type, e.subject, e.key, e.data, e.body,
+      e.content_type, e.headers || jsonb_build_object('outbox-adoption', $1::text));
+  insert into {schema}.owed (seq, occurred_at) values (number, e.occurred_at);
+  if not pg_try_advisory_xact_lock_shared({bell_key}) then
+    if current_setting('postrider.wake', true) is distinct from 'off' and pg_notification_queue_usage() < 0.5 then
+      perform pg_notify({channel}, 'owed');
+    end if;
+  end if;
+  return 'recorded';
+end
+$$;
+
+-- Returns whether a row must wait for an earlier row with its key. As with a poisoned event, that
+-- is so only if its type has an ordered subscription.
+create or replace function {schema}.adopt_is_behind(
+  adoption_id integer, is_new boolean, id bigint, e {schema}.adoption_row) returns boolean
+  -- The table's statistics are those of a takeover, and would have each call planned anew.
+  language plpgsql set plan_cache_mode = force_generic_plan set enable_seqscan = off as $$
+begin
+  perform from {schema}.adoption_row r
+    where r.adoption_id = $1 and r.key = e.key and (r.is_new, r.id) < ($2, $3) and r.tenant = e.tenant
+    order by r.is_new, r.id limit 1;
+  if found then
+    perform from {schema}.route r join {schema}.subscription s on s.id = r.subscription_id
+      where r.type = e.type and s.lane_on_failure is not null limit 1;
+  end if;
+  return found;
+end
+$$;
+
+-- Stores a decoded row that is not recorded now.
+create or replace function {schema}.adopt_keep(
+  adoption_id integer, is_new boolean, source jsonb, e {schema}.adoption_row) returns bigint
+  language plpgsql as $$
+begin
+  e.id := nextval('{schema_in_literal}.adoption_row_id_seq');
+  e.adoption_id := $1;
+  e.is_new := $2;
+  e.source := $3;
+  insert into {schema}.adoption_row select (e).*;
+  return e.id;
+end
+$$;
+
+-- Reads a row by the table's current columns, after they have changed.
+create or replace function {schema}.adopt_source(relation regclass, new record, out source jsonb)
+  language plpgsql as $$
+begin
+  execute format('select %s from (select ($1).*) new', {schema}.adopt_source_sql(relation)) into source using new;
+end
+$$;
+
+-- Handles an insert. Returns 'recorded', 'duplicate', 'waiting' or 'set_aside'.
+create or replace function {schema}.adopt_forward(
+  adoption_id integer, origin text, mode text, source jsonb, fields jsonb) returns text
+  language plpgsql as $$
+declare
+  e {schema}.adoption_row := {schema}.adopt_decode(origin, fields, clock_timestamp());
+  outcome text;
+begin
+  if mode = 'forward' and e.problem is null and not {schema}.adopt_is_behind($1, true, 9223372036854775807, e) then
+    outcome := {schema}.adopt_record($1, e);
+    if outcome <> 'taken' then
+      return outcome;
+    end if;
+    e.problem := format('id: %s was already recorded with different content', e.event_id);
+  end if;
+  e.id := {schema}.adopt_keep($1, true, source, e);
+  if e.problem is null then
+    return 'waiting';
+  end if;
+  raise warning 'Postrider set aside row % of %', e.id, origin
+    using hint = format('See: postrider adopt rows %L', origin);
+  return 'set_aside';
+end
+$$;
+
+-- Copies the unsent rows. A row that was inserted after the trigger committed together with its
+-- waiting copy, so one snapshot sees both or neither.
+create or replace function {schema}.adopt_copy(a {schema}.adoption, relation regclass) returns void
+  -- Statistics say that no row waits, however many do.
+  language plpgsql set enable_nestloop = off set jit = off as $$
+declare
+  unsent record;
+begin
+  for unsent in execute format('select u.source, e from (%2$s) u
+      cross join lateral %1$s.adopt_decode($2, u.fields, now()) e
+      where not exists (select from %1$s.adoption_row r where r.adoption_id = $1 and %3$s = u.fields)
+      order by u.place, e.occurred_at, u.address',
+      {schema_literal}, {schema}.adopt_rows_sql(relation, a.mapping, a.mapping ->> 'unsent'),
+      {schema}.adopt_fields_sql(a.mapping))
+    using a.id, format('%I.%I', a.schema_name, a.table_name)
+  loop
+    perform {schema}.adopt_keep(a.id, false, unsent.source, unsent.e);
+  end loop;
+end
+$$;
+
+-- Records or sets aside the first 1,000 waiting rows. They are decoded again, because the mapping,
+-- the types or the limits may have changed.
+create or replace function {schema}.adopt_drain(a {schema}.adoption) returns void
+  language plpgsql as $$
+declare
+  waiting record;
+  e {schema}.adoption_row;
+  outcome text;
+  recorded integer := 0;
+  -- While no row is set aside, none can be behind another.
+  has_problem boolean := exists (
+    select from {schema}.adoption_row r where r.adoption_id = a.id and r.problem is not null);
+begin
+  for waiting in execute format('select id, is_new, source, occurred_at, %s as fields from %s.adoption_row
+      where adoption_id = $1 and problem is null order by is_new, id limit 1000',
+      {schema}.adopt_fields_sql(a.mapping), {schema_literal}) using a.id
+  loop
+    perform from {schema}.adoption_row r where r.id = waiting.id for update;
+    -- It was discarded or erased meanwhile.
+    continue when not found;
+    e := {schema}.adopt_decode(format('%I.%I', a.schema_name, a.table_name), waiting.fields, waiting.occurred_at);
+    if e.problem is null and has_problem and {schema}.adopt_is_behind(a.id, waiting.is_new, waiting.id, e) then
+      e.problem := 'an earlier row with its key is set aside';
+    elsif e.problem is null then
+      outcome := {schema}.adopt_record(a.id, e);
+      recorded := recorded + (outcome = 'recorded' and not waiting.is_new)::integer;
+      delete from {schema}.adoption_row r where r.id = waiting.id and outcome <> 'taken';
+      continue when found;
+      e.problem := format('id: %s was already recorded with different content', e.event_id);
+    end if;
+    update {schema}.adoption_row r set problem = e.problem, event_id = e.event_id, type = e.type,
+        tenant = e.tenant, subject = e.subject, key = e.key, data = e.data, body = e.body,
+        content_type = e.content_type, headers = e.headers
+      where r.id = waiting.id;
+    has_problem := true;
+  end loop;
+  update {schema}.adoption k set taken_over = k.taken_over + recorded where k.id = a.id;
+end
+$$;

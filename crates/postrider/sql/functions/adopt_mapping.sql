@@ -1,0 +1,185 @@
+-- Works out which columns of an outbox table make up an event, and compiles that into SQL.
+--
+-- A mapping is a JSON object. `layout`, `order`, `only` and `unsent` describe the table. Every other
+-- member is a template for a field of the event, or for one header if it is named `header:NAME`.
+
+-- Returns the first of `names` that is a column, ignoring case and underscores, as ORMs vary in both.
+create or replace function {schema}.adopt_column(relation regclass, names text, types regtype[] default null)
+  returns text language sql stable as $$
+  select a.attname::text from string_to_table(names, ' ') with ordinality n(name, place)
+  join pg_attribute a on a.attrelid = relation and a.attnum > 0 and not a.attisdropped
+    and replace(lower(a.attname), '_', '') = n.name
+  where types is null or a.atttypid = any(types)
+  order by n.place, a.attnum limit 1
+$$;
+
+-- Recognizes the library that created a table.
+create or replace function {schema}.adopt_layout(relation regclass) returns text
+  language sql stable as $$
+  select case when exact @> '{id,aggregatetype,aggregateid,payload}' then 'debezium'
+    when loose @> '{id,ownerid,destination,body,messagetype}' then 'wolverine'
+    when loose @> '{sequencenumber,messageid,senttime,contenttype,body}' then 'masstransit'
+    when loose @> '{id,listenerid,eventtype,serializedevent,publicationdate}' then 'modulith'
+    else 'custom' end
+  from (select array_agg(a.attname::text) as exact, array_agg(replace(lower(a.attname), '_', '')) as loose
+    from pg_attribute a where a.attrelid = relation and a.attnum > 0 and not a.attisdropped) c
+$$;
+
+-- Returns the mapping that a layout's column names suggest.
+create or replace function {schema}.adopt_defaults(relation regclass, layout text) returns jsonb
+  language plpgsql stable as $$
+declare
+  m jsonb;
+begin
+  select jsonb_strip_nulls(jsonb_object_agg(d.field, '{' || {schema}.adopt_column(relation, d.names) || '}'))
+  into m from (values
+    (null, 'id', 'eventid messageid uuid id'),
+    (null, 'type', 'eventtype messagetype type eventname topic'),
+    (null, 'payload', 'payload serializedevent body data content'),
+    (null, 'time', 'occurredat occurredon occurredonutc createdat insertedat publicationdate timestamp'),
+    (null, 'content_type', 'contenttype'),
+    (null, 'headers', 'headers'),
+    (null, 'tenant', 'tenantid tenant'),
+    (null, 'aggregate', 'aggregatetype'),
+    (null, 'subject', 'aggregateid subject partitionkey key'),
+    ('debezium', 'key', 'aggregateid'),
+    ('debezium', 'header:id', 'id'),
+    ('wolverine', 'header:destination', 'destination'),
+    ('masstransit', 'sent_time', 'senttime'),
+    ('masstransit', 'correlation', 'correlationid'),
+    ('masstransit', 'not_before', 'enqueuetime'),
+    ('masstransit', 'header:destination', 'destinationaddress'),
+    ('masstransit', 'header:correlation-id', 'correlationid'),
+    ('masstransit', 'header:conversation-id', 'conversationid'),
+    ('modulith', 'header:listener', 'listenerid')
+  ) d(of_layout, field, names) where coalesce(d.of_layout, layout) = layout;
+  if layout = 'wolverine' then
+    -- Its optional timestamp column is for recovery. The envelope has the time of the message.
+    m := m - 'time';
+  end if;
+  return m - '{aggregate,sent_time,correlation}'::text[] || jsonb_strip_nulls(jsonb_build_object(
+    'layout', layout,
+    'time', m ->> 'sent_time',
+    'subject', coalesce(m ->> 'correlation', (m ->> 'aggregate') || ':' || (m ->> 'subject')),
+    'type', case layout when 'debezium' then (m ->> 'aggregate') || coalesce('.' || (m ->> 'type'), '') end,
+    'order', {schema}.adopt_column(relation, 'sequencenumber seq position id', '{int4,int8}'),
+    'unsent', coalesce(
+      quote_ident({schema}.adopt_column(relation, 'completiondate sentat publishedat processedat '
+        'processedon processedonutc dispatchedat deliveredat')) || ' is null',
+      quote_ident({schema}.adopt_column(relation, 'sent published processed dispatched delivered', '{bool}'))
+        || ' is not true',
+      -- Debezium reads the WAL and marks nothing. The other two delete the rows that they have sent.
+      case when layout = 'debezium' then 'false' when layout in ('wolverine', 'masstransit') then 'true' end)));
+end
+$$;
+
+-- Validates one member of a mapping, and turns a bare column name into a template.
+create or replace function {schema}.adopt_member(relation regclass, field text, value text) returns text
+  language plpgsql as $$
+begin
+  if field in ('layout', 'unsent') then
+    return value;
+  elsif field = 'only' and value !~ '.=.' then
+    perform {schema}.refuse('PR002', field, 'only: must be COLUMN=VALUE');
+  elsif field in ('order', 'only') then
+    perform {schema}.watch_column(relation, split_part(value, '=', 1), field);
+    return value;
+  elsif starts_with(field, 'header:') then
+    perform {schema}.check_headers(jsonb_build_object(substr(field, 8), ''), null);
+  end if;
+  if value !~ '[{}]' and (field in ('id', 'payload', 'time', 'headers') or exists (
+      select from pg_attribute a where a.attrelid = relation and a.attnum > 0 and a.attname = value)) then
+    value := '{' || value || '}';
+  end if;
+  if regexp_replace(value, '\{[^{}]+\}', '', 'g') ~ '[{}]' then
+    perform {schema}.refuse('PR002', field, format('%s: %s has an unmatched brace', field, to_json(value)),
+      'Columns are written in braces, such as order:{id}.');
+  elsif field = 'payload' and value !~ '^\{[^{}]+\}$' then
+    perform {schema}.refuse('PR002', field, 'payload: must be one column');
+  end if;
+  perform {schema}.watch_column(relation, p.name, field) from unnest({schema}.watch_parts(value)) p(name);
+  return value;
+end
+$$;
+
+-- Completes and validates a mapping. An empty member of `given` removes the default.
+create or replace function {schema}.adopt_mapping(relation regclass, given jsonb) returns jsonb
+  language plpgsql as $$
+declare
+  layout text := coalesce(given ->> 'layout', {schema}.adopt_layout(relation));
+  m jsonb;
+  field text;
+begin
+  if layout not in ('debezium', 'wolverine', 'masstransit', 'modulith', 'custom') then
+    perform {schema}.refuse('PR002', 'layout',
+      format('layout: %s is not one of debezium, wolverine, masstransit, modulith, custom', to_json(layout)));
+  end if;
+  select jsonb_object_agg(f.key, {schema}.adopt_member(relation, f.key, f.value)) into m
+    from jsonb_each_text({schema}.adopt_defaults(relation, layout) || jsonb_strip_nulls(given)) f
+    where f.value <> '';
+  foreach field in array '{id,type,payload}'::text[] loop
+    -- Older MassTransit tables have the type only in the envelope.
+    continue when m ? field or (layout, field) = ('masstransit', 'type');
+    perform {schema}.refuse('PR002', field, format('%s: no column of %s was recognized', field, relation),
+      (select format('Name one with --%s: %s.', field, string_agg(a.attname, ', ' order by a.attnum))
+       from pg_attribute a where a.attrelid = relation and a.attnum > 0 and not a.attisdropped));
+  end loop;
+  if not m ? 'unsent' then
+    perform {schema}.refuse('PR002', 'unsent', format('unsent: cannot tell which rows of %s were sent', relation),
+      'Give a condition such as --unsent "status = ''new''", or --unsent true if sent rows are deleted.');
+  end if;
+  if ({schema}.watch_type(relation, btrim(m ->> 'payload', '{}'))).id = 'bytea'::regtype then
+    m := m - 'payload' || jsonb_build_object('bytes', m -> 'payload');
+  end if;
+  return m;
+end
+$$;
+
+-- Returns the expression that turns the row `new` into an object of texts. It uses only output
+-- functions, so no cast written by the table's owner runs with the rights of Postrider's owner.
+create or replace function {schema}.adopt_source_sql(relation regclass) returns text
+  language sql stable as $$
+  select format(E'jsonb_object(array[\n      %s])', string_agg(
+    format('%1$L, case when num_nulls(new.%1$I) = 0 then concat(new.%1$I) end', a.attname),
+    E',\n      ' order by a.attnum))
+  from pg_attribute a
+  where a.attrelid = relation and a.attnum > 0 and not a.attisdropped and a.attgenerated <> 'v'
+$$;
+
+-- Returns the expression that fills in the templates from `source`. It is null if a column is missing.
+create or replace function {schema}.adopt_fields_sql(mapping jsonb) returns text
+  language sql stable as $$
+  with field as (
+    select f.key as name, starts_with(f.key, 'header:') as is_header, parts,
+      case when parts = '{}' then quote_literal(f.value)
+        when f.value = '{' || parts[1] || '}' then format('source ->> %L', parts[1])
+        else format('format(%L%s)', regexp_replace(replace(f.value, '%', '%%'), '\{[^{}]+\}', '%s', 'g'),
+          (select string_agg(format(', source ->> %L', p.name), '' order by p.place)
+           from unnest(parts) with ordinality p(name, place))) end as value
+    from jsonb_each_text(mapping - '{order,only,unsent}'::text[]) f, {schema}.watch_parts(f.value) parts
+  )
+  select format(E'case when source ?& %L then jsonb_build_object(\n    %s%s) end',
+    array(select distinct unnest(f.parts) from field f order by 1),
+    string_agg(format('%L, %s', name, value), E',\n    ') filter (where not is_header),
+    E',\n    ''named'', jsonb_object(array['
+      || string_agg(format('%L, %s', substr(name, 8), value), ', ') filter (where is_header) || '])')
+  from field
+$$;
+
+-- Returns the condition on `new` that selects the rows to forward, or null for all rows.
+create or replace function {schema}.adopt_only_sql(mapping jsonb) returns text
+  language sql stable as $$
+  select format('concat(new.%I) like %L', part[1],
+    replace(regexp_replace(part[2], '[%_\\]', '\\\&', 'g'), '*', '%'))
+  from regexp_match(mapping ->> 'only', '^([^=]+)=(.*)$') part where part is not null
+$$;
+
+-- Returns the query for the rows that meet `condition`: `source`, `fields`, and their order.
+create or replace function {schema}.adopt_rows_sql(relation regclass, mapping jsonb, condition text)
+  returns text language sql stable as $$
+  select format(E'select s.*, %s as fields from (select %s as source, %s as place, new.ctid as address '
+      'from %s new where (%s\n) and %s offset 0) s',
+    {schema}.adopt_fields_sql(mapping), {schema}.adopt_source_sql(relation),
+    coalesce('new.' || quote_ident(mapping ->> 'order'), '0'), relation, condition,
+    coalesce({schema}.adopt_only_sql(mapping), 'true'))
+$$;

@@ -1,0 +1,155 @@
+//! Tables `adoption` and `adoption_row`. Only the schema's functions create and drop the triggers.
+
+use tokio_postgres::Row;
+use tokio_postgres::types::Json;
+
+use super::watch::{no_table, one};
+use super::{Param, Store};
+use crate::model::adoption::{
+    Adoption, AdoptionOutcome, AdoptionPlan, AdoptionState, Outbox, SetAsideRow,
+};
+use crate::sql::Statement;
+use crate::{Error, ErrorKind};
+
+impl Store {
+    /// What adopting a table would do.
+    pub(crate) async fn adoption_plan(&self, outbox: &Outbox) -> Result<AdoptionPlan, Error> {
+        let row = self.query_outbox(&self.statements.adoption_plan, outbox).await?;
+        Ok(AdoptionPlan {
+            mapping: row.try_get::<_, Json<_>>("mapping")?.0,
+            statements: row.try_get("statements")?,
+            unsent: row.try_get("unsent")?,
+            undeclared: row.try_get("undeclared")?,
+            unrouted: row.try_get("unrouted")?,
+            problems: row.try_get("problems")?,
+        })
+    }
+
+    /// Installs the trigger and returns the id of the adoption.
+    pub(crate) async fn begin_adoption(&self, outbox: &Outbox) -> Result<i32, Error> {
+        Ok(self.query_outbox(&self.statements.adoption_begin, outbox).await?.try_get("id")?)
+    }
+
+    async fn query_outbox(&self, statement: &Statement, outbox: &Outbox) -> Result<Row, Error> {
+        let rows = self.query(statement, &[&outbox.table, &outbox.mapping()]).await;
+        one(rows.map_err(|error| no_table(error, &outbox.table))?)
+    }
+
+    /// The id of a table's adoption.
+    pub(crate) async fn adoption_id(&self, table: &str) -> Result<i32, Error> {
+        let rows = self.query(&self.statements.adoption_find, &[&table]).await;
+        let rows = rows.map_err(|error| no_table(error, table))?;
+        let missing = || {
+            Error::new(ErrorKind::NotFound, format!("`{table}` is not adopted"))
+                .with_hint("see: postrider adopt list")
+        };
+        Ok(rows.first().ok_or_else(missing)?.try_get("id")?)
+    }
+
+    /// Records the rows that are unsent, waiting or set aside, one transaction for each batch.
+    pub(crate) async fn take_over(&self, id: i32) -> Result<Adoption, Error> {
+        let mut retries = true;
+        while self.adoption_word(&self.statements.adoption_step, &[&id, &retries]).await? == "more"
+        {
+            retries = false;
+        }
+        self.adoption(id).await
+    }
+
+    /// Leaves no new rows for the old relay.
+    pub(crate) async fn finish_adoption(&self, id: i32) -> Result<AdoptionOutcome, Error> {
+        outcome(&self.adoption_word(&self.statements.adoption_finish, &[&id]).await?)
+    }
+
+    /// Removes an adoption and its triggers.
+    pub(crate) async fn undo_adoption(
+        &self,
+        id: i32,
+        discards: bool,
+    ) -> Result<AdoptionOutcome, Error> {
+        outcome(&self.adoption_word(&self.statements.adoption_undo, &[&id, &discards]).await?)
+    }
+
+    /// Deletes rows that were set aside.
+    pub(crate) async fn discard_set_aside(
+        &self,
+        id: i32,
+        rows: &[i64],
+    ) -> Result<AdoptionOutcome, Error> {
+        outcome(&self.adoption_word(&self.statements.adoption_discard, &[&id, &rows]).await?)
+    }
+
+    async fn adoption_word(
+        &self,
+        statement: &Statement,
+        params: &[Param<'_>],
+    ) -> Result<String, Error> {
+        Ok(one(self.query(statement, params).await?)?.try_get("outcome")?)
+    }
+
+    /// One adoption.
+    pub(crate) async fn adoption(&self, id: i32) -> Result<Adoption, Error> {
+        self.adoptions(Some(id)).await?.pop().ok_or_else(undone)
+    }
+
+    /// The adoption with this id, or all of them by table.
+    pub(crate) async fn adoptions(&self, id: Option<i32>) -> Result<Vec<Adoption>, Error> {
+        let rows = self.query(&self.statements.adoption_list, &[&id, &self.clock.shift()]).await?;
+        rows.iter().map(adoption).collect()
+    }
+
+    /// The first rows that were set aside.
+    pub(crate) async fn set_aside_rows(&self, id: i32) -> Result<Vec<SetAsideRow>, Error> {
+        self.query(&self.statements.adoption_rows, &[&id]).await?.iter().map(set_aside).collect()
+    }
+}
+
+fn undone() -> Error {
+    Error::new(ErrorKind::NotFound, "another session has undone the adoption")
+}
+
+fn unknown(word: &str) -> Error {
+    Error::new(ErrorKind::Bug, format!("unknown adoption result `{word}`"))
+}
+
+fn outcome(word: &str) -> Result<AdoptionOutcome, Error> {
+    match word {
+        "finished" | "undone" | "discarded" => Ok(AdoptionOutcome::Done),
+        "not_forwarding" => Ok(AdoptionOutcome::NotForwarding),
+        "has_rows" => Ok(AdoptionOutcome::HasRows),
+        "no_row" => Ok(AdoptionOutcome::NoRow),
+        "missing" => Err(undone()),
+        other => Err(unknown(other)),
+    }
+}
+
+fn adoption(row: &Row) -> Result<Adoption, Error> {
+    use AdoptionState::{Broken, Finished, Forwarding, Gone, TakingOver};
+    let word: &str = row.try_get("state")?;
+    let mut states = [TakingOver, Forwarding, Finished, Broken, Gone].into_iter();
+    Ok(Adoption {
+        id: row.try_get("id")?,
+        table: row.try_get("name")?,
+        layout: row.try_get("layout")?,
+        state: states.find(|state| state.as_str() == word).ok_or_else(|| unknown(word))?,
+        taken_over: row.try_get("taken_over")?,
+        waiting: row.try_get("waiting")?,
+        set_aside: row.try_get("set_aside")?,
+        recent: row.try_get("recent")?,
+        delivered: row.try_get("delivered")?,
+        late: row.try_get("late")?,
+        unrouted: row.try_get("unrouted")?,
+        slots: row.try_get("slots")?,
+        adopted_at: row.try_get("adopted_at")?,
+    })
+}
+
+fn set_aside(row: &Row) -> Result<SetAsideRow, Error> {
+    Ok(SetAsideRow {
+        id: row.try_get("id")?,
+        event_type: row.try_get("type")?,
+        subject: row.try_get("subject")?,
+        problem: row.try_get("problem")?,
+        columns: row.try_get("source")?,
+    })
+}
