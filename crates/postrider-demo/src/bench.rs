@@ -6,6 +6,7 @@
 //! The exit code is 1 if a target is missed. Without a database URL, benchmarks run on a private
 //! server with fsync on.
 
+mod adopt;
 mod db;
 mod endurance;
 mod lanes;
@@ -86,6 +87,8 @@ pub(crate) enum Kind {
     Webhook,
     /// Watched tables against a hand-written trigger and against no trigger.
     Watch,
+    /// An insert into an adopted outbox table against `record`.
+    Adopt,
 }
 
 /// Benchmark options.
@@ -226,6 +229,7 @@ async fn measure(
         Kind::Tenants => Box::pin(lanes::tenants(db, settings)).await,
         Kind::Webhook => webhook::webhook(db, settings).await,
         Kind::Watch => watch::watch(db, settings).await,
+        Kind::Adopt => Box::pin(adopt::adopt(db, settings)).await,
     }
 }
 

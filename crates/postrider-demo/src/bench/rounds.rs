@@ -16,7 +16,7 @@ use super::{BenchError, Settings};
 
 const WRITE_PLAIN: &str = include_str!("../../bench/ceiling/write_plain.sql");
 const WRITE_NOTIFY: &str = include_str!("../../bench/ceiling/write_notify.sql");
-const WRITE_RECORD: &str = include_str!("../../bench/ours/write_record.sql");
+pub(super) const WRITE_RECORD: &str = include_str!("../../bench/ours/write_record.sql");
 const FANOUT: &str = include_str!("../../bench/ceiling/fanout.sql");
 const DRAIN: &str = include_str!("../../bench/ceiling/drain.sql");
 pub(super) const FILL_OWED: &str = include_str!("../../bench/ours/fill_owed.sql");

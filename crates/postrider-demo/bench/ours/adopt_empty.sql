@@ -1,0 +1,2 @@
+-- Empties the outbox tables and the stored event ids.
+truncate ceiling.outbox, ceiling.adopted, ceiling.finished, {schema}.record_key;
