@@ -112,6 +112,7 @@ pub const PATIENCE: Duration = Duration::from_secs(300);
 /// The functions, replaced as a whole.
 const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/size.sql"),
+    include_str!("../sql/functions/event_lookup.sql"),
     include_str!("../sql/functions/record.sql"),
     include_str!("../sql/functions/backpressure.sql"),
     include_str!("../sql/functions/enqueue.sql"),
@@ -145,7 +146,7 @@ const FUNCTIONS_REVISION: i32 = 19;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x32b6_8fb0_f2d9_f17b;
+const FUNCTIONS_HASH: u64 = 0xe758_5225_a243_cab8;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -4,6 +4,8 @@
 //! statements share parts, their files are joined in the order given, and `sql/composed` shows the
 //! result. A statement has the same text for every call, so that its prepared plan is reused.
 
+use std::sync::OnceLock;
+
 use tokio_postgres::types::Type;
 
 use crate::Schema;
@@ -14,6 +16,39 @@ pub(crate) struct Statement {
     pub(crate) name: &'static str,
     pub(crate) text: String,
     pub(crate) types: &'static [Type],
+    template: &'static str,
+    partitioned_tables: OnceLock<Vec<&'static str>>,
+}
+
+impl Statement {
+    fn new(
+        name: &'static str,
+        template: &'static str,
+        types: &'static [Type],
+        schema: &Schema,
+    ) -> Self {
+        let text = schema.render(template);
+        Self { name, text, types, template, partitioned_tables: OnceLock::new() }
+    }
+
+    /// The tables of which the statement may lock every daily partition. An insert locks only the
+    /// partitions that it writes.
+    pub(crate) fn partitioned_tables(&self) -> &[&'static str] {
+        self.partitioned_tables.get_or_init(|| {
+            let (mut tables, mut before) = (Vec::new(), "");
+            for word in self.template.split([' ', '\n', ',', '(', ')']) {
+                match word.strip_prefix("{schema}.").unwrap_or_default() {
+                    _ if matches!(before, "into" | "only") => {}
+                    "job_history" => tables.extend(["job_completed", "job_discarded"]),
+                    table @ ("event" | "fanout" | "job_completed" | "job_discarded"
+                    | "job_attempt") => tables.push(table),
+                    _ => {}
+                }
+                before = word;
+            }
+            tables
+        })
+    }
 }
 
 macro_rules! statements {
@@ -25,12 +60,12 @@ macro_rules! statements {
         impl Statements {
             /// Renders all statements for `schema`.
             pub(crate) fn new(schema: &Schema) -> Self {
-                Self { $($name: Statement {
-                    name: stringify!($name),
-                    text: schema.render(
-                        concat!($(include_str!(concat!("../sql/queries/", $file, ".sql"))),+)),
-                    types: { const TYPES: &[Type] = &[$(Type::$type),*]; TYPES },
-                },)+ }
+                Self { $($name: Statement::new(
+                    stringify!($name),
+                    concat!($(include_str!(concat!("../sql/queries/", $file, ".sql"))),+),
+                    { const TYPES: &[Type] = &[$(Type::$type),*]; TYPES },
+                    schema,
+                ),)+ }
             }
 
             /// Returns all statements, for tests that prepare each one.
@@ -99,7 +134,7 @@ statements! {
     doctor_connections: ["doctor/doctor_connections"] (TEXT);
     doctor_horizon: ["doctor/doctor_horizon"] ();
     doctor_inbox: ["doctor/doctor_inbox"] (INT8, INT8);
-    doctor_locks: ["doctor/doctor_locks"] (TEXT);
+    doctor_locks: ["doctor/doctor_locks"] ();
     doctor_outages: ["doctor/doctor_outages"] (INT8, INT8);
     doctor_partitions: ["doctor/doctor_partitions"] (INT8);
     doctor_server: ["doctor/doctor_server"] ();
@@ -265,7 +300,8 @@ statements! {
     lanes_known: ["lane/lanes_known"] (INT4_ARRAY);
     lanes_lock: ["lane/lanes_lock"] (INT8_ARRAY);
 
-    lease_jobs: ["lease/lease_jobs"] (INT8, BOOL);
+    lease_jobs: ["lease/lease_jobs", "lease/lease_jobs_recent"] (INT8, BOOL);
+    lease_jobs_any_age: ["lease/lease_jobs", "lease/lease_jobs_any_age"] (INT8, BOOL);
     lease_lanes: ["lease/lease_lanes"] (INT8_ARRAY);
     lease_payloads: ["lease/lease_payloads"] (INT8, INT8_ARRAY, INT8);
     lease_release: ["lease/lease_release"] (INT8_ARRAY);
@@ -276,6 +312,7 @@ statements! {
     event_kept_scan: ["maintenance/event_kept_scan"] (INT8, INT8);
     history_day_drop: ["maintenance/history_day_drop"] (TEXT, DATE);
     inbox_forget: ["maintenance/inbox_forget"] (INT4, INT8);
+    partitions_admit: ["maintenance/partitions_admit"] (TEXT_ARRAY);
     partitions_make: ["maintenance/partitions_make"] (INT4, INT8);
     partitions_old: ["maintenance/partitions_old"] (INT8);
     record_key_forget: ["maintenance/record_key_forget"] (INT8, INT8);

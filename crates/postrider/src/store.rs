@@ -7,6 +7,7 @@
 //! statements run. Time comes from the database, shifted by [`Clock`] only in tests.
 
 mod access_token;
+mod admission;
 mod adoption;
 mod alert;
 mod alert_causes;
@@ -274,6 +275,10 @@ impl Store {
         statement: &Statement,
         params: &[Param<'_>],
     ) -> Result<Vec<Row>, Error> {
+        let is_pipelined = !self.guard.wants_transaction() && self.mode != StatementMode::Bare;
+        if is_pipelined && !statement.partitioned_tables().is_empty() {
+            return Box::pin(self.query_admitted(statement, params)).await;
+        }
         let mut connection = self.connection().await?;
         if !self.guard.wants_transaction() {
             let request = self.query_on(&connection, statement, params);
@@ -292,6 +297,7 @@ impl Store {
             return Ok(rows);
         }
         let transaction = connection.begin().await?;
+        self.admit(&transaction, statement).await?;
         let rows = self.query_on(&transaction, statement, params).await?;
         transaction.commit().await?;
         Ok(rows)

@@ -167,7 +167,7 @@ async fn run_checks(
         let mut findings = vec![schema_finding(status, schema)];
         if !matches!(status, Status::Missing) {
             findings.push(upkeep::privileges(&lacking, &to_serve, &info.role));
-            findings.push(server::locks(&store.locks(&name).await?));
+            findings.push(server::locks(&store.locks().await?));
         }
         if matches!(status, Status::Current | Status::Ahead { .. }) {
             findings.extend(

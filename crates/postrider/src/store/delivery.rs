@@ -101,6 +101,7 @@ impl Store {
     ) -> Result<RedeliveryBatch, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
+        self.admit(&transaction, &self.statements.delivery_again).await?;
         self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
         let batch = self.send_again_in(&transaction, redelivery, (after, most), sent).await?;
         transaction.commit().await?;

@@ -68,8 +68,6 @@ pub(crate) struct Memory {
 pub(crate) struct Locks {
     /// The number of locks that a replanned statement takes.
     pub(crate) of_statement: i64,
-    /// Postrider's own connections.
-    pub(crate) connections: i64,
     /// The size of the server's lock table.
     pub(crate) capacity: i64,
 }
@@ -186,14 +184,10 @@ impl Store {
         })
     }
 
-    /// Reads the demand for locks. Postrider's application names begin with `name`.
-    pub(crate) async fn locks(&self, name: &str) -> Result<Locks, Error> {
-        let row = self.only_row(&self.statements.doctor_locks, &[&name]).await?;
-        Ok(Locks {
-            of_statement: row.try_get("of_statement")?,
-            connections: row.try_get("connections")?,
-            capacity: row.try_get("capacity")?,
-        })
+    /// Reads the demand for locks.
+    pub(crate) async fn locks(&self) -> Result<Locks, Error> {
+        let row = self.only_row(&self.statements.doctor_locks, &[]).await?;
+        Ok(Locks { of_statement: row.try_get("of_statement")?, capacity: row.try_get("capacity")? })
     }
 
     /// Counts owed and failing events.

@@ -96,6 +96,7 @@ impl Store {
     pub(crate) async fn retry_job(&self, id: i64) -> Result<Retried, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
+        self.admit(&transaction, &self.statements.job_retry).await?;
         let retried = self.retry_job_in(&transaction, id).await?;
         if matches!(retried, Retried::DueNow | Retried::WasDue | Retried::Revived) {
             self.query_on(&transaction, &self.statements.notify, &[&"changed"]).await?;

@@ -71,6 +71,7 @@ impl Store {
             {
                 let mut connection = self.connection().await?;
                 let transaction = connection.begin().await?;
+                self.admit(&transaction, statement).await?;
                 if jobs == Jobs::Finished {
                     self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
                 }

@@ -143,7 +143,11 @@ impl Store {
         with_policies: bool,
         bytes_max: usize,
     ) -> Result<Read, Error> {
-        let rows = self.query(&self.statements.lease_jobs, &[&token, &with_policies]).await?;
+        let params: &[Param<'_>] = &[&token, &with_policies];
+        let mut rows = self.query(&self.statements.lease_jobs, params).await?;
+        if rows.iter().any(lacks_event) {
+            rows = self.query(&self.statements.lease_jobs_any_age, params).await?;
+        }
         if rows.is_empty() {
             // Every job changed during the claim, or the session has since ended.
             self.release_leases(&[token]).await?;
@@ -189,6 +193,12 @@ impl Store {
         let rows = placed.into_iter().map(|(_, row)| row).collect();
         Ok(Read { rows, large, unread: apart })
     }
+}
+
+/// Whether a row is a delivery whose event was not found.
+fn lacks_event(row: &Row) -> bool {
+    matches!(row.try_get::<_, Option<i64>>("seq"), Ok(None))
+        && !matches!(row.try_get::<_, &str>("origin"), Ok("enqueue"))
 }
 
 /// Reads started jobs from rows that include their policies.

@@ -63,6 +63,7 @@ mod lost_partition;
 mod maintenance;
 #[cfg(feature = "webhook")]
 mod maintenance_deadlocks;
+mod many_partitions;
 mod migrate;
 mod migrate_print;
 mod notification_queue;

@@ -41,6 +41,5 @@ cross join lateral (
     select a.report from {schema}.job_attempt a where a.job_id = p.id and a.report is not null
     order by a.finished_at desc limit 1)) as report) r
 left join lateral (
-  select v.id, v.type, v.subject from {schema}.event v
-  where v.seq = p.event_seq and v.occurred_at = p.event_occurred_at limit 1) e on true
+  select v.id, v.type, v.subject from {schema}.event_at(p.event_seq, p.event_occurred_at) v) e on true
 order by p.event_seq desc, p.id desc

@@ -32,9 +32,7 @@ with moment as materialized (
   select p.*, e.tenant, e.type, e.subject, coalesce(x.after_endpoint_id, 0) as after_id
   from picked p
   left join {schema}.endpoint_fanout x on x.job_id = p.id
-  cross join lateral (
-    select * from {schema}.event e
-    where e.seq = p.event_seq and e.occurred_at = p.event_occurred_at limit 1) e
+  cross join {schema}.event_at(p.event_seq, p.event_occurred_at) e
 ), found as materialized (
   select f.id as stage_job_id, f.event_seq, f.event_occurred_at, f.priority, f.origin, f.tenant,
     n.id as endpoint_id, n.filter, row_number() over (partition by f.id order by n.id) as place
@@ -55,7 +53,7 @@ with moment as materialized (
       select {schema}.filter_verdict(w.filter, jsonb_build_object('id', e.id, 'type', e.type,
         'tenant', e.tenant, 'subject', e.subject, 'key', e.key, 'occurred_at', e.occurred_at,
         'data', e.data, 'headers', coalesce(e.headers, '{}')))
-      from {schema}.event e where e.seq = w.event_seq and e.occurred_at = w.event_occurred_at) end as failure
+      from {schema}.event_at(w.event_seq, w.event_occurred_at) e) end as failure
   from found w where w.place <= $2
 ), delivery as materialized (
   select w.*, {schema}.lane_of(s.delivery_id, s.lane_by, w.tenant, w.endpoint_id::text) as lane_id

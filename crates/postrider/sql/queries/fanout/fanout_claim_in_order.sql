@@ -25,8 +25,7 @@ with in_order as materialized (
   for no key update skip locked
 ), keyed as materialized (
   select c.seq, e.tenant, e.key, e.type from claimed c cross join lateral (
-    select v.type, v.tenant::text as tenant, v.key::text as key from {schema}.event v
-    where v.seq = c.seq and v.occurred_at = c.occurred_at limit 1) e
+    select v.type, v.tenant::text as tenant, v.key::text as key from {schema}.event_at(c.seq, c.occurred_at) v) e
   where (select count(*) from in_order) > 0 and e.type in (select type from in_order)
 ), others as materialized (
   -- Visible but not claimed: other relays hold these rows or have just fanned them out.
@@ -35,8 +34,7 @@ with in_order as materialized (
     and not exists (select from claimed c where c.seq = o.seq)
 ), earlier as materialized (
   select e.tenant, e.key, min(o.seq) as seq from others o cross join lateral (
-    select v.type, v.tenant::text as tenant, v.key::text as key from {schema}.event v
-    where v.seq = o.seq and v.occurred_at = o.occurred_at limit 1) e
+    select v.type, v.tenant::text as tenant, v.key::text as key from {schema}.event_at(o.seq, o.occurred_at) v) e
   where e.type in (select type from in_order)
   group by e.tenant, e.key
 ), held_back as materialized (

@@ -13,8 +13,7 @@ with in_order as materialized (
   where s.lane_on_failure is not null and s.deleted_at is null
 ), keyed as materialized (
   select f.seq, f.tenant, f.key from {schema}.fanout_failure f cross join lateral (
-    select v.type from {schema}.event v
-    where v.seq = f.seq and v.occurred_at = f.occurred_at limit 1) e
+    select v.type from {schema}.event_at(f.seq, f.occurred_at) v) e
   where f.seq = $1 and f.attempts = $2 and f.poisoned_at is null
     and (select count(*) from in_order) > 0 and e.type in (select type from in_order)
 ), watermark as materialized (
@@ -27,8 +26,7 @@ with in_order as materialized (
 ), held_back as materialized (
   select k.seq from keyed k where (select count(*) from others) > 1000 or exists (
     select from others o cross join lateral (
-      select v.type, v.tenant, v.key from {schema}.event v
-      where v.seq = o.seq and v.occurred_at = o.occurred_at limit 1) e
+      select v.type, v.tenant, v.key from {schema}.event_at(o.seq, o.occurred_at) v) e
     where e.tenant = k.tenant and e.key = k.key and e.type in (select type from in_order))
 ), behind as materialized (
   select k.seq, f.seq as first_seq from keyed k cross join lateral (

@@ -23,9 +23,8 @@ with fact as materialized (
     for no key update skip locked) o
   cross join lateral (
     -- The time range prunes all but one or two partitions.
-    select * from {schema}.event e
-    where e.seq = o.seq and e.occurred_at = o.occurred_at
-      and e.occurred_at between now() - interval '1 hour' and now() + interval '1 hour'
+    select * from {schema}.recent_event(o.seq, o.occurred_at) e
+    where e.occurred_at between now() - interval '1 hour' and now() + interval '1 hour'
     limit 1) e
   where (select true from {schema}.event_type t where t.type = e.type)
 ), wanted as materialized (

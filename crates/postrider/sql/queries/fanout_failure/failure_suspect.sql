@@ -13,5 +13,5 @@ insert into {schema}.fanout_failure (seq, occurred_at, tenant, key, type, attemp
 select t.seq, t.occurred_at, coalesce(e.tenant, ''), coalesce(e.key, ''), e.type, 1,
   now() + ($2 + $3) * interval '1 microsecond'
 from taken t
-left join {schema}.event e on e.seq = t.seq and e.occurred_at = t.occurred_at
+left join {schema}.event_at(t.seq, t.occurred_at) e on true
 returning seq, attempts

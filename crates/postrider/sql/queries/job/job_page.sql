@@ -12,6 +12,5 @@ from page p
 join {schema}.subscription s on s.id = p.subscription_id
 left join {schema}.session o on o.id = p.session_id
 left join lateral (
-  select v.id, v.type, v.subject from {schema}.event v
-  where v.seq = p.event_seq and v.occurred_at = p.event_occurred_at limit 1) e on true
+  select v.id, v.type, v.subject from {schema}.event_at(p.event_seq, p.event_occurred_at) v) e on true
 order by p.id desc

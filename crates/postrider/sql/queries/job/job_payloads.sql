@@ -7,6 +7,6 @@ from (
   union all
   select h.id, h.event_seq, h.event_occurred_at, h.arguments from {schema}.job_history h
   where h.id = any($1)) w
-left join {schema}.event e on e.seq = w.event_seq and e.occurred_at = w.event_occurred_at
+left join {schema}.event_at(w.event_seq, w.event_occurred_at) e on true
 where (w.event_seq is null or e.seq is not null and e.body is null)
   and coalesce(pg_column_size(w.arguments), 0) + coalesce(pg_column_size(e.data), 0) <= $2

@@ -6,7 +6,7 @@
 -- No row: the job is in another state, its event is gone, or its subscription is deleted.
 with fact as materialized (
   select e.seq, e.key from {schema}.job_history h
-  join {schema}.event e on e.seq = h.event_seq and e.occurred_at = h.event_occurred_at
+  cross join {schema}.event_at(h.event_seq, h.event_occurred_at) e
   where h.id = $1
 ), gone as (
   delete from {schema}.job_history h

@@ -53,8 +53,7 @@ with dead as materialized (
   update {schema}.lane l
   set held = 'parked', held_reason = t.error, held_job_id = t.id, held_at = now(),
     held_until = 'infinity', tenant = t.tenant, version = l.version + 1, key = coalesce(t.key, (
-      select e.key::text from {schema}.event e
-      where e.seq = t.event_seq and e.occurred_at = t.event_occurred_at limit 1), '')
+      select e.key::text from {schema}.event_at(t.event_seq, t.event_occurred_at) e), '')
   from judged t
   where l.id = any(array(select lane_id from judged where parks and final_state = 'discarded'))
     and l.id = t.lane_id and t.final_state = 'discarded'

@@ -8,8 +8,7 @@ with s as materialized (
 ), scanned as materialized (
   select j.ctid as spot, j.id, j.state, j.lane_id, j.place, j.due_at, case when j.subscription_id = $1 then
     {schema}.lane_of($1, s.lane_by, j.tenant, coalesce((
-      select e.key::text from {schema}.event e
-      where e.seq = j.event_seq and e.occurred_at = j.event_occurred_at limit 1), j.key)) end as new_id,
+      select e.key::text from {schema}.event_at(j.event_seq, j.event_occurred_at) e), j.key)) end as new_id,
     case when s.in_order then coalesce(j.event_seq, j.id) end as new_place
   from s cross join lateral (
     select j.ctid, j.* from {schema}.job j where j.id > $2 and j.id <= s.up_to

@@ -16,8 +16,7 @@ with failed as materialized (
 ), named as materialized (
   -- An enqueued job has its own key, or none.
   select f.lane_id, f.job_id, f.held, f.error, f.tenant, coalesce(f.key, (
-    select e.key::text from {schema}.event e
-    where e.seq = f.event_seq and e.occurred_at = f.event_occurred_at limit 1), '') as key
+    select e.key::text from {schema}.event_at(f.event_seq, f.event_occurred_at) e), '') as key
   from failed f
 )
 update {schema}.lane l

@@ -12,11 +12,3 @@ select j.id, j.subscription_id, j.attempt, j.extra_attempts, j.attempts_before, 
   case when pg_column_size(j.arguments) <= 2000 and pg_column_compression(j.arguments) is null
     then j.arguments end as arguments,
   s.max_attempts, s.backoff, s.timeout_ms
-from {schema}.job j
-left join lateral (
-  select * from {schema}.event e
-  where e.seq = j.event_seq and e.occurred_at = j.event_occurred_at limit 1) e on true
-left join lateral (
-  select * from {schema}.subscription s
-  where s.id = j.subscription_id and $2 limit 1) s on true
-where j.id = any((select l.job_ids from {schema}.lease l where l.token = $1)::bigint[]) and j.lease_token = $1

@@ -5,9 +5,7 @@ select p.id, p.data, p.body, p.arguments
 from (
   select j.id, e.data, e.body, j.arguments, z.size, sum(z.size) over (order by j.id) as total
   from {schema}.job j
-  left join lateral (
-    select * from {schema}.event e
-    where e.seq = j.event_seq and e.occurred_at = j.event_occurred_at limit 1) e on true
+  left join {schema}.event_at(j.event_seq, j.event_occurred_at) e on true
   cross join lateral (
     -- Wrapping a value in an array yields its uncompressed size.
     select coalesce(octet_length(e.body), pg_column_size(array[coalesce(e.data, j.arguments)])) as size) z

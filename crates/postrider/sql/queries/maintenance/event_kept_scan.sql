@@ -22,7 +22,7 @@ with over as materialized (
   from {schema}.fanout_default f, {schema}.setting s
   where f.occurred_at < now() + $2 * interval '1 microsecond' - s.event_retention
     and not exists (
-      select from {schema}.event e where e.seq = f.seq and e.occurred_at = f.occurred_at)
+      select from {schema}.event_at(f.seq, f.occurred_at) e)
   limit $1
 )
 select array_agg(o.seq) as seqs, array_agg(o.occurred_at) as times

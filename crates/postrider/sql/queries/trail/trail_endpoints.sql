@@ -6,7 +6,7 @@
 -- Indexes: event_is_one, an_endpoint_has_a_glob_once, endpoint_of_tenant, routing_history_deleted,
 -- routing_history_of_row, job_of_endpoint, job_history_of_endpoint. No row: there are no endpoints.
 with fact as materialized (
-  select * from {schema}.event e where e.seq = $1 and e.occurred_at = $2
+  select * from {schema}.event_at($1, $2) e
 ), kind as materialized (
   select s.id, s.lane_by from {schema}.subscription s where s.name = 'webhook.delivery'
 ), candidate as (

@@ -106,14 +106,15 @@ pub(super) fn connections(info: &Connections) -> Finding {
 
 /// Checks that the server's lock table is large enough for all daily partitions.
 pub(super) fn locks(info: &Locks) -> Finding {
-    let Locks { of_statement, connections, capacity } = *info;
+    let Locks { of_statement, capacity } = *info;
     let found = format!(
         "a statement over all event partitions may take {of_statement} locks, and the server has \
          room for {capacity}"
     );
-    let finding = if of_statement.saturating_mul(connections.max(1)) * 2 > capacity {
+    // Such statements take turns, but one must fit, along with the partitions of `fanout`.
+    let finding = if of_statement.saturating_mul(5) > capacity.saturating_mul(2) {
         let advice = "raise max_locks_per_transaction and restart the server, or keep events for \
-                      fewer days: connections that start at the same time may run out of locks";
+                      fewer days: a search of all events may run out of locks";
         Finding::warning("locks", found, advice)
     } else {
         Finding::ok("locks", found)

@@ -9,8 +9,7 @@
       1 - s.max_attempts), 2147483647)::integer as extra_anew,
     case when s.lane_by is not null then
     {schema}.lane_of(s.id, s.lane_by, h.tenant, coalesce(h.key, (
-      select e.key::text from {schema}.event e
-      where e.seq = h.event_seq and e.occurred_at = h.event_occurred_at))) end as lane_id
+      select e.key::text from {schema}.event_at(h.event_seq, h.event_occurred_at) e))) end as lane_id
 ), called as (
   insert into {schema}.lane_call (subscription_id, lane_id, due_at)
   select distinct g.subscription_id, g.lane_id, now() + $4 * interval '1 microsecond' from gone g

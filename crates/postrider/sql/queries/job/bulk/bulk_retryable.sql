@@ -5,5 +5,5 @@
   join {schema}.subscription s on s.id = h.subscription_id and s.deleted_at is null
   where h.id = any(array(select id from picked)) and h.state in ('discarded', 'cancelled')
     and (h.event_seq is null or exists (
-      select from {schema}.event e where e.seq = h.event_seq and e.occurred_at = h.event_occurred_at))
+      select from {schema}.event_at(h.event_seq, h.event_occurred_at) e))
 )

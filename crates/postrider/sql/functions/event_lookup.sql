@@ -1,0 +1,55 @@
+-- Reads events by (seq, occurred_at) at a cost that does not grow with the number of partitions.
+--
+-- A cached plan that joins `event` contains every partition, and each execution locks and opens
+-- them all, however few it reads. Only bounds that are constant at planning time keep a partition
+-- out of the plan. These functions therefore plan for the last week, and look further only for
+-- events that they do not find there.
+--
+-- PostgreSQL inlines the SQL functions, provided that they have no SET clause and are not STRICT.
+
+-- The start of the UTC day that is `days` after the day on which the statement was planned. It is
+-- declared IMMUTABLE so that the planner evaluates it. Each new partition invalidates the plans,
+-- and an outdated value costs only time.
+create or replace function {schema}.planning_day(days integer) returns timestamptz
+  language plpgsql immutable set search_path = pg_catalog, pg_temp as $$
+begin
+  return date_trunc('day', now(), 'UTC') + days * interval '24 hours';
+end
+$$;
+
+-- Returns the event if it is at most a week old. No row does not prove that the event is gone.
+create or replace function {schema}.recent_event(bigint, timestamptz)
+  returns setof {schema}.event language sql stable as $$
+  select * from {schema}.event e
+  where e.seq = $1 and e.occurred_at = $2
+    and e.occurred_at >= {schema}.planning_day(-7) and e.occurred_at < {schema}.planning_day(3)
+$$;
+
+-- Returns the events with the given seqs that occurred between two times of one day, and keeps no
+-- lock. The calling statement must name `event`, so that no partition is replaced while it runs.
+create or replace function {schema}.events_of_day(seqs bigint[], first timestamptz, last timestamptz)
+  returns setof {schema}.event language plpgsql stable rows 1 cost 1
+  set plan_cache_mode = force_custom_plan as $$
+begin
+  -- Enqueued jobs have no event.
+  if first is null then
+    return;
+  end if;
+  return query select * from {schema}.event e
+    where e.seq = any(seqs) and e.occurred_at between first and last;
+  -- Rolling back the subtransaction releases the partition's locks, but keeps the returned rows.
+  raise no_data_found;
+exception when no_data_found then
+  return;
+end
+$$;
+
+-- Returns the event, whatever its age. An older one costs a planning, so pass large batches of them
+-- to `events_of_day`.
+create or replace function {schema}.event_at(bigint, timestamptz)
+  returns setof {schema}.event language sql stable as $$
+  select * from {schema}.recent_event($1, $2)
+  union all
+  select * from {schema}.events_of_day(array[$1], $2, $2)
+  limit 1
+$$;

@@ -1,0 +1,17 @@
+-- Waits until the server's lock table has room for a statement that locks all partitions of some
+-- tables. Two thirds of the lock table are divided into slots that fit any such statement, and the
+-- transaction holds one. Waiting here holds no lock on Postrider's tables.
+-- $1 the tables that the statement reads. Reads only the catalog.
+-- No row: these tables have too few partitions to matter.
+with parent as (
+  select c.relname::text as name,
+    (select count(*) from pg_inherits i where i.inhparent = c.oid) as partitions,
+    (select count(*) from pg_index x where x.indrelid = c.oid) as indexes
+  from pg_class c
+  where c.relnamespace = to_regnamespace({schema_literal})
+    and c.relname in ('event', 'fanout', 'job_completed', 'job_discarded', 'job_attempt')
+)
+select pg_advisory_xact_lock(hashtextextended({schema_literal} || ' partition slot', floor(random()
+  * floor(current_setting('max_locks_per_transaction')::bigint
+    * current_setting('max_connections')::bigint * 2 / 3 / sum(partitions * (1 + indexes))))::bigint))
+from parent having bool_or(name = any($1) and partitions > 40)

@@ -1,0 +1,96 @@
+//! Many partitions: frequent statements lock only a few of them, and searches take turns.
+
+use postrider::admin::EventFilter;
+use postrider::{Schema, Subscription, for_tests};
+use postrider_testkit::wait_until;
+use tokio_postgres::types::Type;
+
+use crate::collect::collector;
+use crate::fixture::{Fixture, PATIENCE, event_type};
+
+/// Creates 40 past days with an owed event each, one of them with a large payload.
+const PAST: &str = "
+    select postrider.make_partition('event', 'occurred_at', (now() at time zone 'UTC')::date - n)
+    from generate_series(1, 40) n;
+    update postrider.setting set event_retention = '50 days', inbox_retention = '60 days';
+    insert into postrider.event (seq, occurred_at, id, tenant, type, subject, key, data)
+    select nextval('postrider.event_seq'), now() - n * interval '24 hours', gen_random_uuid(), '',
+      'a.b', n::text, 'k', to_jsonb(repeat('x', case n when 30 then 50000 else 1 end))
+    from generate_series(0, 40) n;
+    insert into postrider.owed select seq, occurred_at from postrider.event";
+
+/// Counts the partitions that this session has locked.
+const LOCKED: &str = "
+    select count(*) from pg_locks l join pg_inherits i on i.inhrelid = l.relation
+    where l.pid = pg_backend_pid() and i.inhparent = 'postrider.event'::regclass";
+
+const FREQUENT: [&str; 9] = [
+    "fanout_batch",
+    "fanout_start_special",
+    "fanout_single",
+    "fanout_one",
+    "endpoint_expand",
+    "lease_jobs",
+    "lease_payloads",
+    "lanes_fail",
+    "rescue_jobs",
+];
+
+#[tokio::test(flavor = "multi_thread")]
+async fn events_of_any_age_are_delivered_without_locking_every_partition() {
+    let fixture = Fixture::new().await;
+    fixture.sql(PAST).await;
+    for name in FREQUENT {
+        let statements = for_tests::statements(&Schema::default());
+        let (_, text, types) = statements.iter().find(|(known, ..)| *known == name).unwrap();
+        let nulls = vec!["null"; types.len()].join(", ");
+        let types = types.iter().map(Type::name).collect::<Vec<_>>().join(", ");
+        let plan = format!(
+            "begin; set local plan_cache_mode = force_generic_plan;
+             prepare {name} ({types}) as {text}; explain execute {name} ({nulls})"
+        );
+        fixture.sql(&plan).await;
+        assert_eq!(fixture.count(LOCKED).await, 10, "{name}");
+        fixture.sql("rollback").await;
+    }
+    fixture.sql("begin").await;
+    let all = "select count(*) from postrider.owed o, postrider.event_at(o.seq, o.occurred_at)";
+    assert_eq!((fixture.count(all).await, fixture.count(LOCKED).await), (41, 10));
+    fixture.sql("rollback").await;
+
+    let (handler, mut got) = collector();
+    let engine = fixture.engine().declare(event_type("a.b"));
+    let engine = engine.subscribe(Subscription::new("s", ["**"]).unwrap(), handler);
+    let engine = engine.start().await.unwrap();
+    let mut ages: Vec<u8> = Vec::new();
+    for _ in 0..=40 {
+        ages.push(got.next().await.event.subject.parse().unwrap());
+    }
+    ages.sort_unstable();
+    assert_eq!(ages, Vec::from_iter(0..=40));
+    engine.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_search_of_many_partitions_waits_for_a_slot_and_writers_do_not() {
+    let mut fixture = Fixture::new().await;
+    fixture.declare(&["a.b"]).await;
+    let (admin, other) = (fixture.admin().await, fixture.db.client().await);
+    let take_all = r#"select pg_advisory_lock(hashtextextended('"postrider" partition slot', n))
+        from generate_series(0, current_setting('max_locks_per_transaction')::int
+          * current_setting('max_connections')::int / 200) n"#;
+    other.batch_execute(take_all).await.unwrap();
+    assert!(admin.events(&EventFilter::default()).await.unwrap().items.is_empty());
+
+    fixture.sql(PAST).await;
+    let search = tokio::spawn(async move { admin.events(&EventFilter::default()).await });
+    let waiting = "select count(*) from pg_stat_activity
+        where datname = current_database() and wait_event = 'advisory'";
+    wait_until("the search waits", PATIENCE, async || {
+        (fixture.count(waiting).await == 1).then_some(()).ok_or("it does not".to_owned())
+    })
+    .await;
+    fixture.record("a.b", "meanwhile").await;
+    other.batch_execute("select pg_advisory_unlock_all()").await.unwrap();
+    assert_eq!(search.await.unwrap().unwrap().items.len(), 42);
+}
