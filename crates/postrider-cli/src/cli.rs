@@ -30,6 +30,7 @@ mod periodic;
 mod plan;
 mod queues;
 mod record;
+mod retention;
 mod roles;
 mod serve;
 mod signals;
@@ -131,6 +132,9 @@ enum Command {
     /// Declare, list, pause, resume, run and delete periodic jobs.
     #[command(subcommand)]
     Periodic(periodic::Command),
+    /// Set how long events are kept, by type, and estimate their storage.
+    #[command(subcommand)]
+    Retention(retention::Command),
     /// List alerts and set their thresholds.
     #[command(subcommand)]
     Alerts(alerts::Command),
@@ -302,6 +306,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Queues(command) => queues::run(command, context).await,
         Command::Backpressure(command) => backpressure::run(command, context).await,
         Command::Periodic(command) => periodic::run(command, context).await,
+        Command::Retention(command) => retention::run(command, context).await,
         Command::Alerts(command) => alerts::run(command, context).await,
         Command::Roles(args) => roles::run(args, context).await,
         Command::Tokens(command) => tokens::run(command, context).await,

@@ -20,6 +20,7 @@ mod overview;
 mod periodic;
 mod portal;
 mod pull;
+mod retention;
 mod schemas;
 mod subscriptions;
 mod tokens;
@@ -71,6 +72,7 @@ fn routes() -> (Router<Web>, OpenApi) {
         periodic::router(),
         portal::router(),
         pull::router(),
+        retention::router(),
         subscriptions::router(),
         tokens::router(),
         types::router(),

@@ -110,7 +110,7 @@ fn view(
         state_tab(&params.address(word, ""), name, params.state == word, count.map(|found| found.1))
     };
     html! {
-        div .top { h1 { "Events" } }
+        div .top { h1 { "Events" } div .acts { a .button href="/retention" { "Retention" } } }
         ul #states .tabs data-live[!counts.is_empty()] {
             (tab("", "All"))
             @for state in EventState::ALL {

@@ -35,6 +35,7 @@ const MESSAGES: &[(&str, &str)] = &[
     ("run", "A job was enqueued outside the schedule."),
     ("kind-gone", "Nothing was enqueued: the job kind was deleted."),
     ("declared", "The settings were saved."),
+    ("retention", "The rules were changed. Engines apply them within minutes."),
     ("paused", "Paused."),
     ("resumed", "Resumed."),
     ("released", "The key was released."),

@@ -29,6 +29,7 @@ mod parts;
 mod periodic;
 mod portal;
 mod query;
+mod retention;
 mod sinks;
 mod subscriptions;
 
@@ -74,6 +75,9 @@ fn router() -> Router<Web> {
         .route("/periodic/{name}/pause", post(periodic::pause))
         .route("/periodic/{name}/resume", post(periodic::resume))
         .route("/periodic/{name}/run", post(periodic::run))
+        .route("/retention", get(retention::page))
+        .route("/retention/delete", post(retention::delete))
+        .route("/retention/set", post(retention::set))
         .route("/sinks/{sink}", get(sinks::new).post(sinks::create))
         .route("/subscriptions", get(subscriptions::page))
         .route("/subscriptions/{name}", get(subscriptions::one))

@@ -50,6 +50,7 @@ mod recording;
 mod recovery;
 mod requests;
 pub(crate) mod reserved;
+mod retention;
 mod roles;
 mod subscriptions;
 mod trail;
@@ -109,6 +110,9 @@ pub use crate::model::job_search::{ErrorGroup, ErrorGroups, JobSearch, StateCoun
 pub use crate::model::page::{PAGE_MAX, Page, PageAfter};
 pub use crate::model::periodic::{PeriodicDeclared, PeriodicInfo, PeriodicRun};
 pub use crate::model::request_key::RequestKey;
+#[doc(hidden)]
+pub use crate::model::retention::format_bytes;
+pub use crate::model::retention::{Retention, RetentionRule, RetentionSet};
 pub use crate::model::subscription::{Lag, SubscriptionInfo};
 pub use crate::model::trail::{
     EventOutcome, EventTrail, Explanation, NoJobReason, Recipient, TrailJob,

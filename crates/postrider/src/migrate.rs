@@ -97,6 +97,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(37, "routing_history", "0037_routing_history"),
     migration!(38, "backpressure_and_erasure", "0038_backpressure_and_erasure"),
     migration!(39, "adoption", "0039_adoption"),
+    migration!(40, "retention_rules", "0040_retention_rules"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released
@@ -123,6 +124,7 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/relay.sql"),
     include_str!("../sql/functions/lanes.sql"),
     include_str!("../sql/functions/maintenance.sql"),
+    include_str!("../sql/functions/retention_rules.sql"),
     include_str!("../sql/functions/retention.sql"),
     include_str!("../sql/functions/watch_expressions.sql"),
     include_str!("../sql/functions/watch_body.sql"),
@@ -146,7 +148,7 @@ const FUNCTIONS_REVISION: i32 = 19;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xe758_5225_a243_cab8;
+const FUNCTIONS_HASH: u64 = 0x4c78_71f3_7020_31ca;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -22,6 +22,7 @@ pub(crate) mod job_search;
 pub(crate) mod page;
 pub(crate) mod periodic;
 pub(crate) mod request_key;
+pub(crate) mod retention;
 pub(crate) mod sample;
 pub(crate) mod session;
 pub(crate) mod subscription;

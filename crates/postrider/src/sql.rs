@@ -307,7 +307,7 @@ statements! {
     lease_release: ["lease/lease_release"] (INT8_ARRAY);
 
     deleted_cancel: ["maintenance/deleted_cancel"] (INT8, INT8);
-    event_day_drop: ["maintenance/event_day_drop"] (DATE, INT4);
+    event_day_drop: ["maintenance/event_day_drop"] (DATE, INT4, INT8);
     event_kept_forget: ["maintenance/event_kept_forget"] (INT8_ARRAY, TIMESTAMPTZ_ARRAY);
     event_kept_scan: ["maintenance/event_kept_scan"] (INT8, INT8);
     history_day_drop: ["maintenance/history_day_drop"] (TEXT, DATE);
@@ -363,6 +363,12 @@ statements! {
     request_key_take: ["request_key/request_key_take"] (BYTEA, BYTEA, INT8);
     token_event_ids: ["request_key/token_event_ids"] (UUID_ARRAY, UUID_ARRAY, INT4);
     token_key_free: ["request_key/token_key_free"] (BYTEA, INT4);
+
+    retention_delete: ["retention_rule/retention_delete"] (TEXT);
+    retention_growth: ["retention_rule/retention_growth"] ();
+    retention_list: ["retention_rule/retention_list"] ();
+    retention_put: ["retention_rule/retention_put"] (TEXT, TEXT, INT8, INT8);
+    retention_storage: ["retention_rule/retention_storage"] ();
 
     route_clear: ["route/route_clear"] (TEXT_ARRAY, INT4_ARRAY);
     route_insert: ["route/route_insert"] (TEXT_ARRAY, INT4_ARRAY);

@@ -55,6 +55,7 @@ mod privileges;
 mod pull;
 mod queue;
 mod request_key;
+mod retention_rule;
 mod route;
 mod sample;
 pub(crate) mod scan_bounds;

@@ -14,5 +14,6 @@ mod output;
 mod programs;
 mod receiver;
 mod release;
+mod retention;
 mod rollback;
 mod users;

@@ -11,6 +11,7 @@ mod endpoints;
 mod file;
 mod instance;
 mod periodic;
+mod retention;
 mod step;
 mod subscriptions;
 mod types;
@@ -35,6 +36,9 @@ The file is TOML:
   [types.\"order.placed\"]
   description = \"An order was placed.\"
   exposure = \"external\"
+
+  [retention]
+  \"order.**\" = \"180d\"
 
   [subscriptions.mail]
   globs = [\"order.*\"]

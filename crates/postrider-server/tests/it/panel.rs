@@ -51,7 +51,7 @@ pub(crate) const FILL: &str = r#"
         now() + interval '1 day');"#;
 
 /// The pages that a reader may come to, on the instance that is filled as above.
-pub(crate) const PAGES: [&str; 17] = [
+pub(crate) const PAGES: [&str; 18] = [
     "/",
     "/?span=week",
     "/events",
@@ -66,6 +66,7 @@ pub(crate) const PAGES: [&str; 17] = [
     "/subscriptions",
     "/subscriptions/mail",
     "/keys",
+    "/retention?glob=order.**&retention=90d",
     "/alerts",
     "/audit",
     "/sign-in",

@@ -82,6 +82,8 @@ fn pairs() -> Vec<(&'static str, Method, &'static str, Value)> {
         ("/periodic/x/pause", Method::POST, "/v1/periodic/x/pause"),
         ("/periodic/x/resume", Method::POST, "/v1/periodic/x/resume"),
         ("/periodic/x/run", Method::POST, "/v1/periodic/x/run"),
+        ("/retention/delete", Method::DELETE, "/v1/retention/x"),
+        ("/retention/set", Method::PUT, "/v1/retention/x"),
         ("/subscriptions/x/pause", Method::POST, "/v1/subscriptions/x/pause"),
         ("/subscriptions/x/resume", Method::POST, "/v1/subscriptions/x/resume"),
     ];
@@ -97,6 +99,7 @@ fn pairs() -> Vec<(&'static str, Method, &'static str, Value)> {
         ("/jobs/1", "/v1/jobs/1"),
         ("/keys", "/v1/keys"),
         ("/periodic", "/v1/periodic"),
+        ("/retention", "/v1/retention"),
         ("/subscriptions", "/v1/subscriptions"),
         ("/subscriptions/x", "/v1/subscriptions/x"),
     ];

@@ -60,9 +60,10 @@ begin
     execute format('lock table only %s.%I in access exclusive mode', {schema_literal}, parent);
   end if;
   execute format('lock table %s in access exclusive mode', net);
-  execute format('with moved as (delete from %s where %s returning *)
-      insert into %s.%I select * from moved',
-    net, in_range, {schema_literal}, child);
+  -- Deleting through the parent does not fire `protect_retained`.
+  execute format('with moved as (delete from %1$s.%2$I where %3$s returning *)
+      insert into %1$s.%4$I select * from moved',
+    {schema_literal}, parent, in_range, child);
   get diagnostics rows_moved = row_count;
   if rows_moved > 0 and rows_found = 0 then
     raise lock_not_available using message = 'new rows arrived in the default partition; retry';
@@ -205,10 +206,19 @@ create or replace function {schema}.make_partitions(at timestamptz, days_ahead i
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
 declare
   made integer := 0;
+  by_default interval := (select s.event_retention from {schema}.setting s);
+  has_rules boolean := exists (select from {schema}.retention_rule);
   net_is_full boolean := (select count(*) > 5000 from (
     select from {schema}.event_default e
-    where e.occurred_at >= at - (select s.event_retention from {schema}.setting s)
+    where e.occurred_at >= at - case when has_rules then {schema}.retention_of(e.type) else by_default end
     limit 5001) fell);
+  -- Events that only a rule keeps must leave the default partition, where older programs would try
+  -- to delete them. One day moves per call.
+  retained_day date := (
+    select e.occurred_at::date from {schema}.event_default e
+    where has_rules and e.occurred_at < at - by_default + interval '1 hour'
+      and {schema}.retention_of(e.type) > greatest(by_default, at - e.occurred_at)
+    limit 1);
   part record;
 begin
   -- Wait briefly for a concurrent call, before taking any table lock.
@@ -224,6 +234,8 @@ begin
       (6, 'event', 'occurred_at')) p(place, parent, column_name)
     cross join lateral (
       select at::date + n as day from generate_series(0, days_ahead) n
+      union
+      select retained_day where p.parent = 'event' and retained_day is not null
       union
       -- Days recovered from the default partition need a matching `fanout` partition.
       select e.day from {schema}.partitions_of('event') e

@@ -23,8 +23,8 @@ $$;
 -- Returns the qualified name of the partition of `parent` for a day, or null if there is none.
 create or replace function {schema}.partition_of(parent text, day date) returns text
   language sql stable as $$
-  select format('%s.%I', {schema_literal}, p.name)
-  from {schema}.partitions_of(parent) p where p.day = $2
+  select p.name from format('%s.%I', {schema_literal}, parent || to_char(day, '_YYYYMMDD')) p(name)
+  join pg_class c on c.oid = to_regclass(p.name) and c.relispartition
 $$;
 
 -- Copies a day's pinned events into side tables without blocking, 20,000 per call. Returns whether
@@ -87,13 +87,16 @@ begin
 end
 $$;
 
--- Drops one day of events and their fan-out records, except pinned events. Fan-outs wait meanwhile,
--- so no job can appear for the day. Writers wait only once the tables are locked, and that lock is
--- awaited for at most 50 ms. Up to 2,000 pinned events (at most `pinned_max`) move to the default
+-- Drops the events of one day that have expired by `at`, and their fan-out records, except pinned
+-- events. Fan-outs wait meanwhile, so no job can appear for the day. Writers wait only for the final
+-- exchange of tables, whose lock is awaited for at most 50 ms.
+--
+-- If some types are still retained, a copy of them and of the pinned events replaces the partition.
+-- Otherwise up to 2,000 pinned events (at most `pinned_max`, and 1 MB) move to the default
 -- partitions. If there are more, a copy of them replaces the partition, unless they make up half of
--- it or more. Returns 'dropped', 'pinned' (the day stays for now), 'more' (call again now), 'busy'
--- (a lock was unavailable; retry later) or 'gone' (already dropped).
-create or replace function {schema}.drop_event_day(day date, pinned_max integer)
+-- it or more. Returns 'dropped', 'kept' (nothing has expired), 'pinned' (the day stays for now),
+-- 'more' (call again now), 'busy' (a lock was unavailable; retry later) or 'gone' (already dropped).
+create or replace function {schema}.expire_event_day(day date, pinned_max integer, at timestamptz)
   returns table (result text, pinned bigint) language plpgsql security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set lock_timeout = '50ms' as $$
 declare
@@ -107,6 +110,8 @@ declare
   late bigint[];
   held bigint;
   last_job bigint;
+  retained text[];
+  step text;
 begin
   -- One caller at a time, so that each sees what the previous one dropped.
   if not pg_try_advisory_xact_lock(hashtextextended(copy, 11)) then
@@ -116,6 +121,20 @@ begin
   events := {schema}.partition_of('event', day);
   if coalesce(events, {schema}.partition_of('fanout', day)) is null then
     return query select 'gone', 0::bigint;
+    return;
+  end if;
+  retained := {schema}.retained_types(day, at);
+  step := case
+    -- The day has only fan-out records, of events that are retained in the default partition.
+    when events is null and exists (
+      select from {schema}.event_default e
+      where e.occurred_at::date = day and upper_bound + {schema}.retention_of(e.type) > at) then 'kept'
+    when retained is not null then {schema}.copy_retained(day, retained)
+    when {schema}.take_inventory(day) then 'more'
+    else 'busy' end;
+  if step <> 'copied' then
+    return query select step, coalesce(sum(i.pinned), 0)::bigint
+      from {schema}.day_inventory i where i.day = $1;
     return;
   end if;
   -- Jobs for old events get their ids under the shared routing lock. Once it is acquired here, all
@@ -134,10 +153,16 @@ begin
   -- Count without holding the lock, so that a day that must stay delays no other session.
   select count(*) into held from {schema}.pinned_events(lower_bound, upper_bound);
   is_much := held > least(pinned_max, 2000);
-  if is_much then
+  if held > 0 and not is_much and events is not null then
+    execute format('select coalesce(sum(coalesce(pg_column_size(e.body), pg_column_size(e.data))), 0) > 1e6
+        from %s e join %s.pinned_events($1, $2) p on p.seq = e.seq', events, {schema_literal})
+      into is_much using lower_bound, upper_bound;
+  end if;
+  if is_much and retained = '{}' then
     execute format('select count(*) <= 2 * $1 from (select from %s limit 2 * $1 + 1) e',
       coalesce(events, {schema}.partition_of('fanout', day))) into is_half using held;
     if is_half then
+      update {schema}.day_inventory i set pinned = held where i.day = $1 and i.pinned <> held;
       return query select 'pinned', held;
       return;
     end if;
@@ -149,10 +174,16 @@ begin
   if to_regclass(copy) is not null then
     not_copied := format('where not exists (select from %s c where c.seq = p.seq)', copy);
     -- An earlier copy may contain rows that are no longer pinned; they count too.
-    execute format('select count(*) > 2000 from (select from %s limit 2001) c', copy) into is_much;
+    execute format('select $1 or count(*) > 2000 from (select from %s limit 2001) c', copy)
+      into is_much using is_much or retained <> '{}';
   end if;
   begin
     perform pg_advisory_xact_lock({routing_key});
+    -- Rules change only under the routing lock.
+    if {schema}.retained_types(day, at) is distinct from retained then
+      raise lock_not_available using message = 'the rules or the day changed during the copy; retry';
+    end if;
+    perform {schema}.copy_fanouts(i.day, i.owed) from {schema}.day_inventory i where i.day = $1;
     -- Owed, failing and discarded work was copied above; only newer jobs can pin more old events.
     execute format('select array(select p.seq from (
           select distinct j.event_seq as seq from (
@@ -161,8 +192,14 @@ begin
             select id, event_seq, event_occurred_at from %1$s.job_discarded where id > $3) j
           where j.event_occurred_at >= $1 and j.event_occurred_at < $2) p %2$s)',
       {schema_literal}, not_copied) into late using lower_bound, upper_bound, last_job;
+    -- Wait for autovacuum and other maintenance before any writer has to wait for us.
+    execute format('lock table %s in share update exclusive mode',
+      concat_ws(', ', events, {schema}.partition_of('fanout', day)));
     -- Locking the parent tables is enough, because every writer locks them.
-    lock table only {schema}.event, only {schema}.fanout in access exclusive mode;
+    lock table only {schema}.event in access exclusive mode;
+    -- Writers are waiting now, and further timeouts would add up.
+    set local lock_timeout = '5ms';
+    lock table only {schema}.fanout in access exclusive mode;
     if events is not null then
       -- Events that were still being recorded during the copy are now committed or rolled back.
       execute format('select $3 || array(select p.seq from (
@@ -178,6 +215,7 @@ begin
     if cardinality(late) > 2000 then
       raise lock_not_available using message = 'over 2000 events were pinned during the copy; retry';
     end if;
+    delete from {schema}.day_inventory i where i.day = $1;
     perform {schema}.replace_day('event', day, late, is_much);
     perform {schema}.replace_day('fanout', day, late, is_much);
   exception when lock_not_available or deadlock_detected then
@@ -185,7 +223,19 @@ begin
     return;
   end;
   return query select 'dropped', held + cardinality(late);
+exception when lock_not_available then
+  return query select 'busy', 0::bigint;
 end
+$$;
+
+-- The entry point of older programs, which call it for each day past the default retention. They
+-- do not know 'kept'.
+create or replace function {schema}.drop_event_day(day date, pinned_max integer)
+  returns table (result text, pinned bigint) language sql security definer
+  set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
+  select replace(e.result, 'kept', 'pinned'), e.pinned
+  from {schema}.setting s, {schema}.expire_event_day(day, pinned_max,
+    greatest(clock_timestamp(), (day + 1)::timestamptz + s.event_retention)) e
 $$;
 
 -- Drops one day of a history table, waiting at most 50 ms for writers. Also deletes rows up to the

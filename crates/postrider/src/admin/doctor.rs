@@ -8,6 +8,7 @@ mod attention;
 mod backlog;
 mod connection;
 mod server;
+mod storage;
 mod upkeep;
 mod watches;
 
@@ -216,6 +217,7 @@ async fn check_tables(admin: &Admin) -> Result<Vec<Finding>, Error> {
     findings.extend(upkeep::autovacuum(&vacuumed, &admin.store.schema));
     findings.push(upkeep::partitions(&tables, &admin.store.schema));
     findings.push(upkeep::default_partitions(&tables));
+    findings.push(storage::retention(&admin.retention().await?));
     findings.extend(watches::watches(admin.watches().await)?);
     findings.extend(adoptions::adoptions(admin.adoptions().await)?);
     Ok(findings)

@@ -111,7 +111,8 @@ fn millis(text: &str) -> Result<i64, String> {
 }
 
 /// Formats milliseconds in the largest unit that is exact.
-pub(super) fn duration(ms: i64) -> String {
+#[must_use]
+pub fn duration(ms: i64) -> String {
     let (name, unit) = UNITS.into_iter().find(|(_, unit)| ms % unit == 0).unwrap_or(("ms", 1));
     format!("{}{name}", ms / unit)
 }

@@ -31,10 +31,11 @@ impl Store {
     pub(crate) async fn housekeeping(&self) -> Result<bool, Error> {
         let this = self.patient();
         let partitions = this.make_partitions().await;
-        let is_done = matches!(partitions, Ok(true));
+        let retention = this.drop_old_days().await;
+        let is_done = matches!((&partitions, &retention), (Ok(true), Ok(true)));
         let steps = [
             ("partitions", partitions.map(|_| ())),
-            ("retention", this.drop_old_days().await),
+            ("retention", retention.map(|_| ())),
             ("deleted subscriptions", this.cancel_jobs_of_deleted().await.map(|_| ())),
             ("lanes of deleted subscriptions", this.forget_lanes().await),
             ("kept events", this.forget_kept_events().await),
@@ -87,14 +88,17 @@ impl Store {
         rows.first().map_or(Ok(0), |row| Ok(row.try_get("made")?))
     }
 
-    /// Drops every partition past its retention. A failed drop does not stop the others.
-    async fn drop_old_days(&self) -> Result<(), Error> {
+    /// Drops every partition past its retention. A failed drop does not stop the others. Returns
+    /// whether it finished; copying the retained events of a large day takes several rounds.
+    async fn drop_old_days(&self) -> Result<bool, Error> {
         let shift = self.clock.shift();
-        let mut first = Ok(());
+        let (mut first, mut is_done) = (Ok(()), true);
         for row in self.query(&self.statements.partitions_old, &[&shift]).await? {
             let (parent, day): (String, Date) = (row.try_get("parent")?, row.try_get("day")?);
             let dropped = match parent.as_str() {
-                "event" => self.drop_event_day(day).await,
+                // One copy at a time, to limit the extra disk space.
+                "event" if !is_done => continue,
+                "event" => self.drop_event_day(day).await.map(|in_time| is_done = in_time),
                 _ => self.drop_history_day(&parent, day).await,
             };
             if let Err(error) = dropped {
@@ -103,7 +107,7 @@ impl Store {
                 first = first.and(Err(error));
             }
         }
-        first
+        first.map(|()| is_done)
     }
 
     async fn drop_history_day(&self, parent: &str, day: Date) -> Result<(), Error> {
@@ -121,16 +125,20 @@ impl Store {
         Ok(())
     }
 
-    /// Drops a day of events, retrying briefly if a lock is unavailable.
-    async fn drop_event_day(&self, day: Date) -> Result<(), Error> {
+    /// Drops a day's expired events, retrying briefly if a lock is unavailable. Returns false if
+    /// the step's time ran out.
+    async fn drop_event_day(&self, day: Date) -> Result<bool, Error> {
         let (started, mut wait, mut tries) = (Instant::now(), DROP_AGAIN, 0);
-        while tries < DROP_TRIES && started.elapsed() < STEP_LIMIT {
-            let params: &[super::Param<'_>] = &[&day, &PINNED_MAX];
+        while tries < DROP_TRIES {
+            if started.elapsed() >= STEP_LIMIT {
+                return Ok(false);
+            }
+            let params: &[super::Param<'_>] = &[&day, &PINNED_MAX, &self.clock.shift()];
             let rows = self.query(&self.statements.event_day_drop, params).await?;
-            let Some(row) = rows.first() else { return Ok(()) };
+            let Some(row) = rows.first() else { return Ok(true) };
             let (result, pinned): (&str, i64) = (row.try_get("result")?, row.try_get("pinned")?);
             match result {
-                // Pinned events are still being copied in chunks.
+                // Pinned or retained events are still being copied in chunks.
                 "more" => {}
                 "busy" => {
                     tokio::time::sleep(wait).await;
@@ -142,12 +150,12 @@ impl Store {
                                    a job that can be retried";
                         tracing::info!(%day, pinned, result, "{why}");
                     }
-                    return Ok(());
+                    return Ok(true);
                 }
             }
         }
         tracing::warn!(%day, "an expired partition is in use; will retry");
-        Ok(())
+        Ok(true)
     }
 
     /// Deletes events that are no longer pinned, while fan-outs and manual retries are locked out.

@@ -102,6 +102,7 @@ mod relay;
 mod rescue;
 mod rescue_races;
 mod retention;
+mod retention_rules;
 #[cfg(feature = "webhook")]
 mod retry_after;
 mod retry_limits;

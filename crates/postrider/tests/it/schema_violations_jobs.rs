@@ -27,6 +27,26 @@ pub(crate) const OF_JOBS: &[(&str, &str, &str)] = &[
         "update postrider.job set arguments = '{}', origin = 'test', event_seq = 1,
          event_occurred_at = now()",
     ),
+    (
+        "retention_rule",
+        "retention_rule_pkey",
+        "insert into postrider.retention_rule values ('a', 'a', '1 day'), ('a', 'a', '2 days')",
+    ),
+    (
+        "retention_rule",
+        "retention_is_bounded",
+        "insert into postrider.retention_rule values ('a', 'a', '1 hour')",
+    ),
+    (
+        "day_inventory",
+        "day_inventory_pkey",
+        "insert into postrider.day_inventory values ('epoch', '{}'), ('epoch', '{}')",
+    ),
+    (
+        "day_inventory",
+        "a_copy_has_its_progress",
+        "insert into postrider.day_inventory (day, types, copying) values ('epoch', '{}', '{a}')",
+    ),
     ("job", "key_fits", "update postrider.job set key = ''"),
     ("job", "key_fits", "update postrider.job set key = repeat('k', 1025)"),
     (

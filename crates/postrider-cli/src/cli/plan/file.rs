@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use super::instance::Instance;
 use super::step::{Change, Step};
-use super::{endpoints, periodic, subscriptions, types, watches};
+use super::{endpoints, periodic, retention, subscriptions, types, watches};
 use crate::cli::failure::Failure;
 use crate::cli::files;
 
@@ -34,6 +34,8 @@ pub(super) struct File {
     pub(super) name: String,
     #[serde(default)]
     pub(super) types: Section<types::Declared>,
+    #[serde(default)]
+    pub(super) retention: Section<String>,
     #[serde(default)]
     pub(super) subscriptions: Section<Entry>,
     #[serde(default)]
@@ -71,6 +73,7 @@ impl File {
     /// Returns the required changes, in execution order.
     pub(super) async fn plan(&self, instance: &Instance) -> Result<Vec<Step>, Failure> {
         let mut steps = types::plan(&self.types, &instance.admin).await?;
+        steps.extend(retention::plan(&self.retention, instance).await?);
         for section in [subscriptions::SECTION, subscriptions::KINDS] {
             steps.extend(subscriptions::plan(section, self, instance).await?);
         }
@@ -98,6 +101,7 @@ impl File {
         if changes(types::SECTION) {
             types::apply(&self.types, &instance.admin).await?;
         }
+        retention::apply(&self.retention, steps, instance).await?;
         for section in [subscriptions::SECTION, subscriptions::KINDS] {
             if changes(section) {
                 subscriptions::apply(section, self, steps, instance).await?;
@@ -121,6 +125,7 @@ pub(super) async fn delete(steps: &[Step], instance: &Instance) -> Result<(), Fa
     let admin = &instance.admin;
     for step in steps.iter().filter(|step| step.change == Change::Delete) {
         let deleted = match (step.section, step.id) {
+            (retention::SECTION, _) => admin.delete_retention(&retention::glob(&step.name)?).await,
             (periodic::SECTION, _) => admin.delete_periodic(&step.name).await,
             (endpoints::SECTION, Some(id)) => instance.endpoints.delete(id).await,
             (watches::SECTION, Some(id)) => {

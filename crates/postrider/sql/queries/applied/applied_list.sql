@@ -3,4 +3,6 @@
 select a.section, a.name, coalesce(a.endpoint_id, a.watch_id) as id
 from {schema}.applied a left join {schema}.subscription s on s.id = a.subscription_id
 where a.file = $1 and s.deleted_at is null
-order by a.section, a.name
+union all
+select 'retention', r.glob collate "default", null from {schema}.retention_rule r where r.plan_file = $1
+order by section, name

@@ -2,7 +2,10 @@
 -- $1 file, $2 section, $3 name in the file, $4 id of an endpoint or watch; other objects are found
 -- by name.
 -- Index: a_file_has_a_name_once. No row: the file already has an endpoint of this name, or the
--- object is gone.
+-- object is gone or is a retention rule, which names its file itself.
+with of_rule as (
+  update {schema}.retention_rule r set plan_file = $1 where $2 = 'retention' and r.glob = $3
+)
 insert into {schema}.applied as a
   (file, section, name, subscription_id, periodic_id, endpoint_id, watch_id)
 select $1, $2, $3, m.subscription_id, m.periodic_id, m.endpoint_id, m.watch_id

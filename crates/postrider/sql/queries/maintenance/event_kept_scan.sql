@@ -5,8 +5,10 @@
 -- job_discarded.
 with over as materialized (
   select e.seq, e.occurred_at
-  from {schema}.event_default e, {schema}.setting s
-  where e.occurred_at < now() + $2 * interval '1 microsecond' - s.event_retention
+  from {schema}.event_default e, {schema}.retention_range() r
+  where e.occurred_at < now() + $2 * interval '1 microsecond' - r.shortest
+    and (r.shortest = r.longest
+      or e.occurred_at < now() + $2 * interval '1 microsecond' - {schema}.retention_of(e.type))
     and not exists (select from {schema}.owed o where o.seq = e.seq)
     and not exists (select from {schema}.fanout_failure f where f.seq = e.seq)
     and not exists (
@@ -19,10 +21,10 @@ with over as materialized (
 ), alone as materialized (
   -- Fan-out records whose event was dropped with its partition.
   select f.seq, f.occurred_at
-  from {schema}.fanout_default f, {schema}.setting s
-  where f.occurred_at < now() + $2 * interval '1 microsecond' - s.event_retention
+  from {schema}.fanout_default f, {schema}.retention_range() r
+  where f.occurred_at < now() + $2 * interval '1 microsecond' - r.shortest
     and not exists (
-      select from {schema}.event_at(f.seq, f.occurred_at) e)
+      select from {schema}.event e where e.seq = f.seq and e.occurred_at = f.occurred_at)
   limit $1
 )
 select array_agg(o.seq) as seqs, array_agg(o.occurred_at) as times

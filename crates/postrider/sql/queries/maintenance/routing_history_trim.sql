@@ -6,8 +6,8 @@ with gone as (
   where h.id = any(array(select o.id from {schema}.routing_history o order by o.id limit $1))
     and (h.id <= (select max(n.id) - 100000 from {schema}.routing_history n)
       or h.replaced_at < (
-        select now() + $2 * interval '1 microsecond' - s.event_retention - interval '1 day'
-        from {schema}.setting s))
+        select now() + $2 * interval '1 microsecond' - r.longest - interval '1 day'
+        from {schema}.retention_range() r))
   returning h.replaced_at
 ), noted as (
   update {schema}.routing set history_since = (select max(replaced_at) from gone)

@@ -1,0 +1,65 @@
+//! The `retention` section: how long events are kept, by glob. `**` is the default, which stays as
+//! it is when the file no longer lists it.
+
+use std::time::Duration;
+
+use postrider::Glob;
+use postrider::admin::RetentionRule;
+use postrider::fields::{format_millis, parse_duration};
+use serde_json::json;
+
+use super::file::{Section, invalid_entry};
+use super::instance::Instance;
+use super::step::{Change, Step};
+use crate::cli::failure::Failure;
+
+pub(super) const SECTION: &str = "retention";
+
+pub(super) fn glob(name: &str) -> Result<Glob, Failure> {
+    Glob::parse(name).map_err(|why| invalid_entry(SECTION, name, why))
+}
+
+/// Parses the rules, longest first, so that applying them never shortens a retention in passing.
+fn parse(section: &Section<String>) -> Result<Vec<(Glob, Duration)>, Failure> {
+    let mut rules: Vec<(Glob, Duration)> = Vec::new();
+    for (name, text) in section {
+        let glob = glob(name)?;
+        let retention = parse_duration(text).map_err(|why| invalid_entry(SECTION, name, why))?;
+        rules.insert(rules.partition_point(|(_, other)| *other >= retention), (glob, retention));
+    }
+    Ok(rules)
+}
+
+pub(super) async fn plan(
+    section: &Section<String>,
+    instance: &Instance,
+) -> Result<Vec<Step>, Failure> {
+    let mut steps = instance.removed(SECTION, |owned| section.contains_key(&owned.name));
+    if section.is_empty() {
+        return Ok(steps);
+    }
+    let desired = instance.admin.estimate_retention(&parse(section)?).await?.rules;
+    let stored = instance.admin.retention().await?.rules;
+    let fields = |rule: &RetentionRule| json!({ "retention": format_millis(rule.retention_ms) });
+    for rule in desired.iter().filter(|rule| section.contains_key(rule.glob.as_str())) {
+        let now = stored.iter().find(|now| now.glob == rule.glob).map(fields);
+        steps.extend(Step::between(SECTION, rule.glob.as_str(), now.as_ref(), &fields(rule)));
+    }
+    Ok(steps)
+}
+
+pub(super) async fn apply(
+    section: &Section<String>,
+    steps: &[Step],
+    instance: &Instance,
+) -> Result<(), Failure> {
+    for (glob, retention) in parse(section)? {
+        if let Some(step) = steps.iter().find(|step| step.is_about(SECTION, glob.as_str())) {
+            instance.admin.set_retention(&glob, retention).await?;
+            if step.change == Change::Create {
+                instance.record_ownership(step, None).await?;
+            }
+        }
+    }
+    Ok(())
+}

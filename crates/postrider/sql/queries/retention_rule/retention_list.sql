@@ -1,0 +1,7 @@
+-- The retention rules by glob, followed by the default under the glob `**`.
+select r.glob, (extract(epoch from r.retention) * 1000)::bigint as retention_ms
+from (
+  select glob, retention from {schema}.retention_rule
+  union all
+  select '**', event_retention from {schema}.setting) r
+order by r.glob = '**', r.glob

@@ -1,0 +1,138 @@
+//! Retention by type: the rules, and estimates of the storage that they need.
+//!
+//! A rule also applies to the events that are already stored, from the next round of maintenance.
+
+use std::time::Duration;
+
+use super::Admin;
+use crate::migrate::PARTITION_DAYS_AHEAD;
+use crate::model::duration::duration;
+use crate::model::retention::{
+    DAY_MS, DEFAULT_GLOB, Retention, RetentionRule, RetentionSet, rule_of,
+};
+use crate::{Error, ErrorKind, Glob, Invalid};
+
+/// The maximum number of rules, besides the default.
+const RULES_MAX: i64 = 100;
+/// The longest retention, in days.
+const DAYS_MAX: i64 = 3_650;
+/// The locks that a search takes for each day: `event`, `fanout` and their indexes.
+const LOCKS_PER_DAY: i64 = 5;
+
+impl Admin {
+    /// Returns the retention rules with estimates of their storage.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
+    pub async fn retention(&self) -> Result<Retention, Error> {
+        self.estimate_retention(&[]).await
+    }
+
+    /// Returns what [`Admin::retention`] would after setting these retentions. Changes nothing.
+    ///
+    /// # Errors
+    /// Those of [`Admin::set_retention`].
+    pub async fn estimate_retention(
+        &self,
+        changes: &[(Glob, Duration)],
+    ) -> Result<Retention, Error> {
+        let mut rules = self.store.retention_rules().await?;
+        for (glob, retention) in changes {
+            let new = RetentionRule::new(glob.clone(), self.check_retention(*retention).await?);
+            rules.retain(|rule| rule.glob != *glob);
+            let before = |rule: &RetentionRule| !rule.is_default() && rule.glob < *glob;
+            rules.insert(rules.partition_point(|rule| new.is_default() || before(rule)), new);
+            if rules.len() as i64 > RULES_MAX + 1 {
+                return Err(too_many_rules());
+            }
+        }
+        for declared in self.store.types().await? {
+            if let Some(rule) = rule_of(&mut rules, &declared.name) {
+                rule.types += 1;
+            }
+        }
+        for growth in self.store.event_growth().await? {
+            if let Some(rule) = rule_of(&mut rules, &growth.event_type) {
+                rule.add(&growth);
+            }
+        }
+        let (stored_bytes, inbox_ms) = self.store.event_storage().await?;
+        Ok(Retention {
+            stored_bytes,
+            projected_bytes: rules.iter().map(|rule| rule.projected_bytes).sum(),
+            warnings: rules.iter().filter_map(|rule| warning(rule, inbox_ms)).collect(),
+            rules,
+        })
+    }
+
+    /// Sets how long the events of matching types are kept. The glob `**` sets the default, and
+    /// raises the inbox's retention if it would otherwise be too short.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Invalid`] for a retention below a day, above ten years or too long for the
+    /// server's lock table, and for more than 100 rules.
+    pub async fn set_retention(
+        &self,
+        glob: &Glob,
+        retention: Duration,
+    ) -> Result<RetentionSet, Error> {
+        let retention_ms = self.check_retention(retention).await?;
+        let store = self.store.acting("retention.set", format_args!("retention/{glob}"));
+        store.put_retention(glob, retention_ms, RULES_MAX).await?.ok_or_else(too_many_rules)
+    }
+
+    /// Deletes a rule, so that its types follow another rule or the default.
+    ///
+    /// # Errors
+    /// [`ErrorKind::NotFound`] if no rule has this glob, [`ErrorKind::Invalid`] for the default.
+    pub async fn delete_retention(&self, glob: &Glob) -> Result<(), Error> {
+        if glob.as_str() == DEFAULT_GLOB {
+            let problem = "`**` is the default retention, which can be set but not deleted";
+            return Err(Invalid::new("glob", problem).into());
+        }
+        let store = self.store.acting("retention.delete", format_args!("retention/{glob}"));
+        if store.delete_retention(glob).await? {
+            return Ok(());
+        }
+        let error = Error::new(ErrorKind::NotFound, format!("there is no retention rule `{glob}`"));
+        Err(error.with_hint("see: postrider retention list"))
+    }
+
+    /// Checks a retention and returns it in milliseconds.
+    async fn check_retention(&self, retention: Duration) -> Result<i64, Error> {
+        let ms = i64::try_from(retention.as_millis()).unwrap_or(i64::MAX);
+        if !(DAY_MS..=DAYS_MAX * DAY_MS).contains(&ms) {
+            let problem = format!("must be between 1 and {DAYS_MAX} days");
+            return Err(Invalid::new("retention", problem).into());
+        }
+        let partitions = self.store.locks().await?.capacity * 2 / 3 / LOCKS_PER_DAY;
+        // The parent, the default partition and today count too.
+        let days_max = partitions - i64::from(PARTITION_DAYS_AHEAD) - 3;
+        if ms / DAY_MS > days_max {
+            let problem = format!("the server's lock table has room for {days_max} days of events");
+            return Err(Error::from(Invalid::new("retention", problem))
+                .with_hint("raise max_locks_per_transaction and restart the server"));
+        }
+        Ok(ms)
+    }
+}
+
+fn too_many_rules() -> Error {
+    Error::from(Invalid::new("glob", format!("there can be at most {RULES_MAX} retention rules")))
+        .with_hint("cover several types with one glob, such as order.**")
+}
+
+fn warning(rule: &RetentionRule, inbox_ms: Option<i64>) -> Option<String> {
+    let glob = &rule.glob;
+    if rule.is_default() {
+        return None;
+    }
+    if rule.types == 0 {
+        return Some(format!("no declared type follows the rule `{glob}`"));
+    }
+    let inbox = duration(inbox_ms.filter(|ms| *ms < rule.retention_ms)?);
+    Some(format!(
+        "`{glob}` is kept longer than inbox_retention ({inbox}), so consumers that use the inbox \
+         reject replays of its older events"
+    ))
+}
