@@ -14,6 +14,7 @@ mod latency;
 mod load;
 mod panel;
 mod report;
+mod retention;
 mod rounds;
 mod sink;
 mod telemetry;
@@ -83,6 +84,8 @@ pub(crate) enum Kind {
     Ordered,
     /// Delay of a small tenant's job behind another tenant's 100,000 jobs.
     Tenants,
+    /// Dropping a day of ten million events (see --events), and the cost of 365 partitions.
+    Retention,
     /// Signed deliveries against the bare HTTP client.
     Webhook,
     /// Watched tables against a hand-written trigger and against no trigger.
@@ -227,6 +230,7 @@ async fn measure(
         Kind::Hotkey => lanes::hotkey(db, settings).await,
         Kind::Ordered => lanes::ordered(db, settings).await,
         Kind::Tenants => Box::pin(lanes::tenants(db, settings)).await,
+        Kind::Retention => Box::pin(retention::retention(db, settings)).await,
         Kind::Webhook => webhook::webhook(db, settings).await,
         Kind::Watch => watch::watch(db, settings).await,
         Kind::Adopt => Box::pin(adopt::adopt(db, settings)).await,

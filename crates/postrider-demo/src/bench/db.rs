@@ -14,6 +14,7 @@ use super::load::Script;
 const SCHEMA: &str = "postrider_bench";
 /// The comment that identifies the benchmark's schemas. Set by `create.sql`.
 const MARK: &str = "Created by `postrider bench`; dropped when it ends.";
+const DROP_DAYS: &str = include_str!("../../bench/drop_days.sql");
 const DROP: &str = include_str!("../../bench/drop.sql");
 
 /// A database prepared for benchmarks. Owns the private server, if there is one.
@@ -48,6 +49,7 @@ impl BenchDb {
         let database = database.pool_size(16).with_application_name(&run);
         let (control, client) = (database.connect().await?, database.connect().await?);
         check_ownership(&control).await?;
+        control.batch_execute(DROP_DAYS).await?;
         control.batch_execute(DROP).await?;
         control.batch_execute(include_str!("../../bench/create.sql")).await?;
         Ok(Self { database, client, schema: Schema::new(SCHEMA)?, control, run, server })
@@ -107,6 +109,7 @@ impl BenchDb {
     pub(crate) async fn close(self) -> Result<(), BenchError> {
         let connections = format!("{}%", self.run);
         self.control.execute(include_str!("../sql/backends_end.sql"), &[&connections]).await?;
+        self.control.batch_execute(DROP_DAYS).await?;
         self.control.batch_execute(DROP).await?;
         if let Some(server) = self.server {
             server.stop().await.map_err(BenchError::from_display)?;

@@ -136,7 +136,9 @@ pub(crate) async fn rate(
 }
 
 /// Collects the tasks' results. The first failure aborts the remaining tasks.
-async fn all<T: 'static>(mut tasks: JoinSet<Result<T, BenchError>>) -> Result<Vec<T>, BenchError> {
+pub(super) async fn all<T: 'static>(
+    mut tasks: JoinSet<Result<T, BenchError>>,
+) -> Result<Vec<T>, BenchError> {
     let mut results = Vec::new();
     while let Some(task) = tasks.join_next().await {
         results.push(task.map_err(|_| BenchError::new("a load generator panicked"))??);

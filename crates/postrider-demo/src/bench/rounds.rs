@@ -95,7 +95,7 @@ async fn with_ceiling_relay(
     rate
 }
 
-async fn with_relays(
+pub(super) async fn with_relays(
     db: &BenchDb,
     script: &Script,
     time: Duration,
