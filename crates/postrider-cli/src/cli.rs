@@ -14,6 +14,7 @@ mod deliveries;
 mod demo;
 mod doctor;
 mod endpoints;
+mod erase;
 mod events;
 mod failure;
 mod fields;
@@ -160,6 +161,8 @@ enum Command {
     Plan(plan::PlanArgs),
     /// Create and update types, subscriptions, endpoints and more to match a file.
     Apply(plan::ApplyArgs),
+    /// Erase the payloads of a subject or tenant, or delete their events and jobs.
+    Erase(erase::Args),
     /// Check the database and the installation for problems.
     Doctor(doctor::Args),
     /// Print or run the SQL that grants a database role the minimum privileges it needs.
@@ -319,6 +322,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Adopt(command) => Box::pin(adopt::run(command, context)).await,
         Command::Plan(args) => plan::plan(args, context).await,
         Command::Apply(args) => plan::apply(args, context).await,
+        Command::Erase(args) => Box::pin(erase::run(args, context)).await,
         Command::Doctor(args) => doctor::run(args, context).await,
         Command::Verify(args) => verify::run(args, context).await,
     }

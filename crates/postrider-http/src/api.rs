@@ -11,6 +11,7 @@ mod bulk;
 mod deliveries;
 mod document;
 mod endpoints;
+mod erasures;
 mod events;
 mod held_keys;
 mod jobs;
@@ -63,6 +64,7 @@ fn routes() -> (Router<Web>, OpenApi) {
         bulk::router(),
         deliveries::router(),
         endpoints::router(),
+        erasures::router(),
         events::router(),
         jobs::router(),
         held_keys::router(),

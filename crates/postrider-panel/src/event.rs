@@ -72,7 +72,11 @@ fn view(frame: &Frame, trail: &EventTrail) -> Markup {
         } }
         @if found.event.is_some() { (trail::view(frame, trail)) }
         @if let Some(event) = &found.event { div .two {
-            section { div .head { h2 { "Data" } } (payload(&event.payload)) }
+            section { div .head { h2 { "Data" } }
+                @if event.headers.contains_key("postrider-erased") {
+                    div .paper .pad .soft { "The payload was erased." }
+                } @else { (payload(&event.payload)) }
+            }
             section { div .head { h2 { "Event" } } div .paper .pad {
                 (about(frame, event, found)) } }
         } }

@@ -110,7 +110,10 @@ fn view(
         state_tab(&params.address(word, ""), name, params.state == word, count.map(|found| found.1))
     };
     html! {
-        div .top { h1 { "Events" } div .acts { a .button href="/retention" { "Retention" } } }
+        div .top { h1 { "Events" } div .acts {
+            a .button href="/retention" { "Retention" }
+            @if frame.is_admin { a .button href="/erase" { "Erase data…" } }
+        } }
         ul #states .tabs data-live[!counts.is_empty()] {
             (tab("", "All"))
             @for state in EventState::ALL {

@@ -16,7 +16,7 @@ const MESSAGES: &[(&str, &str)] = &[
     ("was-due", "Nothing was changed: the job was already due."),
     ("revived", "The job is pending again, with a full set of attempts."),
     ("conflict", "Nothing was changed: the job is running or completed."),
-    ("event-gone", "Nothing was changed: the event has expired, so there is nothing to run."),
+    ("event-gone", "Nothing was changed: the payload has expired or was erased."),
     ("subscription-deleted", "Nothing was changed: the job's subscription was deleted."),
     ("cancelled", "The job was cancelled and will not run."),
     (
@@ -45,7 +45,10 @@ const MESSAGES: &[(&str, &str)] = &[
     ("deleted", "The endpoint was deleted."),
     ("sent-now", "The delivery is due now."),
     ("sent-again", "The event will be sent again as a new delivery."),
-    ("not-wanted", "Nothing was sent: the endpoint is disabled or no longer matches this event."),
+    (
+        "not-wanted",
+        "Nothing was sent: the endpoint is disabled or no longer matches, or the event was erased.",
+    ),
     ("delivery-kind-gone", "Nothing was sent: the job kind of this delivery was deleted."),
     ("is-running", "Nothing was changed: the delivery is running."),
     ("subscribed", "The subscription was created. Events fanned out earlier do not reach it."),

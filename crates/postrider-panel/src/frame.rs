@@ -46,6 +46,8 @@ pub(super) struct Frame {
     pub(super) csrf: String,
     /// Whether buttons that change something are shown.
     pub(super) may_act: bool,
+    /// Whether the user has the admin role.
+    pub(super) is_admin: bool,
     name: String,
     has_token: bool,
     alerts: usize,
@@ -60,6 +62,7 @@ impl Frame {
             now: caller.admin().now().await?,
             csrf: caller.form_proof().to_owned(),
             may_act: caller.may(Role::Operator),
+            is_admin: caller.may(Role::Admin),
             name: caller.name().to_owned(),
             has_token: caller.has_token(),
             alerts: caller.concern_count().await?,

@@ -14,6 +14,7 @@ mod chart;
 mod declare;
 mod display;
 mod endpoints;
+mod erase;
 mod error_page;
 mod event;
 mod events;
@@ -57,6 +58,7 @@ fn router() -> Router<Web> {
         .route("/alerts/limits", post(alerts::set_limits))
         .route("/audit", get(audit::page))
         .route("/declare/{object}", get(declare::page).post(declare::submit))
+        .route("/erase", get(erase::page).post(erase::submit))
         .route("/events", get(events::page))
         .route("/events/{event}", get(event::page))
         .route("/events/{event}/endpoints", get(event::page))

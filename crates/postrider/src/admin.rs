@@ -36,6 +36,7 @@ mod doctor;
 mod endpoint_health;
 #[cfg(feature = "webhook")]
 mod endpoints;
+mod erasure;
 mod events;
 mod jobs;
 mod keys;
@@ -99,6 +100,7 @@ pub use crate::model::count::{COUNT_MAX, Count};
 pub use crate::model::delivery::{
     Delivered, DeliveryFilter, DeliverySearch, EventReceiver, Recalled, WhyNot,
 };
+pub use crate::model::erasure::{Erased, Erasure, ErasureCounts};
 pub use crate::model::event::{
     EventDetail, EventFilter, EventJob, EventPage, EventRef, EventSearch, EventState, EventSummary,
     FanoutFailure, Requeued, Skipped,

@@ -126,6 +126,8 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/maintenance.sql"),
     include_str!("../sql/functions/retention_rules.sql"),
     include_str!("../sql/functions/retention.sql"),
+    include_str!("../sql/functions/erase_rows.sql"),
+    include_str!("../sql/functions/erase.sql"),
     include_str!("../sql/functions/watch_expressions.sql"),
     include_str!("../sql/functions/watch_body.sql"),
     include_str!("../sql/functions/watch.sql"),
@@ -148,7 +150,7 @@ const FUNCTIONS_REVISION: i32 = 19;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x4c78_71f3_7020_31ca;
+const FUNCTIONS_HASH: u64 = 0x8f64_8a13_c44f_f015;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -16,6 +16,7 @@ pub(crate) mod count;
 #[cfg(feature = "webhook")]
 pub(crate) mod delivery;
 pub(crate) mod duration;
+pub(crate) mod erasure;
 pub(crate) mod event;
 pub(crate) mod job;
 pub(crate) mod job_search;

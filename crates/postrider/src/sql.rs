@@ -168,6 +168,10 @@ statements! {
     endpoint_warn: ["endpoint/endpoint_warn"] (INT8, INT2);
     endpoint_recovered: ["endpoint/endpoint_recovered"] (INT8, INT4, INT8);
 
+    erasure_next: ["erasure/erasure_next"]
+        (TEXT, TEXT, TEXT, BOOL, BOOL, TEXT, TEXT, TEXT, INT8_ARRAY, JSONB);
+    erasure_stalled: ["erasure/erasure_stalled"] (INT8);
+
     event_counts: ["owed/watermark_checkpoint", "event/event_counts"] (INT8);
     event_errors_cut: ["event/event_errors_cut"] (INT8);
     event_find: ["event/event_find"] (UUID, INT8);

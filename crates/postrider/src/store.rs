@@ -31,6 +31,7 @@ mod endpoint_retry;
 #[cfg(feature = "webhook")]
 mod endpoint_settings;
 mod endpoint_type;
+mod erasure;
 mod event;
 mod event_type;
 mod fanout;

@@ -188,15 +188,15 @@ async fn redeliver(
         let result = endpoints.redeliver(id).await?;
         let outcome = match result {
             Recalled::SentAgain => Ok(format!("delivery {id} will be sent again")),
-            Recalled::NotWanted => {
-                Err(Failure::operation("the endpoint is disabled or no longer matches this event"))
-            }
+            Recalled::NotWanted => Err(Failure::operation(
+                "the endpoint is disabled or no longer matches this event, or it was erased",
+            )),
             Recalled::Retried(Retried::DueNow | Retried::WasDue | Retried::Revived) => {
                 Ok(format!("delivery {id} is due now"))
             }
-            Recalled::Retried(Retried::EventGone) => {
-                Err(Failure::operation(format!("the event of delivery {id} has expired")))
-            }
+            Recalled::Retried(Retried::EventGone) => Err(Failure::operation(format!(
+                "the event of delivery {id} has expired or was erased"
+            ))),
             Recalled::Retried(Retried::SubscriptionDeleted) => {
                 Err(Failure::operation(format!("the job kind of delivery {id} was deleted")))
             }

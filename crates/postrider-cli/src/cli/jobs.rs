@@ -191,9 +191,9 @@ async fn retry(id: i64, context: &Context) -> Result<ExitCode, Failure> {
                 let word = state.as_str();
                 Err(Failure::operation(format!("job {id} is {word} and cannot be retried")))
             }
-            Retried::EventGone => {
-                Err(Failure::operation(format!("the event of job {id} has expired")))
-            }
+            Retried::EventGone => Err(Failure::operation(format!(
+                "the payload of job {id} has expired or was erased"
+            ))),
             Retried::SubscriptionDeleted => {
                 Err(Failure::operation(format!("the subscription of job {id} was deleted")))
             }

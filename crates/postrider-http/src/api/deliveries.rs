@@ -99,9 +99,11 @@ async fn redeliver(
         None => caller.endpoints().redeliver(id).await?,
     };
     let why = match recalled {
-        Recalled::NotWanted => "the endpoint is disabled or no longer matches this event".into(),
+        Recalled::NotWanted => {
+            "the endpoint is disabled or no longer matches this event, or it was erased".into()
+        }
         Recalled::Retried(Retried::EventGone) => {
-            format!("the event of delivery {id} has expired")
+            format!("the event of delivery {id} has expired or was erased")
         }
         Recalled::Retried(Retried::SubscriptionDeleted) => {
             format!("the job kind of delivery {id} was deleted")

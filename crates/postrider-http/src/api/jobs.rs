@@ -245,7 +245,7 @@ async fn retry(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Retried
     let why = match retried {
         Retried::NotFound => return Err(missing(id)),
         Retried::Conflict(state) => format!("job {id} is {}", state.as_str()),
-        Retried::EventGone => format!("the event of job {id} has expired"),
+        Retried::EventGone => format!("the payload of job {id} has expired or was erased"),
         Retried::SubscriptionDeleted => format!("the subscription of job {id} was deleted"),
         Retried::DueNow | Retried::WasDue | Retried::Revived => return Ok(Json(retried)),
     };

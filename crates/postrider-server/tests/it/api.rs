@@ -37,7 +37,7 @@ async fn a_viewer_can_change_nothing_and_a_producer_sees_nothing() {
         // A preview is a question with a body. Its transactions can only read, as those of any
         // operation for viewers.
         let is_question = method == Method::GET || path.ends_with("/preview");
-        let is_for_admins = path.starts_with("/v1/tokens");
+        let is_for_admins = path.starts_with("/v1/tokens") || path.starts_with("/v1/erasures");
         let status = call(&method, &path, has_body, &viewer).await;
         let is_refused = status == StatusCode::FORBIDDEN;
         assert_eq!(is_refused, !is_question || is_for_admins, "viewer: {asked}: {status}");

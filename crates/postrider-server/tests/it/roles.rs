@@ -72,6 +72,7 @@ fn pairs() -> Vec<(&'static str, Method, &'static str, Value)> {
         ("/endpoints/1/delete", Method::DELETE, "/v1/endpoints/1"),
         ("/endpoints/1/again", Method::POST, "/v1/deliveries/redeliver"),
         ("/endpoints/1/deliveries/1/again", Method::POST, "/v1/deliveries/1/redeliver"),
+        ("/erase", Method::POST, "/v1/erasures"),
         ("/events/1/requeue", Method::POST, "/v1/events/1/requeue"),
         ("/events/1/skip", Method::POST, "/v1/events/1/skip"),
         ("/jobs/all", Method::POST, "/v1/jobs/bulk"),

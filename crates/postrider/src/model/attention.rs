@@ -47,6 +47,8 @@ pub enum ConcernKind {
     FailingJobs,
     /// A backlog limit is not enforced, because no running engine measures the backlog.
     UnmeasuredBacklog,
+    /// An erasure was started, and nobody is continuing it.
+    UnfinishedErasure,
     /// A session, slot or standby holds vacuum back.
     HeldSnapshot,
     /// Many events are kept past their retention.
@@ -91,7 +93,7 @@ impl ConcernKind {
             Self::DisabledEndpoint => AlertCause::DisabledEndpoint,
             Self::HeldSnapshot => AlertCause::HeldSnapshot,
             Self::NotificationQueue => AlertCause::NotificationQueue,
-            Self::PinnedEvents => AlertCause::PinnedEvents,
+            Self::PinnedEvents | Self::UnfinishedErasure => AlertCause::PinnedEvents,
         }
     }
 
@@ -100,6 +102,7 @@ impl ConcernKind {
         match self {
             Self::RefusedEvents => "deliver or cancel the waiting jobs, or raise the limit",
             Self::UnmeasuredBacklog => "run an engine of this version, or remove the limit",
+            Self::UnfinishedErasure => "repeat it with the same selection",
             Self::UnhandledJobs => "start a worker for these jobs, or pause or cancel them",
             Self::HeldKeys => "fix the cause, then retry or skip the job",
             Self::FailingJobs => "fix the cause before the jobs run out of attempts",
@@ -133,6 +136,7 @@ impl ConcernKind {
                 format!("{about}: new events are refused; {waiting} waiting, the limit is {limit}")
             }
             Self::UnmeasuredBacklog => format!("{about}: its backlog limit is not enforced"),
+            Self::UnfinishedErasure => format!("erasure {about} was started but not finished"),
             Self::Backlog => format!("{} waiting for fan-out", events("owed")),
             Self::OldBacklog => format!("an event has been waiting {age} for fan-out"),
             Self::PoisonedEvents => {

@@ -138,7 +138,7 @@ pub enum Recalled {
     SentAgain,
     /// The webhook was not delivered yet; contains the result of retrying its job.
     Retried(Retried),
-    /// The endpoint is disabled or no longer subscribes to such events.
+    /// The endpoint is disabled or no longer subscribes to such events, or the event was erased.
     NotWanted,
 }
 

@@ -220,7 +220,7 @@ pub enum Retried {
     Revived,
     /// The job is running or completed.
     Conflict(JobState),
-    /// The job cannot run, because its event has expired.
+    /// The job cannot run, because its event has expired or its payload was erased.
     EventGone,
     /// The job cannot run, because its subscription was deleted.
     SubscriptionDeleted,

@@ -121,11 +121,16 @@ impl Store {
         Self { guard, ..self.clone() }
     }
 
-    /// Returns a store for writes that are not changes, such as drawing an id.
-    #[cfg(feature = "webhook")]
+    /// Returns a store for writes that log themselves or are not changes, such as drawing an id.
     pub(super) fn unaudited(&self) -> Self {
         let Guard::Audited(_) = &self.guard else { return self.clone() };
         Self { guard: Guard::Free, ..self.clone() }
+    }
+
+    /// Returns the actor and the interface, if auditing is on.
+    pub(super) fn author(&self) -> Option<(&str, &'static str)> {
+        let Guard::Audited(note) = &self.guard else { return None };
+        Some((note.actor.as_str(), note.via))
     }
 
     fn note(

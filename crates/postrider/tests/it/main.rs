@@ -31,6 +31,7 @@ mod dual_write;
 mod end_to_end;
 mod enqueue;
 mod enqueue_wakes;
+mod erasure;
 mod examples;
 mod failed_heads;
 mod fanout_single;

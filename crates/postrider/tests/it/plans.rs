@@ -153,6 +153,8 @@ const NOT_HOT: &[&str] = &[
     "backlog_limit_list",
     "backlog_limit_put",
     "backlog_measure",
+    "erasure_next",
+    "erasure_stalled",
     "access_is_open",
     "access_key",
     "adoption_begin",

@@ -65,8 +65,17 @@ async fn explains(client: &Client, but: &[&str]) -> String {
 
 /// Those of the HTTP server are run by no engine, and those of `apply` and of watched tables only
 /// by the owner.
-const OF_SERVER: [&str; 7] =
-    ["access_", "adoption_", "applied_", "audit_", "token_", "watch_", "web_session_"];
+const OF_SERVER: [&str; 9] = [
+    "access_",
+    "adoption_",
+    "applied_",
+    "audit_",
+    "backlog_limit_put",
+    "erasure_next",
+    "token_",
+    "watch_",
+    "web_session_",
+];
 
 /// A role that may use the schema and nothing else; it goes with the database's name.
 async fn role(fixture: &Fixture) -> String {

@@ -1,12 +1,11 @@
-//! Deleting a customer's data.
+//! Erasing a customer's data.
 
 use nix::sys::signal::Signal;
+use serde_json::json;
 
 use super::{MASTER_KEY, Shell, blocks, page, receiver};
-use crate::http::Served;
+use crate::http::{Served, read_json};
 use crate::program::Program;
-
-const ERASE: &str = r#"psql "$DATABASE_URL" -f deploy/erase.sql -v commit=yes"#;
 
 /// Returns the database that `customers.sh` describes, with no engine running.
 async fn customers() -> (Program, Shell) {
@@ -30,23 +29,30 @@ async fn customers() -> (Program, Shell) {
 
 #[tokio::test]
 async fn a_dump_has_no_trace_of_erased_customers_and_all_of_the_others() {
-    let [count, tenant, subject, check] = blocks(&page("docs/erasure.md"), "sh");
+    let [subject, tenant, check] = blocks(&page("docs/erasure.md"), "sh");
     let (program, shell) = customers().await;
-    shell.run(&count).await.code(3).complains("still has subscriptions: acme.export");
+    shell.run(&tenant).await.code(2).complains("still has subscriptions: acme.export");
     shell.ok("postrider subscriptions delete acme.export").await;
-    shell.ok(&count).await.says("would delete events: 3");
+    shell.run("postrider erase --tenant acme --check").await.code(1).says("not erased: 3 events");
     shell.ok(&check).await.says("secret_1").says("secret_7");
     let others = "grep -w -e acme2 -e secret_2 -e customer:70 -e secret_70 check.sql | sort";
     let before = shell.ok(others).await.says("secret_70").out;
 
-    shell.ok(&tenant).await.says("deleted events: 3").says("endpoints: 2");
-    shell.ok(&subject).await.says("deleted events: 3").says("endpoints: 0");
+    // Clearing leaves the envelopes, and the reason that an operator gave for pausing a key.
+    shell.ok(&subject).await.says("would clear 3 events").says("cleared 3 events");
+    shell.ok("postrider erase --tenant acme").await.says("cleared 3 events");
+    shell.ok(&check).await.says("customer:7").says("customer:1");
+    let left = shell.run("grep -w -e secret_1 -e secret_7 check.sql | grep -vw paused").await;
+    assert_eq!(left.out, "");
+
+    shell.ok(&tenant).await.says("deleted 3 events").says("2 endpoints");
+    shell.ok("postrider erase --subject customer:7 --delete").await.says("deleted 3 events");
     assert_eq!(shell.run(&check).await.code(1).err, "");
     shell.run("grep -w -e secret_1 -e customer:1 -e secret_7 check.sql").await.code(1);
     assert_eq!(shell.ok(others).await.out, before);
     assert_eq!(program.count("select count(*) from postrider.record_key").await, 2);
     assert_eq!(program.count("select count(*) from postrider.unique_key").await, 2);
-    shell.ok(&subject).await.says("events: 0, jobs: 0");
+    shell.ok("postrider erase --subject \"o'brien %\"").await.says("found nothing");
 
     // The key that customer:7 had parked continues, and no owed row has lost its event.
     let tail = program.start(&["tail", "-s", "ledger"]);
@@ -56,27 +62,42 @@ async fn a_dump_has_no_trace_of_erased_customers_and_all_of_the_others() {
 }
 
 #[tokio::test]
-async fn an_empty_selection_or_a_running_job_changes_nothing() {
-    let program = Program::migrated().await;
-    let shell = Shell::on(&program.db.url());
-    shell.ok("postrider types declare a; postrider record a customer:7").await;
-    let _tail = program.start(&["tail", "-s", "slow", "--type", "a", "--exec", "sleep 600"]);
-    let running = "select count(*) from postrider.job where state = 'running'";
-    program.wait_for_count("the job runs", running, 1).await;
-    for (variables, error) in [
-        ("", "missing or empty"),
-        ("-v tenant=", "missing or empty"),
-        ("-v tenant= -v subject=customer:7", "missing or empty"),
-        ("-v tenant=acme -v subject=", "missing or empty"),
-        ("-v payload={}", "identifying value"),
-        (r#"-v payload='{"customer": {"name": ""}}'"#, "identifying value"),
-        ("-v subject=customer:7", "still running"),
-    ] {
-        shell.run(&format!("{ERASE} {variables}")).await.code(3).complains(error);
+async fn the_api_and_the_panel_erase_and_an_erased_webhook_is_not_sent_again() {
+    let served = Served::start().await;
+    let program = &served.program;
+    crate::endpoints::declare(&served).await;
+    let endpoint = json!({"url": receiver().await, "types": ["order.*"]});
+    served.post("/v1/endpoints", "", &endpoint).await;
+    let record = "select postrider.record('order.placed', unnest('{api,panel}'::text[]), '7')";
+    program.client.batch_execute(record).await.unwrap();
+    let responses = "select count(output) from postrider.job_history";
+    program.wait_for_count("the webhooks are delivered", responses, 2).await;
+
+    let selection = json!({"subject": "api", "reference": "T-1"});
+    for (path, events) in [("/preview", 1), ("", 1), ("/preview", 0)] {
+        let response = served.post(&format!("/v1/erasures{path}"), "", &selection).await;
+        let (_, erased) = read_json(response).await;
+        assert_eq!(erased["counts"]["events"], events, "{erased}");
+        assert_eq!(erased["receipt"].is_i64(), path.is_empty());
     }
-    shell.ok(&format!("{ERASE} -v \"subject=o'brien %\"")).await.says("events: 0");
-    assert_eq!(program.count("select count(*) from postrider.event").await, 1);
-    assert_eq!(program.count(running).await, 1);
+    let proof = served.form_proof().await;
+    for (step, subject, expected) in [
+        ("erase", "", "subject or payload is required"),
+        ("count", "panel", "Erase this data?"),
+        ("erase", "panel", "The data was erased"),
+        ("count", "panel", "Nothing to erase"),
+    ] {
+        let form = [("csrf", &*proof), ("step", step), ("subject", subject), ("delete", "false")];
+        let request = served.client.post(format!("{}/erase", served.url)).form(&form);
+        let text = request.send().await.unwrap().text().await.unwrap();
+        assert!(text.contains(expected), "{step}: {text}");
+    }
+    assert_eq!(program.count(responses).await, 0);
+    for (path, expected) in [("/events/1", "payload was erased"), ("/audit", "(T-1) cleared")] {
+        assert!(served.get(path, "").await.text().await.unwrap().contains(expected), "{path}");
+    }
+    let job = program.count("select max(id) from postrider.job_history where key = '1'").await;
+    program.run(&["deliveries", "redeliver", &job.to_string()]).await.code(1).complains("erased");
 }
 
 #[test]
@@ -86,5 +107,5 @@ fn the_page_accounts_for_every_table() {
     let (listed, missing): (Vec<_>, Vec<_>) =
         tables.partition(|table| text.contains(&format!("`{table}`")));
     assert!(listed.contains(&"event"));
-    assert!(missing.is_empty(), "cover {missing:?} in deploy/erase.sql and docs/erasure.md");
+    assert!(missing.is_empty(), "cover {missing:?} in docs/erasure.md");
 }

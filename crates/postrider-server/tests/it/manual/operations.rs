@@ -73,8 +73,8 @@ async fn each_role_can_do_its_work_and_no_more() {
     // The scripts work with the roles that their pages name.
     let [_, replay] = blocks(&page("docs/replay.md"), "sh");
     shell("postrider_server").ok(&replay).await.says("created jobs");
-    let [_, erase, _, _] = blocks(&page("docs/erasure.md"), "sh");
-    shell("postrider_owner").ok(&erase).await.says("deleted events: 0");
+    let [_, erase, _] = blocks(&page("docs/erasure.md"), "sh");
+    shell("postrider_server").ok(&erase).await.says("receipt: entry");
 }
 
 #[tokio::test]

@@ -12,7 +12,9 @@ with stage as materialized (
   from {schema}.endpoint n, {schema}.subscription d
   where n.id = $1 and n.disabled_at is null and d.name = 'webhook.delivery' and d.deleted_at is null
 ), scanned as materialized (
-  select e.seq, e.occurred_at, e.tenant, e.type, e.subject from {schema}.event e
+  select e.seq, e.occurred_at, e.tenant, e.type, e.subject,
+    e.headers -> 'postrider-erased' is not null as is_erased
+  from {schema}.event e
   where e.seq > $3 and e.occurred_at >= $2 and ($10 is null or e.seq = $10)
   order by e.seq limit $4
 ), known as materialized (
@@ -25,7 +27,7 @@ with stage as materialized (
     and h.subscription_id = (select id from stage)
 ), wanted as materialized (
   select l.seq, l.occurred_at, s.*, row_number() over (order by l.seq) - 1 as place
-  from scanned l join stage s on s.tenant = l.tenant
+  from scanned l join stage s on s.tenant = l.tenant and not l.is_erased
   join {schema}.event_type t on t.type = l.type and t.exposure = 'external'
   where exists (
       select from {schema}.endpoint_type m join {schema}.endpoint_glob g

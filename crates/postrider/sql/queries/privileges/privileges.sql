@@ -16,6 +16,7 @@ with listed(role, kind, name, privileges) as (values
   ('engine', 'table', 'endpoint_glob', 'select, insert, delete'),
   ('engine', 'table', 'endpoint_secret', 'select, insert, update, delete'),
   ('engine', 'table', 'endpoint_type', 'select, insert'),
+  ('engine', 'table', 'erasure', 'select'),
   ('engine', 'table', 'event', 'select'),
   ('engine', 'table', 'event_default', 'select, delete'),
   ('engine', 'table', 'event_type', 'select, insert, update'),
@@ -87,6 +88,7 @@ with listed(role, kind, name, privileges) as (values
   ('operator', 'function', 'adopt_table', 'execute'),
   ('operator', 'function', 'enqueue', 'execute'),
   ('operator', 'function', 'enqueue_many', 'execute'),
+  ('operator', 'function', 'erase', 'execute'),
   ('operator', 'function', 'limit_backlog', 'execute'),
   ('operator', 'function', 'record', 'execute'),
   ('operator', 'function', 'record_many', 'execute')

@@ -10,7 +10,8 @@ use crate::model::attention::{Concern, ConcernKind};
 const ERROR_SHOWN: usize = 200;
 
 /// Each check's name, the concerns that it reports, and its text when there are none.
-const CHECKS: [(&str, &[ConcernKind], &str); 5] = [
+const CHECKS: [(&str, &[ConcernKind], &str); 6] = [
+    ("erasures", &[ConcernKind::UnfinishedErasure], "no erasure was left unfinished"),
     (
         "backpressure",
         &[ConcernKind::RefusedEvents, ConcernKind::UnmeasuredBacklog],
@@ -59,6 +60,7 @@ fn finding(check: &'static str, concern: &Concern) -> Finding {
         ConcernKind::DiscardedJobs => format!("jobs errors --subscription {about}"),
         ConcernKind::FailingJobs => format!("jobs errors --state retryable --subscription {about}"),
         ConcernKind::RefusedEvents | ConcernKind::UnmeasuredBacklog => "backpressure list".into(),
+        ConcernKind::UnfinishedErasure => "erase --help".into(),
         ConcernKind::HeldKeys => format!("keys list {about}"),
         ConcernKind::DisabledEndpoint => format!("endpoints enable {about}"),
         ConcernKind::FailingEndpoint => format!("endpoints test {about}"),

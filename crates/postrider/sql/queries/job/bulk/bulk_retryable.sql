@@ -4,6 +4,7 @@
   select h.id from {schema}.job_history h
   join {schema}.subscription s on s.id = h.subscription_id and s.deleted_at is null
   where h.id = any(array(select id from picked)) and h.state in ('discarded', 'cancelled')
+    and h.last_error is distinct from '[erased]'
     and (h.event_seq is null or exists (
       select from {schema}.event_at(h.event_seq, h.event_occurred_at) e))
 )

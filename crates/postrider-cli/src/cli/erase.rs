@@ -1,0 +1,138 @@
+//! `postrider erase`: erases the data of a subject or tenant, counts it, or checks that it is gone.
+//!
+//! Exits with code 2 for an empty selection, and with code 1 if the erasure is unfinished or the
+//! check finds something. An interrupted erasure is finished by running the same command again.
+
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use indicatif::ProgressBar;
+use postrider::admin::{Erased, Erasure, ErasureCounts};
+use postrider::fields::parse_duration;
+
+use super::context::Context;
+use super::failure::Failure;
+use super::output::counted;
+
+const AFTER_HELP: &str = "\
+Clears the payloads, headers, errors and webhook responses of the selected
+events and jobs. Their ids, types, subjects, keys and times stay, unless you
+pass --delete. This cannot be undone: owed events are skipped and unfinished
+jobs are cancelled. If the command is interrupted, run it again.
+
+Examples:
+  postrider erase --subject customer:7 --tenant acme --dry-run
+  postrider erase --subject customer:7 --tenant acme --reference TICKET-42
+  postrider erase --subject customer:7 --tenant acme --check
+  postrider erase --tenant acme --delete";
+
+/// How often the progress is updated.
+const PROGRESS_EVERY: Duration = Duration::from_millis(250);
+
+/// Arguments of `erase`.
+#[derive(Debug, clap::Args)]
+#[command(after_help = AFTER_HELP)]
+#[command(group = clap::ArgGroup::new("selection").required(true).multiple(true))]
+pub(super) struct Args {
+    /// Select events with this subject or key, and enqueued jobs with this key.
+    #[arg(long, group = "selection")]
+    subject: Option<String>,
+    /// Also select events and enqueued jobs whose JSON contains this object.
+    #[arg(long, group = "selection", value_name = "JSON")]
+    payload: Option<String>,
+    /// The tenant to search. On its own, selects all of the tenant's events and jobs. [default:
+    /// events and jobs without a tenant]
+    #[arg(long, group = "selection")]
+    tenant: Option<String>,
+    /// Delete the events and jobs altogether; for a whole tenant, also its endpoints and alerts.
+    #[arg(long)]
+    delete: bool,
+    /// Your name for the request, such as a ticket number. It is kept in the receipt.
+    #[arg(long, value_name = "TEXT")]
+    reference: Option<String>,
+    /// Count what would be erased, without changing it.
+    #[arg(long)]
+    dry_run: bool,
+    /// Like --dry-run, but exit with code 1 if anything is found.
+    #[arg(long, conflicts_with = "dry_run")]
+    check: bool,
+    /// How long to wait for a running job or a lock before giving up.
+    #[arg(long, value_name = "SPAN", default_value = "1m", value_parser = parse_duration)]
+    wait: Duration,
+}
+
+pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    let bar = ProgressBar::new_spinner();
+    let erased = work(&args, context, &bar).await;
+    bar.finish_and_clear();
+    let erased = erased?;
+    context.output.print(&erased, |erased| summary(&args, erased))?;
+    Ok(ExitCode::from(u8::from(args.check && !erased.counts.is_nothing())))
+}
+
+/// Runs batches until the work is done, or has waited too long.
+async fn work(args: &Args, context: &Context, bar: &ProgressBar) -> Result<Erased, Failure> {
+    let mut erasure = Erasure::default();
+    erasure.tenant.clone_from(&args.tenant);
+    erasure.subject.clone_from(&args.subject);
+    erasure.reference.clone_from(&args.reference);
+    let payload = args.payload.as_deref().map(Erasure::parse_payload);
+    erasure.payload = payload.transpose().map_err(Failure::usage)?;
+    erasure.delete = args.delete;
+    let (admin, mut advanced_at) = (context.admin().await?, Instant::now());
+    loop {
+        let erased = match args.dry_run || args.check {
+            true => admin.preview_erasure(&erasure, PROGRESS_EVERY).await?,
+            false => admin.erase(&erasure, PROGRESS_EVERY).await?,
+        };
+        if erased.next.is_none() {
+            return Ok(erased);
+        }
+        if erased.next != erasure.after {
+            advanced_at = Instant::now();
+            bar.set_message(describe(&erased.counts));
+        } else if let Some(cause) = &erased.waits_for {
+            if advanced_at.elapsed() >= args.wait {
+                return Err(Failure::operation(format!("unfinished: still waiting for {cause}"))
+                    .hint("run the same command again once it has ended")
+                    .hint("the jobs of a dead process end only while an engine is running"));
+            }
+            bar.set_message(format!("waiting for {cause}"));
+        }
+        erasure.after = erased.next;
+    }
+}
+
+fn summary(args: &Args, erased: &Erased) -> String {
+    let found = describe(&erased.counts);
+    let mut text = match (erased.receipt, args.delete) {
+        _ if erased.counts.is_nothing() => "found nothing to erase".to_owned(),
+        _ if args.check => format!("not erased: {found}"),
+        (None, false) => format!("would clear {found}"),
+        (None, true) => format!("would delete {found}"),
+        (Some(_), false) => format!("cleared {found}"),
+        (Some(_), true) => format!("deleted {found}"),
+    };
+    if args.tenant.is_none() {
+        text.push_str("\nsearched only events and jobs without a tenant; see --tenant");
+    }
+    if let Some(receipt) = erased.receipt {
+        text.push_str(&format!("\nreceipt: entry {receipt} of the audit log"));
+    }
+    text
+}
+
+fn describe(counts: &ErasureCounts) -> String {
+    let part = |count: i64, noun: &str, some: i64, state: &str| match some {
+        0 => counted(count, noun),
+        _ => format!("{} ({some} {state})", counted(count, noun)),
+    };
+    let mut parts = vec![
+        part(counts.events, "event", counts.skipped_events, "not fanned out"),
+        part(counts.jobs, "job", counts.cancelled_jobs, "unfinished"),
+    ];
+    for (count, noun) in [(counts.endpoints, "endpoint"), (counts.other_rows, "other row")] {
+        parts.extend((count > 0).then(|| counted(count, noun)));
+    }
+    parts.join(", ")
+}

@@ -1,0 +1,262 @@
+-- The steps of an erasure that go through events and jobs; `erase.sql` runs them in order.
+--
+-- The selection `w` has `tenant`, `delete`, `dry_run`, `last_seq`, and optionally `subject` and
+-- `payload`. A step reads 2,000 rows above the id `after`. It returns the `last` id read (null at the
+-- end), its `counts`, and what it `waits_for` if the same rows must be read again.
+
+-- Returns whether the selection covers an event or an enqueued job. An event that was selected by
+-- its payload is afterwards recognized by the header that replaced it. The planner inlines this.
+create or replace function {schema}.is_selected(
+  w jsonb, tenant text, subject text, key text, data jsonb, headers jsonb) returns boolean
+  language sql immutable as $$
+  select $2 = $1 ->> 'tenant' and (not $1 ?| '{subject,payload}' or $1 ->> 'subject' in ($3, $4)
+    or $1 ? 'payload' and ($5 @> ($1 -> 'payload')
+      or $6 ->> 'postrider-erased' = case when ($1 -> 'delete')::boolean then 'deleting' else 'true' end))
+$$;
+
+-- Returns the selected jobs of `job` or `job_history` among the next 2,000. Deleting a tenant also
+-- selects the jobs that send its alerts.
+create or replace function {schema}.selected_jobs(w jsonb, source text, after bigint,
+  out last bigint, out ids bigint[]) language plpgsql as $$
+begin
+  execute format($query$
+    with scanned as materialized (
+      select j.id, j.subscription_id, j.tenant, j.key, j.arguments, j.event_seq, j.event_occurred_at
+      from %1$s.%2$I j where j.id > $2 order by j.id limit 2000)
+    select (select max(id) from scanned having count(*) = 2000), array(
+      select j.id from scanned j where case
+        when j.subscription_id in (select id from %1$s.subscription where name = 'webhook.alert')
+          then $3 and ($1 -> 'delete')::boolean and (j.arguments ->> 'about' = any($4)
+            or j.arguments #>> '{details,tenant}' = $1 ->> 'tenant')
+        when j.tenant <> $1 ->> 'tenant' or j.event_seq > ($1 -> 'last_seq')::bigint then false
+        when $3 or j.event_seq is null then %1$s.is_selected($1, j.tenant, null, j.key, j.arguments, null)
+        else (select %1$s.is_selected($1, e.tenant, e.subject, e.key, e.data, e.headers)
+          from %1$s.event e where e.seq = j.event_seq and e.occurred_at = j.event_occurred_at) end)
+    $query$, {schema_literal}, source)
+    into last, ids using w, after, not w ?| '{subject,payload}', {schema}.former_subscriptions(w);
+end
+$$;
+
+-- Deletes the selected rows of adopted outbox tables that are not events yet.
+create or replace function {schema}.erase_adopted(w jsonb, after bigint,
+  out last bigint, out counts jsonb) language plpgsql as $$
+declare
+  ids bigint[];
+  matches bigint;
+begin
+  select case count(*) when 2000 then max(r.id) end,
+      array_agg(r.id) filter (where {schema}.is_selected(w, r.tenant, r.subject, r.key, r.data, null))
+    into last, ids from (select * from {schema}.adoption_row r where r.id > after order by r.id limit 2000) r;
+  matches := cardinality(ids);
+  if not (w -> 'dry_run')::boolean then
+    delete from {schema}.adoption_row r where r.id = any(ids);
+    get diagnostics matches = row_count;
+    -- A row that is set aside meanwhile is inserted anew, so read again.
+    if matches < cardinality(ids) then
+      last := after;
+    end if;
+  end if;
+  counts := jsonb_build_object('other_rows', matches);
+end
+$$;
+
+-- Marks those of the events that await fan-out as skipped, and returns their number. Raises
+-- `lock_not_available` if a relay has claimed one.
+create or replace function {schema}.skip_erased(seqs bigint[]) returns bigint language plpgsql as $$
+declare
+  skipped_events bigint;
+begin
+  if not pg_try_advisory_xact_lock_shared({routing_key}) then
+    raise lock_not_available;
+  end if;
+  perform from {schema}.owed o where o.seq = any(seqs) for update nowait;
+  perform from {schema}.fanout_failure f where f.seq = any(seqs) for update nowait;
+  with owed as (delete from {schema}.owed o where o.seq = any(seqs) returning o.seq, o.occurred_at),
+    failed as (delete from {schema}.fanout_failure f where f.seq = any(seqs) returning f.seq, f.occurred_at)
+  insert into {schema}.fanout
+    (seq, occurred_at, fanned_out_at, routing_version, skipped, subscription_ids, job_ids)
+  select g.seq, g.occurred_at, now(), r.version, true, '{}', '{}'
+  from (table owed union table failed) g, {schema}.routing r
+  on conflict do nothing;
+  get diagnostics skipped_events = row_count;
+  return skipped_events;
+end
+$$;
+
+-- Skips the selected events that are owed, failing or poisoned.
+create or replace function {schema}.erase_owed(w jsonb, after bigint,
+  out last bigint, out counts jsonb) language plpgsql as $$
+declare
+  seqs bigint[];
+begin
+  with scanned as materialized (
+    select * from (select o.seq, o.occurred_at from {schema}.owed o
+      union all select f.seq, f.occurred_at from {schema}.fanout_failure f) u
+    where u.seq > after and u.seq <= (w -> 'last_seq')::bigint order by u.seq limit 2000)
+  select (select max(s.seq) from scanned s having count(*) = 2000), array(
+    select s.seq from scanned s where (
+      select {schema}.is_selected(w, e.tenant, e.subject, e.key, e.data, e.headers)
+      from {schema}.event e where e.seq = s.seq and e.occurred_at = s.occurred_at))
+  into last, seqs;
+  counts := jsonb_build_object('skipped_events', case when (w -> 'dry_run')::boolean or seqs = '{}'
+    then cardinality(seqs) else {schema}.skip_erased(seqs) end);
+end
+$$;
+
+-- Cancels the selected pending jobs, and asks the running ones to stop.
+create or replace function {schema}.erase_unfinished(w jsonb, after bigint,
+  out last bigint, out counts jsonb, out waits_for text) language plpgsql as $$
+declare
+  ids bigint[];
+  held bigint[];
+begin
+  select * into last, ids from {schema}.selected_jobs(w, 'job', after);
+  if (w -> 'dry_run')::boolean or ids = '{}' then
+    counts := jsonb_build_object('jobs', cardinality(ids), 'cancelled_jobs', cardinality(ids));
+    return;
+  end if;
+  held := array(select j.id from {schema}.job j where j.id = any(ids) and j.cancel_requested_at is null
+    order by j.id for update skip locked);
+  update {schema}.job j set cancel_requested_at = now() where j.id = any(held) and j.state = 'running';
+  with gone as (
+    delete from {schema}.job j where j.id = any(held) and j.state = 'pending' returning j.*
+  ), called as (
+    insert into {schema}.lane_call (subscription_id, lane_id, due_at)
+    select distinct g.subscription_id, g.lane_id, now() from gone g where g.lane_id is not null
+  )
+  insert into {schema}.job_history
+    (id, event_seq, event_occurred_at, finished_at, created_at, subscription_id, attempt,
+     extra_attempts, attempts_before, state, origin, priority, tenant, last_error, arguments, key, tick_at)
+  select g.id, g.event_seq, g.event_occurred_at, now(), g.created_at, g.subscription_id, g.attempt,
+    g.extra_attempts, g.attempts_before, 'cancelled', g.origin, g.priority, g.tenant,
+    coalesce(g.last_error, 'cancelled by an erasure'), g.arguments, g.key, g.tick_at
+  from gone g;
+  counts := jsonb_build_object('cancelled_jobs', cardinality(held));
+  select format('job %s, which %s', j.id, case j.state when 'running' then 'is running and was asked to stop'
+      else 'an open transaction holds' end)
+    into waits_for from {schema}.job j where j.id = any(ids) order by j.id limit 1;
+  -- A job that has just ended may have created webhook deliveries, so read again.
+  if not found and cardinality(held) < cardinality(ids) then
+    last := after;
+  end if;
+end
+$$;
+
+-- Keeps maintenance from copying the events of these days until the transaction ends, because a
+-- copy would bring their payloads back. Raises `lock_not_available` if it is copying now.
+create or replace function {schema}.stop_copies(days date[]) returns void language plpgsql as $$
+begin
+  if not (select bool_and(pg_try_advisory_xact_lock_shared(hashtextextended({schema_literal} || l.name, 11)))
+      from (select '.event_default' union all
+        select format('.event_%s_kept', to_char(d, 'YYYYMMDD')) from unnest(days) d) l(name)) then
+    raise lock_not_available;
+  end if;
+end
+$$;
+
+-- Clears the payloads of the selected events, or deletes the events if `deletes`. Does the same in
+-- the copies that maintenance has not attached yet.
+create or replace function {schema}.erase_events(w jsonb, after bigint, deletes boolean,
+  out last bigint, out counts jsonb) language plpgsql as $$
+declare
+  last_seq bigint := w -> 'last_seq';
+  mark jsonb := jsonb_build_object('postrider-erased',
+    case when (w -> 'delete')::boolean then 'deleting' else 'true' end);
+  seqs bigint[];
+  ids uuid[];
+  days date[];
+  target text;
+begin
+  select e.seq into last from {schema}.event e where e.seq > after and e.seq <= last_seq
+    order by e.seq offset 1999 limit 1;
+  select array_agg(e.seq), array_agg(e.id), array_agg(distinct e.occurred_at::date) into seqs, ids, days
+    from {schema}.event e where e.seq > after and e.seq <= coalesce(last, last_seq)
+      and {schema}.is_selected(w, e.tenant, e.subject, e.key, e.data, e.headers)
+      and (deletes or e.headers -> 'postrider-erased' is null);
+  counts := jsonb_build_object('events', case when deletes = (w -> 'delete')::boolean then cardinality(seqs) end);
+  if (w -> 'dry_run')::boolean then
+    return;
+  end if;
+  if seqs is not null then
+    perform {schema}.stop_copies(days);
+    -- Events that committed after the first step are still owed.
+    counts := counts || jsonb_build_object('skipped_events', {schema}.skip_erased(seqs));
+  end if;
+  for target in
+    select 'event' where seqs is not null
+    union all
+    select c.relname::text from pg_class c
+    where c.relnamespace = {schema_literal}::regnamespace and c.relkind = 'r' and not c.relispartition
+      and c.relname ~ '^event_[0-9]{8}'
+  loop
+    execute format(case when deletes then 'delete from %1$s.%2$I e where'
+        else 'update %1$s.%2$I e set data = ''null'', body = null, content_type = null, headers = $4
+          where e.headers -> ''postrider-erased'' is null and' end
+        || ' e.seq > $2 and e.seq <= $3 and ($5 is null or e.seq = any($5))
+          and %1$s.is_selected($1, e.tenant, e.subject, e.key, e.data, e.headers)', {schema_literal}, target)
+      using w, after, coalesce(last, last_seq), mark, case target when 'event' then seqs end;
+  end loop;
+  if deletes and seqs is not null then
+    delete from {schema}.fanout f where f.seq = any(seqs);
+    delete from {schema}.record_key k where k.id = any(ids) and k.seq = any(seqs);
+  end if;
+end
+$$;
+
+-- Clears or deletes the selected finished jobs, their attempts, and the copies of their errors. The
+-- error `[erased]` keeps a job from being retried.
+create or replace function {schema}.erase_finished(w jsonb, after bigint,
+  out last bigint, out counts jsonb) language plpgsql as $$
+declare
+  deletes boolean := w -> 'delete';
+  ids bigint[];
+begin
+  select * into last, ids from {schema}.selected_jobs(w, 'job_history', after);
+  ids := array(select h.id from {schema}.job_history h where h.id = any(ids) and (deletes
+    or h.output is not null or h.arguments <> 'null' or coalesce(h.last_error <> '[erased]', h.state <> 'completed')
+    or h.id in (select a.job_id from {schema}.job_attempt a
+      where a.job_id = any(ids) and (a.error <> '[erased]' or a.report is not null))));
+  counts := jsonb_build_object('jobs', cardinality(ids));
+  if (w -> 'dry_run')::boolean or ids = '{}' then
+    return;
+  end if;
+  update {schema}.subscription s set filter_error = null, filter_error_at = null
+    where (s.id, s.filter_error) in (
+      select h.subscription_id, h.last_error from {schema}.job_history h where h.id = any(ids));
+  if deletes then
+    if exists (select from {schema}.job_history h where h.id = any(ids) and h.event_seq is null) then
+      delete from {schema}.unique_key u where u.job_id in (select unnest(ids));
+    end if;
+    delete from {schema}.job_history h where h.id = any(ids);
+    delete from {schema}.job_attempt a where a.job_id = any(ids);
+  else
+    update {schema}.job_history h
+      set output = null, arguments = case when h.arguments is not null then 'null'::jsonb end,
+        last_error = case when h.last_error is not null or h.state <> 'completed' then '[erased]' end
+      where h.id = any(ids);
+    update {schema}.job_attempt a set report = null, error = case when a.error is not null then '[erased]' end
+      where a.job_id = any(ids);
+  end if;
+  delete from {schema}.endpoint_fanout f where f.job_id = any(ids);
+  update {schema}.periodic p set last_error = null where p.last_job_id = any(ids);
+  -- A key that one of the jobs held continues with its next job.
+  update {schema}.lane l
+    set held = null, held_reason = null, held_until = null, held_at = null, held_job_id = null,
+      next_due_at = now(), version = l.version + 1,
+      tenant = case when num_nonnulls(l.running_max, l.rate_jobs) > 0 then l.tenant end,
+      key = case when num_nonnulls(l.running_max, l.rate_jobs) > 0 then l.key end
+    where l.held is not null and l.held_job_id = any(ids);
+end
+$$;
+
+-- Deletes the attempts whose job has expired, because nothing says whose they were.
+create or replace function {schema}.erase_orphans(after bigint, out last bigint) language plpgsql as $$
+begin
+  select a.job_id into last from {schema}.job_attempt a where a.job_id > after
+    order by a.job_id offset 1999 limit 1;
+  delete from {schema}.job_attempt a
+    where a.job_id > after and a.job_id <= coalesce(last, 9223372036854775807)
+      and (select true from {schema}.job j where j.id = a.job_id) is null
+      and (select true from {schema}.job_history h where h.id = a.job_id limit 1) is null;
+end
+$$;

@@ -1,0 +1,61 @@
+//! Table `erasure`: runs the batches of an erasure, and finds those that were left unfinished.
+
+use serde_json::Value;
+use serde_json::value::RawValue;
+use tokio_postgres::Row;
+use tokio_postgres::types::Json;
+
+use super::{Param, Store};
+use crate::model::attention::{Concern, ConcernKind};
+use crate::model::audit::Via;
+use crate::model::erasure::{Cursor, Erased, Erasure, ErasureCounts};
+use crate::{Error, ErrorKind};
+
+impl Store {
+    /// Runs the batch at `cursor` in its own transaction, and advances the cursor.
+    pub(crate) async fn erase_batch(
+        &self,
+        erasure: &Erasure,
+        dry_run: bool,
+        cursor: &mut Cursor,
+    ) -> Result<Erased, Error> {
+        let store = self.unaudited();
+        let (actor, via) = self.author().unzip();
+        let (place, counts) = (cursor.place.to_vec(), Json(cursor.counts));
+        let params: &[Param<'_>] = &[
+            &erasure.tenant,
+            &erasure.subject,
+            &erasure.payload.as_deref().map(RawValue::get),
+            &erasure.delete,
+            &dry_run,
+            &erasure.reference,
+            &actor,
+            &via.unwrap_or(Via::Program.as_str()),
+            &place,
+            &counts,
+        ];
+        let row = store.only_row(&self.statements.erasure_next, params).await?;
+        let place: Vec<i64> = row.try_get("place")?;
+        let malformed = |_| Error::new(ErrorKind::Bug, "an erasure returned a malformed place");
+        cursor.place = <[i64; 4]>::try_from(place).map_err(malformed)?;
+        cursor.counts = row.try_get::<_, Json<ErasureCounts>>("counts")?.0;
+        let is_done: bool = row.try_get("is_done")?;
+        Ok(Erased {
+            counts: cursor.counts,
+            next: (!is_done).then(|| cursor.text()),
+            waits_for: row.try_get("waits_for")?,
+            receipt: row.try_get("receipt")?,
+        })
+    }
+
+    /// The concerns about erasures that nobody is continuing.
+    pub(crate) async fn stalled_erasures(&self) -> Result<Vec<Concern>, Error> {
+        let rows = self.query(&self.statements.erasure_stalled, &[&self.clock.shift()]).await?;
+        rows.iter().map(concern).collect()
+    }
+}
+
+fn concern(row: &Row) -> Result<Concern, Error> {
+    let concern = Concern::new(ConcernKind::UnfinishedErasure, row.try_get("name")?, Value::Null);
+    Ok(Concern { raises_alert: false, ..concern })
+}
