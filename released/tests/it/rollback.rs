@@ -17,34 +17,44 @@ struct Node {
     program: Program,
     serve: Running,
     tail: Running,
+    /// Handles a subscription that the other binary does not, so that both must do work.
+    own: Running,
 }
 
 impl Node {
-    async fn start(program: Program) -> Self {
+    async fn start(program: Program, name: &str) -> Self {
         let serve = program.serve().await;
         let tail = program.start(&["tail", "--subscription", "both", "--type", "order.placed"]);
         tail.wait_for("following `both`").await;
-        Self { program, serve, tail }
+        let own = program.start(&["tail", "--subscription", name, "--type", "order.placed"]);
+        own.wait_for("following").await;
+        Self { program, serve, tail, own }
     }
 
-    async fn record(&self, prefix: &str) {
-        let line = |n| format!("{{\"type\": \"order.placed\", \"subject\": \"{prefix}:{n}\"}}\n");
-        let lines: String = (0..EVENTS).map(line).collect();
-        self.program.feed(&["record", "--ndjson", "--batch", "7"], lines.as_bytes()).await.code(0);
+    async fn stop(self) -> Program {
+        tokio::join!(self.own.stop(), self.tail.stop(), self.serve.stop());
+        self.program
     }
 }
 
+async fn record(program: &Program, prefix: &str) {
+    let line = |n| format!("{{\"type\": \"order.placed\", \"subject\": \"{prefix}:{n}\"}}\n");
+    let lines: String = (0..EVENTS).map(line).collect();
+    program.feed(&["record", "--ndjson", "--batch", "7"], lines.as_bytes()).await.code(0);
+}
+
 /// Records from both binaries concurrently, and asserts that each event is handled and sent once.
-async fn share_the_work(released: Node, current: Node, receiver: &Receiver) {
-    tokio::join!(released.record("released"), current.record("current"));
-    let ours = |subject: &str| subject.starts_with("released:") || subject.starts_with("current:");
+/// One of them may have done it all, so `first` then stops, and `second` must deliver its events.
+async fn share_the_work(first: Node, second: Node, receiver: &Receiver) {
+    tokio::join!(record(&first.program, "first"), record(&second.program, "second"));
+    let ours = |subject: &str| subject.starts_with("first:") || subject.starts_with("second:");
     let printed = |node: &Node| -> Vec<String> {
         let events = node.tail.documents();
         let subjects = events.iter().map(|event| event["subject"].as_str().unwrap().to_owned());
         subjects.filter(|subject| ours(subject)).collect()
     };
     let handled = wait_until("all events are handled", TIMEOUT, async || {
-        let handled = [printed(&released), printed(&current)].concat();
+        let handled = [printed(&first), printed(&second)].concat();
         let distinct = handled.iter().collect::<BTreeSet<_>>().len();
         if distinct == 2 * EVENTS { Ok(handled) } else { Err(format!("{distinct} handled")) }
     })
@@ -54,10 +64,14 @@ async fn share_the_work(released: Node, current: Node, receiver: &Receiver) {
     let sent = receiver.wait_for(2 * EVENTS + 2).await;
     let ids: BTreeSet<_> = sent.iter().map(|request| &request.headers["webhook-id"]).collect();
     assert_eq!((ids.len(), sent.len()), (2 * EVENTS + 2, 2 * EVENTS + 2), "duplicate webhook");
-    for node in [released, current] {
-        node.tail.stop().await;
-        node.serve.stop().await;
+    for node in [&first, &second] {
+        node.own.wait_for(&format!("first:{}", EVENTS - 1)).await;
+        node.own.wait_for(&format!("second:{}", EVENTS - 1)).await;
     }
+    record(&first.stop().await, "alone").await;
+    second.tail.wait_for(&format!("alone:{}", EVENTS - 1)).await;
+    receiver.wait_for(3 * EVENTS + 2).await;
+    second.stop().await;
 }
 
 #[tokio::test]
@@ -67,9 +81,9 @@ async fn a_released_binary_starts_on_the_current_schema_and_shares_the_work() {
         let Some(released) = restored.released_program() else { return };
         let receiver = Receiver::start().await;
         released.ok(&["endpoints", "update", "1", "--url", &receiver.url, "--at-once", "10"]).await;
-        let current = Node::start(restored.program()).await;
-        let released = Node::start(released).await;
-        share_the_work(released, current, &receiver).await;
+        let current = Node::start(restored.program(), "current").await;
+        let released = Node::start(released, "released").await;
+        share_the_work(current, released, &receiver).await;
     }
 }
 
@@ -80,9 +94,9 @@ async fn a_released_binary_keeps_running_while_the_current_one_migrates_and_star
         let Some(released) = restored.released_program() else { return };
         let receiver = Receiver::start().await;
         released.ok(&["endpoints", "update", "1", "--url", &receiver.url, "--at-once", "10"]).await;
-        let released = Node::start(released).await;
+        let released = Node::start(released, "released").await;
         restored.program().ok(&["migrate"]).await;
-        let current = Node::start(restored.program()).await;
+        let current = Node::start(restored.program(), "current").await;
         share_the_work(released, current, &receiver).await;
     }
 }
