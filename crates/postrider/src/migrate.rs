@@ -14,6 +14,8 @@
 //! `Migration::indexes` instead; see `migrate/index.rs`.
 
 mod index;
+mod locks;
+mod plan;
 mod print;
 mod run;
 
@@ -22,7 +24,9 @@ use std::time::Duration;
 use tokio_postgres::{Client, GenericClient, Row};
 
 pub(crate) use index::Index;
-pub use print::print;
+pub use locks::{LockMode, TableLock};
+pub use plan::{Plan, Step, plan};
+pub use print::{print, print_from};
 pub(crate) use run::apply as apply_migrations;
 
 use crate::{Error, ErrorKind, Schema};

@@ -1,4 +1,4 @@
-//! `postrider migrate`: updates the schema, prints it as SQL, or shows its status.
+//! `postrider migrate`: updates the schema, prints it as SQL, or shows its status or plan.
 //!
 //! Concurrent runs are safe. Exits with code 2 if a newer program migrated the schema, and 1 if a
 //! migration fails or times out; earlier migrations stay applied.
@@ -7,20 +7,22 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use postrider::fields::parse_duration;
-use postrider::migrate::{self, Status};
+use postrider::migrate::{self, Plan, Status};
 use serde::Serialize;
 
 use super::context::Context;
 use super::failure::{FAILED, Failure};
-use super::output::safe;
+use super::output::{Table, safe, span};
 
 const AFTER_HELP: &str = "\
 Examples:
   postrider migrate                              install or update; safe to repeat
   postrider migrate --status                     exit code 1 unless the schema is current
+  postrider migrate --plan                       show the steps, their locks and durations
   postrider migrate --schema outbox              use a different schema name
   postrider migrate --print | psql -v ON_ERROR_STOP=1 \"$DATABASE_URL\"
                                                  migrate with your own tool
+  postrider migrate --print --from current       print only the steps that the database lacks
 
 Writers are not blocked. If an open transaction uses a table that a migration
 needs, the command reports it and retries.";
@@ -33,12 +35,33 @@ pub(super) struct Args {
     /// version, in one transaction or several, and is safe to rerun.
     #[arg(long, conflicts_with = "status")]
     print: bool,
+    /// With --print: only the steps after this schema version. `current` asks the database.
+    #[arg(long, requires = "print", value_name = "VERSION", value_parser = parse_start)]
+    #[arg(conflicts_with_all = ["plan", "status"])]
+    from: Option<Start>,
+    /// Show the steps that would run, with their locks and estimated durations.
+    #[arg(long, conflicts_with_all = ["print", "status"])]
+    plan: bool,
     /// Show the schema's status without changing it.
     #[arg(long)]
     status: bool,
     /// How long to wait for open transactions before giving up.
     #[arg(long, value_name = "SPAN", default_value = "5m", value_parser = parse_duration)]
     wait: Duration,
+}
+
+/// The version that a printed script starts at.
+#[derive(Debug, Clone, Copy)]
+enum Start {
+    Current,
+    Version(i32),
+}
+
+fn parse_start(text: &str) -> Result<Start, &'static str> {
+    match text {
+        "current" => Ok(Start::Current),
+        _ => text.parse().map(Start::Version).map_err(|_| "expected a number or `current`"),
+    }
 }
 
 /// The output of `--status`.
@@ -61,10 +84,23 @@ struct Migrated<'a> {
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let schema = &context.schema;
     if args.print {
-        context.output.print_sql(&migrate::print(schema))?;
+        let from = match args.from {
+            None => 0,
+            Some(Start::Version(version)) => version,
+            Some(Start::Current) => {
+                let client = context.database()?.connect().await?;
+                migrate::plan(&client, schema).await?.from_version
+            }
+        };
+        context.output.print_sql(&migrate::print_from(schema, from)?)?;
         return Ok(ExitCode::SUCCESS);
     }
     let mut client = context.database()?.connect().await?;
+    if args.plan {
+        let plan = migrate::plan(&client, schema).await?;
+        context.output.print(&plan, |plan| describe_plan(plan, context))?;
+        return Ok(ExitCode::SUCCESS);
+    }
     if args.status {
         let status = migrate::status(&client, schema).await?;
         return print_status(status, context);
@@ -77,6 +113,37 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         migrations => format!("migrated `{}`: {}", done.schema, migrations.join(", ")),
     })?;
     Ok(ExitCode::SUCCESS)
+}
+
+fn describe_plan(plan: &Plan, context: &Context) -> String {
+    let (name, from, to) = (context.schema.name(), plan.from_version, plan.to_version);
+    if plan.steps.is_empty() {
+        return format!("`{name}` is up to date (version {to})");
+    }
+    let time =
+        |ms: i64| if ms < 1000 { "under 1s".to_owned() } else { format!("about {}", span(ms)) };
+    let mut table = Table::new(context.output, &["STEP", "TIME", "TABLE", "LOCK", "BLOCKS"]);
+    for step in &plan.steps {
+        // Only the first row of a step names it.
+        let mut head = [step.name.clone(), time(step.estimated_ms)];
+        for index in 0..step.locks.len().max(1) {
+            let cells = step.locks.get(index).map(|lock| {
+                let mode = lock.mode.as_str().replace('_', " ");
+                [lock.table.clone(), mode, lock.mode.blocks().to_owned()]
+            });
+            table.row(std::mem::take(&mut head).into_iter().chain(cells.unwrap_or_default()));
+        }
+    }
+    let total = time(plan.steps.iter().map(|step| step.estimated_ms).sum());
+    let mut text = format!(
+        "{}\n\n`{name}` would go from version {from} to {to} in {total}, plus waits for locks.\n\
+         Each step releases its locks when it ends. Nothing was changed.",
+        table.render("").trim_end()
+    );
+    if let Some(holder) = &plan.open_transaction {
+        text.push_str(&format!("\nA step may have to wait for {}.", safe(holder)));
+    }
+    text
 }
 
 fn print_status(status: Status, context: &Context) -> Result<ExitCode, Failure> {

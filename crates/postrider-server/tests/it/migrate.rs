@@ -64,8 +64,14 @@ async fn status_says_where_the_schema_stands_and_exits_1_when_there_is_something
     let program = Program::empty().await;
     let missing = program.run(&["migrate", "--status", "--json"]).await.code(1).json();
     assert_eq!(missing["status"], "missing");
+    let plan = program.ok(&["migrate", "--plan"]).await.says("from version 0").out;
     let done = program.ok(&["migrate", "--json"]).await.json();
     assert_eq!(done["applied"][0], "0001_core");
+    for step in done["applied"].as_array().unwrap() {
+        assert!(plan.contains(step.as_str().unwrap()), "{step} was not planned: {plan}");
+    }
+    let rest = program.ok(&["migrate", "--print", "--from", "current"]).await;
+    assert!(!rest.says("-- The functions.").out.contains("-- Migration "));
     assert_eq!(
         program.ok(&["migrate", "--json"]).await.json()["applied"].as_array().unwrap().len(),
         0

@@ -4,7 +4,8 @@
 select l.pid, coalesce(nullif(concat_ws(', ', nullif(a.application_name, ''), a.usename), ''), 'autovacuum') as who,
   case when l.locktype = 'advisory' then 'the migration lock'
     else l.relation::regclass::text end as uses,
-  to_char(a.xact_start at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS "UTC"') as since
+  to_char(a.xact_start at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS "UTC"') as since,
+  coalesce(a.xact_start < now() - interval '1 second', true) as may_be_long
 from pg_locks l join pg_stat_activity a on a.pid = l.pid
 where l.granted and l.pid <> pg_backend_pid()
   and l.database = (select d.oid from pg_database d where d.datname = current_database())

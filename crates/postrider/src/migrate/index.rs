@@ -10,7 +10,7 @@ use super::run::Run;
 use crate::{Error, Schema};
 
 /// The estimated indexing speed on a busy machine.
-const BYTES_PER_SECOND: i64 = 30_000_000;
+pub(super) const BYTES_PER_SECOND: i64 = 30_000_000;
 /// How often to check on an index that another session is building.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 

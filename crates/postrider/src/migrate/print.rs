@@ -7,17 +7,34 @@ use super::{
     FUNCTIONS_REVISION, GRANTS, Migration, PARTITION_DAYS_AHEAD, functions, partitions,
     record_applied, version,
 };
-use crate::Schema;
+use crate::{Error, Invalid, Schema};
 
 /// Renders all migrations as plain SQL, for your own migration tool. The script upgrades a schema
 /// of any version to this program's, in one transaction or several, and is idempotent. Unlike
 /// [`apply`](super::apply), it blocks writers while it builds indexes.
 #[must_use]
 pub fn print(schema: &Schema) -> String {
+    script(schema, 0)
+}
+
+/// Renders the migrations after version `from`, like [`print()`]. The script fails on an older
+/// schema without migrating it.
+///
+/// # Errors
+/// [`crate::ErrorKind::Invalid`] for a version that this program does not know.
+pub fn print_from(schema: &Schema, from: i32) -> Result<String, Error> {
+    if !(0..=version()).contains(&from) {
+        return Err(Invalid::new("from", format!("must be between 0 and {}", version())).into());
+    }
+    Ok(script(schema, from))
+}
+
+fn script(schema: &Schema, from: i32) -> String {
     let begin = schema.render(include_str!("../../sql/migrate/begin.sql"));
     let template = include_str!("../../sql/migrate/print_begin.sql");
-    let mut text = statement(schema, template, &begin, &[("{last}", &version().to_string())]);
-    for migration in super::MIGRATIONS {
+    let (first, last) = (from.to_string(), version().to_string());
+    let mut text = statement(schema, template, &begin, &[("{first}", &first), ("{last}", &last)]);
+    for migration in super::MIGRATIONS.iter().filter(|migration| migration.version > from) {
         let what = format!("Migration {}, {}.", migration.version, migration.name);
         // A tool may continue after an error, so each migration requires its predecessor.
         let is_missing = format!("v.version = {}", migration.version - 1);

@@ -239,20 +239,27 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
 
     /// Describes the session that has been using a table of the schema the longest.
     async fn holder(&mut self) -> Result<String, Error> {
-        let text = include_str!("../../sql/migrate/holder.sql")
-            .replace("{migrate_key}", &self.schema.key("migrate").to_string());
-        let rows = self.query(&self.schema.render(&text), &[]).await?;
-        let Some(row) = rows.first() else {
-            return Ok("other sessions using its tables".to_owned());
-        };
-        let (pid, who, uses): (i32, &str, &str) =
-            (row.try_get("pid")?, row.try_get("who")?, row.try_get("uses")?);
-        let mut holder = format!("process {pid} ({who}), which uses {uses}");
-        if let Some(since) = row.try_get::<_, Option<&str>>("since")? {
-            let _ = write!(holder, " in a transaction since {since}");
-        }
-        Ok(holder)
+        let rows = self.query(&holder_query(self.schema), &[]).await?;
+        let holder = rows.first().map(describe_holder).transpose()?;
+        Ok(holder.unwrap_or_else(|| "other sessions using its tables".to_owned()))
     }
+}
+
+/// Renders the query for the session that has been using a table of the schema the longest.
+pub(super) fn holder_query(schema: &Schema) -> String {
+    let text = include_str!("../../sql/migrate/holder.sql");
+    schema.render(&text.replace("{migrate_key}", &schema.key("migrate").to_string()))
+}
+
+/// Describes the session in a row of [`holder_query`].
+pub(super) fn describe_holder(row: &Row) -> Result<String, Error> {
+    let (pid, who, uses): (i32, &str, &str) =
+        (row.try_get("pid")?, row.try_get("who")?, row.try_get("uses")?);
+    let mut holder = format!("process {pid} ({who}), which uses {uses}");
+    if let Some(since) = row.try_get::<_, Option<&str>>("since")? {
+        let _ = write!(holder, " in a transaction since {since}");
+    }
+    Ok(holder)
 }
 
 /// Returns whether a transaction failed on a lock timeout, deadlock or concurrent catalog update.

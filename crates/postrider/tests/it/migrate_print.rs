@@ -3,7 +3,7 @@
 
 use std::collections::HashSet;
 
-use postrider::migrate::{self, Status};
+use postrider::migrate::{self, LockMode, Status};
 use postrider::{Database, Schema};
 use postrider_testkit::TestDatabase;
 use tokio_postgres::Client;
@@ -71,6 +71,71 @@ async fn the_printed_sql_brings_a_schema_of_any_version_up_to_date_in_any_number
             expect_same(&client, &schema, &applied, &what).await;
         }
     }
+}
+
+/// The strongest lock of this transaction on each of the tables $1, if it blocks writers. A
+/// partition is left out if its parent is locked too.
+const BLOCKING_LOCKS: &str = "
+    with held as (
+      select relation, mode,
+        array_position('{ShareLock,ShareRowExclusiveLock,ExclusiveLock,AccessExclusiveLock}', mode)
+          as strength
+      from pg_locks where pid = pg_backend_pid())
+    select distinct on (c.oid) c.relname || ' ' || h.mode from held h
+    join pg_class c on c.oid = h.relation and c.oid = any($1)
+    where h.strength > 0 and not exists (select from pg_inherits i
+      join held p on p.relation = i.inhparent and p.strength > 0 where i.inhrelid = c.oid)
+    order by c.oid, h.strength desc";
+
+#[tokio::test]
+async fn the_plan_names_exactly_the_blocking_locks_that_each_migration_takes() {
+    let (schema, db) = (Schema::default(), TestDatabase::create().await);
+    let (client, text) = (db.client().await, migrate::print(&schema));
+    let all = statements(&text);
+    client.batch_execute(all[0]).await.unwrap();
+    let tables = "select array_agg(oid) from pg_class
+        where relnamespace = 'postrider'::regnamespace and relkind in ('r', 'p')";
+    for (version, statement) in (1..=migrate::version()).zip(&all[1..]) {
+        let plan = migrate::plan(&client, &schema).await.unwrap();
+        assert_eq!(plan.from_version, version - 1);
+        let step = plan.steps.iter().find(|step| !step.name.starts_with("index")).unwrap();
+        let blocking = step.locks.iter().filter(|lock| lock.mode >= LockMode::Share);
+        let planned: HashSet<String> =
+            blocking.map(|lock| format!("{} {:?}Lock", lock.table, lock.mode)).collect();
+        let tables: Vec<u32> = client.query_one(tables, &[]).await.unwrap().get(0);
+        client.batch_execute(&format!("begin; {statement}")).await.unwrap();
+        let rows = client.query(BLOCKING_LOCKS, &[&tables]).await.unwrap();
+        let mut taken: HashSet<String> = rows.iter().map(|row| row.get(0)).collect();
+        // Only the printed script builds the indexes of a migration in its transaction.
+        let indexes = plan.steps.iter().take_while(|step| step.name.starts_with("index"));
+        for lock in indexes.flat_map(|step| &step.locks) {
+            taken.remove(&format!("{} ShareLock", lock.table));
+        }
+        assert_eq!(planned, taken, "{}", step.name);
+        client.batch_execute("commit").await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn a_partial_script_rejects_an_older_schema_and_resumes_after_a_crash() {
+    let (schema, db) = (Schema::default(), TestDatabase::create().await);
+    let (client, whole) = (db.client().await, migrate::print(&schema));
+    let partial = migrate::print_from(&schema, 26).unwrap();
+    assert!(partial.contains("-- Migration 27,") && !partial.contains("-- Migration 26,"));
+    assert!(migrate::print_from(&schema, migrate::version() + 1).is_err());
+    let error = client.batch_execute(&partial).await.unwrap_err();
+    assert!(error.as_db_error().unwrap().message().contains("starts at 26"), "{error:?}");
+    assert_eq!(migrate::status(&client, &schema).await.unwrap(), Status::Missing);
+
+    client.batch_execute(&statements(&whole)[..=26].concat()).await.unwrap();
+    let (tool, steps) = (db.client().await, statements(&partial));
+    tool.batch_execute(&steps[..4].concat()).await.unwrap();
+    let crash = format!("{} select pg_terminate_backend(pg_backend_pid())", steps[4]);
+    tool.batch_execute(&crash).await.unwrap_err();
+    assert_eq!(migrate::plan(&client, &schema).await.unwrap().from_version, 29);
+    client.batch_execute(&partial).await.unwrap();
+    expect_same(&client, &schema, &applied(&schema).await, "from 26").await;
+    assert!(migrate::plan(&client, &schema).await.unwrap().steps.is_empty());
 }
 
 #[tokio::test(flavor = "multi_thread")]
