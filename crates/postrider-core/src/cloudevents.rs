@@ -94,7 +94,7 @@ impl Envelope {
         Self::new(format, settings.text(SOURCE_SETTING.name))
     }
 
-    /// Builds the message for an event. `is_replay` adds the `replay` attribute.
+    /// Builds the message for an event. `is_replay` adds the attributes `replay` and `replayid`.
     #[must_use]
     pub fn message<'a>(&self, event: &'a Event, is_replay: bool) -> Message<'a> {
         let attributes = || attributes(event, &self.source, is_replay);
@@ -138,6 +138,8 @@ pub fn attributes(event: &Event, source: &str, is_replay: bool) -> Vec<(&'static
     }
     if is_replay {
         attributes.push(("replay", "true".to_owned()));
+        let id = event.headers.get(crate::REPLAY_ID_HEADER);
+        attributes.extend(id.map(|id| ("replayid", id.clone())));
     }
     attributes.retain(|(_, value)| !value.is_empty());
     attributes

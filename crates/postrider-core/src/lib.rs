@@ -54,7 +54,9 @@ pub use new_job::{ARGUMENTS_BYTES_MAX, NewJob, Unique};
 pub use outcome::{HandlerError, IntoOutcome, Outcome};
 pub use policy::{Policy, Priority};
 pub use settings::Settings;
-pub use sink::{BoxFuture, Outgoing, Setting, SettingKind, Sink, SinkType, SqlFunction};
+pub use sink::{
+    BoxFuture, Outgoing, REPLAY_ID_HEADER, Setting, SettingKind, Sink, SinkType, SqlFunction,
+};
 pub use sink_kind::{SinkKind, SinkName};
 pub use subscription::{GLOBS_MAX, NAME_BYTES_MAX, Source, Subscription, check_name};
 pub use template::{Escape, Template};

@@ -20,6 +20,9 @@ use crate::{Answers, Event, HandlerError, Invalid, Settings, SinkKind};
 /// A boxed future.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
+/// The header that gives sinks the id of a replay. Producers cannot set it.
+pub const REPLAY_ID_HEADER: &str = "postrider-replay-id";
+
 /// One event on its way to the sink of one subscription.
 #[derive(Debug, Clone)]
 pub struct Outgoing {
@@ -31,6 +34,15 @@ pub struct Outgoing {
     pub attempt: i32,
     /// Whether this is a replay or a manual redelivery.
     pub is_replay: bool,
+}
+
+impl Outgoing {
+    /// Returns the id of the replay that this delivery belongs to. The event carries it in the
+    /// header `postrider-replay-id`.
+    #[must_use]
+    pub fn replay_id(&self) -> Option<i64> {
+        self.event.headers.get(crate::REPLAY_ID_HEADER)?.parse().ok()
+    }
 }
 
 /// Delivers the events of one subscription to their destination.

@@ -49,6 +49,7 @@ mod rates;
 mod recording;
 #[cfg(feature = "webhook")]
 mod recovery;
+mod replays;
 mod requests;
 pub(crate) mod reserved;
 mod retention;
@@ -111,6 +112,9 @@ pub use crate::model::job::{
 pub use crate::model::job_search::{ErrorGroup, ErrorGroups, JobSearch, StateCount};
 pub use crate::model::page::{PAGE_MAX, Page, PageAfter};
 pub use crate::model::periodic::{PeriodicDeclared, PeriodicInfo, PeriodicRun};
+pub use crate::model::replay::{
+    NewReplay, Replay, ReplayAction, ReplayChanged, ReplayFilter, ReplayPreview, ReplayState, Since,
+};
 pub use crate::model::request_key::RequestKey;
 #[doc(hidden)]
 pub use crate::model::retention::format_bytes;

@@ -31,6 +31,7 @@ mod neighbours;
 mod periodic;
 mod prefetch;
 mod relay;
+mod replay;
 mod session;
 mod settle;
 mod trace;

@@ -13,7 +13,7 @@ mod values;
 
 pub use json::Given;
 pub use tables::{ENDPOINT, ENDPOINT_UPDATE, KIND, PERIODIC, SUBSCRIPTION};
-pub use text::{duration as format_millis, parse_duration, parse_rate};
+pub use text::{duration as format_millis, parse_duration, parse_rate, parse_time};
 pub use values::Values;
 
 /// The settings of one type of object.

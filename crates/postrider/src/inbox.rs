@@ -6,6 +6,8 @@
 
 mod consume;
 
+use std::borrow::Cow;
+
 use postrider_core::{Event, Invalid, Uuid};
 
 pub use consume::{Connection, Consumed};
@@ -71,7 +73,7 @@ impl Inbox {
             Some(self.consumer.as_str()),
             Some(event.id.as_str()),
             event.occurred_at.as_deref(),
-            event.replay,
+            event.replay.as_deref(),
         ];
         let result = transaction.call(&self.first_time, &params).await?;
         match result.as_deref() {
@@ -100,7 +102,7 @@ impl Inbox {
 pub struct Received<'a> {
     id: String,
     occurred_at: Option<String>,
-    replay: Option<&'a str>,
+    replay: Option<Cow<'a, str>>,
 }
 
 impl<'a> Received<'a> {
@@ -116,7 +118,13 @@ impl<'a> Received<'a> {
     /// replay. Without a name, a replayed event that was already applied is skipped.
     #[must_use]
     pub fn replay(self, name: &'a str) -> Self {
-        Self { replay: Some(name), ..self }
+        Self { replay: Some(Cow::Borrowed(name)), ..self }
+    }
+
+    /// Names the replay by the id that its deliveries carry; `None` stands for a live delivery.
+    #[must_use]
+    pub fn replay_id(self, id: Option<i64>) -> Self {
+        Self { replay: id.map(|id| Cow::Owned(id.to_string())), ..self }
     }
 
     /// Rejects text that PostgreSQL cannot store.
@@ -124,7 +132,7 @@ impl<'a> Received<'a> {
         let texts = [
             ("event_id", Some(self.id.as_str())),
             ("occurred_at", self.occurred_at.as_deref()),
-            ("replay", self.replay),
+            ("replay", self.replay.as_deref()),
         ];
         for (field, text) in texts {
             if text.is_some_and(|text| text.contains('\0')) {

@@ -41,9 +41,9 @@ pub use inbox::{Connection, Consumed, Inbox, Received};
 pub use postrider_core::{
     Backoff, Check, Event, EventType, Exposure, Glob, Globs, HandlerError, Headers, IntoOutcome,
     Invalid, JobState, Kind, LANE_RUNNING_MAX, LaneBy, Lanes, NewEvent, NewJob, OnFailure, Origin,
-    Outcome, Payload, Policy, Priority, Rate, Setting, SettingKind, Settings, Settled, SinkKind,
-    SinkName, SinkType, Source, Subscription, TraceContext, TypeName, TypeSchema, Unique, Uuid,
-    input, text,
+    Outcome, Payload, Policy, Priority, REPLAY_ID_HEADER, Rate, Setting, SettingKind, Settings,
+    Settled, SinkKind, SinkName, SinkType, Source, Subscription, TraceContext, TypeName,
+    TypeSchema, Unique, Uuid, input, text,
 };
 pub use record::{
     Enqueued, JobArguments, JobLease, Recorder, Transaction, TransactionError, TypedEvent,

@@ -102,6 +102,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(38, "backpressure_and_erasure", "0038_backpressure_and_erasure"),
     migration!(39, "adoption", "0039_adoption"),
     migration!(40, "retention_rules", "0040_retention_rules"),
+    migration!(41, "replays", "0041_replays"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released
@@ -127,6 +128,7 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/wake.sql"),
     include_str!("../sql/functions/relay.sql"),
     include_str!("../sql/functions/lanes.sql"),
+    include_str!("../sql/functions/replay.sql"),
     include_str!("../sql/functions/maintenance.sql"),
     include_str!("../sql/functions/retention_rules.sql"),
     include_str!("../sql/functions/retention.sql"),
@@ -154,7 +156,7 @@ const FUNCTIONS_REVISION: i32 = 19;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x8f64_8a13_c44f_f015;
+const FUNCTIONS_HASH: u64 = 0xd85d_bab1_888c_7851;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -22,6 +22,7 @@ pub(crate) mod job;
 pub(crate) mod job_search;
 pub(crate) mod page;
 pub(crate) mod periodic;
+pub(crate) mod replay;
 pub(crate) mod request_key;
 pub(crate) mod retention;
 pub(crate) mod sample;

@@ -361,6 +361,17 @@ statements! {
     queues_lock: ["queue/queues_lock"] (TEXT_ARRAY);
     queues_share: ["queue/queues_share"] (UUID, TEXT_ARRAY, INT4_ARRAY, INT8, TEXT);
 
+    replay_advance: ["replay/replay_advance"] (INT8, BOOL);
+    replay_cancel: ["replay/replay_cancel"] (INT8, INT8);
+    replay_cancel_jobs: ["replay/replay_cancel_jobs", "job/bulk/bulk_cancel"]
+        (INT8, INT8, INT8, INT8);
+    replay_forget: ["replay/replay_forget"] (INT8, INT8);
+    replay_insert: ["replay/replay_new", "replay/replay_insert"] (JSONB);
+    replay_list: ["replay/replay_list"] (INT8, TEXT, INT8, BOOL, INT8, INT8);
+    replay_of_jobs: ["replay/replay_of_jobs"] (INT8_ARRAY, INT8_ARRAY);
+    replay_pause: ["replay/replay_pause"] (INT8, BOOL, INT8);
+    replay_preview: ["replay/replay_new", "replay/replay_preview"] (JSONB);
+
     request_key_find: ["request_key/request_key_find"] (BYTEA, BYTEA);
     request_key_forget: ["request_key/request_key_forget"] (INT8, INT8);
     request_key_keep: ["request_key/request_key_keep"] (BYTEA, INT8, TEXT);

@@ -55,6 +55,7 @@ mod pipeline;
 mod privileges;
 mod pull;
 mod queue;
+mod replay;
 mod request_key;
 mod retention_rule;
 mod route;

@@ -90,13 +90,19 @@ struct LeasedEvent {
     attempt: i32,
     /// Whether this is a replay or a manual redelivery.
     is_replay: bool,
+    /// The id of the replay, if any. Pass it as text to the inbox's `first_time`, as `replay`, to
+    /// apply the event once more in each replay.
+    replay_id: Option<i64>,
     event: Event,
 }
 
 impl From<Pulled> for LeasedEvent {
     fn from(pulled: Pulled) -> Self {
-        let Pulled { receipt, attempt, is_replay, event } = pulled;
-        Self { receipt: receipt.to_string(), attempt, is_replay, event }
+        let replay_id = pulled.replay_id();
+        let Pulled { receipt, attempt, is_replay, mut event } = pulled;
+        // A reserved header would keep the client from recording the event again.
+        event.headers.remove(postrider::REPLAY_ID_HEADER);
+        Self { receipt: receipt.to_string(), attempt, is_replay, replay_id, event }
     }
 }
 

@@ -17,7 +17,7 @@ use super::link::{Address, Link};
 use super::{BATCH_MAX, topic};
 
 /// CloudEvents attribute names. Event headers with these names get a prefix.
-const ATTRIBUTES: [&str; 11] = [
+const ATTRIBUTES: [&str; 12] = [
     "specversion",
     "id",
     "source",
@@ -28,6 +28,7 @@ const ATTRIBUTES: [&str; 11] = [
     "sequence",
     "tenant",
     "replay",
+    "replayid",
     "datacontenttype",
 ];
 

@@ -92,7 +92,10 @@ impl Nats {
         }
         let publish = PublishMessage::build().headers(headers).payload(message.body.into());
         let publish = match (outgoing.is_replay, self.is_plain) {
-            // With an id, the stream would drop the replay as a duplicate.
+            (true, _) if outgoing.replay_id().is_some() => {
+                publish.message_id(delivery_id(outgoing))
+            }
+            // With its usual id, the stream would drop the redelivery as a duplicate.
             (true, _) => publish,
             (false, true) => publish.message_id(event.id.to_string()),
             (false, false) => publish.message_id(delivery_id(outgoing)),
@@ -201,7 +204,9 @@ async fn explain_timeout(context: &Context, subject: &str, error: PublishError) 
 /// Returns the deduplication id. It includes the subscription, so that subscriptions sharing a
 /// stream each get a copy.
 fn delivery_id(outgoing: &Outgoing) -> String {
-    format!("{}.{}", outgoing.event.id, outgoing.subscription)
+    // The stream stores an event once more for each replay, and still drops a repeated attempt.
+    let replay = outgoing.replay_id().map(|id| format!(":{id}")).unwrap_or_default();
+    format!("{}.{}{replay}", outgoing.event.id, outgoing.subscription)
 }
 
 /// Returns whether JetStream would act on a header, such as `Nats-Rollup`, which deletes stored

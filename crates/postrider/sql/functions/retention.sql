@@ -118,6 +118,10 @@ begin
     return query select 'busy', 0::bigint;
     return;
   end if;
+  if {schema}.replay_needs(lower_bound, upper_bound) then
+    return query select 'pinned', 0::bigint;
+    return;
+  end if;
   events := {schema}.partition_of('event', day);
   if coalesce(events, {schema}.partition_of('fanout', day)) is null then
     return query select 'gone', 0::bigint;
@@ -211,6 +215,9 @@ begin
             and p.seq <> all($3))', {schema_literal}, events, not_copied,
           case not_copied when '' then 'where' else 'and' end)
         into late using lower_bound, upper_bound, late;
+    end if;
+    if {schema}.replay_needs(lower_bound, upper_bound) then
+      raise lock_not_available using message = 'a replay of this day has just started';
     end if;
     if cardinality(late) > 2000 then
       raise lock_not_available using message = 'over 2000 events were pinned during the copy; retry';

@@ -7,6 +7,7 @@ mod adoptions;
 mod attention;
 mod backlog;
 mod connection;
+mod replays;
 mod server;
 mod storage;
 mod upkeep;
@@ -214,6 +215,7 @@ async fn check_tables(admin: &Admin) -> Result<Vec<Finding>, Error> {
         backlog::sinks(&admin.store.outages().await?),
     ];
     findings.extend(attention::findings(&admin.attention().await?.items));
+    findings.extend(replays::stalled(admin).await?);
     findings.extend(upkeep::autovacuum(&vacuumed, &admin.store.schema));
     findings.push(upkeep::partitions(&tables, &admin.store.schema));
     findings.push(upkeep::default_partitions(&tables));

@@ -69,6 +69,15 @@ pub struct Pulled {
     pub event: Event,
 }
 
+impl Pulled {
+    /// Returns the id of the replay that this delivery belongs to. The event carries it in the
+    /// header `postrider-replay-id`.
+    #[must_use]
+    pub fn replay_id(&self) -> Option<i64> {
+        self.event.headers.get(crate::REPLAY_ID_HEADER)?.parse().ok()
+    }
+}
+
 /// Identifies one lease of one event. Clients receive it as a string and could alter it, so it
 /// proves only that the sender knows the session id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -11,9 +11,10 @@ use postrider_core::{Sink, SinkKind};
 use super::{Admin, reserved};
 use crate::model::count::Count;
 use crate::model::page::{PageAfter, check_limit};
+use crate::model::replay::Since;
 use crate::model::subscription::{Lag, SubscriptionInfo};
 use crate::store::{Store, StoredSubscription, StoredType};
-use crate::{Error, ErrorKind, Subscription};
+use crate::{Error, ErrorKind, Invalid, Source, Subscription};
 
 /// The timeout for a sink's health check.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
@@ -32,12 +33,30 @@ impl Admin {
     /// rejects its settings; [`ErrorKind::Configuration`] for a sink type that was not registered
     /// with [`Admin::with_sinks`].
     pub async fn create_subscription(&self, new: &Subscription) -> Result<SubscriptionInfo, Error> {
+        self.create_subscription_from(new, None).await
+    }
+
+    /// Creates a subscription that starts in the past, if `from` is given. It gets the past events
+    /// and then the live ones, without a gap or an overlap. Delivery begins once an engine has
+    /// created the jobs of the past events; [`Admin::replays`] shows this backfill.
+    ///
+    /// # Errors
+    /// Those of [`Admin::create_subscription`]; [`ErrorKind::NotFound`] for an unknown event, and
+    /// [`ErrorKind::Invalid`] for a time in the future.
+    pub async fn create_subscription_from(
+        &self,
+        new: &Subscription,
+        from: Option<Since>,
+    ) -> Result<SubscriptionInfo, Error> {
+        if from.is_some() && new.source == Source::Enqueue {
+            return Err(Invalid::new("from", "a job kind receives no events").into());
+        }
         reserved::reject("name", &new.name)?;
         reject_encrypted(new)?;
         self.check_settings(new).await?;
         self.store.check_master_key_for(&new.settings).await?;
         let store = self.acting_on("subscription.create", &new.name);
-        store.create_subscription(&self.canonical_subscription(new)).await?;
+        store.create_subscription(&self.canonical_subscription(new), from).await?;
         self.subscription(&new.name).await?.ok_or_else(|| not_found(&new.name))
     }
 

@@ -107,8 +107,17 @@ impl Admin {
         for candidate in candidates {
             let job = candidate.job_id.and_then(|id| jobs.remove(&id));
             let why = job.is_none().then(|| fanout.explain(&candidate));
-            let Candidate { name, endpoint_id, is_deleted, coalesced_into, .. } = candidate;
-            recipients.push(Recipient { name, endpoint_id, is_deleted, job, coalesced_into, why });
+            let Candidate { name, endpoint_id, is_deleted, coalesced_into, replay_id, .. } =
+                candidate;
+            recipients.push(Recipient {
+                name,
+                endpoint_id,
+                is_deleted,
+                job,
+                coalesced_into,
+                replay_id,
+                why,
+            });
         }
         recipients.retain(|one| !one.is_deleted || one.outcome() != EventOutcome::NotSent);
         recipients.sort_by_key(|one| (one.outcome(), one.is_unrelated()));

@@ -3,6 +3,7 @@
 //! An unworkable configuration fails at start, before any loop runs. A started engine has a current
 //! schema, stored declarations and a sufficiently large pool.
 
+mod backfill;
 mod keys;
 mod pool;
 
@@ -42,6 +43,7 @@ pub struct EngineBuilder {
     schema: Schema,
     types: Vec<EventType>,
     subscriptions: Vec<(Subscription, Handler)>,
+    backfills: Vec<admin::NewReplay>,
     sinks: Vec<SinkType>,
     periodic: Vec<Periodic>,
     queues: HashMap<String, usize>,
@@ -67,6 +69,7 @@ impl EngineBuilder {
             schema: Schema::default(),
             types: Vec::new(),
             subscriptions: Vec::new(),
+            backfills: Vec::new(),
             sinks: Vec::new(),
             periodic: Vec::new(),
             queues: HashMap::new(),
@@ -387,7 +390,8 @@ impl EngineBuilder {
         let subscriptions: Vec<Subscription> =
             self.subscriptions.iter().map(|(subscription, _)| subscription.clone()).collect();
         let handlers = self.subscriptions.into_iter().map(|(_, handler)| handler).collect();
-        let declared = store.declare(&self.types, &subscriptions, None).await?;
+        let declared =
+            store.declare_from(&self.types, &subscriptions, &self.backfills, None).await?;
         for (name, glob) in &declared.unmatched {
             tracing::warn!(subscription = name, glob, "a glob matches no declared type");
         }

@@ -99,6 +99,7 @@ pub(crate) struct JobContext {
     pub(crate) subscription_id: i32,
     /// The job's own key, such as the endpoint of a webhook delivery.
     pub(crate) key: Option<String>,
+    pub(crate) replay_id: Option<i64>,
     pub(crate) budget: AttemptBudget,
     pub(crate) policy: Arc<ClaimPolicy>,
     /// The report to store with an attempt that did not complete the job.
@@ -235,6 +236,13 @@ impl Delivery {
     ) -> Self {
         let signals = Arc::default();
         Self { event, subscription, attempt, is_replay, lease, context, recorder, signals }
+    }
+
+    /// Returns the id of the replay that this delivery belongs to. Pass it to
+    /// [`crate::Received::replay_id`] to apply an event once more in each replay.
+    #[must_use]
+    pub fn replay_id(&self) -> Option<i64> {
+        self.context.replay_id
     }
 
     /// Resolves when the attempt should end early, because the job was cancelled or the drain limit

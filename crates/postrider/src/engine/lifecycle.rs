@@ -24,7 +24,7 @@ use super::heartbeat::Heartbeat;
 use super::relay::{Relay, RelayConfig};
 use super::session::Sessions;
 use super::wake::Wakes;
-use super::{alerts, listener, maintenance, periodic};
+use super::{alerts, listener, maintenance, periodic, replay};
 use crate::store::Store;
 use crate::{Database, Error, ErrorKind};
 
@@ -130,8 +130,8 @@ pub(crate) async fn start(parts: Parts) -> Result<Handle, Error> {
         tokio::spawn(alerts::run(store.clone(), health, rest_stops.clone())),
     ];
     if parts.relay.is_some() {
-        let ticking = periodic::run(store.clone(), Arc::clone(&wakes), rest_stops.clone());
-        rest.push(tokio::spawn(ticking));
+        rest.push(tokio::spawn(periodic::run(store.clone(), wakes.clone(), rest_stops.clone())));
+        rest.push(tokio::spawn(replay::run(store.clone(), wakes.clone(), rest_stops.clone())));
     }
     #[cfg(feature = "webhook")]
     if parts.expands {

@@ -156,6 +156,7 @@ fn on_notification(notice: &Notice, wakes: &Wakes, is_leader: &AtomicBool) {
         }
         Some(Notification::Due) => wakes.work.notify_one(),
         Some(Notification::Fanned) => wakes.fanned(),
+        Some(Notification::Replay) => wakes.replay.notify_one(),
         Some(Notification::Help) => wakes.relay.notify_one(),
         Some(Notification::Changed) => wakes.everything(),
         Some(Notification::Hello) => {

@@ -19,6 +19,8 @@ pub(crate) struct Wakes {
     pub(crate) relay: Notify,
     /// Wakes the worker: jobs may be due.
     pub(crate) work: Notify,
+    /// Wakes the replay loop: a replay was started or resumed.
+    pub(crate) replay: Notify,
     /// Counts the fan-outs seen by this process; waiters check again on each.
     fanned: watch::Sender<u64>,
     /// Counts the settles of this process.
@@ -42,6 +44,7 @@ impl Wakes {
         Self {
             relay: Notify::new(),
             work: Notify::new(),
+            replay: Notify::new(),
             fanned: watch::Sender::new(0),
             settled: watch::Sender::new(0),
             listening: watch::Sender::new(false),
@@ -134,6 +137,8 @@ pub(crate) enum Notification {
     Help,
     /// Types, subscriptions or routes changed, or an operator requeued an event.
     Changed,
+    /// A replay was started or resumed.
+    Replay,
     /// A probe; receiving it proves that the listener works.
     Hello,
 }
@@ -148,6 +153,7 @@ impl Notification {
             "fanned" => Some(Self::Fanned),
             "help" => Some(Self::Help),
             "changed" => Some(Self::Changed),
+            "replay" => Some(Self::Replay),
             "hello" => Some(Self::Hello),
             _ => None,
         }

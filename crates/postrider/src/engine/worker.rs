@@ -417,6 +417,7 @@ impl Worker {
                 let context = Arc::new(JobContext {
                     subscription_id: job.subscription_id,
                     key: job.key.clone(),
+                    replay_id: job.replay_id,
                     budget,
                     policy: Arc::clone(&job.policy),
                     report: OnceLock::new(),

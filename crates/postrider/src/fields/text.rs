@@ -8,6 +8,7 @@ use std::time::Duration;
 use serde::Deserialize as _;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
+use time::OffsetDateTime;
 
 use super::FieldKind;
 use crate::{Backoff, Globs, Invalid, LaneBy, Lanes, Rate, SinkKind, input};
@@ -100,6 +101,21 @@ fn problem(invalid: Invalid) -> String {
 /// A message with examples.
 pub fn parse_duration(text: &str) -> Result<Duration, String> {
     millis(text).map(|ms| Duration::from_millis(ms.unsigned_abs()))
+}
+
+/// Parses an age or a timestamp into a point in time.
+///
+/// # Errors
+/// A sentence that says how to write the time.
+pub fn parse_time(text: &str) -> Result<OffsetDateTime, String> {
+    if let Ok(span) = parse_duration(text) {
+        let since = span.try_into().ok().and_then(|s| OffsetDateTime::now_utc().checked_sub(s));
+        // PostgreSQL's range of dates is narrower than ours.
+        let since = since.map(|since| since.max(OffsetDateTime::UNIX_EPOCH));
+        return since.ok_or_else(|| "the duration is too long".to_owned());
+    }
+    input::timestamp::parse(text)
+        .map_err(|error| format!("{error}; or pass a duration such as 30m or 2h"))
 }
 
 fn millis(text: &str) -> Result<i64, String> {

@@ -84,6 +84,8 @@ pub struct Recipient {
     pub job: Option<TrailJob>,
     /// The sequence number of the later event whose job also covers this event.
     pub coalesced_into: Option<i64>,
+    /// The replay that created the job. A subscription is listed once for each of its jobs.
+    pub replay_id: Option<i64>,
     /// Why there is no job.
     pub why: Option<Explanation>,
 }

@@ -47,6 +47,8 @@ pub enum WaitReason {
     Pull,
     /// It is due, and the next free worker takes it.
     Worker,
+    /// Its subscription is new, and the jobs of past events are still being created.
+    Backfill,
 }
 
 impl WaitReason {
@@ -102,6 +104,8 @@ pub(crate) struct PendingJob<'a> {
     pub(crate) lane_by: Option<&'a str>,
     pub(crate) is_deleted: bool,
     pub(crate) is_paused: bool,
+    /// The replay that must end before the subscription delivers.
+    pub(crate) backfill: Option<i64>,
     pub(crate) is_queue_paused: bool,
     pub(crate) is_handled: bool,
     /// The queue's limit, if it is reached.
@@ -148,6 +152,8 @@ impl PendingJob<'_> {
         let (name, queue) = (self.subscription, self.queue);
         let (reason, sentence) = if self.is_deleted {
             (WaitReason::Deleted, format!("{name} was deleted, so the job will be cancelled"))
+        } else if let Some(id) = self.backfill {
+            (WaitReason::Backfill, format!("held until replay {id} has added the past events"))
         } else if self.is_paused {
             (WaitReason::Paused, format!("paused until {name} is resumed"))
         } else if self.is_queue_paused {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use postrider_core::{Backoff, Event, Payload};
+use postrider_core::{Backoff, Event, Payload, REPLAY_ID_HEADER};
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
@@ -22,6 +22,8 @@ pub(crate) struct Claimed {
     pub(crate) attempt: i32,
     pub(crate) budget: AttemptBudget,
     pub(crate) origin: String,
+    /// The replay that created the job, if any.
+    pub(crate) replay_id: Option<i64>,
     pub(crate) priority: i16,
     pub(crate) due_at: OffsetDateTime,
     pub(crate) policy: Arc<ClaimPolicy>,
@@ -43,6 +45,13 @@ impl Claimed {
             },
             Ok(Found::Enqueued(job)) => job.arguments.get().len(),
             Err(_) => 0,
+        }
+    }
+
+    /// Adds the replay's id to the event's headers, which is how sinks and pull clients get it.
+    pub(crate) fn add_replay_header(&mut self) {
+        if let (Some(id), Ok(Found::Event(event))) = (self.replay_id, &mut self.found) {
+            event.headers.insert(REPLAY_ID_HEADER.to_owned(), id.to_string());
         }
     }
 

@@ -29,6 +29,7 @@ fn pending(row: &Row) -> Result<PendingJob<'_>, Error> {
         lane_by: row.try_get("lane_by")?,
         is_deleted: row.try_get("is_deleted")?,
         is_paused: row.try_get("is_paused")?,
+        backfill: row.try_get("backfill")?,
         is_queue_paused: row.try_get("is_queue_paused")?,
         is_handled: row.try_get("is_handled")?,
         full_queue: row.try_get("full_queue")?,

@@ -125,6 +125,7 @@ impl Store {
                 jobs.push(job);
             }
         }
+        self.add_replay_ids(&mut jobs).await?;
         Ok((jobs, left))
     }
 
@@ -238,6 +239,7 @@ fn claimed(
         attempt: row.try_get("attempt")?,
         budget: AttemptBudget::of(row, policy)?,
         origin: row.try_get("origin")?,
+        replay_id: None,
         priority: row.try_get("priority")?,
         due_at: row.try_get("due_at")?,
         policy: Arc::clone(policy),

@@ -46,6 +46,7 @@ impl Store {
                 this.delete_in_batches(&this.statements.routing_history_trim).await,
             ),
             ("inbox", this.forget_inbox().await),
+            ("replays", this.delete_in_batches(&this.statements.replay_forget).await),
             ("unique keys", this.forget_unique_keys().await),
             #[cfg(feature = "webhook")]
             ("endpoints", this.judge_endpoints().await),

@@ -17,6 +17,7 @@ use super::event_type::StoredType;
 use super::route::{Change, matched, matched_by};
 use super::{Param, PooledTransaction, Store};
 use crate::model::count::Count;
+use crate::model::replay::{NewReplay, Since};
 use crate::model::subscription::Lag;
 use crate::{Error, ErrorKind};
 
@@ -73,6 +74,17 @@ impl Store {
         subscriptions: &[Subscription],
         session: Option<Uuid>,
     ) -> Result<Declared, Error> {
+        self.declare_from(types, subscriptions, &[], session).await
+    }
+
+    /// Declares like [`Self::declare`], and starts the backfills of the subscriptions that are new.
+    pub(crate) async fn declare_from(
+        &self,
+        types: &[EventType],
+        subscriptions: &[Subscription],
+        backfills: &[NewReplay],
+        session: Option<Uuid>,
+    ) -> Result<Declared, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.lock_routing(&transaction).await?;
@@ -86,6 +98,11 @@ impl Store {
         for subscription in subscriptions {
             let id = self.put_subscription(&transaction, subscription, &known, &mut change).await?;
             declared.subscription_ids.push(id);
+            if let Some(new) = backfills.iter().find(|new| new.subscription == subscription.name)
+                && known.iter().all(|known| known.id != id)
+            {
+                self.start_backfill(&transaction, id, new).await?;
+            }
             if let Some(session) = session {
                 let globs = subscription.globs.to_texts();
                 let params: &[Param<'_>] = &[&session, &id, &globs];
@@ -100,7 +117,11 @@ impl Store {
     }
 
     /// Creates a subscription that must not exist yet and whose globs must each match a type.
-    pub(crate) async fn create_subscription(&self, new: &Subscription) -> Result<i32, Error> {
+    pub(crate) async fn create_subscription(
+        &self,
+        new: &Subscription,
+        from: Option<Since>,
+    ) -> Result<i32, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
         self.lock_routing(&transaction).await?;
@@ -111,6 +132,9 @@ impl Store {
         }
         let mut change = Change::default();
         let id = self.put_subscription(&transaction, new, &existing, &mut change).await?;
+        if let Some(since) = from {
+            self.start_backfill(&transaction, id, &NewReplay::new(new.name.clone(), since)).await?;
+        }
         let (types, stored) = self.reroute(&transaction, change).await?;
         if let Some((_, glob)) = unmatched(&types, &stored, &[id]).first() {
             let message = format!("the glob `{glob}` matches no declared type");

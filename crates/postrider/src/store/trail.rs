@@ -36,6 +36,7 @@ pub(crate) struct Candidate {
     pub(crate) is_deleted: bool,
     pub(crate) job_id: Option<i64>,
     pub(crate) coalesced_into: Option<i64>,
+    pub(crate) replay_id: Option<i64>,
     /// Whether it was created after the fan-out.
     pub(crate) is_later: bool,
     /// Whether the settings have been replaced since.
@@ -132,6 +133,7 @@ fn subscription(row: &Row, event_type: Option<&TypeName>) -> Result<Candidate, E
         is_deleted: row.try_get("is_deleted")?,
         job_id: row.try_get("job_id")?,
         coalesced_into: row.try_get("coalesced_into")?,
+        replay_id: row.try_get("replay_id")?,
         is_later: row.try_get("is_later")?,
         has_changed: row.try_get("has_changed")?,
         globs,
@@ -153,6 +155,7 @@ fn endpoint(row: &Row) -> Result<Candidate, Error> {
         endpoint_id: Some(id),
         job_id: row.try_get("job_id")?,
         coalesced_into: None,
+        replay_id: None,
         is_later: row.try_get("is_later")?,
         has_changed: row.try_get("has_changed")?,
         globs: row.try_get("globs")?,

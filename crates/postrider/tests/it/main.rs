@@ -100,6 +100,7 @@ mod recording;
 #[cfg(feature = "webhook")]
 mod redirects;
 mod relay;
+mod replay;
 mod rescue;
 mod rescue_races;
 mod retention;
@@ -116,6 +117,7 @@ mod schema_violations_alerts;
 mod schema_violations_endpoints;
 mod schema_violations_jobs;
 mod schema_violations_lanes;
+mod schema_violations_replays;
 mod search_path;
 mod shared_queues;
 #[cfg(feature = "webhook")]

@@ -109,6 +109,8 @@ async fn an_engine_asks_for_exactly_the_privileges_that_its_statements_need() {
     let fixture = Fixture::new().await;
     let client = &fixture.client;
     let role = role(&fixture).await;
+    // Argument types are then qualified for both roles, even if the owner has the schema's name.
+    fixture.sql("set search_path = public").await;
     let all = fixture.texts(ALL).await;
     assert!(all.len() > 80, "only {} privileges were looked at", all.len());
     let explains = explains(client, &OF_SERVER).await;

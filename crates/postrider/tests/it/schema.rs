@@ -10,6 +10,7 @@ use crate::schema_violations_alerts::OF_ALERTS;
 use crate::schema_violations_endpoints::OF_ENDPOINTS;
 use crate::schema_violations_jobs::OF_JOBS;
 use crate::schema_violations_lanes::OF_LANES;
+use crate::schema_violations_replays::OF_REPLAYS;
 
 /// What a test needs in the tables before it can break a rule.
 const GIVEN: &str = "
@@ -18,6 +19,7 @@ const GIVEN: &str = "
       created_routing_version)
       values ('sub', '{a.b}', '{a.b}', '{}', 1);
     insert into postrider.route select 'a.b', id from postrider.subscription;
+    insert into postrider.replay (subscription_id, routing_version, last_seq) values (1, 1, 1);
     insert into postrider.session (id, name, version, runs_relay, started_at, expires_at)
       values ('00000000-0000-0000-0000-000000000001', 'n', 'v', true, now(), now());
     insert into postrider.registration select '00000000-0000-0000-0000-000000000001', id, '{a}'
@@ -82,6 +84,7 @@ fn violations() -> impl Iterator<Item = &'static (&'static str, &'static str, &'
         OF_ENDPOINTS,
         OF_JOBS,
         OF_LANES,
+        OF_REPLAYS,
     ];
     all.into_iter().flatten()
 }

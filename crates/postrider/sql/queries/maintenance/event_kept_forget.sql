@@ -9,6 +9,7 @@ with over as materialized (
       select from {schema}.job_discarded h
       join {schema}.subscription s on s.id = h.subscription_id and s.deleted_at is null
       where h.event_seq = m.seq and h.event_occurred_at = m.occurred_at)
+    and not {schema}.replay_needs(m.occurred_at, m.occurred_at + interval '1 microsecond')
 ), events as (
   delete from {schema}.event_default e using over
   where e.seq = over.seq and e.occurred_at = over.occurred_at

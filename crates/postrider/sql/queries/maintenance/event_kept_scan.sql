@@ -17,6 +17,7 @@ with over as materialized (
       select from {schema}.job_discarded h
       join {schema}.subscription s on s.id = h.subscription_id and s.deleted_at is null
       where h.event_seq = e.seq and h.event_occurred_at = e.occurred_at)
+    and not {schema}.replay_needs(e.occurred_at, e.occurred_at + interval '1 microsecond')
   limit $1
 ), alone as materialized (
   -- Fan-out records whose event was dropped with its partition.

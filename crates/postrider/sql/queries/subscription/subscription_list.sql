@@ -4,7 +4,11 @@ select s.id, s.name, s.source, s.globs, s.declared_globs, s.tenant, s.filter::te
   s.coalesces, s.queue, s.max_attempts, s.backoff, s.timeout_ms, s.priority, s.version, s.lane_by,
   s.lane_running_max, s.lane_on_failure, s.lane_rate_jobs, s.lane_rate_per_ms, s.settings,
   s.created_at,
-  s.created_routing_version, s.paused_at, s.filter_error, s.filter_error_at,
+  s.created_routing_version, s.filter_error, s.filter_error_at,
+  -- Only an operator's pause is reported, not that of a backfill.
+  case when s.id not in (
+    select r.subscription_id from {schema}.replay r where r.finished_at is null and r.is_backfill and not r.keeps_paused)
+    then s.paused_at end as paused_at,
   array(
     select distinct g from {schema}.registration r
     join {schema}.session o on o.id = r.session_id and o.ended_at is null

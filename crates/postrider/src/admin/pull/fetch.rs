@@ -127,7 +127,8 @@ impl Admin {
     ) -> Result<Leased, Error> {
         let (mut leased, mut broken) = (Leased::default(), Vec::new());
         let lanes: Vec<i64> = claimed.iter().filter_map(|job| Some(job.lane?.id)).collect();
-        for job in claimed {
+        for mut job in claimed {
+            job.add_replay_header();
             let (lease, attempt, is_replay) = (job.lease, job.attempt, job.is_replay());
             let receipt = Receipt { session, lease, lane: job.lane.map(|lane| lane.id) };
             let mut discard = |error: String| {

@@ -152,6 +152,7 @@ impl Worker {
         let end = End::Outcome(Outcome::Discard(problem));
         let mut unsettled = Finished::of(&job, end, capacity, lease_jobs);
         unsettled.span = trace::enter(&mut job, &dispatcher.name);
+        job.add_replay_header();
         let (lease, attempt, is_replay) = (job.lease, job.attempt, job.is_replay());
         let Ok(Found::Event(event)) = job.found else {
             // The settler lives as long as the worker.

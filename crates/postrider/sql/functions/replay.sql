@@ -1,0 +1,248 @@
+-- Replays. A replay first counts its events, then sends them by creating their jobs in `seq` order,
+-- then waits for those jobs. Each batch commits together with the replay's position, so any process
+-- can run the next batch, and a crash neither skips nor repeats an event.
+
+-- Returns the sequence number at which the next batch ends. No index covers `occurred_at`, so only
+-- whole days are skipped here; that keeps the cost of a batch bounded.
+create or replace function {schema}.replay_batch_end(r {schema}.replay) returns bigint
+  language plpgsql stable set plan_cache_mode = force_custom_plan as $$
+declare
+  lower_bound timestamptz := coalesce(date_trunc('day', r.since, 'UTC'), '-infinity');
+  upper_bound timestamptz := coalesce(date_trunc('day', r.until, 'UTC') + interval '24 hours', 'infinity');
+  size integer := (
+    select case when s.filter is null then 10000 else 500 end
+    from {schema}.subscription s where s.id = r.subscription_id);
+begin
+  return least(r.last_seq, size - 1 + (
+    select e.seq from {schema}.event e
+    where e.seq > r.after_seq and e.occurred_at >= lower_bound and e.occurred_at < upper_bound
+    order by e.seq limit 1));
+end
+$$;
+
+-- Returns the replay's next events in order, up to `batch_end` and at most `most` of them. The
+-- subscription's current types, tenant and filter apply, and erased events are left out. `failure`
+-- is the error of the filter.
+create or replace function {schema}.replay_events(r {schema}.replay, batch_end bigint, most bigint)
+  returns table (seq bigint, occurred_at timestamptz, tenant text, key text, failure text)
+  language plpgsql set plan_cache_mode = force_custom_plan set enable_seqscan = off
+  set enable_bitmapscan = off set enable_nestloop = off set enable_hashjoin = off as $$
+declare
+  s {schema}.subscription := (select o from {schema}.subscription o where o.id = r.subscription_id);
+  lower_bound timestamptz := coalesce(r.since, '-infinity');
+  upper_bound timestamptz := coalesce(r.until, 'infinity');
+  types text[] := array(
+    select t.type from {schema}.route t
+    where t.subscription_id = r.subscription_id and (r.type_pattern is null or t.type ~ r.type_pattern));
+begin
+  return query
+  select m.* from (
+    select e.seq, e.occurred_at, e.tenant::text, e.key::text,
+      case when s.filter is not null then
+        {schema}.filter_verdict(s.filter, jsonb_build_object('id', e.id, 'type', e.type,
+          'tenant', e.tenant, 'subject', e.subject, 'key', e.key, 'occurred_at', e.occurred_at,
+          'data', e.data, 'headers', coalesce(e.headers, '{}'))) end as failure
+    from {schema}.event e
+    -- The settings above force a merge join of two index ranges, whatever the statistics say.
+    join {schema}.fanout f on f.seq = e.seq and f.seq > r.after_seq and f.seq <= batch_end
+      and f.occurred_at >= lower_bound and f.occurred_at < upper_bound
+    where e.seq > r.after_seq and e.seq <= batch_end
+      and e.occurred_at >= lower_bound and e.occurred_at < upper_bound
+      and e.type = any(types) and (r.key is null or e.key = r.key)
+      and (r.tenant is null or e.tenant = r.tenant) and (s.tenant is null or e.tenant = s.tenant)
+      and f.routing_version < r.routing_version and not f.skipped and e.headers -> 'postrider-erased' is null
+      and (not r.missed_only or s.id <> all(f.subscription_ids) and (
+        select true from {schema}.replay_job j where j.event_seq = e.seq
+          and s.id = (select o.subscription_id from {schema}.replay o where o.id = j.replay_id) limit 1) is null)
+    order by e.seq offset 0) m
+  where m.failure is distinct from 'no'
+  order by m.seq limit most;
+end
+$$;
+
+-- Counts one batch and returns the updated replay, without storing it. Dry runs use this too.
+create or replace function {schema}.replay_count(r {schema}.replay) returns {schema}.replay
+  language plpgsql as $$
+declare
+  batch_end bigint := {schema}.replay_batch_end(r);
+begin
+  select r.events + count(*), least(r.min_seq, min(e.seq)), greatest(r.max_seq, max(e.seq)),
+    least(r.oldest_at, min(e.occurred_at)), greatest(r.newest_at, max(e.occurred_at)), batch_end
+  into r.events, r.min_seq, r.max_seq, r.oldest_at, r.newest_at, r.after_seq
+  from {schema}.replay_events(r, batch_end, null) e;
+  if r.after_seq >= r.last_seq then
+    r.phase := 'sending';
+    r.after_seq := coalesce(r.min_seq - 1, 0);
+    r.last_seq := coalesce(r.max_seq, 0);
+  end if;
+  return r;
+end
+$$;
+
+-- Creates up to `most` jobs and returns the updated replay. The caller shares the routing lock.
+-- The jobs of a backfill rank before all live jobs of the subscription; other replays have the
+-- lowest priority. In an ordered lane, only the event's sequence number counts.
+create or replace function {schema}.replay_send(r {schema}.replay, most bigint, at timestamptz)
+  returns {schema}.replay language plpgsql as $$
+declare
+  s {schema}.subscription := (select o from {schema}.subscription o where o.id = r.subscription_id);
+  batch_end bigint := {schema}.replay_batch_end(r);
+  job_priority smallint := case when r.is_backfill then s.priority else 4 end;
+  -- A fan-out may have begun just before the subscription was created, and waited for it.
+  job_due_at timestamptz := case when r.is_backfill then r.created_at - interval '1 second' else at end;
+  created bigint;
+begin
+  with wanted as materialized (
+    select e.*, nextval('{schema_in_literal}.job_id_seq') as job_id,
+      {schema}.lane_of(s.id, s.lane_by, e.tenant, e.key) as lane_id
+    from {schema}.replay_events(r, batch_end, most) e
+  ), jobs as (
+    insert into {schema}.job (id, event_seq, event_occurred_at, due_at, created_at, subscription_id,
+      origin, priority, tenant, lane_id, place)
+    select w.job_id, w.seq, w.occurred_at, job_due_at, at, s.id, 'replay', job_priority, w.tenant,
+      w.lane_id, case when s.lane_on_failure is not null then w.seq end
+    from wanted w where w.failure is null
+  ), called as (
+    insert into {schema}.lane_call (subscription_id, lane_id, due_at)
+    select distinct s.id, w.lane_id, job_due_at from wanted w where w.lane_id is not null and w.failure is null
+  ), failed_filters as (
+    insert into {schema}.job_history (id, event_seq, event_occurred_at, finished_at, created_at,
+      subscription_id, attempt, extra_attempts, state, origin, priority, tenant, last_error)
+    select w.job_id, w.seq, w.occurred_at, at, at, s.id, 0, 0, 'discarded', 'replay', job_priority,
+      w.tenant, w.failure
+    from wanted w where w.failure is not null
+  ), recorded as (
+    insert into {schema}.replay_job (event_seq, replay_id, job_id) select w.seq, r.id, w.job_id from wanted w
+  )
+  select count(*), case when count(*) = most then max(w.seq) else batch_end end
+  into created, r.after_seq from wanted w;
+  r.jobs := r.jobs + created;
+  r.backlog := r.backlog + case when r.is_backfill then 0 else created end;
+  -- A late batch may catch up by a tenth of a second at most.
+  r.due_at := coalesce(
+    greatest(r.due_at, at - interval '100 milliseconds') + interval '1 second' * created / r.rate, at);
+  return r;
+end
+$$;
+
+-- Returns the ids of a replay's unfinished jobs. Does not apply to backfills.
+create or replace function {schema}.replay_backlog(r {schema}.replay) returns setof bigint
+  language sql stable set enable_seqscan = off set enable_bitmapscan = off as $$
+  select j.id from {schema}.job j
+  where j.subscription_id = r.subscription_id and j.priority = 4 and j.origin = 'replay'
+    -- `+ 0` rules out the index on replay_id, which looks selective for a new replay.
+    and j.id = (select m.job_id from {schema}.replay_job m where m.event_seq = j.event_seq and m.replay_id + 0 = r.id)
+$$;
+
+-- Does a replay's next batch of work, if there is room for it, and returns the updated replay.
+create or replace function {schema}.replay_step(r {schema}.replay, at timestamptz)
+  returns {schema}.replay language plpgsql as $$
+declare
+  s {schema}.subscription := (select o from {schema}.subscription o where o.id = r.subscription_id);
+  most bigint := least(1000, (r.rate + 9) / 10);
+begin
+  if r.phase = 'counting' then
+    r.measured_since := at;
+    r.due_at := at;
+    return {schema}.replay_count(r);
+  end if;
+  -- A large backlog is counted only when the result matters.
+  if r.backlog > 0 and (r.backlog <= 1000 or r.backlog + most > r.backlog_max or r.phase = 'finishing') then
+    r.backlog := (select count(*) from {schema}.replay_backlog(r));
+  end if;
+  if r.after_seq < r.last_seq and r.backlog <= r.backlog_max * 0.9 then
+    r := {schema}.replay_send(r, least(most, r.backlog_max - r.backlog), at);
+  else
+    -- The longer nothing has changed, and the more a count costs, the rarer the checks.
+    r.due_at := at + least(interval '1 second',
+      interval '20 milliseconds' + (at - r.advanced_at) / 2 + r.backlog * interval '10 microseconds');
+  end if;
+  if r.after_seq < r.last_seq then
+    return r;
+  end if;
+  -- Before an ordered subscription exists, relays may fan out a key's events in any order. An event
+  -- that was overtaken is delivered live, and must have its job before any job starts.
+  if r.is_backfill and s.lane_on_failure is not null and (
+    (select min(o.seq) from {schema}.owed o) < r.last_seq or exists (
+      select from {schema}.fanout_failure f where f.seq < r.last_seq and f.retry_at < 'infinity'))
+  then
+    return r;
+  end if;
+  r.phase := case r.backlog when 0 then 'completed' else 'finishing' end;
+  return r;
+end
+$$;
+
+-- Advances the replay that has been due longest by one batch. Returns the microseconds until the
+-- next call is useful, or null if no replay is running, and whether workers have new jobs. A failed
+-- batch is noted on its replay and retried, so that it delays no other replay. With `yields`, the
+-- replay then rests for three times as long as the batch took.
+create or replace function {schema}.advance_replay(
+  shift_us bigint, yields boolean, out wait_us bigint, out has_jobs boolean)
+  language plpgsql set lock_timeout = '50ms' as $$
+declare
+  at timestamptz := now() + shift_us * interval '1 microsecond';
+  old {schema}.replay;
+  r {schema}.replay;
+begin
+  has_jobs := false;
+  select o.* into old from {schema}.replay o
+  where o.finished_at is null and o.paused_at is null and o.due_at <= at
+  order by o.due_at limit 1 for no key update skip locked;
+  if old.id is null then
+    select greatest(0.02, extract(epoch from o.due_at - at)) * 1000000 into wait_us from {schema}.replay o
+    where o.finished_at is null and o.paused_at is null order by o.due_at limit 1;
+    return;
+  end if;
+  -- The routing lock keeps retention from deleting an event while its job is created.
+  -- A batch locks the partitions of its whole period, so only one runs at a time.
+  if not pg_try_advisory_xact_lock(hashtextextended({schema_literal} || ' replay', 11))
+    or not {schema}.share_routing((select version from {schema}.routing))
+  then
+    wait_us := 20000;
+    return;
+  end if;
+  -- As in a fan-out: a crash undoes jobs and position together, and a claim commits later.
+  perform set_config('synchronous_commit', 'off', true);
+  wait_us := 0;
+  r := old;
+  begin
+    if exists (select from {schema}.subscription s where s.id = r.subscription_id and s.deleted_at is null) then
+      r := {schema}.replay_step(r, at);
+    else
+      r.phase := 'cancelled';
+    end if;
+    if r.is_backfill and r.phase = 'completed' and not r.keeps_paused then
+      update {schema}.subscription s set paused_at = null where s.id = r.subscription_id;
+    end if;
+    update {schema}.replay o
+    set phase = r.phase, after_seq = r.after_seq, last_seq = r.last_seq, events = r.events,
+      min_seq = r.min_seq, max_seq = r.max_seq, oldest_at = r.oldest_at, newest_at = r.newest_at,
+      jobs = r.jobs, backlog = r.backlog, measured_since = r.measured_since,
+      due_at = greatest(r.due_at, case when yields then at + 4 * (clock_timestamp() - now()) end),
+      advanced_at = case when (r.phase, r.after_seq, r.backlog) = (old.phase, old.after_seq, old.backlog)
+        then o.advanced_at else at end,
+      finished_at = case when r.phase in ('completed', 'cancelled') then at end, last_error = null
+    where o.id = r.id;
+    has_jobs := case when r.is_backfill then r.phase = 'completed' else r.jobs > old.jobs end;
+  exception
+    when lock_not_available then
+      update {schema}.replay o set due_at = at + interval '100 milliseconds' where o.id = old.id;
+    when others then
+      update {schema}.replay o set due_at = at + interval '5 seconds', last_error = left(sqlerrm, 1000)
+      where o.id = old.id;
+  end;
+end
+$$;
+
+-- Returns whether a replay may still have to create jobs for events of a period.
+create or replace function {schema}.replay_needs(lower_bound timestamptz, upper_bound timestamptz)
+  returns boolean language sql stable as $$
+  select exists (
+    select from {schema}.replay r
+    join {schema}.subscription s on s.id = r.subscription_id and s.deleted_at is null
+    where r.phase in ('counting', 'sending') and case r.phase
+      when 'counting' then coalesce(r.since, '-infinity') < upper_bound
+        and least(r.until, r.created_at + interval '1 minute') > lower_bound
+      else r.oldest_at < upper_bound and r.newest_at >= lower_bound end)
+$$;

@@ -1,0 +1,19 @@
+-- Deletes a batch of the records of a replay that ended 30 days ago, and at last the replay itself.
+-- A backfill stays while its subscription has unfinished replayed jobs.
+-- $1 maximum rows, $2 clock shift in microseconds. Index: replay_job_of_replay.
+-- Always one row; `looked_at` is $1 if there may be more.
+with expired as materialized (
+  select r.id from {schema}.replay r
+  join {schema}.subscription s on s.id = r.subscription_id
+  where case when coalesce(r.finished_at, s.deleted_at) < now() + $2 * interval '1 microsecond' - interval '30 days'
+    then not r.is_backfill or (
+      select j.id from {schema}.job j where j.subscription_id = s.id and j.origin = 'replay' limit 1) is null end
+  order by r.id limit 1 for update of r skip locked
+), records as (
+  delete from {schema}.replay_job m where m.ctid = any(array(
+    select o.ctid from {schema}.replay_job o where o.replay_id = (select id from expired) limit $1))
+  returning 1
+), replays as (
+  delete from {schema}.replay r where r.id = (select id from expired) and (select count(*) from records) < $1
+)
+select count(*) * $1 as looked_at from expired

@@ -1,0 +1,30 @@
+//! Checks for replays that have stalled, and so keep expired events or hold a subscription.
+
+use std::time::Duration;
+
+use super::Finding;
+use crate::Error;
+use crate::admin::{Admin, Replay, ReplayFilter};
+
+/// How long a replay may be without progress.
+const STALLED_AFTER: Duration = Duration::from_secs(5 * 60);
+
+/// Returns a warning for each stalled replay.
+pub(super) async fn stalled(admin: &Admin) -> Result<Vec<Finding>, Error> {
+    let filter = ReplayFilter { unfinished: true, ..ReplayFilter::of(None) };
+    let (replays, now) = (admin.replays(&filter).await?.items, admin.now().await?);
+    Ok(replays.iter().filter(|one| one.advanced_at + STALLED_AFTER < now).map(warning).collect())
+}
+
+fn warning(replay: &Replay) -> Finding {
+    let (id, name) = (replay.id, &replay.subscription);
+    let why = replay.waiting.clone().unwrap_or_else(|| format!("it is {}", replay.state));
+    let effect = match replay.is_backfill {
+        true => format!("`{name}` delivers nothing"),
+        false => "retention keeps its events".to_owned(),
+    };
+    let found = format!("replay {id} to `{name}` is making no progress: {why}");
+    let advice =
+        format!("{effect} until it ends; let it continue, or run: postrider replays cancel {id}");
+    Finding::warning("replays", found, advice).number("replay_id", id)
+}
