@@ -31,6 +31,8 @@ mod periodic;
 mod plan;
 mod queues;
 mod record;
+mod replay;
+mod replays;
 mod retention;
 mod roles;
 mod serve;
@@ -118,6 +120,11 @@ enum Command {
     /// List and inspect events; requeue or skip events whose fan-out failed.
     #[command(subcommand)]
     Events(events::Command),
+    /// Send past events to a subscription.
+    Replay(replay::Args),
+    /// List, follow, pause, resume and cancel replays.
+    #[command(subcommand)]
+    Replays(replays::Command),
     /// List, inspect, enqueue, retry and cancel jobs; declare job kinds.
     #[command(subcommand)]
     Jobs(jobs::Command),
@@ -304,6 +311,8 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         #[cfg(feature = "torture")]
         Command::TortureWorker(args) => Box::pin(torture_worker::run(args, context)).await,
         Command::Events(command) => events::run(command, context).await,
+        Command::Replay(args) => Box::pin(replay::run(args, context)).await,
+        Command::Replays(command) => Box::pin(replays::run(command, context)).await,
         Command::Jobs(command) => jobs::run(command, context).await,
         Command::Keys(command) => held_keys::run(command, context).await,
         Command::Queues(command) => queues::run(command, context).await,

@@ -13,6 +13,7 @@ mod lanes;
 mod latency;
 mod load;
 mod panel;
+mod replay;
 mod report;
 mod retention;
 mod rounds;
@@ -66,6 +67,8 @@ pub(crate) enum Kind {
     Write,
     /// The relay against a hand-written fan-out.
     Fanout,
+    /// A replay against the fan-out of the same events.
+    Replay,
     /// No-op handlers against a hand-written drain.
     Drain,
     /// Time from a commit to the start of its handler.
@@ -215,6 +218,7 @@ async fn measure(
     match args.kind {
         Kind::Write => rounds::write(db, settings).await,
         Kind::Fanout => rounds::fanout(db, settings).await,
+        Kind::Replay => Box::pin(replay::replay(db, settings)).await,
         Kind::Drain => rounds::drain(db, settings).await,
         Kind::Latency => latency::latency(db, settings).await,
         Kind::Held => Box::pin(endurance::held(db, settings)).await,

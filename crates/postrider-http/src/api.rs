@@ -21,6 +21,7 @@ mod overview;
 mod periodic;
 mod portal;
 mod pull;
+mod replays;
 mod retention;
 mod schemas;
 mod subscriptions;
@@ -75,6 +76,7 @@ fn routes() -> (Router<Web>, OpenApi) {
         portal::router(),
         pull::router(),
         retention::router(),
+        replays::router(),
         subscriptions::router(),
         tokens::router(),
         types::router(),

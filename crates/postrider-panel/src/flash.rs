@@ -52,6 +52,11 @@ const MESSAGES: &[(&str, &str)] = &[
     ("delivery-kind-gone", "Nothing was sent: the job kind of this delivery was deleted."),
     ("is-running", "Nothing was changed: the delivery is running."),
     ("subscribed", "The subscription was created. Events fanned out earlier do not reach it."),
+    ("backfilling", "The subscription was created. It receives past events first, then live ones."),
+    ("replay-started", "The replay was started."),
+    ("replay-paused", "The replay was paused. The jobs that it has created still run."),
+    ("replay-cancelled", "The replay was cancelled."),
+    ("replay-finished", "Nothing was changed: the replay has already ended."),
     ("limits", "The thresholds were saved and apply to every process."),
 ];
 

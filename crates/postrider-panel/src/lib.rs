@@ -30,6 +30,7 @@ mod parts;
 mod periodic;
 mod portal;
 mod query;
+mod replays;
 mod retention;
 mod sinks;
 mod subscriptions;
@@ -80,10 +81,15 @@ fn router() -> Router<Web> {
         .route("/retention", get(retention::page))
         .route("/retention/delete", post(retention::delete))
         .route("/retention/set", post(retention::set))
+        .route("/replays/{id}/cancel", post(replays::cancel))
+        .route("/replays/{id}/pause", post(replays::pause))
+        .route("/replays/{id}/resume", post(replays::resume))
         .route("/sinks/{sink}", get(sinks::new).post(sinks::create))
         .route("/subscriptions", get(subscriptions::page))
         .route("/subscriptions/{name}", get(subscriptions::one))
         .route("/subscriptions/{name}/pause", post(subscriptions::pause))
+        .route("/subscriptions/{name}/replay", get(replays::start::page))
+        .route("/subscriptions/{name}/replay", post(replays::start::submit))
         .route("/subscriptions/{name}/resume", post(subscriptions::resume))
         .merge(endpoints::router())
         .merge(assets::router())

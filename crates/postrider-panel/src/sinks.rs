@@ -6,13 +6,14 @@
 use axum::Form;
 use axum::response::{Html, Response};
 use maud::{Markup, html};
-use postrider::admin::SubscriptionInfo;
+use postrider::admin::{Since, SubscriptionInfo};
 use postrider::fields::{FieldKind, SUBSCRIPTION};
 use postrider::{Error, Setting, SettingKind, SinkKind};
 use postrider_http::{As, Operator, Path, Problem};
 
 use super::form::{Entered, SettingsForm};
 use super::frame::{Frame, Section};
+use super::replays::start::SINCE_HELP;
 use super::{flash, subscriptions};
 
 /// The sink to subscribe.
@@ -36,8 +37,9 @@ pub(super) async fn create(
     Form(entered): Form<Entered>,
 ) -> Result<Response, Problem> {
     let (sink, form) = (find_sink(&caller, &kind)?, form(entered));
+    let code = if start(&form).is_some() { "backfilling" } else { "subscribed" };
     match subscribe(&caller, &sink, &form).await {
-        Ok(info) => Ok(flash::redirect(&subscriptions::path(&info.declared.name), "subscribed")),
+        Ok(info) => Ok(flash::redirect(&subscriptions::path(&info.declared.name), code)),
         Err(error) => {
             let frame = Frame::of(&caller).await?;
             form.reject(error, |form| view(&frame, &sink, form))
@@ -73,7 +75,13 @@ async fn subscribe(
     let mut new = form.changes()?.into_subscription()?;
     new.sink = sink.kind;
     new.settings = settings.filter(|(_, value)| !value.is_empty()).collect();
-    caller.admin().create_subscription(&new).await
+    let from = start(form).map(|text| Since::parse("from", text)).transpose()?;
+    caller.admin().create_subscription_from(&new, from).await
+}
+
+/// Returns the entered point in the past at which the subscription starts, if any.
+fn start(form: &SettingsForm) -> Option<&str> {
+    form.entered.get("from").map(|text| text.trim()).filter(|text| !text.is_empty())
 }
 
 /// Returns the form field name of a setting.
@@ -89,6 +97,12 @@ fn view(frame: &Frame, sink: &Sink<'_>, form: &SettingsForm) -> Html<String> {
     let kind = sink.kind.as_str();
     let settings = html! {
         @for setting in sink.settings { (input(setting, entered(form, setting))) }
+        div .setting {
+            label { "Start from"
+                input name="from" value=[start(form)] autocomplete="off";
+            }
+            small .soft { "Empty for new events only, or " (crate::parts::prose(SINCE_HELP)) }
+        }
     };
     let body = html! {
         div .top {

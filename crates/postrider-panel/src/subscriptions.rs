@@ -15,7 +15,7 @@ use super::parts::{
     ButtonStyle, Table, address, button, empty_state, facts, segment, state, time_or_none,
 };
 use super::query::PageQuery;
-use super::{FlashQuery, attention, display, flash, form};
+use super::{FlashQuery, attention, display, flash, form, replays};
 
 /// Returns the path of a subscription's page.
 pub(super) fn path(name: &str) -> String {
@@ -33,11 +33,18 @@ pub(super) async fn page(
     let brokers = caller.admin().sinks().iter().map(|sink| sink.kind);
     let sinks = [SinkKind::Handler, SinkKind::Pull].into_iter().chain(brokers);
     let sinks: Vec<_> = sinks.filter(|sink| caller.check_sink(*sink).is_ok()).collect();
-    Ok(frame.page(Section::Subscriptions, "Subscriptions", &view(&all, &attention, &sinks)))
+    let running = replays::section(caller.admin(), &frame, None).await?;
+    let body = view(&all, &attention, &sinks, &running);
+    Ok(frame.page(Section::Subscriptions, "Subscriptions", &body))
 }
 
 /// Renders the lists. `sinks` are the sinks that the user may subscribe.
-fn view(all: &[SubscriptionInfo], attention: &Attention, sinks: &[SinkKind]) -> Markup {
+fn view(
+    all: &[SubscriptionInfo],
+    attention: &Attention,
+    sinks: &[SinkKind],
+    running_replays: &Markup,
+) -> Markup {
     let (kinds, of_events): (Vec<_>, Vec<_>) =
         all.iter().partition(|info| info.declared.source == Source::Enqueue);
     html! {
@@ -47,6 +54,7 @@ fn view(all: &[SubscriptionInfo], attention: &Attention, sinks: &[SinkKind]) -> 
                 a .button href="/declare/kind" { "New job kind" }
             } }
         }
+        (running_replays)
         section #events data-live {
             div .head { h2 { "Event subscriptions" } }
             @if of_events.is_empty() { (empty_state(
@@ -149,7 +157,9 @@ pub(super) async fn one(
     attention.items.retain(|concern| concern.subscription() == Some(name.as_str()));
     let counts = caller.admin().job_counts(Some(&name), None).await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
-    Ok(frame.page(Section::Subscriptions, &name, &detail(&frame, &info, &attention, &counts)))
+    let latest = replays::section(caller.admin(), &frame, Some(&name)).await?;
+    let body = detail(&frame, &info, &attention, &counts, &latest);
+    Ok(frame.page(Section::Subscriptions, &name, &body))
 }
 
 fn detail(
@@ -157,6 +167,7 @@ fn detail(
     info: &SubscriptionInfo,
     attention: &Attention,
     counts: &[StateCount],
+    latest_replays: &Markup,
 ) -> Markup {
     let name = &info.declared.name;
     let (word, text) =
@@ -171,6 +182,10 @@ fn detail(
                 @if info.is_plain_kind() && name != postrider::webhook::DELIVERY {
                     a .button href=(address("/declare/kind", &[("name", name)])) { "Edit…" }
                 }
+                @if info.declared.source == Source::Events
+                    && info.declared.sink != SinkKind::Webhook {
+                    a .button href=(replays::start::path(name)) { "Replay…" }
+                }
                 (button(&frame.csrf, &format!("{}/{word}", path(name)), text,
                     ButtonStyle::Plain, ""))
             } }
@@ -182,6 +197,7 @@ fn detail(
         } }
         section #needs data-live { (attention::summary(frame, &attention.items)) }
         section #lag data-live { (tiles(info, counts)) }
+        (latest_replays)
         div .two {
             section { div .head { h2 { "Receives" } } div .paper .pad { (selection(info)) } }
             section { div .head { h2 { "Job settings" } }

@@ -10,6 +10,7 @@ use postrider::Glob;
 use postrider::admin::{
     EventFilter, EventPage, EventRef, EventSearch, EventState, EventTrail, Requeued, Skipped,
 };
+pub(super) use postrider::fields::parse_time as parse_since;
 use time::OffsetDateTime;
 
 use super::context::{self, Context};
@@ -280,16 +281,4 @@ fn not_found(event: EventRef) -> Failure {
 
 fn parse_seq(text: &str) -> Result<i64, &'static str> {
     text.parse().map_err(|_| "a seq must be a number")
-}
-
-/// Parses an age or a timestamp into a point in time.
-pub(super) fn parse_since(text: &str) -> Result<OffsetDateTime, String> {
-    if let Ok(span) = postrider::fields::parse_duration(text) {
-        let since = span.try_into().ok().and_then(|s| OffsetDateTime::now_utc().checked_sub(s));
-        // PostgreSQL's range of dates is narrower than ours.
-        let since = since.map(|since| since.max(OffsetDateTime::UNIX_EPOCH));
-        return since.ok_or_else(|| "the duration is too long".to_owned());
-    }
-    postrider::input::timestamp::parse(text)
-        .map_err(|error| format!("{error}; or pass a duration such as 30m or 2h"))
 }

@@ -8,8 +8,8 @@ mod sinks;
 
 use std::process::ExitCode;
 
-use postrider::admin::SubscriptionInfo;
-use postrider::{Source, Subscription};
+use postrider::admin::{ReplayFilter, Since, SubscriptionInfo};
+use postrider::{Invalid, Source, Subscription};
 use serde::Serialize;
 
 use super::alerts::concerns_of;
@@ -18,14 +18,11 @@ use super::failure::Failure;
 use super::fields::{self, Flags};
 use super::output::{Table, name_list, safe, span, time, time_or_none};
 
-/// The notice for a new subscription.
-pub(super) const NO_EARLIER_EVENTS: &str =
-    "it receives events fanned out from now on; earlier events do not reach it";
-
 const CREATE_HELP: &str = "\
 The subscription receives all future events, and those not yet fanned out when
-it is created. In globs, * matches exactly one segment and ** matches any
-number. Quote globs so that the shell does not expand them.
+it is created. With --from, it receives past events first. In globs, * matches
+exactly one segment and ** matches any number. Quote globs so that the shell
+does not expand them.
 
 Examples:
   postrider subscriptions create mail --type order.placed --type 'order.item.*'
@@ -34,7 +31,7 @@ Examples:
   postrider subscriptions create out --type '**' --sink nats \
     --set url=nats://localhost:4222 --set subject='events.{tenant}.{type}'
   postrider subscriptions create slow --type '**' --queue bulk --max-attempts 5 --backoff 5s,5m,2h
-  postrider subscriptions create ledger --type 'account.*' --in-order park
+  postrider subscriptions create ledger --type 'account.*' --in-order park --from beginning
   postrider subscriptions create fair --type '**' --lanes tenant --running-max 5 --rate 100/1s";
 
 const LIST_HELP: &str = "\
@@ -67,7 +64,7 @@ Example:
 pub(super) enum Command {
     /// Create a durable subscription.
     #[command(after_help = CREATE_HELP)]
-    Create(Flags<Subscription>),
+    Create(CreateArgs),
     /// List subscriptions and their backlogs.
     #[command(after_help = LIST_HELP)]
     List,
@@ -91,6 +88,16 @@ pub(super) enum Command {
     Delete(NameArgs),
 }
 
+/// Arguments of `subscriptions create`.
+#[derive(Debug, clap::Args)]
+pub(super) struct CreateArgs {
+    #[command(flatten)]
+    flags: Flags<Subscription>,
+    /// Start in the past: `beginning`, an age such as 2d, a timestamp, or an event's id or seq.
+    #[arg(long, value_name = "WHEN", value_parser = parse_from)]
+    from: Option<Since>,
+}
+
 /// Identifies a subscription.
 #[derive(Debug, clap::Args)]
 pub(super) struct NameArgs {
@@ -107,7 +114,7 @@ struct Changed<'a> {
 
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     match command {
-        Command::Create(flags) => return create(&flags, context).await,
+        Command::Create(args) => return Box::pin(create(&args, context)).await,
         Command::Show(NameArgs { name }) => show(&name, context).await?,
         Command::List => return list(context).await,
         Command::Check(NameArgs { name }) => return sinks::check(&name, context).await,
@@ -134,15 +141,31 @@ fn print_change(context: &Context, name: &str, result: &'static str) -> Result<(
     Ok(())
 }
 
-async fn create(flags: &Flags<Subscription>, context: &Context) -> Result<ExitCode, Failure> {
-    let new = flags.values()?.into_subscription().map_err(Failure::usage)?;
-    let info = context.admin().await?.create_subscription(&new).await?;
+/// Parses the point at which a new subscription starts.
+pub(super) fn parse_from(text: &str) -> Result<Since, Invalid> {
+    Since::parse("from", text)
+}
+
+/// Says which events a new subscription receives.
+pub(super) fn start_notice(from: Option<Since>) -> &'static str {
+    match from {
+        Some(_) => "it receives past events first, then live ones; see: postrider replays list",
+        None => {
+            "it receives events fanned out from now on; earlier events do not reach it without \
+             `postrider replay`"
+        }
+    }
+}
+
+async fn create(args: &CreateArgs, context: &Context) -> Result<ExitCode, Failure> {
+    let new = args.flags.values()?.into_subscription().map_err(Failure::usage)?;
+    let info = context.admin().await?.create_subscription_from(&new, args.from).await?;
     context.output.print(&info, |info| {
         let mut text = format!("created {}: {}\n", info.declared.name, name_list(&info.types));
         if !info.left_out.is_empty() {
             text.push_str(&format!("excluded internal types: {}\n", name_list(&info.left_out)));
         }
-        text + NO_EARLIER_EVENTS
+        text + start_notice(args.from)
     })?;
     Ok(ExitCode::SUCCESS)
 }
@@ -167,6 +190,9 @@ async fn show(name: &str, context: &Context) -> Result<(), Failure> {
 async fn list(context: &Context) -> Result<ExitCode, Failure> {
     let admin = context.admin().await?;
     let (subscriptions, attention) = (admin.subscriptions().await?, admin.attention().await?);
+    let mut filter = ReplayFilter::of(None);
+    filter.unfinished = true;
+    let replays = admin.replays(&filter).await?.items;
     context.output.print(&subscriptions, |subscriptions| {
         let head = [
             "NAME",
@@ -198,7 +224,8 @@ async fn list(context: &Context) -> Result<ExitCode, Failure> {
         }
         let empty = "no subscriptions yet; see: postrider subscriptions create --help";
         let mut text = table.render(empty) + &concerns_of(subscriptions, &attention);
-        let notes: Vec<String> = subscriptions.iter().flat_map(notes).collect();
+        let mut notes: Vec<String> = subscriptions.iter().flat_map(notes).collect();
+        notes.extend(replays.iter().map(super::replays::summary));
         if !notes.is_empty() {
             text.push('\n');
             notes.iter().for_each(|note| text.push_str(&format!("{}\n", safe(note))));

@@ -13,7 +13,7 @@ mod print;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use postrider::admin::Admin;
+use postrider::admin::{Admin, Since};
 use postrider::{Engine, Glob, Kind, SinkKind, Source, Subscription};
 use postrider_http::Listen;
 
@@ -21,13 +21,15 @@ use super::context::{self, Context};
 use super::failure::Failure;
 use super::serve::EngineArgs;
 use super::signals::Signals;
+use super::subscriptions::{parse_from, start_notice};
 
 const AFTER_HELP: &str = "\
 The subscription is durable: events recorded while no `tail` is running are
 delivered to the next one. Processes that follow the same subscription share the
 work. Each line is an event with id, seq, tenant, type, subject, key,
 occurred_at, data and headers. An event may arrive twice with the same id, for
-example after a crash.
+example after a crash. A replayed event also has is_replay and replay_id, and
+--exec then sets POSTRIDER_EVENT_REPLAY_ID.
 
 With --exec, `sh -c COMMAND` gets the event as JSON on standard input, and
 POSTRIDER_EVENT_ID, POSTRIDER_EVENT_TYPE, POSTRIDER_EVENT_SUBJECT and
@@ -72,6 +74,10 @@ pub(super) struct Args {
     /// A glob of event types for a new subscription; repeatable. Quote it.
     #[arg(long = "type", value_name = "GLOB", value_parser = context::glob)]
     types: Vec<Glob>,
+    /// Start a new subscription in the past: `beginning`, an age such as 2d, a timestamp, or an
+    /// event's id or seq.
+    #[arg(long, value_name = "WHEN", value_parser = parse_from, conflicts_with = "kind")]
+    from: Option<Since>,
     /// Run this command for each event or job, instead of printing events.
     #[arg(long, value_name = "COMMAND", value_parser = parse_command)]
     exec: Option<String>,
@@ -93,7 +99,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let name = args.kind.as_deref().or(args.subscription.as_deref()).unwrap_or_default();
     let subscription = match args.kind.is_some() {
         true => kind(name, &admin).await?,
-        false => subscription(name, &args.types, &admin, context).await?,
+        false => subscription(name, &args.types, args.from, &admin, context).await?,
     };
     drop(admin);
     let default = if args.exec.is_some() { 1 } else { 50 };
@@ -116,7 +122,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
             let printer = Arc::clone(&printer);
             builder.subscribe(subscription, move |delivery| {
                 let printer = Arc::clone(&printer);
-                async move { printer.print(&delivery.event).await }
+                async move { printer.print(&delivery).await }
             })
         }
     };
@@ -167,6 +173,7 @@ async fn kind(name: &str, admin: &Admin) -> Result<Subscription, Failure> {
 async fn subscription(
     name: &str,
     types: &[Glob],
+    from: Option<Since>,
     admin: &Admin,
     context: &Context,
 ) -> Result<Subscription, Failure> {
@@ -178,8 +185,8 @@ async fn subscription(
                 .hint("pass --type GLOB to create it; --type '**' matches every type"));
         }
         let new = Subscription::new(name, globs.to_texts()).map_err(Failure::usage)?;
-        let created = context.admin().await?.create_subscription(&new).await?;
-        eprintln!("created `{name}`: {}", super::subscriptions::NO_EARLIER_EVENTS);
+        let created = context.admin().await?.create_subscription_from(&new, from).await?;
+        eprintln!("created `{name}`: {}", start_notice(from));
         return Ok(created.declared);
     };
     let declared = info.declared;
@@ -203,6 +210,9 @@ async fn subscription(
     }
     if info.paused_at.is_some() {
         eprintln!("`{name}` is paused; to receive events: postrider subscriptions resume {name}");
+    }
+    if from.is_some() {
+        eprintln!("`{name}` already exists, so --from has no effect; see: postrider replay --help");
     }
     Ok(declared)
 }

@@ -73,6 +73,13 @@ struct NewEventBody {
     body: Option<String>,
     #[schema(ignore)]
     content_type: Option<String>,
+    // `tail` adds these to a replayed event.
+    #[schema(ignore)]
+    #[serde(rename = "is_replay")]
+    _is_replay: Option<bool>,
+    #[schema(ignore)]
+    #[serde(rename = "replay_id")]
+    _replay_id: Option<i64>,
 }
 
 impl NewEventBody {

@@ -5,8 +5,10 @@
 use axum::Json;
 use axum::http::StatusCode;
 use postrider::Subscription;
-use postrider::admin::{PageAfter, SubscriptionInfo};
+use postrider::admin::{PageAfter, Since, SubscriptionInfo};
 use postrider::fields::Given;
+use serde::Deserialize;
+use utoipa::IntoParams;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -34,21 +36,34 @@ async fn list(
     Ok(Json(PageAfter { items, ..page }))
 }
 
+/// Where a new subscription starts.
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Start {
+    /// Start in the past: `beginning`, an age such as `2d`, an RFC 3339 time, or an event's id or
+    /// seq.
+    from: Option<String>,
+}
+
 /// Create a subscription
 ///
 /// The subscription receives all events that are still owed (not yet fanned out), and all later
-/// ones. Earlier events do not reach it.
+/// ones. Earlier events do not reach it, unless `from` is given: then it receives them first, and
+/// `/replays` shows the progress.
 ///
 /// Sinks other than `handler` and `pull` require the admin role.
 #[utoipa::path(post, path = "/subscriptions", tag = "subscriptions", request_body = Subscription,
+    params(Start),
     responses((status = 201, description = "The new subscription.", body = SubscriptionInfo)))]
 async fn create(
     caller: As<Operator>,
+    Query(Start { from }): Query<Start>,
     Body(new): Body<Given<Subscription>>,
 ) -> Result<(StatusCode, Json<SubscriptionInfo>), Problem> {
     let new = new.values.into_subscription()?;
+    let from = from.map(|text| Since::parse("from", &text)).transpose()?;
     caller.check_sink(new.sink)?;
-    Ok((StatusCode::CREATED, Json(caller.admin().create_subscription(&new).await?)))
+    Ok((StatusCode::CREATED, Json(caller.admin().create_subscription_from(&new, from).await?)))
 }
 
 /// Show one subscription

@@ -5,7 +5,7 @@ use postrider::admin::{EventOutcome, EventTrail, JobView, NoJobReason, Recipient
 
 use crate::frame::Frame;
 use crate::parts::{Table, prose, state, time_or_none};
-use crate::{display, subscriptions};
+use crate::{display, replays, subscriptions};
 
 /// Renders the badge of an event's overall outcome.
 pub(super) fn badge(outcome: EventOutcome) -> Markup {
@@ -30,7 +30,7 @@ pub(super) fn view(frame: &Frame, trail: &EventTrail) -> Markup {
             @if related.is_empty() { div .paper .pad .soft {
                 "No subscription or endpoint matches this event."
                 @if trail.detail.fanned_out_at.is_some() {
-                    " A subscription created now will not receive it either."
+                    " A subscription created now receives it only if it starts in the past."
                 }
             } }
             @else { div .paper .rows { (table(frame, &related, "Recipients, failures first")) } }
@@ -55,6 +55,7 @@ fn table(frame: &Frame, recipients: &[&Recipient], caption: &str) -> Markup {
             html! { span {
                 @if let Some(job) = &one.job { (progress(frame, job)) }
                 @if let Some(why) = &one.why { (display::sentence(&why.sentence)) }
+                @if let Some(id) = one.replay_id { span .sub { "Sent by replay " (id) } }
                 @if frame.may_act { (resend_link(one)) }
                 @if let Some(seq) = one.coalesced_into { span .sub {
                     "Coalesced into the job of "
@@ -112,6 +113,10 @@ fn resend_link(one: &Recipient) -> Markup {
         .why
         .as_ref()
         .is_some_and(|why| why.has_changed || why.reason == NoJobReason::CreatedLater);
+    if may_match_now && !one.is_deleted && one.endpoint_id.is_none() {
+        let path = replays::start::path(&one.name);
+        return html! { span .sub { a href=(path) { "Replay past events…" } } };
+    }
     html! { @if let Some(id) = one.endpoint_id.filter(|_| may_match_now && !one.is_deleted) {
         span .sub { a href=(format!("/endpoints/{id}/again")) { "Send missed events…" } }
     } }

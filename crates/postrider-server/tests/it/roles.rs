@@ -83,9 +83,13 @@ fn pairs() -> Vec<(&'static str, Method, &'static str, Value)> {
         ("/periodic/x/pause", Method::POST, "/v1/periodic/x/pause"),
         ("/periodic/x/resume", Method::POST, "/v1/periodic/x/resume"),
         ("/periodic/x/run", Method::POST, "/v1/periodic/x/run"),
+        ("/replays/1/cancel", Method::POST, "/v1/replays/1/cancel"),
+        ("/replays/1/pause", Method::POST, "/v1/replays/1/pause"),
+        ("/replays/1/resume", Method::POST, "/v1/replays/1/resume"),
         ("/retention/delete", Method::DELETE, "/v1/retention/x"),
         ("/retention/set", Method::PUT, "/v1/retention/x"),
         ("/subscriptions/x/pause", Method::POST, "/v1/subscriptions/x/pause"),
+        ("/subscriptions/x/replay", Method::POST, "/v1/replays"),
         ("/subscriptions/x/resume", Method::POST, "/v1/subscriptions/x/resume"),
     ];
     let looks = [

@@ -66,6 +66,7 @@ fn details(one: &Recipient) -> Vec<String> {
         format!("no more retries; to try again: postrider {command} {}", job.id)
     });
     let lines = [
+        one.replay_id.map(|id| format!("sent by replay {id}")),
         one.why.as_ref().map(|why| why.sentence.clone()),
         one.coalesced_into.map(|seq| format!("coalesced into the job of event {seq}")),
         error.map(|error| format!("error: {}", short(error, 500))),

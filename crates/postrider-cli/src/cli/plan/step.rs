@@ -43,6 +43,15 @@ struct Difference {
 }
 
 impl Step {
+    /// Adds a value that applies only when the resource is created.
+    pub(super) fn at_creation(mut self, field: &str, value: Option<String>) -> Self {
+        if let (Change::Create, Some(value)) = (self.change, value) {
+            let (field, then) = (field.to_owned(), Value::String(value));
+            self.fields.push(Difference { field, now: Value::Null, then });
+        }
+        self
+    }
+
     /// Compares the current and desired state as JSON objects, and returns `None` if they are
     /// equal. For a new resource, null fields are omitted.
     pub(super) fn between(

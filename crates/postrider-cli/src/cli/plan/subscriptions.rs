@@ -3,16 +3,36 @@
 //! Every glob must match a type in the file or the database. A version below the stored one is an
 //! error; an omitted version defaults to the stored one, so that the file takes effect.
 
+use postrider::admin::Since;
 use postrider::{Source, Subscription, TypeName};
 
 use super::file::{Entry, File, invalid_entry, values, with_version};
 use super::instance::Instance;
 use super::step::{Change, Step};
 use crate::cli::failure::Failure;
-use crate::cli::subscriptions::NO_EARLIER_EVENTS;
+use crate::cli::subscriptions::{parse_from, start_notice};
 
 pub(super) const SECTION: &str = "subscriptions";
 pub(super) const KINDS: &str = "kinds";
+
+/// The key that starts a new subscription in the past. It is not a setting, and is not stored.
+const FROM: &str = "from";
+
+/// Returns a subscription's `from` as text.
+fn from_text(file: &File, name: &str) -> Option<String> {
+    Some(match file.subscriptions.get(name)?.get(FROM)? {
+        toml::Value::String(text) => text.clone(),
+        toml::Value::Integer(seq) => seq.to_string(),
+        toml::Value::Datetime(time) => time.to_string(),
+        other => other.type_str().to_owned(),
+    })
+}
+
+/// Returns the point in the past at which a subscription starts, if any.
+fn start(file: &File, name: &str) -> Result<Option<Since>, Failure> {
+    let from = from_text(file, name).as_deref().map(parse_from).transpose();
+    from.map_err(|why| invalid_entry(SECTION, name, why))
+}
 
 /// Returns the fields that the section header implies.
 fn implied(section: &str, name: &str) -> Entry {
@@ -35,7 +55,11 @@ async fn compared(
     for (name, entry) in file.subscription_section(section) {
         let now = known.iter().find(|info| info.declared.name == *name);
         let now = now.map(|info| instance.admin.canonical_subscription(&info.declared));
-        let mut given = values::<Subscription>(entry, implied(section, name))
+        let mut entry = entry.clone();
+        if start(file, name)?.is_some() {
+            entry.remove(FROM);
+        }
+        let mut given = values::<Subscription>(&entry, implied(section, name))
             .and_then(|given| with_version(given, now.as_ref().map(|now| now.version)))
             .map_err(|problem| invalid_entry(section, name, problem))?;
         let filter = now.as_ref().and_then(|now| now.filter.as_deref());
@@ -60,6 +84,7 @@ pub(super) async fn plan(
     check_globs(file, instance, compared.iter().map(|(desired, _)| desired)).await?;
     let step = |(desired, now): &(Subscription, Option<Subscription>)| {
         Step::between(section, &desired.name, now.as_ref(), desired)
+            .map(|step| step.at_creation(FROM, from_text(file, &desired.name)))
     };
     let has = |name: &str| file.subscriptions.contains_key(name) || file.kinds.contains_key(name);
     let mut steps = instance.removed(section, |owned| has(&owned.name));
@@ -93,13 +118,23 @@ pub(super) async fn apply(
     instance: &Instance,
 ) -> Result<(), Failure> {
     let compared = compared(section, file, instance).await?;
+    for (desired, now) in &compared {
+        let from = start(file, &desired.name)?;
+        if now.is_none() && from.is_some() {
+            Box::pin(instance.admin.create_subscription_from(desired, from)).await?;
+        }
+    }
     let desired: Vec<Subscription> = compared.into_iter().map(|(desired, _)| desired).collect();
     instance.admin.declare_subscriptions(&desired).await?;
     for step in steps.iter().filter(|step| step.section == section) {
         if step.change == Change::Create {
             instance.record_ownership(step, None).await?;
             if section == SECTION {
-                eprintln!("note: `{}` is new: {NO_EARLIER_EVENTS}", step.name);
+                eprintln!(
+                    "note: `{}` is new: {}",
+                    step.name,
+                    start_notice(start(file, &step.name)?)
+                );
             }
         }
     }

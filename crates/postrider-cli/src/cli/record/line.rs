@@ -28,6 +28,11 @@ struct Line {
     id: Option<Uuid>,
     seq: Option<i64>,
     occurred_at: Option<String>,
+    // `tail` adds these to a replayed event.
+    #[serde(rename = "is_replay")]
+    _is_replay: Option<bool>,
+    #[serde(rename = "replay_id")]
+    _replay_id: Option<i64>,
 }
 
 /// An event wrapped with its state or receipt, as returned by `events show` or a pull.

@@ -60,13 +60,15 @@ struct Input {
 /// Runs the command for one delivery.
 pub(super) async fn for_event(script: Arc<Script>, delivery: Delivery) -> Outcome {
     let event = &delivery.event;
-    let variables = vec![
+    let mut variables = vec![
         ("POSTRIDER_EVENT_ID", event.id.to_string()),
         ("POSTRIDER_EVENT_TYPE", event.event_type.clone()),
         ("POSTRIDER_EVENT_SUBJECT", event.subject.clone()),
         ("POSTRIDER_EVENT_ATTEMPT", delivery.attempt.to_string()),
     ];
-    run(&script, Input { line: serde_json::to_vec(event), variables }).await
+    variables.extend(delivery.replay_id().map(|id| ("POSTRIDER_EVENT_REPLAY_ID", id.to_string())));
+    let line = serde_json::to_vec(&super::print::Line::of(&delivery));
+    run(&script, Input { line, variables }).await
 }
 
 /// Runs the command for one enqueued job.

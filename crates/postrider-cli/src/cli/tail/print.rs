@@ -8,12 +8,34 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use postrider::text::json_for_terminal;
-use postrider::{Event, Outcome};
+use postrider::{Delivery, Event, Outcome};
+use serde::Serialize;
 use tokio::io::{AsyncWriteExt as _, Stdout};
 use tokio::sync::Notify;
 
 /// How long to snooze an event that could not be printed. This process is shutting down by then.
 const SNOOZE: Duration = Duration::from_secs(1);
+
+/// An event as `tail` prints it. Only a replayed event has the extra fields.
+#[derive(Serialize)]
+pub(super) struct Line<'a> {
+    #[serde(flatten)]
+    event: &'a Event,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_replay: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    replay_id: Option<i64>,
+}
+
+impl<'a> Line<'a> {
+    pub(super) fn of(delivery: &'a Delivery) -> Self {
+        Self {
+            event: &delivery.event,
+            is_replay: delivery.is_replay,
+            replay_id: delivery.replay_id(),
+        }
+    }
+}
 
 /// Standard output and its first error.
 #[derive(Debug)]
@@ -33,8 +55,8 @@ impl Printer {
     }
 
     /// Prints one event.
-    pub(super) async fn print(&self, event: &Event) -> Outcome {
-        let mut line = match serde_json::to_string(event) {
+    pub(super) async fn print(&self, delivery: &Delivery) -> Outcome {
+        let mut line = match serde_json::to_string(&Line::of(delivery)) {
             Ok(line) => json_for_terminal(&line),
             Err(error) => return Outcome::Discard(format!("cannot be written as JSON: {error}")),
         };

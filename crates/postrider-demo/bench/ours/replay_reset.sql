@@ -1,0 +1,2 @@
+-- Removes jobs and replays, and keeps the events.
+truncate {schema}.job, {schema}.replay, {schema}.replay_job;
