@@ -38,6 +38,7 @@ mod program;
 mod pull;
 mod record;
 mod redaction;
+mod replay;
 mod retention;
 mod roles;
 mod serve;

@@ -18,10 +18,10 @@ subject = "order:{id}"
 "#;
 
 /// A file of its own in the directory of temporary files.
-struct Written(std::path::PathBuf);
+pub(crate) struct Written(std::path::PathBuf);
 
 impl Written {
-    fn new(program: &Program, text: &str) -> Self {
+    pub(crate) fn new(program: &Program, text: &str) -> Self {
         Self::named(program, "file", text)
     }
 
@@ -31,7 +31,7 @@ impl Written {
         Self(path)
     }
 
-    fn path(&self) -> &str {
+    pub(crate) fn path(&self) -> &str {
         self.0.to_str().unwrap()
     }
 }

@@ -120,6 +120,13 @@ pub(crate) async fn events_arrive_in_order_with_their_attributes<R: Rig>() {
         assert!(key == "customer 7" || key == "customer%207", "{key}");
     }
     assert!(!sink.check().await.unwrap().is_empty());
+    let mut replayed = batch[0].clone();
+    replayed.is_replay = true;
+    replayed.event.headers.insert(postrider_core::REPLAY_ID_HEADER.into(), "7".into());
+    assert_eq!(deliver(&*sink, &[replayed]).await, ["done"]);
+    let headers = arrived(&rig, 151).await.remove(150).headers;
+    assert_eq!([&headers["replay"], &headers["replayid"]], ["true", "7"]);
+    assert!(headers.keys().any(|name| name.ends_with("postrider-replay-id")), "{headers:?}");
 }
 
 /// Numbers must not lose precision by being parsed as doubles.

@@ -135,6 +135,9 @@ fn received(message: &BorrowedMessage<'_>) -> Received {
         match header.key.strip_prefix("ce_") {
             Some(attribute) => drop(received.headers.insert(attribute.to_owned(), value)),
             None if header.key == "content-type" => received.content_type = value,
+            None if header.key.starts_with("postrider-") => {
+                received.headers.insert(header.key.to_owned(), value);
+            }
             None => {}
         }
     }

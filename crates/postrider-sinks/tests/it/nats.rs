@@ -92,6 +92,11 @@ async fn a_repeated_publish_is_stored_once_and_a_replay_once_more() {
     let received = nats.received().await;
     assert_eq!(received.len(), 10, "replays are not deduplicated");
     assert_eq!(received[9].headers["replay"], "true");
+    for id in ["1", "1", "2"] {
+        batch[0].event.headers.insert(postrider_core::REPLAY_ID_HEADER.into(), id.into());
+        assert_eq!(deliver(&*sink, &batch[..1]).await, ["done"]);
+    }
+    assert_eq!(nats.received().await.len(), 12, "each replay is stored once");
 }
 
 /// Sends a batch and counts the events reported as duplicates.

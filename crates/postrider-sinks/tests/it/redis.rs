@@ -57,6 +57,9 @@ fn received(entry: &redis::streams::StreamId) -> Received {
         match name.strip_prefix("ce-") {
             Some(attribute) => drop(received.headers.insert(attribute.to_owned(), value())),
             None if name == "content-type" => received.content_type = value(),
+            None if name.starts_with("header-postrider-") => {
+                received.headers.insert(name.clone(), value());
+            }
             None => {}
         }
     }

@@ -71,10 +71,10 @@ async fn each_role_can_do_its_work_and_no_more() {
     psql("shop_worker", record).await.code(0);
 
     // The scripts work with the roles that their pages name.
-    let [_, replay] = blocks(&page("docs/replay.md"), "sh");
-    shell("postrider_server").ok(&replay).await.says("created jobs");
     let [_, erase, _] = blocks(&page("docs/erasure.md"), "sh");
     shell("postrider_server").ok(&erase).await.says("receipt: entry");
+    let [_, replay, _] = blocks(&page("docs/replay.md"), "sh");
+    shell("postrider_server").ok(&replay).await.says("started replay");
 }
 
 #[tokio::test]
@@ -132,28 +132,27 @@ async fn a_late_subscriber_gets_past_events_once_and_in_order() {
     let served = Served::start().await;
     let (program, shell) = (&served.program, Shell::on(&served.program.db.url()));
     let declare = "postrider types declare order.placed user.created
-        postrider subscriptions create early --type '**'";
+        postrider subscriptions create mail --type '**'";
     shell.ok(declare).await;
     let record = "select postrider.record('user.created', 'user:1');
         select postrider.record('order.placed', 'order:' || n, to_jsonb(n), 'one key', 'acme')
         from generate_series(1, 3) n";
     program.client.batch_execute(record).await.unwrap();
     program.wait_for_count("the fan-out", "select count(*) from postrider.fanout", 4).await;
-    let [_, script] = blocks(&page("docs/replay.md"), "sh");
-    shell.ok(&script).await.says("created jobs: 3");
+    let [subscribe, replay, _] = blocks(&page("docs/replay.md"), "sh");
+    shell.ok(&subscribe).await;
     let events = tail(&shell, "billing", "order:3").await;
     assert_eq!(events.iter().map(|event| &event["data"]).collect::<Vec<_>>(), [1, 2, 3]);
 
-    let declare = "postrider subscriptions create big --type 'order.*' --filter '$.data > 2'
-        postrider subscriptions create foreign --type '**' --tenant globex
-        postrider subscriptions create outside --type '**' --sink pull";
-    shell.ok(declare).await;
-    let replay = |name: &str| script.lines().last().unwrap().replace("billing", name);
-    shell.ok(&replay("big").replace("now", "yesterday")).await.says("created jobs: 0");
-    for (name, jobs) in [("billing", 0), ("early", 0), ("big", 1), ("foreign", 0), ("outside", 0)] {
-        shell.ok(&replay(name)).await.says(&format!("created jobs: {jobs}"));
-    }
-    shell.run(&replay("typo")).await.code(3).complains("no subscription");
+    assert_eq!(events[0]["replay_id"], 1);
+    shell.ok(&replay).await.says("would replay 4 events");
+    program.feed(&["record", "--ndjson"], &events[0].to_string()).await.code(0);
+
+    // Users still have copies of the script that earlier releases shipped.
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/manual/released_replay.sql");
+    let run = r#"postrider subscriptions create big --type 'order.*' --filter '$.data > 2'
+        psql "$DATABASE_URL" -f "$SCRIPT" -v subscription=big -v since=yesterday"#;
+    shell.with("SCRIPT", script).ok(run).await.says("created jobs: 1");
 }
 
 #[tokio::test]
@@ -197,6 +196,6 @@ async fn the_troubleshooting_commands_run() {
     for script in in_tables.chain([first.as_str()]) {
         shell.ok(&script.replace("ENDPOINT", "1").replace("EVENT", "1").replace("JOB", "1")).await;
     }
-    let [redeliver, _] = blocks(&page("docs/replay.md"), "sh");
+    let [_, _, redeliver] = blocks(&page("docs/replay.md"), "sh");
     shell.ok(&redeliver.replace("--endpoint 7", "--endpoint 1")).await;
 }
