@@ -156,7 +156,7 @@ const FUNCTIONS_REVISION: i32 = 19;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xd85d_bab1_888c_7851;
+const FUNCTIONS_HASH: u64 = 0x0353_582e_b950_af78;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -29,6 +29,9 @@ create or replace function {schema}.erasure_rules()
   ('applied', 'subscription_id = any($5)', null),
   ('alert', $if$ $3 and (details ->> 'tenant' = $1 or about = any($4))$if$, null),
   ('backlog_limit', $if$ $3 and scope = 'tenant' and name = $1 $if$, null),
+  -- Emptying its range ends an unfinished replay.
+  ('replay', $if$ last_seq >= 0 and case when $3 then tenant = $1 else key = $2 and coalesce(tenant, $1) = $1 end$if$,
+    $set$key = 'erased', tenant = null, last_seq = -1, max_seq = -1$set$),
   ('endpoint', '$3 and tenant = $1', null),
   ('subscription', 'id = any($5)', $set$name = 'erased-' || id, tenant = null, filter = null,
     settings = '{}', filter_error = null, filter_error_at = null$set$),
