@@ -8,7 +8,7 @@ use serde_json::Value;
 
 /// For each crate, what it may depend on within the workspace. A crate that is not listed may
 /// depend on all others.
-const ALLOWED: [(&str, &[&str]); 13] = [
+const ALLOWED: [(&str, &[&str]); 14] = [
     ("postrider-core", &[]),
     ("postrider", &["postrider-core", "postrider-http-client", "postrider-webhook"]),
     ("postrider-sinks", &["postrider-core", "postrider-tls"]),
@@ -16,6 +16,7 @@ const ALLOWED: [(&str, &[&str]); 13] = [
     ("postrider-webhook", &[]),
     ("postrider-http-client", &["postrider-tls"]),
     ("postrider-embedded", &[]),
+    ("postrider-checker", &[]),
     ("postrider-http", &["postrider"]),
     ("postrider-panel", &["postrider", "postrider-http"]),
     (
@@ -33,6 +34,7 @@ const ALLOWED: [(&str, &[&str]); 13] = [
         "postrider-cli",
         &[
             "postrider",
+            "postrider-checker",
             "postrider-demo",
             "postrider-embedded",
             "postrider-http",

@@ -1,0 +1,270 @@
+//! The rules about the write-ahead log: each committed transaction must be a legal step.
+//!
+//! No fault excuses anything here. Rows from before the witness started are unknown, and are judged
+//! only from their first change on. The parts of one statement write in no defined order, so the
+//! rules look at whole transactions.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use super::{Subject, Tally};
+use crate::evidence::{Id, id};
+use crate::{Change, JobRow, Rule, Source};
+
+/// More than the jobs that one claim takes from an ordered lane.
+const PREDECESSORS_MAX: usize = 32;
+
+/// The tables as the log has shown them so far.
+#[derive(Default)]
+pub(super) struct Tables {
+    transactions: u64,
+    jobs: HashMap<i64, Job>,
+    /// The session of each lease.
+    leases: HashMap<i64, String>,
+    /// The highest limit that each subscription has had, since a claim may overlap a change.
+    limits: HashMap<i64, i64>,
+    /// The lane, position and id of ordered jobs.
+    ordered: BTreeSet<(i64, i64, i64)>,
+    /// The lane and id of running jobs.
+    running: BTreeSet<(i64, i64)>,
+    /// The events and recipients that have got a job.
+    deliveries: HashSet<Id>,
+}
+
+struct Job {
+    lane: Option<i64>,
+    position: Option<i64>,
+    token: Option<i64>,
+    /// The transaction that inserted the job, if it was seen and was not a retry.
+    inserted: Option<u64>,
+    was_claimed: bool,
+    is_fanout: bool,
+}
+
+/// What one transaction wrote.
+#[derive(Default)]
+struct Written {
+    events: HashSet<i64>,
+    /// Events that were fanned out or set aside.
+    handled: HashSet<i64>,
+    jobs: HashSet<i64>,
+    finished: HashSet<i64>,
+    retried: HashSet<i64>,
+    lane_limits: HashMap<i64, i64>,
+    /// The last lease of each known job that it changed, or `None` if the job was only pending.
+    holders: HashMap<i64, Option<i64>>,
+}
+
+fn flag(tally: &mut Tally, rule: Rule, event: Option<i64>, jobs: &[i64], summary: String) {
+    let subject =
+        Subject { events: Vec::from_iter(event), jobs: jobs.to_vec(), ..Subject::default() };
+    tally.flag(rule, Source::Wal, subject, summary);
+}
+
+impl Tables {
+    pub(super) fn commit(&mut self, changes: &[Change], tally: &mut Tally) {
+        self.transactions += 1;
+        let mut written = self.index(changes);
+        let mut claims = Vec::new();
+        for change in changes {
+            match change {
+                Change::JobInserted(row) => {
+                    let is_new = !written.retried.contains(&row.id);
+                    if is_new {
+                        self.check_unique(row, tally);
+                    }
+                    written.holders.insert(row.id, row.token);
+                    self.put(row, is_new.then_some(self.transactions), false);
+                }
+                Change::JobUpdated(row) if self.update(row, &mut written, tally) => {
+                    claims.push(row);
+                }
+                Change::JobDeleted(job) => {
+                    if let Some(old) = self.remove(*job) {
+                        written.holders.insert(*job, old.token);
+                    }
+                }
+                _ => {}
+            }
+        }
+        for row in claims {
+            self.check_order(row, tally);
+            self.check_limit(row, &written, tally);
+        }
+        for change in changes {
+            check_whole(change, &written, tally);
+            self.check_holder(change, &written, tally);
+        }
+        for change in changes {
+            if let Change::LeaseDeleted(token) = change {
+                self.leases.remove(token);
+            }
+        }
+    }
+
+    fn index(&mut self, changes: &[Change]) -> Written {
+        let mut written = Written::default();
+        for change in changes {
+            match change {
+                Change::Start => *self = Self::default(),
+                Change::Subscription { id, running_max, .. } => {
+                    let limit = self.limits.entry(*id).or_default();
+                    *limit = running_max.unwrap_or(i64::MAX).max(*limit);
+                }
+                Change::LaneLimit { lane, running_max } => {
+                    _ = written.lane_limits.insert(*lane, *running_max);
+                }
+                Change::Lease { token, session } => _ = self.leases.insert(*token, session.clone()),
+                Change::Event { seq, .. } => _ = written.events.insert(*seq),
+                Change::SetAside(seq) | Change::FannedOut { seq, .. } => {
+                    _ = written.handled.insert(*seq);
+                }
+                Change::JobInserted(row) => _ = written.jobs.insert(row.id),
+                Change::Finished { job, .. } => _ = written.finished.insert(*job),
+                Change::HistoryDeleted(job) => _ = written.retried.insert(*job),
+                _ => {}
+            }
+        }
+        written
+    }
+
+    fn put(&mut self, row: &JobRow, inserted: Option<u64>, was_claimed: bool) {
+        let &JobRow { id, lane, position, token, is_fanout, .. } = row;
+        self.remove(id);
+        self.ordered.extend(lane.zip(position).map(|(lane, position)| (lane, position, id)));
+        self.running.extend(token.and(lane).map(|lane| (lane, id)));
+        let was_claimed = was_claimed || token.is_some();
+        self.jobs.insert(id, Job { lane, position, token, inserted, was_claimed, is_fanout });
+    }
+
+    fn remove(&mut self, id: i64) -> Option<Job> {
+        let job = self.jobs.remove(&id)?;
+        if let Some(lane) = job.lane {
+            self.running.remove(&(lane, id));
+            self.ordered.remove(&(lane, job.position.unwrap_or(0), id));
+        }
+        Some(job)
+    }
+
+    /// Applies an update, and returns whether it is a claim.
+    fn update(&mut self, row: &JobRow, written: &mut Written, tally: &mut Tally) -> bool {
+        let Some(old) = self.remove(row.id) else {
+            self.put(row, None, false);
+            return false;
+        };
+        let stays = (old.lane, old.position) == (row.lane, row.position);
+        self.put(row, old.inserted.filter(|_| stays), old.was_claimed && stays);
+        let holder = written.holders.entry(row.id).or_default();
+        *holder = row.token.or(old.token).or(*holder);
+        let Some(token) = row.token.filter(|_| row.token != old.token) else { return false };
+        tally.case(Rule::Stale, Source::Wal);
+        if let Some(held) = old.token {
+            let summary =
+                format!("lease {token} claimed job {} while lease {held} held it", row.id);
+            flag(tally, Rule::Stale, None, &[row.id], summary);
+        }
+        true
+    }
+
+    fn check_unique(&mut self, row: &JobRow, tally: &mut Tally) {
+        let Some(seq) = row.event.filter(|_| row.is_fanout) else { return };
+        tally.case(Rule::Duplicate, Source::Wal);
+        if !self.deliveries.insert(id(&(seq, row.subscription, row.endpoint))) {
+            let summary =
+                format!("event {seq} got a second job for subscription {}", row.subscription);
+            flag(tally, Rule::Duplicate, Some(seq), &[], summary);
+        }
+    }
+
+    fn check_order(&self, row: &JobRow, tally: &mut Tally) {
+        let (Some(lane), Some(position), Some(job)) =
+            (row.lane, row.position, self.jobs.get(&row.id))
+        else {
+            return;
+        };
+        tally.case(Rule::Order, Source::Wal);
+        // Concurrent commits may become visible in another order than the log's, so a predecessor
+        // counts only if the claim must have seen it. Relays take turns on a key.
+        let was_visible = |other: &Job| {
+            other.was_claimed
+                || other.inserted.zip(job.inserted).is_some_and(|(first, second)| {
+                    first == second || (first < second && other.is_fanout && job.is_fanout)
+                })
+        };
+        let before = self.ordered.range((lane, i64::MIN, i64::MIN)..(lane, position, row.id));
+        let passed = before.take(PREDECESSORS_MAX).map(|&(_, _, id)| id).find(|id| {
+            self.jobs.get(id).is_some_and(|other| other.token != job.token && was_visible(other))
+        });
+        if let Some(passed) = passed {
+            let summary =
+                format!("job {} was claimed before job {passed} of its key had finished", row.id);
+            flag(tally, Rule::Order, None, &[row.id, passed], summary);
+        }
+    }
+
+    fn check_limit(&self, row: &JobRow, written: &Written, tally: &mut Tally) {
+        let Some(lane) = row.lane.filter(|_| row.position.is_none()) else { return };
+        let Some(&most) = written.lane_limits.get(&lane).or(self.limits.get(&row.subscription))
+        else {
+            return;
+        };
+        tally.case(Rule::Limit, Source::Wal);
+        let running = self.running.range((lane, i64::MIN)..=(lane, i64::MAX));
+        let count = running.clone().count() as i64;
+        if count > most {
+            let jobs: Vec<i64> = running.rev().take(8).map(|&(_, id)| id).collect();
+            let summary = format!(
+                "the lane of job {} ran {count} jobs at once, with a limit of {most}",
+                row.id
+            );
+            flag(tally, Rule::Limit, None, &jobs, summary);
+        }
+    }
+
+    /// Checks that a result comes from the session that held the job.
+    fn check_holder(&self, change: &Change, written: &Written, tally: &mut Tally) {
+        let (Change::Finished { job, session: Some(session), .. }
+        | Change::Attempt { job, session: Some(session), .. }) = change
+        else {
+            return;
+        };
+        let holder = match written.holders.get(job) {
+            Some(None) => "no session",
+            Some(Some(token)) if self.leases.contains_key(token) => &self.leases[token],
+            _ => return,
+        };
+        tally.case(Rule::Stale, Source::Wal);
+        if holder != session {
+            let summary = format!("session {session} settled job {job}, which {holder} held");
+            flag(tally, Rule::Stale, None, &[*job], summary);
+        }
+    }
+}
+
+/// Checks that a change was committed together with its counterpart.
+fn check_whole(change: &Change, written: &Written, tally: &mut Tally) {
+    let (event, job, problem) = match *change {
+        Change::Owed(seq) => {
+            let problem = (!written.events.contains(&seq)).then_some("is owed, but was not stored");
+            (Some(seq), None, problem)
+        }
+        Change::Taken(seq) => {
+            let is_lost = !written.handled.contains(&seq);
+            (Some(seq), None, is_lost.then_some("is no longer owed, but was not fanned out"))
+        }
+        Change::FannedOut { seq, ref jobs } => {
+            let exists = |job| written.jobs.contains(job) || written.finished.contains(job);
+            let is_lost = !jobs.iter().all(exists);
+            (Some(seq), None, is_lost.then_some("was fanned out to a job that was not created"))
+        }
+        Change::JobDeleted(job) => {
+            let is_lost = !written.finished.contains(&job);
+            (None, Some(job), is_lost.then_some("was deleted without a result"))
+        }
+        _ => return,
+    };
+    tally.case(Rule::Lost, Source::Wal);
+    if let (Some(problem), Some(number)) = (problem, event.or(job)) {
+        let noun = if event.is_some() { "event" } else { "job" };
+        flag(tally, Rule::Lost, event, job.as_slice(), format!("{noun} {number} {problem}"));
+    }
+}

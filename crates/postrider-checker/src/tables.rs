@@ -1,0 +1,123 @@
+//! Checks the invariants of the tables. They hold in every snapshot, so the system may be busy.
+
+use std::time::Duration;
+
+use crate::database::{number, text};
+use crate::history::micros;
+use crate::report::FINDINGS_MAX;
+use crate::{Database, Error, Finding, Moment, Report, Rule, Source};
+
+const BOUNDS: &str = include_str!("../sql/bounds.sql");
+const SUMMARY: &str = include_str!("../sql/summary.sql");
+const TIMELINE: &str = include_str!("../sql/timeline.sql");
+
+macro_rules! checks {
+    ($($rule:ident $file:literal $subject:literal,)*) => {
+        [$((Rule::$rule, $subject, include_str!(concat!("../sql/tables/", $file, ".sql")))),*]
+    };
+}
+
+/// Each query returns one row per case: an event, a job, and the problem or null.
+const CHECKS: [(Rule, &str, &str); 13] = checks![
+    Lost "event_is_tracked" "that each event is owed or fanned out",
+    Lost "fanout_is_complete" "that each fan-out reached all subscriptions",
+    Lost "job_exists" "that the jobs of each fan-out exist",
+    Lost "event_is_kept" "that unfinished work still has its event",
+    Duplicate "fanout_is_single" "that no event is still owed after its fan-out",
+    Duplicate "job_is_single" "that no job exists twice",
+    Order "head_runs_first" "the order of running jobs",
+    Stale "result_is_current" "the results of rescued jobs",
+    Limit "lane_is_within_limit" "the limits of lanes",
+    Stuck "event_moves" "the age of owed events",
+    Stuck "job_is_held" "the leases of running jobs",
+    Stuck "lane_has_turn" "that each lane with jobs will be served",
+    Stuck "subscription_moves" "that due jobs are being run",
+];
+
+/// How much [`Database::inspect`] reads, and how long work may wait.
+#[derive(Clone, Debug)]
+pub struct Scope {
+    /// The number of latest events and finished jobs to check. Defaults to 100,000. Unfinished work
+    /// is always checked in full.
+    pub latest: u64,
+    /// How long due work may see no progress. Defaults to five minutes.
+    pub stuck_after: Duration,
+}
+
+impl Default for Scope {
+    fn default() -> Self {
+        Self { latest: 100_000, stuck_after: Duration::from_secs(300) }
+    }
+}
+
+impl Scope {
+    /// Returns the scope for the end of a test: all rows, and no longer than a rescue takes.
+    pub fn at_rest() -> Self {
+        Self { latest: u64::MAX, stuck_after: Duration::from_secs(30) }
+    }
+}
+
+impl Database<'_> {
+    /// Checks the tables. A check that the server refuses or that takes over a minute is listed in
+    /// [`Report::not_checked`].
+    pub async fn inspect(&self, scope: &Scope) -> Result<Report, Error> {
+        let mut report = Report::default();
+        let rows = self.read(BOUNDS, &[("latest", &scope.latest.to_string())]).await?;
+        let bounds = rows.first().ok_or_else(|| Error::Answer("no row".to_owned()))?;
+        if text(bounds, 2) == "t" {
+            let gap = format!("events and finished jobs before the latest {}", scope.latest);
+            report.not_checked.push(gap);
+        }
+        let deadline =
+            format!("(now() - interval '{} seconds')", micros(scope.stuck_after) as f64 / 1e6);
+        let values = [
+            ("after_event", text(bounds, 0)),
+            ("after_job", text(bounds, 1)),
+            ("deadline", &deadline),
+            ("shown", &FINDINGS_MAX.to_string()),
+        ];
+        for (rule, subject, cases) in CHECKS {
+            match self.check_table(rule, cases, &values, &mut report).await {
+                Err(Error::Database(error)) if error.as_db_error().is_some() => {
+                    report.not_checked.push(format!("{subject}: {}", Error::Database(error)));
+                    report.failed_checks += 1;
+                }
+                other => other?,
+            }
+        }
+        Ok(report)
+    }
+
+    async fn check_table(
+        &self,
+        rule: Rule,
+        cases: &str,
+        values: &[(&str, &str)],
+        report: &mut Report,
+    ) -> Result<(), Error> {
+        let rows = self.read(&SUMMARY.replace("{cases}", cases), values).await?;
+        if let Some(row) = rows.first() {
+            let total = report.total(rule, Source::Tables);
+            total.cases += number(row, 0)?.unsigned_abs();
+            total.violations += number(row, 1)?.unsigned_abs();
+        }
+        for row in rows.iter().filter(|row| !text(row, 4).is_empty()) {
+            // The finding stands even if its timeline cannot be read.
+            let timeline = self.timeline(text(row, 2), text(row, 3)).await.unwrap_or_default();
+            report.findings.push(Finding { rule, summary: text(row, 4).to_owned(), timeline });
+        }
+        Ok(())
+    }
+
+    async fn timeline(&self, event: &str, job: &str) -> Result<Vec<Moment>, Error> {
+        let rows = self.read(TIMELINE, &[("event", event), ("job", job)]).await?;
+        let moment = |row| {
+            Ok(Moment {
+                at: number(row, 0)?,
+                by: text(row, 1).to_owned(),
+                text: text(row, 2).to_owned(),
+            })
+        };
+        rows.iter().map(moment).collect()
+    }
+}
