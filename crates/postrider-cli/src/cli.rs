@@ -6,6 +6,7 @@
 mod adopt;
 mod alerts;
 mod backpressure;
+mod check;
 mod completions;
 mod config;
 mod context;
@@ -172,6 +173,8 @@ enum Command {
     Erase(erase::Args),
     /// Check the database and the installation for problems.
     Doctor(doctor::Args),
+    /// Check that no event or job is lost, duplicated, out of order or stuck.
+    Check(check::Args),
     /// Print or run the SQL that grants a database role the minimum privileges it needs.
     Roles(roles::Args),
     /// Verify a webhook signature, and explain any failure.
@@ -333,6 +336,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Apply(args) => plan::apply(args, context).await,
         Command::Erase(args) => Box::pin(erase::run(args, context)).await,
         Command::Doctor(args) => doctor::run(args, context).await,
+        Command::Check(args) => Box::pin(check::run(args, context)).await,
         Command::Verify(args) => verify::run(args, context).await,
     }
 }

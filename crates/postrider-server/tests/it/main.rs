@@ -10,6 +10,7 @@ mod attention;
 mod backpressure;
 mod base_path;
 mod browser;
+mod check;
 mod concurrent_starts;
 mod connecting;
 mod database_roles;
