@@ -6,6 +6,7 @@ import shutil
 import sys
 from pathlib import Path
 
+import clients
 import dependencies
 import formats
 import program
@@ -24,7 +25,8 @@ from project import (
     sha256,
 )
 
-PARTS = ["crates", "program", *formats.BUILDERS]
+PROGRAM_PARTS = ["program", *formats.BUILDERS]
+PARTS = ["crates", *clients.BUILDERS, *PROGRAM_PARTS]
 
 
 def recreate(directory: Path) -> None:
@@ -86,7 +88,11 @@ def main() -> None:
     recreate(DIST)
     if "crates" in parts:
         package_crates()
-    if parts != ["crates"]:
+    for part, build_client in clients.BUILDERS.items():
+        if part in parts:
+            announce(part)
+            build_client(DIST)
+    if any(part in PROGRAM_PARTS for part in parts):
         stage_program(arguments.program)
     announce(f"packages in {DIST.relative_to(ROOT)}")
     for part, build in formats.BUILDERS.items():

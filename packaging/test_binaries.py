@@ -78,7 +78,7 @@ def check_record(path: Path) -> None:
 
 
 def wheel(box: Sandbox) -> None:
-    venv, package = box.home / "venv", packaged("*.whl")
+    venv, package = box.home / "venv", packaged("postrider_server-*.whl")
     check_record(package)
     box.run(sys.executable, "-m", "venv", "--without-pip", venv)
     box.run(sys.executable, "-m", "pip", f"--python={venv}", "install", package)
@@ -89,7 +89,7 @@ def wheel(box: Sandbox) -> None:
 
 
 def npm(box: Sandbox) -> None:
-    package = packaged("*.tgz")
+    package = packaged(f"{PACKAGE}-*.tgz")
     # npm itself looks for `sh` on the PATH.
     box.add_to_path(tool("node"), tool("npm"), tool("sh"))
     box.add_to_path(tool("npm").resolve().with_name("npx-cli.js"))

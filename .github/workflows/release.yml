@@ -155,9 +155,9 @@ jobs:
         env:
           TWINE_USERNAME: __token__
           TWINE_PASSWORD: ${{ secrets.PYPI_TOKEN }}
-        run: pipx run twine==7.0.0 upload --skip-existing target/dist-*/*.whl
+        run: pipx run twine==7.0.0 upload --skip-existing target/dist-x86_64/*.whl target/dist-aarch64/*_aarch64.whl
       # An npm version has a single tarball. The one for aarch64 is attached to the release.
-      - name: Publish the npm package
+      - name: Publish the npm packages
         if: matrix.registry == 'npm' && env.HAS_NPM_TOKEN == 'true'
         env:
           NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
@@ -165,7 +165,10 @@ jobs:
         run: |
           registry=$(npm config get registry)
           echo "${registry#https:}:_authToken=\${NPM_TOKEN}" >>~/.npmrc
-          npm publish ./target/dist-x86_64/*.tgz --tag "$CHANNEL"
+          for name in postrider-server postrider-client; do
+            [ -n "$(npm view "$name@${GITHUB_REF_NAME#v}" version)" ] ||
+              npm publish ./target/dist-x86_64/"$name"-*.tgz --tag "$CHANNEL"
+          done
 
   image:
     if: vars.IMAGE != ''

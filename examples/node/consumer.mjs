@@ -2,14 +2,16 @@
 
 import { readFileSync } from "node:fs";
 import pg from "pg";
+import { Inbox, parseEvent, stringify } from "postrider-client";
 
-const event = JSON.parse(readFileSync(0, "utf8"));
+/** @type {import("postrider-client").Event<{ amount: number }>} */
+const event = parseEvent(readFileSync(0, "utf8"));
 
 // Make the external call outside the transaction. The idempotency key makes it safe to repeat.
-const answer = await fetch(process.env.PAYMENTS_URL, {
+const answer = await fetch(String(process.env.PAYMENTS_URL), {
   method: "POST",
   headers: { "Content-Type": "application/json", "Idempotency-Key": event.id },
-  body: JSON.stringify(event.data),
+  body: stringify(event.data),
 });
 if (!answer.ok) throw new Error(`the payment service answered ${answer.status}`);
 
@@ -17,14 +19,10 @@ if (!answer.ok) throw new Error(`the payment service answered ${answer.status}`)
 const client = new pg.Client({ connectionString: process.env.DATABASE_URL });
 await client.connect();
 await client.query("begin");
-const { rows } = await client.query(
-  "select postrider.first_time('ledger', $1::text, $2::timestamptz) as first_time",
-  [event.id, event.occurred_at],
-);
-if (rows[0].first_time) {
+if (await new Inbox("ledger").firstTime(client, event)) {
   await client.query("insert into ledger (event_id, amount) values ($1, $2)", [
     event.id,
-    event.data.amount,
+    String(event.data.amount),
   ]);
 }
 await client.query("commit");

@@ -2,9 +2,9 @@
 
 mod build;
 mod ci;
+mod clients;
 mod deploy;
 mod documentation;
-mod examples;
 mod features;
 mod image;
 mod memory;

@@ -3,10 +3,12 @@
 //! A tool that cannot be installed is reported with the command that installs it, never skipped.
 
 mod install;
+mod projects;
 mod requirements;
 
 use crate::process::announce;
 use anyhow::bail;
+pub(crate) use projects::NODE_CLIENT;
 pub(crate) use requirements::PYTHON;
 use requirements::{FOR_INSTALL_TESTS, FOR_PACKAGING, REQUIREMENTS, Requirement, Scope, Source};
 

@@ -3,6 +3,7 @@
 //! Every program that a test starts must be listed, unless the project builds it or every Unix has
 //! it.
 
+use super::projects::{self, NODE_CLIENT, PYTHON_CLIENT};
 use crate::process::search_path;
 use postrider_embedded::find_binaries;
 use std::path::Path;
@@ -46,12 +47,14 @@ pub(super) enum Source {
     PyPi { package: &'static str, programs: &'static [(&'static str, &'static str)] },
     /// An npm package.
     Npm(&'static str),
+    /// The dependencies of the npm package in this directory.
+    NpmProject(&'static str),
     /// A component of the Rust toolchain.
     Rustup(&'static str),
 }
 
 use Scope::{Checks, Packages, Packaging, Tests};
-use Source::{Npm, PyPi, Rustup, System};
+use Source::{Npm, NpmProject, PyPi, Rustup, System};
 
 const LIBRARY: &str = "postrider";
 const SERVER: &str = "postrider-server";
@@ -60,7 +63,8 @@ const CLI: &str = "postrider-cli";
 const RELEASED: &str = "postrider-released";
 
 /// The requirements of other scopes that `cargo xtask package` shares.
-pub(super) const FOR_PACKAGING: [&str; 1] = ["Python with venv"];
+pub(super) const FOR_PACKAGING: [&str; 4] =
+    ["Python with venv", "Node.js with npm", "Python client tools", "Node client tools"];
 /// The requirements of `cargo xtask test-install`.
 pub(super) const FOR_INSTALL_TESTS: [&str; 5] =
     ["PostgreSQL", "Python with venv", "pip", "Node.js with npm", "Git"];
@@ -320,18 +324,18 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
         source: PyPi { package: "mypy==2.4.1", programs: &[] },
     },
     Requirement {
-        name: "TypeScript",
-        purpose: "type-checks the example worker for Node",
-        scope: Checks,
-        is_installed: || Path::new(TOOLS).join("node_modules/typescript").is_dir(),
-        source: Npm("typescript@5.9.3"),
+        name: "Python client tools",
+        purpose: "build the wheel, and test it with each driver",
+        scope: Packages(&[SERVER]),
+        is_installed: projects::has_python_dependencies,
+        source: PyPi { package: PYTHON_CLIENT, programs: &[] },
     },
     Requirement {
-        name: "@types/node",
-        purpose: "the types of Node's standard library",
-        scope: Checks,
-        is_installed: || Path::new(TOOLS).join("node_modules/@types/node").is_dir(),
-        source: Npm("@types/node@20.19.43"),
+        name: "Node client tools",
+        purpose: "build and lint the npm package, and test it with each driver",
+        scope: Packages(&[LIBRARY, SERVER]),
+        is_installed: projects::has_node_dependencies,
+        source: NpmProject(NODE_CLIENT),
     },
     Requirement {
         name: "pip",
@@ -362,7 +366,7 @@ fn program(name: &str) -> bool {
 }
 
 /// Returns whether a command succeeds, discarding its output.
-fn runs(program: &str, arguments: &[&str]) -> bool {
+pub(super) fn runs(program: &str, arguments: &[&str]) -> bool {
     let mut command = Command::new(program);
     command.args(arguments).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     if let Ok(path) = std::env::join_paths(search_path()) {

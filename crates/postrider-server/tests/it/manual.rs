@@ -1,5 +1,6 @@
 //! Runs the commands of the README and the operator pages, taken from the pages' own text.
 
+mod clients;
 mod erasure;
 mod kubernetes;
 mod operations;

@@ -2,6 +2,7 @@
 //! happens.
 
 use std::collections::BTreeMap;
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::{Arc, Mutex};
@@ -19,6 +20,7 @@ use crate::fixture::{Fixture, PATIENCE};
 mod rust;
 
 pub(crate) const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples");
+const CLIENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../clients");
 
 /// A payment service: a key that it knows is an answer and no second payment.
 struct Payments {
@@ -106,11 +108,15 @@ async fn commands() -> Vec<(PathBuf, Vec<String>)> {
     let python = crate::python::with_libraries().await.to_owned();
     commands.push((python, vec![format!("{EXAMPLES}/python/consumer.py")]));
     if is_there("npm").await {
-        std::fs::create_dir_all(at("node")).unwrap();
-        for file in ["package.json", "consumer.mjs"] {
-            std::fs::copy(format!("{EXAMPLES}/node/{file}"), at(&format!("node/{file}"))).unwrap();
-        }
-        install("npm", &["install", "--silent", "--no-audit", "--prefix", &at("node")]).await;
+        // Compile the client into a project of its own, which shares the client's driver.
+        let (source, client) =
+            (format!("{CLIENTS}/node"), at("node/node_modules/postrider-client"));
+        let _ = std::fs::remove_dir_all(at("node"));
+        let output = format!("{client}/dist");
+        install("npm", &["run", "--prefix", &source, "prepack", "--", "--outDir", &output]).await;
+        std::fs::copy(format!("{source}/package.json"), format!("{client}/package.json")).unwrap();
+        symlink(format!("{source}/node_modules/pg"), at("node/node_modules/pg")).unwrap();
+        std::fs::copy(format!("{EXAMPLES}/node/consumer.mjs"), at("node/consumer.mjs")).unwrap();
         commands.push(("node".into(), vec![at("node/consumer.mjs")]));
     } else {
         eprintln!("npm is missing: the consumer for Node was not run");
@@ -164,7 +170,9 @@ impl Stage {
         fixture.declare(&["order.placed"]).await;
         fixture.sql(LEDGER).await;
         fixture.record("order.placed", "order:1").await;
-        let event = "select json_build_object('id', id, 'occurred_at', occurred_at,
+        let event = "select json_build_object('id', id, 'occurred_at', occurred_at, 'seq', seq,
+            'type', 'order.placed', 'subject', subject, 'key', subject, 'tenant', '',
+            'headers', json_build_object(),
             'data', json_build_object('amount', 12))::text from postrider.event";
         let event = fixture.texts(event).await.remove(0);
         Self { fixture, payments: Payments::open().await, command, event }
@@ -176,6 +184,7 @@ impl Stage {
         let mut child = Command::new(program)
             .args(arguments)
             .env("DATABASE_URL", self.fixture.db.url())
+            .env("PYTHONPATH", format!("{CLIENTS}/python/src"))
             .env("PAYMENTS_URL", &self.payments.url)
             .stdin(Stdio::piped())
             .stdout(Stdio::null())

@@ -1,0 +1,100 @@
+// The package's errors, and their translation from driver errors.
+
+interface Details extends ErrorOptions {
+  code?: string | undefined;
+  field?: string | undefined;
+  hint?: string | undefined;
+}
+
+/** A refusal by Postrider. */
+export class PostriderError extends Error {
+  /** The SQLSTATE or HTTP status. */
+  readonly code: string | undefined;
+  /** The invalid argument. */
+  readonly field: string | undefined;
+  readonly hint: string | undefined;
+
+  constructor(message: string, details: Details = {}) {
+    super(details.hint ? `${message}\nhint: ${details.hint}` : message, details);
+    this.name = new.target.name;
+    this.code = details.code;
+    this.field = details.field;
+    this.hint = details.hint;
+  }
+}
+
+/** An argument is invalid, or a payload violates its type's schema. */
+export class InvalidError extends PostriderError {}
+
+/** The event type is not declared. */
+export class UndeclaredTypeError extends PostriderError {}
+
+/** The job kind is not declared. */
+export class UndeclaredKindError extends PostriderError {}
+
+/** The payload exceeds the limit. */
+export class TooLargeError extends PostriderError {}
+
+/** The event id was recorded with different content. */
+export class IdTakenError extends PostriderError {}
+
+/** The backlog of the tenant or type is at its limit. Retry the transaction later. */
+export class BackpressureError extends PostriderError {}
+
+/** The event is older than the inbox's retention, so it may have been applied already. */
+export class ForgottenError extends PostriderError {}
+
+/** Postrider's schema is missing from this database. */
+export class SchemaError extends PostriderError {}
+
+/** The server rejected a request, and repeating it would not help. */
+export class RejectedError extends PostriderError {}
+
+/** By SQLSTATE, or else by its class: the first two characters. */
+const BY_CODE: Record<string, typeof PostriderError> = {
+  PR001: UndeclaredTypeError,
+  PR002: InvalidError,
+  PR003: TooLargeError,
+  PR004: IdTakenError,
+  PR007: UndeclaredKindError,
+  PR009: ForgottenError,
+  PR010: BackpressureError,
+  PR: PostriderError,
+  "22": InvalidError,
+  "54001": InvalidError,
+  "3F000": SchemaError,
+  "42883": SchemaError,
+};
+
+interface DriverError {
+  code?: unknown;
+  message?: string;
+  column?: string;
+  hint?: string;
+  // Drizzle
+  cause?: DriverError;
+  // Prisma
+  meta?: DriverError & { driverAdapterError?: DriverError };
+  originalCode?: string;
+}
+
+/** Returns a typed error for a refusal by Postrider, and any other error unchanged. */
+export function translate(error: unknown, isBatch: boolean): unknown {
+  if (typeof error !== "object" || error === null) return error;
+  const outer: DriverError = error;
+  const cause = outer.meta?.driverAdapterError?.cause ?? outer.meta ?? outer.cause ?? outer;
+  const code = String(cause.originalCode ?? cause.code);
+  const Kind = code.length === 5 && (BY_CODE[code] ?? BY_CODE[code.slice(0, 2)]);
+  if (!Kind) return error;
+  // Knex prefixes the statement.
+  let message = (cause.message ?? code).replace(/^select .*? as input - /s, "");
+  if (!isBatch) message = message.replace(/\w+ 1 of the batch: /, "");
+  const migrate = "Run `postrider migrate` on this database, or check the schema's name.";
+  const hint = Kind === SchemaError ? migrate : cause.hint;
+  // Not the outer error, in which Drizzle quotes the payload.
+  return new Kind(message, { code, field: cause.column, hint, cause });
+}
+
+export function invalid(field: string, problem: string): InvalidError {
+  return new InvalidError(`${field}: ${problem}`, { field });
+}

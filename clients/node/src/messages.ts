@@ -1,0 +1,90 @@
+// The events and jobs that handlers receive.
+
+import { parse } from "./json.js";
+
+/** A recorded event. If its payload is not JSON, `data` is undefined and `body` has the bytes. */
+export interface Event<T = unknown> {
+  id: string;
+  seq: number;
+  type: string;
+  subject: string;
+  key: string;
+  tenant: string;
+  occurredAt: Date;
+  data: T;
+  headers: Record<string, string>;
+  body: Uint8Array | null;
+  contentType: string | null;
+}
+
+interface Message {
+  /** The number of this attempt, 1 for the first. */
+  attempt: number;
+  /** Aborts when the handler must stop. It must then throw, because returning completes the job. */
+  signal: AbortSignal;
+}
+
+/** An attempt to deliver an event to a subscription. */
+export interface Delivery<T = unknown> extends Message {
+  event: Event<T>;
+  /** Whether this is a replay or a manual redelivery. */
+  isReplay: boolean;
+  /** The replay that sent the event, if any. */
+  replayId: number | null;
+}
+
+/** An attempt to run an enqueued job. */
+export interface Job<T = unknown> extends Message {
+  id: number;
+  kind: string;
+  arguments: T;
+  tenant: string;
+  key: string | null;
+  /** The scheduled time, if a periodic job enqueued this job. */
+  tickAt: Date | null;
+}
+
+interface EventFields<T> extends Omit<Event<T>, "occurredAt" | "body" | "contentType"> {
+  occurred_at: string;
+  body?: string;
+  content_type?: string;
+}
+
+export interface PulledEvent<T> {
+  receipt: string;
+  attempt: number;
+  is_replay: boolean;
+  replay_id?: number | null;
+  event: EventFields<T>;
+}
+
+export interface PulledJob<T> extends Omit<Job<T>, "tickAt" | "signal"> {
+  receipt: string;
+  tick_at: string | null;
+  timeout_ms: number;
+}
+
+/** Reads an event as `postrider tail` prints it. */
+export function parseEvent<T = unknown>(text: string): Event<T> {
+  return toEvent(parse(text) as EventFields<T>);
+}
+
+function toEvent<T>({ occurred_at, body, content_type, ...rest }: EventFields<T>): Event<T> {
+  return {
+    ...rest,
+    occurredAt: new Date(occurred_at),
+    body: body === undefined ? null : Buffer.from(body, "hex"),
+    contentType: content_type ?? null,
+  };
+}
+
+export function toDelivery<T>(pulled: PulledEvent<T>, signal: AbortSignal): Delivery<T> {
+  const { attempt, is_replay: isReplay, replay_id: replayId = null } = pulled;
+  return { event: toEvent(pulled.event), attempt, isReplay, replayId, signal };
+}
+
+export function toJob<T>(pulled: PulledJob<T>, signal: AbortSignal): Job<T> {
+  const { id, kind, attempt, tenant, key } = pulled;
+  const tickAt = pulled.tick_at === null ? null : new Date(pulled.tick_at);
+  return { id, kind, arguments: pulled.arguments, attempt, tenant, key, tickAt, signal };
+}

@@ -1,0 +1,77 @@
+// The same transactions through every driver.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { drizzle } from "drizzle-orm/node-postgres";
+import knex from "knex";
+import pg from "pg";
+import { ExactNumber, type Transaction } from "../src/index.js";
+import { connectPrisma } from "./prisma.js";
+import { connectionString, inbox, recorder, rows } from "./server.js";
+
+interface Driver {
+  pool: Transaction;
+  begin(work: (tx: Transaction) => Promise<void>): Promise<unknown>;
+  close(): Promise<void>;
+}
+
+const DRIVERS: Record<string, () => Driver> = {
+  pg() {
+    const pool = new pg.Pool({ connectionString });
+    const begin: Driver["begin"] = async (work) => {
+      const client = await pool.connect();
+      try {
+        await client.query("begin");
+        await work(client);
+        await client.query("commit");
+      } finally {
+        client.release(true);
+      }
+    };
+    return { pool, begin, close: () => pool.end() };
+  },
+  Prisma() {
+    const pool = connectPrisma(connectionString);
+    return { pool, begin: (work) => pool.$transaction(work), close: () => pool.$disconnect() };
+  },
+  Drizzle() {
+    const pool = drizzle(connectionString);
+    return { pool, begin: (work) => pool.transaction(work), close: () => pool.$client.end() };
+  },
+  Knex() {
+    const pool = knex({ client: "pg", connection: { connectionString } });
+    return { pool, begin: (work) => pool.transaction(work), close: () => pool.destroy() };
+  },
+};
+
+for (const [name, connect] of Object.entries(DRIVERS)) {
+  test(`calls commit and roll back with a transaction of ${name}`, async (t) => {
+    const { pool, begin, close } = connect();
+    t.after(close);
+    const received = await recorder.record(pool, "order.placed", "received");
+    await assert.rejects(inbox.firstTime(pool, received), /not in a transaction/);
+    const data = [2n ** 64n, new ExactNumber("0.10000000000000000001"), "? :a $1 é"];
+    const work = async (tx: Transaction) => {
+      assert.equal(await inbox.firstTime(tx, received), true);
+      assert.equal(await inbox.firstTime(tx, received), false);
+      const key = await recorder.lockKey(tx, name);
+      await recorder.record(tx, "order.placed", "order:1", data, { key });
+      await recorder.enqueue(tx, "mail", data, { key });
+    };
+    const refused = begin(async (tx) => {
+      await work(tx);
+      await recorder.record(tx, "order.placd", "order:1");
+    });
+    await assert.rejects(refused, {
+      name: "UndeclaredTypeError",
+      message: /^type: order\.placd/,
+      code: "PR001",
+      field: "type",
+      hint: /order\.placed/,
+    });
+    await begin(work);
+    const stored = [['[18446744073709551616, 0.10000000000000000001, "? :a $1 é"]']];
+    assert.deepEqual(await rows(`select data::text from event where key = '${name}'`), stored);
+    assert.deepEqual(await rows(`select arguments::text from job where key = '${name}'`), stored);
+  });
+}

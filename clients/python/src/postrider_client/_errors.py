@@ -1,0 +1,106 @@
+"""The package's errors, and their translation from driver errors."""
+
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+
+class PostriderError(Exception):
+    """A refusal by Postrider. `code` is a SQLSTATE or HTTP status, and `field` the bad argument."""
+
+    def __init__(
+        self,
+        message: str,
+        *,
+        code: str | None = None,
+        field: str | None = None,
+        hint: str | None = None,
+    ) -> None:
+        super().__init__(f"{message}\nhint: {hint}" if hint else message)
+        self.code, self.field, self.hint = code, field, hint
+
+
+class InvalidError(PostriderError, ValueError):
+    """An argument is invalid, or a payload violates its type's schema."""
+
+
+class UndeclaredTypeError(PostriderError):
+    """The event type is not declared."""
+
+
+class UndeclaredKindError(PostriderError):
+    """The job kind is not declared."""
+
+
+class TooLargeError(PostriderError):
+    """The payload exceeds the limit."""
+
+
+class IdTakenError(PostriderError):
+    """The event id was recorded with different content."""
+
+
+class BackpressureError(PostriderError):
+    """The backlog of the tenant or type is at its limit. Retry the transaction later."""
+
+
+class ForgottenError(PostriderError):
+    """The event is older than the inbox's retention, so it may have been applied already."""
+
+
+class SchemaError(PostriderError):
+    """Postrider's schema is missing from this database."""
+
+
+class RejectedError(PostriderError):
+    """The server rejected a request, and repeating it would not help."""
+
+
+# By SQLSTATE, or else by its class: the first two characters.
+BY_CODE: dict[str, type[PostriderError]] = {
+    "PR001": UndeclaredTypeError,
+    "PR002": InvalidError,
+    "PR003": TooLargeError,
+    "PR004": IdTakenError,
+    "PR007": UndeclaredKindError,
+    "PR009": ForgottenError,
+    "PR010": BackpressureError,
+    "PR": PostriderError,
+    "22": InvalidError,
+    "54001": InvalidError,
+    "3F000": SchemaError,
+    "42883": SchemaError,
+}
+
+
+def invalid(field: str, problem: str) -> InvalidError:
+    return InvalidError(f"{field}: {problem}", field=field)
+
+
+def diagnostics(error: BaseException | None) -> tuple[str, str, str | None, str | None]:
+    """Returns the SQLSTATE, message, column and hint of a driver error, which an ORM may wrap."""
+    if error is None:
+        return "", "", None, None
+    if diag := getattr(error, "diag", None):  # psycopg
+        return diag.sqlstate or "", diag.message_primary, diag.column_name, diag.message_hint
+    if as_dict := getattr(error, "as_dict", None):  # asyncpg
+        get = as_dict().get
+        return get("sqlstate", ""), get("message", ""), get("column_name"), get("hint")
+    return diagnostics(error.__cause__)
+
+
+@contextmanager
+def translated(*, is_batch: bool) -> Iterator[None]:
+    """Raises Postrider's refusals as typed errors, and leaves other errors unchanged."""
+    try:
+        yield
+    except Exception as error:
+        code, message, field, hint = diagnostics(error)
+        kind = BY_CODE.get(code) or BY_CODE.get(code[:2])
+        if kind is None:
+            raise
+        if kind is SchemaError:
+            hint = "Run `postrider migrate` on this database, or check the schema's name."
+        if not is_batch:
+            message = re.sub(r"^\w+ 1 of the batch: ", "", message)
+        raise kind(message, code=code, field=field, hint=hint) from error

@@ -1,0 +1,80 @@
+"""A real server. The tests need `postrider` on the PATH and a database in DATABASE_URL."""
+
+import asyncio
+import inspect
+import json
+import os
+import subprocess
+from collections.abc import Callable, Iterator
+from typing import Any
+from uuid import uuid4
+
+import psycopg
+import pytest
+from psycopg.sql import Identifier
+
+DATABASE_URL = os.environ["DATABASE_URL"]
+# Contains the placeholders of every driver.
+SCHEMA = f'Py %s :a $1 "{uuid4().hex[:8]}'
+PATIENCE = 60
+
+
+def postrider(command: str) -> str:
+    return subprocess.check_output(["postrider", "--schema", SCHEMA, *command.split()], text=True)
+
+
+async def until(condition: Callable[[], object]) -> None:
+    while not condition():
+        await asyncio.sleep(0.02)
+
+
+class Server:
+    def __init__(self, db: psycopg.Connection) -> None:
+        self.db, self.url = db, "http://127.0.0.1:0"
+        self.token = json.loads(postrider("tokens create tests --role consumer --json"))["token"]
+        self.start()
+
+    def start(self) -> None:
+        address = self.url.removeprefix("http://")
+        command = ["postrider", "serve", "--json", "--schema", SCHEMA, "--listen", address]
+        self.process = subprocess.Popen(command, stdout=subprocess.PIPE)
+        assert self.process.stdout
+        self.url = json.loads(self.process.stdout.readline())["http_url"]
+
+    def kill(self) -> None:
+        with self.process:
+            self.process.kill()
+
+    def rows(self, query: str) -> list[tuple[Any, ...]]:
+        return self.db.execute(query).fetchall()
+
+    async def ended(self, job: int) -> tuple[Any, ...]:
+        query = f"select state::text, attempt, last_error from job_history where id = {job}"
+        await until(lambda: self.rows(query))
+        return self.rows(query)[0]
+
+
+@pytest.fixture(scope="session")
+def server() -> Iterator[Server]:
+    with psycopg.connect(DATABASE_URL, autocommit=True) as db:
+        schema = Identifier(SCHEMA).as_string()
+        postrider("migrate")
+        try:
+            db.execute(f"set search_path = {schema}")
+            postrider("types declare order.placed order.paid --external")
+            postrider("jobs declare mail")
+            server = Server(db)
+            yield server
+            server.kill()
+        finally:
+            db.execute(f"drop schema {schema} cascade")
+
+
+def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
+    """Runs `async def` tests, with a time limit."""
+    test = pyfuncitem.obj
+    if not inspect.iscoroutinefunction(test):
+        return None
+    arguments = [pyfuncitem.funcargs[name] for name in inspect.signature(test).parameters]
+    asyncio.run(asyncio.wait_for(test(*arguments), PATIENCE))
+    return True

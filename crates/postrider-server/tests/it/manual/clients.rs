@@ -1,0 +1,78 @@
+//! The Python and Node packages: their own test suites, and their READMEs in an empty project.
+
+use nix::sys::signal::Signal;
+
+use super::{ROOT, Shell, blocks, page};
+use crate::http::Served;
+use crate::program::{Program, Running};
+
+const PYTHON: &str = r#""$ROOT/target/ci-tools/bin/python3" -B"#;
+
+/// Creates a shell that inherits the package managers' settings, but none of Postrider's.
+fn developer_shell(program: &Program) -> Shell {
+    let mut shell = Shell::on(&program.db.url()).with("ROOT", ROOT);
+    let is_ours = |name: &str| name.starts_with("POSTRIDER_") || name.starts_with("PG");
+    shell.variables.splice(..0, std::env::vars().filter(|(name, _)| !is_ours(name)));
+    shell.with("npm_config_audit", "false").with("npm_config_update_notifier", "false")
+}
+
+async fn passes(suite: &str) {
+    let program = Program::empty().await;
+    let ended = developer_shell(&program).run(suite).await;
+    assert_eq!(ended.code, 0, "{}\n{}", ended.out, ended.err);
+}
+
+/// Follows a README's quick start, then runs the example worker in the same project. `activate`
+/// begins every script.
+async fn follow_readme(client: &str, language: &str, create: &str, activate: &str) {
+    let readme = page(&format!("clients/{client}/README.md"));
+    let section = readme.split("\n## ").nth(1).unwrap();
+    let ([install], [code], [console]) =
+        (blocks(section, "sh"), blocks(section, language), blocks(section, "console"));
+    let (command, output) = console.strip_prefix("$ ").unwrap().split_once('\n').unwrap();
+    let (_, file) = command.split_once(' ').unwrap();
+
+    let served = Served::start().await;
+    let shell = developer_shell(&served.program).with("POSTRIDER_URL", &served.url);
+    shell.ok(&format!(r#"{PYTHON} "$ROOT/packaging/clients.py" {client}-client ."#)).await;
+    shell.ok(&format!("{create}\n{activate}\n{install}")).await;
+    let start = format!("{activate}\nexec {command}");
+    std::fs::write(shell.directory.join(file), code).unwrap();
+    assert_eq!(shell.ok(&start).await.out, output);
+
+    let example = page(&format!("examples/{client}/{}", file.replace("shop", "worker")));
+    std::fs::write(shell.directory.join(file), example).unwrap();
+    let program = &served.program;
+    program.ok(&["jobs", "declare", "mail.receipt", "--sink", "pull"]).await;
+    program.ok(&["jobs", "enqueue", "mail.receipt", "--arguments", r#"{"order_id": 42}"#]).await;
+    let shell = shell.with("POSTRIDER_TOKEN", &served.token("mailer", "consumer").await);
+    let mut worker = Running::spawn(shell.command(&start));
+    worker.wait_for("sent the receipt for order 42").await;
+    worker.signal(Signal::SIGINT);
+    assert_eq!(worker.exit_code().await, 0);
+    let completed = "select count(*) from postrider.job_history where state = 'completed'";
+    assert_eq!(program.count(completed).await, 2);
+}
+
+#[tokio::test]
+async fn the_python_package_passes_its_tests() {
+    passes(&format!(r#"{PYTHON} -m pytest --exitfirst "$ROOT/clients/python""#)).await;
+}
+
+#[tokio::test]
+async fn the_node_package_passes_its_tests() {
+    passes(r#"npm test --prefix "$ROOT/clients/node""#).await;
+}
+
+#[tokio::test]
+async fn the_wheel_runs_its_readme_in_an_empty_project() {
+    // Sharing the tools' pip is several seconds faster than installing another.
+    let activate =
+        format!(r#". venv/bin/activate; pip() {{ {PYTHON} -m pip --python=venv "$@"; }}"#);
+    follow_readme("python", "python", "python3 -m venv --without-pip venv", &activate).await;
+}
+
+#[tokio::test]
+async fn the_npm_package_runs_its_readme_in_an_empty_project() {
+    follow_readme("node", "js", "echo {} >package.json", "").await;
+}

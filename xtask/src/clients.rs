@@ -1,0 +1,32 @@
+//! Lints and type-checks the client packages, and the examples that use them.
+
+use crate::process::{command, run as run_command};
+use crate::setup::{NODE_CLIENT, PYTHON};
+
+const PYTHON_EXAMPLES: &str = "examples/python/consumer.py examples/python/worker.py";
+
+/// Runs the checks.
+///
+/// # Errors
+///
+/// The error of the first check that fails.
+pub(crate) async fn lint() -> anyhow::Result<()> {
+    let node = command("npm", &["run", "--silent", "--prefix", NODE_CLIENT, "lint"]);
+    // Each type checker uses one core.
+    let (python, node) = tokio::join!(lint_python(), run_command(node));
+    python.and(node)
+}
+
+async fn lint_python() -> anyhow::Result<()> {
+    for check in [
+        "ruff format --no-cache --config=clients/python/pyproject.toml --check",
+        "ruff check --no-cache --config=clients/python/pyproject.toml",
+        "mypy --strict --python-version=3.11 --cache-dir=target/mypy",
+    ] {
+        let mut python = command(PYTHON, &["-m"]);
+        python.args(check.split(' ')).args(["clients/python/src", "clients/python/tests"]);
+        python.args(PYTHON_EXAMPLES.split(' '));
+        run_command(python).await?;
+    }
+    Ok(())
+}
