@@ -260,6 +260,15 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
         is_installed: || Path::new(TOOLS).join("node_modules/@asyncapi/parser").is_dir(),
         source: Npm("@asyncapi/parser@3.6.6"),
     },
+    for_snippets("golang-go", || debian_has("/usr/bin/go")),
+    for_snippets("golang-github-lib-pq-dev", || {
+        debian_has("/usr/share/gocode/src/github.com/lib/pq")
+    }),
+    for_snippets("default-jdk-headless", || debian_has("/usr/bin/javac")),
+    for_snippets("libpostgresql-jdbc-java", || debian_has("/usr/share/java/postgresql.jar")),
+    for_snippets("ruby-pg", || debian_has("/usr/share/doc/ruby-pg")),
+    for_snippets("php-cli", || debian_has("/usr/bin/php")),
+    for_snippets("php-pgsql", || debian_has("/usr/share/doc/php-pgsql")),
     Requirement {
         name: "xz",
         purpose: "unpacks the programs of old releases",
@@ -359,6 +368,22 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
         source: PyPi { package: "cargo-zigbuild==0.24.0", programs: &[] },
     },
 ];
+
+/// Describes a Debian package that the snippets of `docs/languages.md` need.
+const fn for_snippets(apt: &'static str, is_installed: fn() -> bool) -> Requirement {
+    Requirement {
+        name: apt,
+        purpose: "runs a snippet of `docs/languages.md`",
+        scope: Packages(&[SERVER]),
+        is_installed,
+        source: System { apt, brew: "" },
+    }
+}
+
+/// Returns whether a Debian package's file exists. Other systems do not run the snippets.
+fn debian_has(path: &str) -> bool {
+    Path::new(path).exists() || !Path::new("/etc/debian_version").exists()
+}
 
 /// Returns whether a program is on the tests' search path.
 fn program(name: &str) -> bool {

@@ -3,6 +3,7 @@
 mod clients;
 mod erasure;
 mod kubernetes;
+mod languages;
 mod operations;
 mod quickstart;
 mod readme;

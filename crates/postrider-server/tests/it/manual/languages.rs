@@ -1,0 +1,50 @@
+//! The snippets of `docs/languages.md`, with Debian's packages of each language and its driver.
+
+use std::path::Path;
+
+use super::{Shell, blocks, page};
+use crate::program::Program;
+
+/// The language of each code block, its file, and the command that runs it.
+const SNIPPETS: [(&str, &str, &str); 4] = [
+    ("go", "shop.go", "GO111MODULE=off GOPATH=/usr/share/gocode go run"),
+    ("java", "Shop.java", "java -XX:TieredStopAtLevel=1 -cp /usr/share/java/postgresql.jar"),
+    ("ruby", "shop.rb", "/usr/bin/ruby"),
+    ("php", "shop.php", "/usr/bin/php"),
+];
+
+/// Counts the orders that have their event and their job from the same transaction.
+const COMPLETE: &str = r#"select count(*) from public.orders o
+    join postrider.event e on e.xmin = o.xmin and e.subject = 'order:42'
+    join postrider.job j on j.xmin = o.xmin and j.arguments = e.data
+    where e.data = '{"order_id": 42}'"#;
+
+#[tokio::test]
+async fn each_snippet_commits_an_order_with_its_event_and_its_job() {
+    if !Path::new("/etc/debian_version").exists() {
+        eprintln!("not run: the drivers come from Debian's packages");
+        return;
+    }
+    let (program, text) = (Program::migrated().await, page("docs/languages.md"));
+    let url = reqwest::Url::parse(&program.db.url()).unwrap();
+    let (host, port) = (url.host_str().unwrap(), url.port().unwrap_or(5432).to_string());
+    let (user, password) = (url.username(), url.password().unwrap_or_default());
+    let database = url.path().trim_start_matches('/');
+    let jdbc =
+        format!("jdbc:postgresql://{host}:{port}/{database}?user={user}&password={password}");
+    let pdo = format!("pgsql:host={host};port={port};dbname={database};user={user}");
+    let shell = Shell::on(&program.db.url())
+        .with("JDBC_URL", &jdbc)
+        .with("PDO_DSN", &pdo)
+        .with("PGPASSWORD", password)
+        .with("PGSSLMODE", "disable")
+        .with("GOCACHE", concat!(env!("CARGO_TARGET_TMPDIR"), "/go"));
+    let [setup] = blocks(&text, "sh");
+    shell.ok(&setup).await;
+    for (orders, (language, file, command)) in (1_i64..).zip(SNIPPETS) {
+        let [code] = blocks(&text, language);
+        std::fs::write(shell.directory.join(file), code).unwrap();
+        shell.ok(&format!("{command} {file}")).await;
+        assert_eq!(program.count(COMPLETE).await, orders, "{language}");
+    }
+}
