@@ -4,6 +4,8 @@ mod clients;
 mod erasure;
 mod kubernetes;
 mod languages;
+mod old_outboxes;
+mod old_queues;
 mod operations;
 mod quickstart;
 mod readme;

@@ -1,4 +1,4 @@
-//! Least privileges, backup and restore, retention, replay, an existing outbox, troubleshooting.
+//! Least privileges, backup and restore, retention, replay, troubleshooting.
 
 use postrider_embedded::PrivateServer;
 use postrider_testkit::TestServer;
@@ -153,29 +153,6 @@ async fn a_late_subscriber_gets_past_events_once_and_in_order() {
     let run = r#"postrider subscriptions create big --type 'order.*' --filter '$.data > 2'
         psql "$DATABASE_URL" -f "$SCRIPT" -v subscription=big -v since=yesterday"#;
     shell.with("SCRIPT", script).ok(run).await.says("created jobs: 1");
-}
-
-#[tokio::test]
-async fn an_existing_outbox_moves_over_with_its_ids_and_order() {
-    let (program, text) = (Program::empty().await, page("docs/existing-outbox.md"));
-    let ([table, switch], [subscribe]) = (blocks(&text, "sql"), blocks(&text, "sh"));
-    let shell = Shell::on(&program.db.url());
-    program.client.batch_execute(&table).await.unwrap();
-    let insert = async |payload: &str, age: i32| {
-        let sql = "insert into outbox values (gen_random_uuid(), 'OrderCreated', 'order', '1',
-            to_jsonb($1::text), now() - make_interval(days => $2),
-            case when $1 = 'sent' then now() end) returning id::text";
-        program.client.query_one(sql, &[&payload, &age]).await.unwrap().get::<_, String>(0)
-    };
-    insert("sent", 30).await;
-    let (second, first) = (insert("second", 10).await, insert("first", 20).await);
-    shell.ok(&subscribe).await;
-    program.client.batch_execute(&switch).await.unwrap();
-    let third = insert("third", 0).await;
-    let events = tail(&shell, "billing", &third).await;
-    let ids: Vec<_> = events.iter().map(|event| event["id"].as_str().unwrap()).collect();
-    assert_eq!(ids, [first, second, third]);
-    assert!(events[0]["headers"]["created-at"].is_string(), "{events:?}");
 }
 
 #[tokio::test]

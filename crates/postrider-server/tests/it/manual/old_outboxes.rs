@@ -1,0 +1,81 @@
+//! The guides that adopt an outbox table.
+
+use serde_json::Value;
+
+use super::{Shell, blocks, page};
+use crate::program::{Program, Running};
+
+#[tokio::test]
+async fn a_hand_written_outbox_moves_over_with_its_ids_and_order() {
+    let (program, text) = (Program::migrated().await, page("docs/migrating/outbox.md"));
+    let ([table], [subscribe, adopt, consume, finish, undo]) =
+        (blocks(&text, "sql"), blocks(&text, "sh"));
+    let shell = Shell::on(&program.db.url());
+    program.client.batch_execute(&table).await.unwrap();
+    let insert = async |payload: &str, age: i32| {
+        let sql = "insert into outbox values (gen_random_uuid(), 'OrderCreated', 'order', '1',
+            to_jsonb($1::text), now() - make_interval(days => $2),
+            case when $1 = 'sent' then now() end) returning id::text";
+        program.client.query_one(sql, &[&payload, &age]).await.unwrap().get::<_, String>(0)
+    };
+    insert("sent", 30).await;
+    let (second, first) = (insert("second", 10).await, insert("first", 20).await);
+    let early = shell.run(&adopt).await.code(1);
+    early.says("create or replace trigger").complains("postrider types declare OrderCreated");
+    assert_eq!(program.count("select count(*) from postrider.adoption").await, 0);
+    shell.ok(&subscribe).await;
+    shell.ok(&adopt).await.says("2 unsent rows taken over");
+    let third = insert("third", 0).await;
+    shell.run(&finish).await.code(1).complains("still needed");
+
+    let consumer = Running::spawn(shell.command(&format!("exec {consume}")));
+    let completed = "select count(*) from postrider.job_completed";
+    program.wait_for_count("the deliveries", completed, 3).await;
+    shell.run("postrider doctor").await.says("the old relay can stop");
+    shell.ok(&finish).await;
+    let fourth = insert("fourth", 0).await;
+    consumer.wait_for(&fourth).await;
+    let events: Vec<Value> =
+        consumer.out().iter().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let ids: Vec<_> = events.iter().map(|event| event["id"].as_str().unwrap()).collect();
+    assert_eq!(ids, [first, second, third, fourth]);
+    assert_eq!(events[0]["key"], "order:1");
+
+    shell.ok(&undo).await;
+    insert("fifth", 0).await;
+    assert_eq!(program.count("select count(*) from outbox where sent_at is null").await, 4);
+    assert_eq!(program.count("select count(*) from postrider.record_key").await, 4);
+}
+
+#[cfg(feature = "kafka")]
+#[tokio::test]
+async fn debezium_s_table_reaches_its_topic_with_the_same_keys_ids_and_values() {
+    use postrider_embedded::{BrokerKind, PrivateBroker};
+
+    let (served, text) = (crate::http::Served::start().await, page("docs/migrating/debezium.md"));
+    let Some(shell) = super::old_queues::shell(&served) else { return };
+    let ([table, position, drop_slot], [adopt, resume, finish]) =
+        (blocks(&text, "sql"), blocks(&text, "sh"));
+    let broker = PrivateBroker::start(BrokerKind::Kafka).await.unwrap();
+    let shell = shell.with("BROKER", &broker.url()).with("READER", include_str!("topic.py"));
+    let topic = Running::spawn(shell.command(r#"exec python3 -c "$READER""#));
+    topic.wait_for("topic created").await;
+    let sql = async |sql: &str| served.program.client.batch_execute(sql).await.unwrap();
+    let id = |n: u8| uuid::Uuid::from_u128(n.into());
+    let insert = |n: u8| {
+        format!(
+            "insert into outboxevent values ('{}', 'order', '7', 'OrderCreated', '[{n}]');",
+            id(n)
+        )
+    };
+    sql(&format!("{table} {}", insert(1))).await;
+    shell.ok(&adopt.replace("kafka://localhost:9092", &broker.url())).await.says("debezium");
+    sql(&format!("{} delete from outboxevent; {position}", insert(2))).await;
+    sql(&format!("begin; {} rollback", insert(3))).await;
+    shell.ok(&format!("{resume}{finish}")).await;
+    sql(&format!("{drop_slot} {}", insert(4))).await;
+    topic.wait_for("[4]").await;
+    assert_eq!(topic.out()[1..], [2, 4].map(|n| format!("7 {} [{n}]", id(n))));
+    assert_eq!(served.program.count("select count(*) from outboxevent").await, 0);
+    broker.stop().await.unwrap();
+}
