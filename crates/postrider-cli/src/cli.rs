@@ -185,6 +185,9 @@ enum Command {
     /// server unless a database is given.
     #[cfg(feature = "demo")]
     Bench(postrider_demo::bench::Args),
+    /// Look for bugs with random load and faults, on private servers.
+    #[cfg(feature = "torture")]
+    Torture(postrider_torture::Args),
     /// Run the handlers of a torture run.
     #[cfg(feature = "torture")]
     #[command(hide = true)]
@@ -219,6 +222,8 @@ pub fn main(pages: Pages) -> ExitCode {
         Command::Completions(args) => return completions::run(&args),
         #[cfg(feature = "demo")]
         Command::Bench(args) => return demo::bench(&args, &cli.global, pages),
+        #[cfg(feature = "torture")]
+        Command::Torture(args) => return torture(&args, &cli.global, has_database_flag),
         Command::Up(_) if has_database_flag => return up::database_url_rejected().report(),
         command => command,
     };
@@ -234,6 +239,19 @@ pub fn main(pages: Pages) -> ExitCode {
         tracing::warn!(target: "postrider::telemetry", "{warning}");
     }
     run(command, &Context::new(cli.global, config, pages))
+}
+
+#[cfg(feature = "torture")]
+fn torture(args: &postrider_torture::Args, global: &Global, has_database_flag: bool) -> ExitCode {
+    if has_database_flag {
+        return Failure::usage("`torture` runs only on servers that it starts itself")
+            .hint("omit --database-url; to examine your own database, run: postrider check")
+            .report();
+    }
+    match std::env::current_exe() {
+        Ok(program) => postrider_torture::main(args, program, global.json),
+        Err(error) => Failure::usage(format!("cannot find this program's file: {error}")).report(),
+    }
 }
 
 /// Reads the settings from flags, variables, the file and the development server.
@@ -303,6 +321,8 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
     match command {
         #[cfg(feature = "demo")]
         Command::Demo(_) | Command::Bench(_) => Ok(ExitCode::SUCCESS),
+        #[cfg(feature = "torture")]
+        Command::Torture(_) => Ok(ExitCode::SUCCESS),
         Command::Completions(_) => Ok(ExitCode::SUCCESS),
         Command::Up(args) => Box::pin(up::run(args, context)).await,
         Command::Serve(args) => Box::pin(serve::run(args, context)).await,

@@ -8,7 +8,7 @@ use serde_json::Value;
 
 /// For each crate, what it may depend on within the workspace. A crate that is not listed may
 /// depend on all others.
-const ALLOWED: [(&str, &[&str]); 14] = [
+const ALLOWED: [(&str, &[&str]); 15] = [
     ("postrider-core", &[]),
     ("postrider", &["postrider-core", "postrider-http-client", "postrider-webhook"]),
     ("postrider-sinks", &["postrider-core", "postrider-tls"]),
@@ -17,6 +17,7 @@ const ALLOWED: [(&str, &[&str]); 14] = [
     ("postrider-http-client", &["postrider-tls"]),
     ("postrider-embedded", &[]),
     ("postrider-checker", &[]),
+    ("postrider-torture", &["postrider-checker", "postrider-embedded"]),
     ("postrider-http", &["postrider"]),
     ("postrider-panel", &["postrider", "postrider-http"]),
     (
@@ -40,6 +41,7 @@ const ALLOWED: [(&str, &[&str]); 14] = [
             "postrider-http",
             "postrider-sinks",
             "postrider-tls",
+            "postrider-torture",
             "postrider-webhook",
         ],
     ),

@@ -9,7 +9,7 @@ use std::io::Write as _;
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
 use postrider::admin::Admin;
 use postrider::{Delivery, Engine, HandlerError, Job, Kind, Outcome, SinkKind, Source};
@@ -99,9 +99,7 @@ fn of_delivery(delivery: &Delivery) -> Value {
     json!({
         "subscription": &*delivery.subscription,
         "event": delivery.event.id,
-        "replay": delivery.is_replay,
         "job": delivery.lease.job_id,
-        "token": delivery.lease.token,
         "attempt": delivery.attempt,
     })
 }
@@ -110,9 +108,7 @@ fn of_job(job: &Job<Box<RawValue>>) -> Value {
     json!({
         "subscription": &*job.kind,
         "arguments": job.arguments.get(),
-        "tick": job.tick_at.map(time::OffsetDateTime::unix_timestamp),
         "job": job.lease.job_id,
-        "token": job.lease.token,
         "attempt": job.attempt,
     })
 }
@@ -178,10 +174,7 @@ fn read_outcomes() {
     }
 }
 
-/// Prints a line with the time in microseconds.
-fn report(mut line: Value) {
-    let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_micros();
-    line["at"] = u64::try_from(now).unwrap_or_default().into();
+fn report(line: Value) {
     // Fails only if the driver is gone, and then this process is about to be killed.
     let _ = std::io::stdout().write_all(format!("{line}\n").as_bytes());
 }

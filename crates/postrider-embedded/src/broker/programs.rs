@@ -38,7 +38,8 @@ impl BrokerKind {
     }
 
     /// Returns the name of the broker's binary.
-    pub(super) fn program(self) -> &'static str {
+    #[must_use]
+    pub fn program(self) -> &'static str {
         match self {
             Self::Kafka => "tansu",
             Self::Mqtt => "mosquitto",

@@ -48,6 +48,8 @@ mod sql;
 mod standards;
 mod tail;
 mod telemetry;
+#[cfg(feature = "torture")]
+mod torture;
 mod trail;
 mod trust;
 mod untrusted_text;

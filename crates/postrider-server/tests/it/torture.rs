@@ -1,0 +1,107 @@
+//! Short torture runs of the real program. To keep a finding as a test, save its smallest plan in
+//! `torture/`.
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::Duration;
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use postrider_testkit::wait_until;
+use serde_json::Value;
+use tokio::io::{AsyncBufReadExt as _, BufReader};
+use tokio::process::Command;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_postrider");
+
+/// The working and temporary directory of a run. Its name is short, to leave room for sockets.
+struct Scratch(PathBuf);
+
+impl Scratch {
+    fn new() -> Self {
+        let path =
+            std::env::temp_dir().join(format!("torture-{}", uuid::Uuid::new_v4().as_fields().0));
+        std::fs::create_dir(&path).unwrap();
+        Self(path)
+    }
+
+    fn torture(&self, arguments: &str) -> Command {
+        let mut command = Command::new(PROGRAM);
+        command.args(["torture", "--json", "--shrink-minutes=0"]).args(arguments.split(' '));
+        command.env("TMPDIR", &self.0).env("DATABASE_URL", "not a database");
+        command.current_dir(&self.0).kill_on_drop(true);
+        command
+    }
+
+    fn is_empty(&self) -> bool {
+        self.0.read_dir().unwrap().next().is_none()
+    }
+
+    /// Counts the processes that work in this directory.
+    fn processes(&self) -> usize {
+        let all = std::fs::read_dir("/proc").into_iter().flatten().flatten();
+        let directories = all.filter_map(|entry| entry.path().join("cwd").read_link().ok());
+        directories.filter(|directory| directory.starts_with(&self.0)).count()
+    }
+}
+
+impl Drop for Scratch {
+    fn drop(&mut self) {
+        let _ = std::fs::remove_dir_all(&self.0);
+    }
+}
+
+async fn report_of(command: &mut Command, code: i32) -> Value {
+    let output = command.output().await.unwrap();
+    let [text, errors] =
+        [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
+    assert_eq!(output.status.code(), Some(code), "{errors}\n{text}");
+    serde_json::from_str::<Value>(&text).unwrap()["run"].take()
+}
+
+#[tokio::test]
+async fn the_saved_plans_run_without_findings_and_leave_nothing_behind() {
+    let plans = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/torture");
+    for plan in plans.read_dir().unwrap() {
+        let scratch = Scratch::new();
+        let report = report_of(scratch.torture("--plan").arg(plan.unwrap().path()), 0).await;
+        for group in ["deliveries", "faults", "checked"] {
+            assert!(report["counts"][group].is_object(), "no {group} in {report}");
+        }
+        assert!(scratch.is_empty());
+    }
+}
+
+#[tokio::test]
+async fn a_program_that_loses_events_is_found_and_its_plan_is_kept() {
+    let scratch = Scratch::new();
+    let broken = scratch.0.join("broken");
+    let filter = r#"[ "$2" = create ] && set -- "$@" --filter '$.type == "none"'"#;
+    std::fs::write(&broken, format!("#!/bin/sh\n{filter}\nexec '{PROGRAM}' \"$@\"\n")).unwrap();
+    std::fs::set_permissions(&broken, std::fs::Permissions::from_mode(0o755)).unwrap();
+    let arguments = "--seed=1 --minutes=0.1 --rate=5 --loads=sql --program=broken --faults";
+    let report = report_of(&mut scratch.torture(arguments), 1).await;
+    assert_eq!(report["findings"][0]["rule"], "lost", "{report}");
+    assert!(report["findings"][0]["timeline"].to_string().contains("committed"), "{report}");
+    let saved = std::fs::read(scratch.0.join("postrider-torture-1/plan.json")).unwrap();
+    assert_eq!(serde_json::from_slice::<Value>(&saved).unwrap(), report["plan"]);
+}
+
+#[tokio::test]
+async fn ctrl_c_during_a_freeze_leaves_no_process_or_file() {
+    let scratch = Scratch::new();
+    let mut command =
+        scratch.torture("--seed=1 --rate=1 --loads=sql --faults=freeze --points=before-fan-out");
+    let mut child = command.stderr(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(child.stderr.take().unwrap()).lines();
+    while !lines.next_line().await.unwrap().unwrap().contains("freeze serve") {}
+    assert!(scratch.processes() > 3 || !cfg!(target_os = "linux"));
+    kill(Pid::from_raw(child.id().unwrap().cast_signed()), Signal::SIGINT).unwrap();
+    assert_eq!(child.wait().await.unwrap().code(), Some(130));
+    assert!(scratch.is_empty());
+    wait_until("all processes have ended", Duration::from_secs(60), async || {
+        (scratch.processes() == 0).then_some(()).ok_or_else(|| "some are running".to_owned())
+    })
+    .await;
+}

@@ -1,0 +1,81 @@
+//! Faults that other users of a database cause with SQL.
+
+use super::{last, tolerate};
+use crate::kinds::{Kind, Target};
+use crate::plan::Fault;
+use crate::postgres::value;
+use crate::world::World;
+use crate::{Result, pause};
+
+/// Defaults that suit an application and would hurt an engine. A fault sets two thirds of them.
+const DEFAULTS: [&str; 15] = [
+    "default_transaction_isolation = serializable",
+    "default_transaction_read_only = on",
+    "statement_timeout = 200",
+    "lock_timeout = 1",
+    "idle_in_transaction_session_timeout = 500",
+    "idle_session_timeout = 2000",
+    "search_path = ''",
+    "standard_conforming_strings = off",
+    "datestyle = 'SQL, DMY'",
+    "intervalstyle = sql_standard",
+    "timezone = 'Pacific/Chatham'",
+    "plan_cache_mode = force_generic_plan",
+    "bytea_output = escape",
+    "synchronous_commit = off",
+    "work_mem = 64",
+];
+
+/// Terminates the backends of one process, or of all.
+pub(super) async fn terminate(world: &World, target: Option<Target>) -> Result {
+    let name = target.map_or("%".into(), |target| target.to_string());
+    let sql = format!(
+        "select pg_terminate_backend(pid) from pg_stat_activity
+         where usename = 'engine' and application_name like '{name}%'"
+    );
+    world.postgres.run(&sql).await.map(drop)
+}
+
+pub(super) async fn disturb(world: &World, fault: Fault) -> Result {
+    tolerate(world, &fault, hold(world, &fault).await);
+    let undo = match fault.kind {
+        Kind::Publication => "drop publication if exists everything",
+        Kind::Defaults => "alter role engine reset all",
+        _ => return Ok(()),
+    };
+    // The server must be up, and no failover may bring the fault back.
+    let _turn = world.turns[Kind::ServerKill as usize].lock().await;
+    world.postgres.run(undo).await.map(drop)
+}
+
+/// Causes the fault on a connection that stays open for its duration.
+async fn hold(world: &World, fault: &Fault) -> Result {
+    let client = world.postgres.connect().await?;
+    let sql = match fault.kind {
+        Kind::Snapshot => "begin isolation level repeatable read; select 1",
+        Kind::Slot => "select pg_create_logical_replication_slot('unread', 'pgoutput', true)",
+        Kind::Publication => "create publication everything for all tables",
+        Kind::NotifyFull => "begin; listen torture; commit; begin; select 1",
+        _ => {
+            let skipped = fault.variant as usize % 3;
+            let chosen = DEFAULTS.iter().enumerate().filter(|(index, _)| index % 3 != skipped);
+            &chosen.flat_map(|(_, set)| ["alter role engine set ", set, ";"]).collect::<String>()
+        }
+    };
+    client.batch_execute(sql).await?;
+    if fault.kind == Kind::Defaults {
+        // Only new connections get the defaults.
+        terminate(world, None).await?;
+    } else if fault.kind == Kind::NotifyFull {
+        // A listener does not read during a transaction. The filling ends with an error.
+        let _ = world.postgres.run(include_str!("../sql/fill_notifications.sql")).await;
+        if value(&client, "select pg_notification_queue_usage() > 0.99").await? != "t" {
+            Err("the queue did not fill")?;
+        }
+    }
+    last(fault, None).await;
+    drop(client);
+    // Lets the backend exit, which frees the slot's name.
+    pause(200).await;
+    Ok(())
+}

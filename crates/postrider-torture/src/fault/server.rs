@@ -1,0 +1,133 @@
+//! Faults of the private PostgreSQL. Only one runs at a time, and each leaves the server running.
+
+use std::path::Path;
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use postrider_checker::{Effect, now};
+
+use super::last;
+use crate::kinds::Kind;
+use crate::plan::Fault;
+use crate::proxy::Hold;
+use crate::sandbox::output_of;
+use crate::world::World;
+use crate::{Result, pause};
+
+/// Makes way for a dump. The long timeout makes the other party the victim of any deadlock.
+const DROP: &str = "set deadlock_timeout = '1min';
+    select pg_terminate_backend(pid) from pg_stat_activity where usename = 'app';
+    drop schema postrider, torture cascade";
+
+/// Ends the transactions that the restore has waited for, as an operator would.
+const END_BLOCKERS: &str = "select pg_terminate_backend(unnest(pg_blocking_pids(pid)))
+    from pg_stat_activity where application_name = 'psql'";
+
+pub(super) async fn disturb(world: &World, fault: Fault, hold: Option<Hold>) -> Result {
+    let postgres = &world.postgres;
+    let mut server = postgres.server.lock().await;
+    match fault.kind {
+        Kind::ClockStep => {
+            let direction = if fault.variant.is_multiple_of(2) { 1 } else { -1 };
+            let offset = direction * i64::from(fault.seconds);
+            let before = now() / 1_000_000 + offset;
+            postgres.set_clock_offset(offset)?;
+            let clock = postgres.run("select floor(extract(epoch from now()))").await?;
+            if !(before..=now() / 1_000_000 + offset).contains(&clock.concat().concat().parse()?) {
+                Err("the clock of this PostgreSQL cannot be changed; pass --without clock-step")?;
+            }
+            last(&fault, hold).await;
+            postgres.set_clock_offset(0)?;
+            // Work that was scheduled by the fast clock waits until the real one gets there.
+            pause(if offset > 0 { fault.seconds * 1000 } else { 0 }).await;
+            return Ok(());
+        }
+        Kind::DiskFull => {
+            postgres.set_disk_full(true)?;
+            if postgres.run("create temporary table probe as select 1").await.is_ok() {
+                Err("the disk of this PostgreSQL cannot be filled; pass --without disk-full")?;
+            }
+            last(&fault, hold).await;
+            postgres.set_disk_full(false)?;
+            // The server stops if it cannot write its log.
+            if postgres.run("checkpoint").await.is_ok() {
+                return Ok(());
+            }
+        }
+        Kind::ServerKill => {
+            server.kill_hard().await;
+            last(&fault, hold).await;
+        }
+        _ => drop(hold),
+    }
+    Ok(server.restart().await?)
+}
+
+/// Copies the database, lets the run continue, and then returns to the copy.
+pub(super) async fn rewind(world: &World, fault: Fault) -> Result {
+    let (postgres, to) = (&world.postgres, now());
+    let copy = postgres.data.with_file_name("copy");
+    world.ledger.is_rewinding.set(true);
+    let (tool, arguments) = match fault.kind {
+        Kind::Failover => ("pg_basebackup", ["--checkpoint=fast", "--no-manifest", "--pgdata"]),
+        _ => ("pg_dump", ["--schema=postrider", "--schema=torture", "--file"]),
+    };
+    let mut copying = postgres.tool(&world.sandbox, tool);
+    // A dump fails if a watch or a migration changes the schema at the wrong moment.
+    if let Err(error) = output_of(copying.args(arguments).arg(&copy).arg("--no-sync")).await {
+        world.ledger.is_rewinding.set(false);
+        super::tolerate(world, &fault, Err(error));
+        return Ok(());
+    }
+    last(&fault, None).await;
+    let suspended = world.witness.suspend(world).await?;
+    let id = world.journal.begin(fault, Effect::Rewind { to });
+    match fault.kind {
+        Kind::Failover => promote(world, &copy, fault.variant % 6).await?,
+        _ => restore(world, &copy).await?,
+    }
+    // The copy may predate the migration of a deploy.
+    let migrated = world.migrated.borrow()[1..].to_vec();
+    for program in migrated {
+        super::tolerate(world, &fault, world.operate_with(program, &["migrate"]).await.map(drop));
+    }
+    drop(suspended);
+    world.ledger.is_rewinding.set(false);
+    world.journal.end(id);
+    Ok(())
+}
+
+/// Replaces the server with a standby at the same address, which is read-only at first.
+async fn promote(world: &World, standby: &Path, read_only_seconds: u32) -> Result {
+    let (data, mut server) = (&world.postgres.data, world.postgres.server.lock().await);
+    // Unlike SIGKILL, this leaves neither backends nor shared memory behind.
+    kill(Pid::from_raw(server.pid().ok_or("the server is down")?.cast_signed()), Signal::SIGQUIT)?;
+    while data.join("postmaster.pid").exists() {
+        pause(20).await;
+    }
+    server.kill_hard().await;
+    std::fs::remove_dir_all(data)?;
+    std::fs::rename(standby, data)?;
+    std::fs::write(data.join("standby.signal"), "")?;
+    server.restart().await?;
+    pause(read_only_seconds * 1000).await;
+    world.postgres.run("select pg_promote(true, 300)").await.map(drop)
+}
+
+/// Replaces both schemas in one transaction. The engines keep their connections.
+async fn restore(world: &World, dump: &Path) -> Result {
+    let mut psql = world.postgres.tool(&world.sandbox, "psql");
+    psql.args(["-X", "--single-transaction", "--set=ON_ERROR_STOP=1", "-c", DROP, "-f"]).arg(dump);
+    let ending_blockers = async {
+        loop {
+            pause(3000).await;
+            let _ = world.postgres.run(END_BLOCKERS).await;
+        }
+    };
+    tokio::select! {
+        restored = output_of(&mut psql) => restored?,
+        never = ending_blockers => never,
+    };
+    world.postgres.run("analyze").await?;
+    Ok(std::fs::remove_file(dump)?)
+}

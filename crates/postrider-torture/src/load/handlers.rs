@@ -1,0 +1,112 @@
+//! The driver's side of Rust handlers and of `tail --exec`: records attempts and decides outcomes.
+//!
+//! Lines are timed as they arrive. That keeps their order across processes, because a job can move
+//! to another process only through the proxies, which run on this thread.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use postrider_checker::{Delivery, Fact, now};
+use serde_json::Value;
+use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::process::{ChildStdin, ChildStdout};
+use tokio::sync::Mutex;
+
+use crate::kinds::{Point, Target};
+use crate::random::Random;
+use crate::world::World;
+use crate::{Result, pause, spawn};
+
+/// The command of `tail --exec`, which prints the same lines as `torture-worker`.
+const COMMAND: &str = r#"printf '{"call":%s,"subscription":"command","event":"%s","attempt":%s}\n' \
+    $$ "$POSTRIDER_EVENT_ID" "$POSTRIDER_EVENT_ATTEMPT"
+sleep 2
+kill -0 $PPID 2>/dev/null || { sleep 10; echo '{"orphan":true}'; exit; }
+printf '{"call":%s,"end":"done"}\n' $$"#;
+
+/// Returns the command line of a worker or a `tail`.
+pub(crate) fn arguments(world: &World, target: Target) -> Vec<&str> {
+    if !target.is_worker() {
+        return vec!["tail", "--subscription", "command", "--concurrency", "20", "--exec", COMMAND];
+    }
+    let handled = world.recipients.iter().filter(|recipient| recipient.load.needs_workers());
+    let mut words = vec!["torture-worker", "--in-transaction", "transactional"];
+    words.extend(handled.map(|recipient| recipient.name.as_str()));
+    words
+}
+
+/// Serves one process until its output ends.
+pub(crate) async fn serve(
+    world: Rc<World>,
+    target: Target,
+    name: String,
+    input: ChildStdin,
+    output: ChildStdout,
+) -> Result {
+    let (writer, input) = (world.journal.writer(&name)?, Rc::new(Mutex::new(input)));
+    let mut random = Random::new(world.plan.seed, &name);
+    let (mut lines, mut running) = (BufReader::new(output).lines(), BTreeMap::new());
+    while let Some(line) = lines.next_line().await? {
+        let line: Value = serde_json::from_str(&line)?;
+        if line["orphan"] == true {
+            let summary = format!("a command was still running 10 s after {name} had ended");
+            world.journal.find("shutdown", summary, (now(), now()), Vec::new());
+            continue;
+        }
+        let call = line["call"].as_u64().ok_or("a line has no call number")?;
+        if let Some(end) = line["end"].as_str() {
+            let delivery = running.remove(&call).ok_or("an attempt ended without a start")?;
+            let fact = if end == "done" { Fact::Succeeded } else { Fact::Failed };
+            world.journal.write(&writer, fact(delivery));
+            continue;
+        }
+        world.process(target).has_started.set(true);
+        let delivery = delivery_of(&line);
+        let (work_ms, outcome) = decide(&delivery.recipient, &mut random);
+        running.insert(call, delivery.clone());
+        world.journal.write(&writer, Fact::Started(delivery));
+        let (world, input) = (Rc::clone(&world), Rc::clone(&input));
+        spawn(async move {
+            world.process(target).proxy.pass(Point::InHandler).await;
+            if target.is_worker() {
+                pause(work_ms).await;
+                let answer = format!("{call} {outcome}\n");
+                // The worker may have been killed.
+                let _ = input.lock().await.write_all(answer.as_bytes()).await;
+            }
+        });
+    }
+    for delivery in running.into_values() {
+        world.journal.write(&writer, Fact::Failed(delivery));
+    }
+    Ok(())
+}
+
+fn delivery_of(line: &Value) -> Delivery {
+    let arguments = line["arguments"].as_str().unwrap_or("null");
+    let arguments: Value = serde_json::from_str(arguments).unwrap_or_default();
+    let item = line["event"].as_str().or(arguments["item"].as_str());
+    Delivery {
+        item: item.map_or_else(|| format!("job:{}", line["job"]), Into::into),
+        recipient: line["subscription"].as_str().unwrap_or_default().into(),
+        job: line["job"].as_i64(),
+        attempt: line["attempt"].as_u64().map(|attempt| attempt as u32),
+        replay: None,
+    }
+}
+
+/// Returns how many milliseconds an attempt takes, and how it ends.
+fn decide(recipient: &str, random: &mut Random) -> (u32, &'static str) {
+    let work_ms = match recipient {
+        "one-attempt" => return (random.between(500, 3000), "done"),
+        "limited" | "queued" => random.between(20, 150),
+        "transactional" => 0,
+        _ if random.one_in(50) => random.between(100, 1000),
+        _ => random.between(0, 5),
+    };
+    match random.between(1, 40) {
+        1 => (work_ms, "retry"),
+        2 => (work_ms, "snooze"),
+        _ => (work_ms, "done"),
+    }
+}

@@ -1,0 +1,80 @@
+//! Commands that operators run during the load. Faults may make any of them fail.
+
+use std::rc::Rc;
+
+use postrider_checker::{Action, Fact};
+use tokio::task::JoinHandle;
+
+use crate::kinds::Load;
+use crate::random::Random;
+use crate::world::World;
+use crate::{Result, pause, spawn};
+
+/// The command that watches the accounts.
+pub(super) const WATCH: &str =
+    "watch torture.account account.changed account:{id} --columns balance";
+
+const BULK: [(&str, Option<Action>); 6] = [
+    ("jobs bulk cancel --subscription chores", Some(Action::Cancel)),
+    ("jobs bulk retry --subscription chores", Some(Action::Retry)),
+    ("jobs bulk move --subscription chores --in 2s", None),
+    ("subscriptions pause chores", None),
+    ("subscriptions resume chores", None),
+    ("subscriptions resume chores", None),
+];
+
+pub(super) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
+    let loads = [(Load::Bulk, 5), (Load::Watches, 20), (Load::Webhooks, 30)];
+    let loads = loads.into_iter().filter(|(load, _)| world.plan.has(*load));
+    loads.map(|(load, seconds)| spawn(keep_acting(Rc::clone(world), load, seconds))).collect()
+}
+
+async fn keep_acting(world: Rc<World>, load: Load, mean_seconds: u32) {
+    let mut random = Random::new(world.plan.seed, &load.to_string());
+    while world.has_load.get() {
+        if random.one_in(mean_seconds * 2) {
+            count(&world, &load.to_string(), &act(&world, load, &mut random).await);
+        }
+        pause(500).await;
+    }
+}
+
+pub(super) fn count(world: &World, name: &str, result: &Result) {
+    world.journal.count("commands", if result.is_ok() { name } else { "failed" }, 1);
+}
+
+async fn act(world: &World, load: Load, random: &mut Random) -> Result {
+    let command = match load {
+        Load::Webhooks => return retry_endpoints(world).await,
+        Load::Watches => format!("{WATCH} --include {}", random.pick(&["none", "new", "both"])),
+        _ => {
+            let (command, action) = random.pick(&BULK);
+            if let Some(action) = action {
+                let recipient = Some("chores".into());
+                world.journal.record(Fact::Operator { action, recipient, item: None });
+            }
+            command.into()
+        }
+    };
+    world.operate(&command).await.map(drop)
+}
+
+/// Sends failed webhooks now, whose next attempt may be hours away.
+pub(crate) async fn retry_endpoints(world: &World) -> Result {
+    if world.operate("endpoints retry 1").await.is_ok() {
+        return world.operate("endpoints retry 2").await.map(drop);
+    }
+    // The first releases lack the command.
+    world.operate("jobs bulk move --subscription webhook.delivery --in 1s").await.map(drop)
+}
+
+/// Ends whatever would keep the system from coming to rest.
+pub(crate) async fn finish(world: &World) -> Result {
+    if world.plan.has(Load::Bulk) {
+        world.operate("subscriptions resume chores").await?;
+    }
+    if world.plan.has(Load::Schedules) {
+        world.operate("periodic pause clock").await?;
+    }
+    super::replays::backfill(world).await
+}

@@ -1,0 +1,242 @@
+//! Business transactions that record events, enqueue jobs and change the watched table.
+
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+use std::time::Duration;
+
+use postrider_checker::{Fact, Item, Micros, Outcome, now};
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep_until};
+use tokio_postgres::Client;
+
+use super::recipients::{LARGE, ORDERS, RARE, WATCHED};
+use crate::journal::SECOND;
+use crate::kinds::{Kind, Load, Target};
+use crate::postgres::{self, rows, value};
+use crate::random::Random;
+use crate::world::World;
+use crate::{Result, pause};
+
+/// The number of producers that share the plan's rate.
+const PRODUCERS: u32 = 4;
+/// The account of the open writer, which no other producer waits for.
+const RESERVED_ACCOUNT: u32 = 1000;
+
+/// What the producers remember.
+#[derive(Default)]
+pub(crate) struct Ledger {
+    /// The source of transaction numbers and positions, which no restore sets back.
+    last: Cell<u64>,
+    /// The transactions that got no answer to COMMIT, or that a rewind may undo (true).
+    in_doubt: RefCell<Vec<(u64, bool)>>,
+    /// Whether the copy that a rewind returns to may have been taken.
+    pub(crate) is_rewinding: Cell<bool>,
+}
+
+impl Ledger {
+    fn next(&self) -> u64 {
+        self.last.replace(self.last.get() + 1)
+    }
+}
+
+/// A planned transaction.
+struct Business {
+    account: u32,
+    /// The types of its events and the kinds of its jobs.
+    items: Vec<&'static str>,
+    /// The time between the last write and the end.
+    hold_ms: u32,
+    commits: bool,
+}
+
+pub(super) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
+    // A transaction has two orders on average.
+    let interval = Duration::from_secs(2) * PRODUCERS / world.plan.rate;
+    let mut streams = vec![(None, interval); PRODUCERS as usize];
+    streams.push((Some(RARE), Duration::from_secs(1)));
+    if world.plan.has(Load::Large) {
+        streams.push((Some(LARGE), Duration::from_secs(6)));
+    }
+    let start = |(number, (only, interval))| {
+        let random = Random::new(world.plan.seed, &format!("producer {number}"));
+        crate::spawn(produce(Rc::clone(world), random, only, interval))
+    };
+    streams.into_iter().enumerate().map(start).collect()
+}
+
+async fn produce(world: Rc<World>, mut random: Random, only: Option<&'static str>, gap: Duration) {
+    let (mut client, mut due) = (None, Instant::now());
+    while world.has_load.get() {
+        let (business, began) = (draw(&world, &mut random, only), now());
+        if client.is_none() {
+            client = connect(&world).await.ok();
+        }
+        match &client {
+            None => pause(300).await,
+            Some(open) => {
+                if let Err(error) = transact(&world, open, &business).await {
+                    judge_failure(&world, &*error, began);
+                    client = None;
+                }
+            }
+        }
+        // A producer that fell behind catches up by at most a second.
+        due = due.max(Instant::now() - Duration::from_secs(1)) + gap * random.between(5, 15) / 10;
+        sleep_until(due).await;
+    }
+}
+
+/// Keeps a transaction with events open, and commits it long after later ones.
+pub(crate) async fn write_slowly(world: &World, seconds: u32) -> Result {
+    let mut items = ORDERS.to_vec();
+    items.extend(world.plan.has(Load::Watches).then_some(WATCHED));
+    items.extend(world.plan.has(Load::Jobs).then_some("jobs-ordered"));
+    let (account, hold_ms) = (RESERVED_ACCOUNT, seconds * 1000);
+    let business = Business { account, items, hold_ms, commits: true };
+    transact(world, &connect(world).await?, &business).await
+}
+
+async fn connect(world: &World) -> Result<Client> {
+    let port = world.process(Target::Producers).proxy.port;
+    postgres::connect(&world.postgres.url("app", port, "producers").parse()?).await
+}
+
+fn draw(world: &World, random: &mut Random, only: Option<&'static str>) -> Business {
+    let mut items = match only {
+        Some(LARGE) => vec![LARGE; 5],
+        Some(name) => vec![name],
+        None => (0..random.between(1, 3)).map(|_| random.pick(&ORDERS)).collect(),
+    };
+    let extras = [
+        (Load::Watches, WATCHED, 6),
+        (Load::Jobs, "jobs", 6),
+        (Load::Jobs, "jobs-ordered", 10),
+        (Load::Bulk, "chores", if only.is_some() { 1 } else { 50 }),
+    ];
+    for (load, name, chances) in extras {
+        if random.one_in(chances) && world.plan.has(load) {
+            items.push(name);
+        }
+    }
+    let hold_ms = random.between(1, 300) * u32::from(random.one_in(world.plan.rate.max(10)));
+    let account = random.between(1, world.plan.rate.clamp(6, RESERVED_ACCOUNT - 1));
+    Business { account, items, hold_ms, commits: !random.one_in(12) }
+}
+
+/// Returns statements that create one item, and return its name unless it is a duplicate.
+fn statement(name: &str, account: u32, number: u64) -> String {
+    let (key, tenant) = (format!("'account:{account}'"), format!("tenant => 't{}'", account % 2));
+    match name {
+        WATCHED => format!(
+            "update torture.account set balance = balance + 1 where id = {account};
+             select id, type from postrider.event
+             where seq = (select currval('postrider.event_seq'));"
+        ),
+        _ if name.contains('.') => {
+            let size = if name == LARGE { 200_000 } else { 20 };
+            let data = format!("jsonb_build_object('text', repeat('x', {size}))");
+            format!("select postrider.record('{name}', {key}, {data}, {tenant}), '{name}';")
+        }
+        _ => {
+            let options = match (name, number % 3) {
+                ("jobs-ordered", _) | ("jobs", 0) => "",
+                (_, 1) => ", delay => '2 s', unique_by => '{account}'",
+                _ => ", delay => '3 s'",
+            };
+            format!(
+                r#"select 'task-{number}', '{name}' from postrider.enqueue('{name}',
+                   '{{"item": "task-{number}", "account": {account}}}', key => {key},
+                   {tenant}{options}) where result = 'inserted';"#
+            )
+        }
+    }
+}
+
+/// Describes an item. The caller holds the account's lock, so positions follow the commit order.
+fn item(world: &World, account: u32, id: &str, name: &str) -> Item {
+    let tenant = if name == WATCHED { String::new() } else { format!("t{}", account % 2) };
+    let recipients = world.recipients.iter();
+    let to = recipients.filter(|to| to.name == name || to.wants(name, &tenant));
+    Item {
+        item: id.into(),
+        to: to.map(|recipient| recipient.name.clone()).collect(),
+        tenant,
+        key: format!("account:{account}"),
+        position: Some(world.ledger.next()),
+        maybe_to: Vec::new(),
+    }
+}
+
+async fn transact(world: &World, client: &Client, business: &Business) -> Result {
+    let (ledger, journal, account) = (&world.ledger, &world.journal, business.account);
+    let (number, began) = (ledger.next(), now());
+    let mut sql = format!(
+        "begin; insert into torture.transaction values ({number});
+         select pg_current_xact_id() from torture.account where id = {account} for update;"
+    );
+    sql.extend(business.items.iter().map(|name| statement(name, account, ledger.next())));
+    let rows = rows(client, &sql).await?;
+    let (first, rows) = rows.split_first().ok_or("the account is missing")?;
+    let items = rows.iter().map(|row| item(world, account, &row[0], &row[1])).collect();
+    let transaction = number.to_string();
+    let xid = Some(first[0].parse()?);
+    journal.record(Fact::Produced { transaction: transaction.clone(), xid, items });
+    if business.hold_ms > 0 {
+        pause(business.hold_ms).await;
+    }
+    let result = client.batch_execute(if business.commits { "commit" } else { "rollback" }).await;
+    let (outcome, word) = match (business.commits, &result) {
+        (false, _) => (Outcome::RolledBack, "rolled back"),
+        (true, Ok(())) => (Outcome::Committed, "committed"),
+        (true, Err(_)) => (Outcome::Unknown, "ambiguous"),
+    };
+    let may_be_undone = ledger.is_rewinding.get()
+        || journal.faults_between(began, now()).iter().any(|fault| fault.kind.rewinds());
+    if business.commits && (result.is_err() || may_be_undone) {
+        ledger.in_doubt.borrow_mut().push((number, may_be_undone));
+    }
+    journal.record(Fact::Ended { transaction, outcome });
+    for row in rows {
+        journal.count(if row[1].contains('.') { "events" } else { "jobs" }, word, 1);
+    }
+    Ok(result?)
+}
+
+/// Reports a business write that the server refused, unless a fault of the server explains it.
+fn judge_failure(world: &World, error: &(dyn std::error::Error + 'static), began: Micros) {
+    world.journal.log("producers", &crate::describe(error));
+    let refusal = error.downcast_ref().and_then(tokio_postgres::Error::as_db_error);
+    let Some(refusal) = refusal.filter(|refusal| refusal.severity() == "ERROR") else { return };
+    // The queue is filled so fast that it can go from half to full during a transaction.
+    let is_filling =
+        world.journal.spans.borrow().iter().any(|span| {
+            span.fault.kind == Kind::NotifyFull && (span.began - began).abs() < 5 * SECOND
+        });
+    let faults = world.journal.faults_between(began, now());
+    if !is_filling && !faults.iter().any(|fault| fault.kind.changes_server()) {
+        let summary = format!("a business write failed: {}", refusal.message());
+        world.journal.find("business-write", summary, (began, now()), Vec::new());
+    }
+}
+
+/// Decides doubtful transactions by their business rows, if the server may have reused transaction
+/// ids. Otherwise the checker asks `pg_xact_status`.
+pub(crate) async fn resolve(world: &World, client: &Client) -> Result {
+    let faults = world.journal.faults_between(0, now());
+    if !faults.iter().any(|fault| fault.kind.changes_server()) {
+        return Ok(());
+    }
+    for (number, may_be_undone) in world.ledger.in_doubt.take() {
+        let sql = format!("select id from torture.transaction where id = {number}");
+        let outcome = match value(client, &sql).await?.is_empty() {
+            false => Outcome::Committed,
+            true if may_be_undone => {
+                world.journal.count("transactions", "undone", 1);
+                Outcome::Lost
+            }
+            true => Outcome::RolledBack,
+        };
+        world.journal.record(Fact::Ended { transaction: number.to_string(), outcome });
+    }
+    Ok(())
+}

@@ -1,0 +1,127 @@
+//! Pull clients. Each subscription has one for each server, which settles at either.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use postrider_checker::{Delivery, Fact, Writer};
+use serde_json::{Value, json};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+
+use super::replays::{BACKFILLED, REPLAYED};
+use crate::kinds::Target;
+use crate::random::Random;
+use crate::world::World;
+use crate::{Result, pause};
+
+const SERVERS: [Target; 2] = [Target::ServeA, Target::ServeB];
+const LEASE_MS: u32 = 20_000;
+/// Half the lease, so that a client never works on events whose lease has expired.
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+struct Client {
+    world: Rc<World>,
+    subscription: String,
+    server: usize,
+    writer: Writer,
+}
+
+pub(super) fn start(world: &Rc<World>) {
+    for recipient in world.recipients.iter().filter(|to| to.flag("--sink") == Some("pull")) {
+        for server in 0..SERVERS.len() {
+            let pulling = keep_pulling(Rc::clone(world), recipient.name.clone(), server);
+            world.start(recipient.name.clone(), Box::pin(pulling));
+        }
+    }
+}
+
+async fn keep_pulling(world: Rc<World>, subscription: String, server: usize) -> Result {
+    let name = format!("{subscription}.{server}");
+    let mut random = Random::new(world.plan.seed, &name);
+    let client = Client { writer: world.journal.writer(&name)?, world, subscription, server };
+    loop {
+        if let Err(error) = client.work(random.between(5, 50), !random.one_in(30)).await {
+            client.world.journal.log(&name, &error.to_string());
+            pause(1000).await;
+        }
+    }
+}
+
+/// Pulls events and acknowledges them only after `seconds`.
+pub(crate) async fn acknowledge_late(world: &Rc<World>, seconds: u32) -> Result {
+    let writer = world.journal.writer("pull.late")?;
+    let client = Client { world: Rc::clone(world), subscription: "pull".into(), server: 0, writer };
+    for _ in 0..5 {
+        if client.work(seconds * 1000, true).await? {
+            return Ok(());
+        }
+    }
+    Err("the other clients got all events".into())
+}
+
+impl Client {
+    /// Handles one batch, and returns whether it had events.
+    async fn work(&self, work_ms: u32, succeeds: bool) -> Result<bool> {
+        let path = format!("subscriptions/{}/pull", self.subscription);
+        let request = json!({ "events_max": 100, "wait_ms": 3000, "lease_ms": LEASE_MS });
+        let batch = self.post(self.server, &path, &request).await?;
+        if batch.is_empty() {
+            return Ok(false);
+        }
+        batch.iter().for_each(|pulled| self.write(Fact::Started, pulled));
+        pause(work_ms).await;
+        let fact = if succeeds { Fact::Succeeded } else { Fact::Failed };
+        batch.iter().for_each(|pulled| self.write(fact, pulled));
+        let receipts: Value = batch.iter().map(|pulled| pulled["receipt"].clone()).collect();
+        let (path, request) = match succeeds {
+            true => ("pull/acknowledge", json!({ "receipts": receipts })),
+            false => ("pull/refuse", json!({ "receipts": receipts, "error": "failed on purpose" })),
+        };
+        let answers = match self.post(self.server, path, &request).await {
+            Ok(answers) => answers,
+            Err(_) => self.post(1 - self.server, path, &request).await?,
+        };
+        for (pulled, answer) in batch.iter().zip(answers) {
+            self.world.journal.count("receipts", answer.as_str().unwrap_or_default(), 1);
+            if succeeds && answer == "taken" {
+                self.write(Fact::Accepted, pulled);
+            }
+        }
+        Ok(true)
+    }
+
+    fn write(&self, fact: fn(Delivery) -> Fact, pulled: &Value) {
+        let delivery = Delivery {
+            item: pulled["event"]["id"].as_str().unwrap_or_default().into(),
+            recipient: self.subscription.clone(),
+            attempt: pulled["attempt"].as_u64().map(|attempt| attempt as u32),
+            replay: (pulled["is_replay"] == true && self.subscription != BACKFILLED)
+                .then(|| REPLAYED.into()),
+            job: None,
+        };
+        self.world.journal.write(&self.writer, fact(delivery));
+    }
+
+    /// Sends a request in HTTP/1.0, whose response ends with the connection.
+    async fn post(&self, server: usize, path: &str, body: &Value) -> Result<Vec<Value>> {
+        let port =
+            self.world.process(SERVERS[server]).http_port.get().ok_or("the server is down")?;
+        let (body, mut response) = (body.to_string(), String::new());
+        let request = format!(
+            "POST /v1/{path} HTTP/1.0\r\nhost: 127.0.0.1:{port}\r\n\
+             content-type: application/json\r\ncontent-length: {}\r\n\r\n{body}",
+            body.len()
+        );
+        let exchange = async {
+            let mut stream = TcpStream::connect(("127.0.0.1", port)).await?;
+            stream.write_all(request.as_bytes()).await?;
+            stream.read_to_string(&mut response).await
+        };
+        tokio::time::timeout(TIMEOUT, exchange).await??;
+        let (_, body) = response.split_once("\r\n\r\n").ok_or("the response is incomplete")?;
+        match serde_json::from_str(body)? {
+            Value::Array(list) => Ok(list),
+            problem => Err(format!("{path}: {problem}").into()),
+        }
+    }
+}

@@ -1,0 +1,133 @@
+//! The subscriptions, job kinds and endpoints of each load, and what is promised to them.
+//!
+//! Flags have the spelling that every release accepts.
+
+use postrider_checker::{Fact, Limit, Per};
+
+use super::replays::{BACKFILLED, REPLAYED};
+use crate::Result;
+use crate::kinds::Load;
+use crate::plan::Plan;
+use crate::world::World;
+
+const PLACED: &str = "order.placed";
+const PAID: &str = "order.paid";
+const SHIPPED: &str = "order.shipped";
+/// The types that share the plan's rate.
+pub(super) const ORDERS: [&str; 3] = [PLACED, PAID, SHIPPED];
+/// The type for slow recipients: about one event per second at any rate.
+pub(super) const RARE: &str = "report.due";
+/// The type of large events.
+pub(super) const LARGE: &str = "file.uploaded";
+/// The type of the watched table's events.
+pub(super) const WATCHED: &str = "account.changed";
+/// All types.
+pub(super) const TYPES: [&str; 6] = [PLACED, PAID, SHIPPED, RARE, LARGE, WATCHED];
+
+/// The load, name, types and flags of each recipient. One without types is a job kind.
+const RECIPIENTS: [(Load, &str, &[&str], &str); 21] = [
+    (Load::Workers, "plain", &[PLACED, LARGE, WATCHED], ""),
+    (Load::Workers, "ordered", &[PAID, LARGE, WATCHED], "--in-order block"),
+    (Load::Workers, "limited", &[RARE, LARGE], "--lanes tenant --running 2"),
+    (Load::Workers, "throttled", &[RARE], "--lanes subscription --running 5 --rate 5/1s"),
+    (Load::Workers, "coalesced", &[SHIPPED], "--coalesce"),
+    (Load::Workers, "transactional", &[SHIPPED], "--queue transactions"),
+    (Load::Workers, "queued", &[RARE, LARGE], "--queue narrow"),
+    (Load::Workers, "one-attempt", &[RARE], "--max-attempts 1 --lanes tenant --running 20"),
+    (Load::Commands, "command", &[RARE, LARGE], "--max-attempts 1"),
+    (Load::Webhooks, "endpoint:1", &[PLACED, LARGE], "--tenant t0 --at-once 4"),
+    (Load::Webhooks, "endpoint:2", &[RARE], "--tenant t1 --at-once 1"),
+    (Load::Pull, "pull", &[PAID], "--sink pull"),
+    (Load::Pull, "pull-ordered", &[PLACED, WATCHED], "--sink pull --in-order block"),
+    (Load::Pull, "pull-queued", &[RARE, LARGE], "--sink pull --queue narrow"),
+    (Load::Replays, REPLAYED, &[RARE], "--sink pull"),
+    (Load::Replays, BACKFILLED, &[RARE, WATCHED], "--sink pull --in-order block --from beginning"),
+    (Load::Sql, "function", &[PAID, WATCHED], "--sink sql --set function=torture.apply"),
+    (Load::Jobs, "jobs", &[], ""),
+    (Load::Jobs, "jobs-ordered", &[], "--in-order block"),
+    (Load::Schedules, "ticks", &[], ""),
+    (Load::Bulk, "chores", &[], "--lanes tenant --running 10"),
+];
+
+/// The limit of the queue that handlers and pull clients share.
+const NARROW_MAX: u32 = 4;
+
+/// A subscription, job kind or endpoint.
+pub(crate) struct Recipient {
+    pub(crate) load: Load,
+    pub(crate) name: String,
+    pub(crate) types: &'static [&'static str],
+    flags: &'static str,
+}
+
+/// Returns the recipients of a plan.
+pub(crate) fn of(plan: &Plan) -> Vec<Recipient> {
+    let listed = RECIPIENTS.map(|(load, name, types, flags)| Recipient {
+        load,
+        name: name.into(),
+        types,
+        flags,
+    });
+    // With so few attempts, an outage that used them would discard events.
+    let brokers = plan.brokers.iter().map(|broker| Recipient {
+        load: Load::Brokers,
+        name: broker.to_string(),
+        types: &[SHIPPED],
+        flags: "--max-attempts 5 --in-order skip",
+    });
+    listed.into_iter().chain(brokers).filter(|recipient| plan.has(recipient.load)).collect()
+}
+
+impl Recipient {
+    /// Returns the flags that declare the recipient.
+    pub(super) fn flags(&self) -> String {
+        let mut flags = self.flags.to_owned();
+        flags.extend(self.types.iter().flat_map(|name| [" --type ", name]));
+        if self.load != Load::Webhooks {
+            // No attempt times out during the longest outage.
+            flags += " --backoff 200ms..2s --timeout-ms 900000";
+        }
+        flags
+    }
+
+    pub(super) fn wants(&self, event_type: &str, tenant: &str) -> bool {
+        self.types.contains(&event_type) && self.flag("--tenant").is_none_or(|own| own == tenant)
+    }
+
+    pub(super) fn flag(&self, name: &str) -> Option<&str> {
+        self.flags.split(' ').skip_while(|word| *word != name).nth(1)
+    }
+}
+
+/// Limits the shared queue, and tells the checker what the flags promise.
+pub(super) async fn record_promises(world: &World) -> Result {
+    let mut narrow = Limit { running_max: Some(NARROW_MAX), ..Limit::default() };
+    for recipient in &world.recipients {
+        let name = &recipient.name;
+        world.journal.record(Fact::Recipient(postrider_checker::Recipient {
+            name: name.clone(),
+            ordered: recipient.flag("--in-order").is_some(),
+            coalesces: recipient.flags.contains("--coalesce"),
+            exactly_once: name == "transactional" || recipient.load == Load::Sql,
+            other_producers: recipient.load == Load::Schedules,
+        }));
+        if let Some(running) = recipient.flag("--running").or(recipient.flag("--at-once")) {
+            let rate = recipient.flag("--rate").and_then(|rate| rate.strip_suffix("/1s"));
+            let is_per_tenant = recipient.flag("--lanes") == Some("tenant");
+            world.journal.record(Fact::Limit(Limit {
+                recipients: vec![name.clone()],
+                per: if is_per_tenant { Per::Tenant } else { Per::All },
+                running_max: Some(running.parse()?),
+                rate: rate.map(str::parse).transpose()?.map(|starts| (starts, 1000)),
+            }));
+        }
+        if recipient.flag("--queue") == Some("narrow") {
+            narrow.recipients.push(name.clone());
+        }
+    }
+    if !narrow.recipients.is_empty() {
+        world.operate(&format!("queues limit narrow --running {NARROW_MAX}")).await?;
+        world.journal.record(Fact::Limit(narrow));
+    }
+    Ok(())
+}

@@ -1,0 +1,88 @@
+//! The programs under test, and which loads and faults this machine can run.
+
+use std::path::PathBuf;
+
+use postrider_embedded::Binaries;
+
+use crate::Result;
+use crate::kinds::{Broker, Kind, Load};
+use crate::sandbox::{Sandbox, find, output_of};
+
+/// A build of `postrider`.
+#[derive(Clone)]
+pub(crate) struct Program {
+    pub(crate) path: PathBuf,
+    pub(crate) has_worker: bool,
+    pub(crate) has_replays: bool,
+}
+
+/// The programs that runs use.
+#[derive(Clone)]
+pub(crate) struct Machine {
+    /// The first one sets up the database and starts everywhere. Deploys bring in the others.
+    pub(crate) programs: Vec<Program>,
+    /// This program, which reads the brokers.
+    pub(crate) own: PathBuf,
+    pub(crate) postgres: Binaries,
+    /// The first program's list of sinks.
+    sinks: String,
+}
+
+impl Machine {
+    pub(crate) async fn inspect(own: PathBuf, paths: &[PathBuf]) -> Result<Self> {
+        let sandbox = Sandbox::create()?;
+        let mut programs = Vec::new();
+        for path in if paths.is_empty() { std::slice::from_ref(&own) } else { paths } {
+            let path = std::path::absolute(path)?;
+            let help = async |name| output_of(sandbox.command(&path).args([name, "--help"])).await;
+            if !help("serve").await?.contains("--listen") {
+                Err(format!("--program {} is not a build of postrider", path.display()))?;
+            }
+            let has_worker = help("torture-worker").await.is_ok();
+            let has_replays = help("replay").await.is_ok();
+            programs.push(Program { path, has_worker, has_replays });
+        }
+        let mut list = sandbox.command(&programs[0].path);
+        let sinks = output_of(list.args(["subscriptions", "sinks"])).await?;
+        Ok(Self { programs, own, postgres: postrider_embedded::find_or_download().await?, sinks })
+    }
+
+    /// Returns what a load lacks here, if anything.
+    pub(crate) fn lacks_for_load(&self, load: Load) -> Option<String> {
+        // Deploys may leave only the programs that do not advance replays.
+        if load == Load::Replays && !self.programs.iter().all(|program| program.has_replays) {
+            return Some("the command `replay` in every --program".into());
+        }
+        (load.needs_workers() && !self.programs[0].has_worker)
+            .then(|| "a first --program that has the command `torture`".into())
+    }
+
+    /// Returns what a fault lacks here, if anything.
+    pub(crate) fn lacks_for_fault(&self, kind: Kind) -> Option<String> {
+        let has_tool = |name| self.postgres.directory().join(name).is_file();
+        let (is_present, need) = match kind {
+            Kind::ClockStep | Kind::DiskFull => {
+                (cfg!(target_os = "linux") && find("cc").is_some(), "Linux and a C compiler (cc)")
+            }
+            // Earlier versions would write 8 GB.
+            Kind::NotifyFull => (
+                self.postgres.version().major() >= 17,
+                "PostgreSQL 17 or later (set POSTRIDER_POSTGRES_BIN)",
+            ),
+            Kind::Pooler => (find("pgbouncer").is_some(), "pgbouncer"),
+            Kind::Failover => (has_tool("pg_basebackup"), "pg_basebackup"),
+            Kind::Restore => (has_tool("pg_dump") && has_tool("psql"), "pg_dump and psql"),
+            _ => return None,
+        };
+        (!is_present).then(|| need.into())
+    }
+
+    /// Returns what a broker lacks here, if anything.
+    pub(crate) fn lacks_for_broker(&self, broker: Broker) -> Option<String> {
+        if !self.sinks.contains(&broker.to_string()) {
+            return Some("a program that was built with this sink".into());
+        }
+        let server = crate::load::brokers::kind_of(broker).program();
+        find(server).is_none().then(|| server.into())
+    }
+}

@@ -1,0 +1,97 @@
+//! The result of a run, as text and as JSON.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use postrider_checker::Micros;
+use serde::Serialize;
+
+use crate::plan::Plan;
+
+/// The number of periods in which memory is reported.
+pub(crate) const PERIODS: usize = 10;
+
+/// A violated promise.
+#[derive(Clone, Serialize)]
+pub(crate) struct Finding {
+    pub(crate) rule: &'static str,
+    pub(crate) summary: String,
+    pub(crate) timeline: Vec<Moment>,
+}
+
+/// A line of a timeline.
+#[derive(Clone, Serialize)]
+pub(crate) struct Moment {
+    pub(crate) at: Micros,
+    pub(crate) by: String,
+    pub(crate) text: String,
+}
+
+/// What a run did and found.
+#[derive(Serialize)]
+pub(crate) struct Report {
+    pub(crate) plan: Plan,
+    pub(crate) seconds: i64,
+    pub(crate) counts: BTreeMap<&'static str, BTreeMap<String, u64>>,
+    /// The peak resident memory of each process in each period. Zero means no sample.
+    pub(crate) peak_memory_mib: BTreeMap<String, [u64; PERIODS]>,
+    pub(crate) not_checked: Vec<String>,
+    pub(crate) findings: Vec<Finding>,
+}
+
+impl Moment {
+    pub(crate) fn of_driver(at: Micros, text: String) -> Self {
+        Self { at, by: "driver".into(), text }
+    }
+}
+
+/// Returns the time of day in UTC, as the logs have it.
+pub(crate) fn time_of(at: Micros) -> String {
+    let (seconds, milliseconds) = (at / 1_000_000, at / 1000 % 1000);
+    let (hour, minute) = (seconds / 3600 % 24, seconds / 60 % 60);
+    format!("{hour:02}:{minute:02}:{:02}.{milliseconds:03}", seconds % 60)
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (group, counts) in &self.counts {
+            let mut line = format!("{group:13}");
+            for (name, count) in counts {
+                if line.len() + name.len() > 90 {
+                    writeln!(out, "{}", std::mem::replace(&mut line, " ".repeat(13)))?;
+                }
+                line += &format!(" {name} {count},");
+            }
+            writeln!(out, "{}", line.trim_end_matches(','))?;
+        }
+        writeln!(out, "\npeak memory in MiB, for each tenth of the run")?;
+        for (process, peaks) in &self.peak_memory_mib {
+            let cell = |peak| if peak == 0 { "    -".into() } else { format!("{peak:5}") };
+            writeln!(out, "  {process:9}{}", peaks.map(cell).concat())?;
+        }
+        writeln!(out)?;
+        for reason in &self.not_checked {
+            writeln!(out, "not checked: {reason}")?;
+        }
+        for alike in self.findings.chunk_by(|one, next| one.rule == next.rule) {
+            writeln!(out, "{}", alike[0])?;
+            for finding in &alike[1..] {
+                writeln!(out, "also: {}", finding.summary)?;
+            }
+        }
+        match self.findings.len() {
+            0 => writeln!(out, "no findings in {} s", self.seconds),
+            count => writeln!(out, "findings in {} s: {count}", self.seconds),
+        }
+    }
+}
+
+impl fmt::Display for Finding {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(out, "{}: {}", self.rule, self.summary)?;
+        for Moment { at, by, text } in &self.timeline {
+            writeln!(out, "  {}  {by:11} {text}", time_of(*at))?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,127 @@
+//! One run of a plan: setup, load with faults, rest, and the verdict.
+
+use std::path::Path;
+use std::rc::Rc;
+
+use postrider_checker::now;
+use tokio::task::LocalSet;
+
+use crate::journal::SECOND;
+use crate::kinds::Load;
+use crate::load::{self, brokers, operators};
+use crate::machine::Machine;
+use crate::monitor::Monitor;
+use crate::plan::Plan;
+use crate::postgres::value;
+use crate::report::Report;
+use crate::world::World;
+use crate::{Result, fault, pause, process, verdict, witness};
+
+/// How long the remaining work may fail to shrink. A failing endpoint is left alone for 300 s.
+const REST_SECONDS: i64 = 330;
+
+/// Runs a plan and keeps its files in `output`. Dropping the future stops all that it started.
+pub(crate) async fn run(plan: &Plan, machine: &Machine, output: &Path) -> Result<Report> {
+    std::fs::create_dir_all(output)?;
+    std::fs::write(output.join("plan.json"), plan.to_json())?;
+    let report = LocalSet::new().run_until(Box::pin(conduct(plan, machine, output))).await?;
+    std::fs::write(output.join("report.txt"), format!("{plan}\n\n{report}"))?;
+    Ok(report)
+}
+
+async fn conduct(plan: &Plan, machine: &Machine, output: &Path) -> Result<Report> {
+    let world = World::create(plan, machine, output).await?;
+    let journal = &world.journal;
+    journal.say(&format!("PostgreSQL {}, {plan}", machine.postgres.version()));
+    Box::pin(load::set_up(&world)).await?;
+    Box::pin(world.witness.read(&world)).await?;
+    let mut monitor = Monitor::default();
+    let has_ended = tokio::select! {
+        () = Box::pin(monitor.watch(&world)) => false,
+        ended = Box::pin(exercise(&world)) => ended.map(|()| true)?,
+    };
+    // The log is briefly absent while the server restarts.
+    let log = world.postgres.data.with_file_name("postgres.log");
+    let _ = std::fs::copy(log, output.join("postgres.log"));
+    let not_checked = match has_ended {
+        true => Box::pin(verdict::judge(&world)).await?,
+        false => vec!["the history, because the run stopped at its first finding".into()],
+    };
+    if let Some(failure) = journal.failure.take() {
+        Err(failure)?;
+    }
+    Ok(Report {
+        plan: plan.clone(),
+        seconds: (now() - journal.began) / SECOND,
+        counts: journal.counts.take(),
+        peak_memory_mib: monitor.peaks(),
+        not_checked,
+        findings: journal.findings.take(),
+    })
+}
+
+async fn exercise(world: &Rc<World>) -> Result {
+    start_processes(world).await?;
+    world.journal.say("the load begins");
+    let mut clients = load::start(world);
+    clients.push(crate::spawn(witness::follow(Rc::clone(world))));
+    let mut faults = Vec::new();
+    for fault in &world.plan.faults {
+        faults.push(world.start(fault.to_string(), Box::pin(fault::run(Rc::clone(world), *fault))));
+    }
+    pause(world.plan.seconds * 1000).await;
+    for fault in faults {
+        fault.await?;
+    }
+    world.has_load.set(false);
+    world.journal.say("load and faults are over; waiting for the remaining work");
+    for client in clients {
+        client.await?;
+    }
+    operators::finish(world).await?;
+    wait_for_rest(world).await?;
+    brokers::catch_up(world).await;
+    Ok(())
+}
+
+async fn start_processes(world: &Rc<World>) -> Result {
+    let (targets, began) = (world.plan.processes(), now());
+    for target in &targets {
+        world.start(target.to_string(), Box::pin(process::supervise(Rc::clone(world), *target)));
+    }
+    let (client, sql) = (world.postgres.connect().await?, "select count(*) from postrider.session");
+    while value(&client, sql).await?.parse::<usize>()? < targets.len() {
+        if now() - began > 120 * SECOND {
+            Err("the processes did not start within two minutes")?;
+        }
+        pause(100).await;
+    }
+    Ok(())
+}
+
+/// Waits until no work is left, or it stops shrinking. The checker reports what remains.
+async fn wait_for_rest(world: &World) -> Result {
+    let client = world.postgres.connect().await?;
+    // An owed event outweighs the jobs that it becomes.
+    let mut sql = "select 100 * (select count(*) from postrider.owed)
+        + (select count(*) from postrider.job)"
+        .to_owned();
+    if world.plan.has(Load::Replays) {
+        sql += " + (select count(*) from postrider.replay where finished_at is null)";
+    }
+    let (mut least, mut shrank_at) = (u64::MAX, now());
+    for round in 1_u32.. {
+        let left: u64 = value(&client, &sql).await?.parse()?;
+        if left < least {
+            (least, shrank_at) = (left, now());
+        }
+        if left == 0 || now() - shrank_at > REST_SECONDS * SECOND {
+            break;
+        }
+        if round % 20 == 10 && world.plan.has(Load::Webhooks) {
+            operators::retry_endpoints(world).await?;
+        }
+        pause(500).await;
+    }
+    Ok(())
+}

@@ -1,0 +1,6 @@
+-- Discarded jobs, with the time of their last attempt in microseconds.
+select (extract(epoch from coalesce(h.started_at, h.finished_at)) * 1e6)::bigint,
+  (extract(epoch from h.finished_at) * 1e6)::bigint,
+  format('job %s of `%s` was discarded: %s', h.id, s.name, h.last_error)
+from postrider.job_history h join postrider.subscription s on s.id = h.subscription_id
+where h.state = 'discarded' order by h.id

@@ -1,0 +1,18 @@
+-- The work that is next in line, for the fan-out and for each subscription, and dead sessions that
+-- await their rescue. A row that keeps appearing is a stall. Works on every schema since 26.
+select format('event %s was not fanned out', min(seq)) from postrider.owed having count(*) > 0
+union all
+(select distinct on (s.name)
+  format('job %s of `%s` (attempt %s, due %s) did not finish', j.id, s.name, j.attempt, j.due_at::time(3))
+from postrider.job j join postrider.subscription s on s.id = j.subscription_id
+left join postrider.lane l on l.id = j.lane_id
+-- A failing endpoint is left alone for minutes.
+where j.due_at <= now() and s.paused_at is null
+  and (s.name = 'webhook.delivery' and l.held_until > now()) is not true
+order by s.name, j.place, j.due_at, j.id)
+union all
+select format('the expired session of %s was not ended', name)
+from postrider.session where ended_at is null and expires_at < now()
+union all
+select format('the tick of %s was not enqueued', next_due_at::time(0))
+from postrider.periodic where next_due_at < now() and paused_at is null

@@ -1,0 +1,127 @@
+//! Everything that the loads and faults of one run share. All tasks run on one thread.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::pin::Pin;
+use std::rc::Rc;
+use std::time::Duration;
+
+use clap::ValueEnum as _;
+use tokio::process::Command;
+use tokio::sync::Mutex;
+use tokio::task::JoinHandle;
+
+use crate::journal::Journal;
+use crate::kinds::{Kind, Target};
+use crate::load::producers::Ledger;
+use crate::load::recipients::{self, Recipient};
+use crate::machine::Machine;
+use crate::plan::Plan;
+use crate::postgres::Postgres;
+use crate::process::Process;
+use crate::proxy::{Proxy, Upstream};
+use crate::sandbox::{Sandbox, output_of};
+use crate::{Result, describe};
+
+/// The master key. It protects only the secrets of the run's own endpoints.
+const MASTER_KEY: &str = "dG9ydHVyZSBydW5zIGtlZXAgbm8gc2VjcmV0cy4uLi4=";
+
+/// The state of a run.
+pub(crate) struct World {
+    pub(crate) plan: Plan,
+    pub(crate) machine: Machine,
+    pub(crate) journal: Journal,
+    pub(crate) recipients: Vec<Recipient>,
+    pub(crate) ledger: Ledger,
+    /// The proxies in front of brokers and webhook receivers.
+    pub(crate) receivers: RefCell<Vec<Rc<Proxy>>>,
+    /// The reads from each broker since all work was finished.
+    pub(crate) broker_reads: RefCell<BTreeMap<&'static str, u32>>,
+    /// The programs whose migrations were applied.
+    pub(crate) migrated: RefCell<Vec<usize>>,
+    /// Whether producers and operators should go on.
+    pub(crate) has_load: Cell<bool>,
+    /// One lock for each kind of fault, for those that must not overlap.
+    pub(crate) turns: Vec<Mutex<()>>,
+    pub(crate) witness: crate::witness::Follower,
+    processes: Vec<Process>,
+    /// The way of commands to the database, which no fault touches.
+    operators: Rc<Proxy>,
+    pub(crate) postgres: Postgres,
+    // Dropped last, because it contains the server's socket.
+    pub(crate) sandbox: Sandbox,
+}
+
+impl World {
+    pub(crate) async fn create(plan: &Plan, machine: &Machine, output: &Path) -> Result<Rc<Self>> {
+        let sandbox = Sandbox::create()?;
+        let postgres = Postgres::start(&sandbox, &machine.postgres, plan).await?;
+        let proxy = || Proxy::start(Upstream::Database(postgres.socket.clone()));
+        let mut processes = Vec::new();
+        for _ in Target::value_variants() {
+            processes.push(Process::new(proxy()?));
+        }
+        Ok(Rc::new(Self {
+            plan: plan.clone(),
+            machine: machine.clone(),
+            journal: Journal::create(output)?,
+            recipients: recipients::of(plan),
+            ledger: Ledger::default(),
+            receivers: RefCell::default(),
+            broker_reads: RefCell::default(),
+            migrated: RefCell::new(vec![0]),
+            has_load: Cell::new(true),
+            turns: Kind::value_variants().iter().map(|_| Mutex::new(())).collect(),
+            witness: crate::witness::Follower::default(),
+            processes,
+            operators: proxy()?,
+            postgres,
+            sandbox,
+        }))
+    }
+
+    pub(crate) fn process(&self, target: Target) -> &Process {
+        &self.processes[target as usize]
+    }
+
+    /// Starts a task whose failure makes the run invalid.
+    pub(crate) fn start(
+        self: &Rc<Self>,
+        name: String,
+        task: Pin<Box<dyn Future<Output = Result>>>,
+    ) -> JoinHandle<()> {
+        let world = Rc::clone(self);
+        crate::spawn(async move {
+            if let Err(error) = task.await {
+                world.journal.fail(format!("{name}: {}", describe(&*error)));
+            }
+        })
+    }
+
+    /// Prepares a program that reaches the database through `proxy`.
+    pub(crate) fn program(&self, program: usize, proxy: &Proxy, name: &str) -> Command {
+        let mut command = self.sandbox.command(&self.machine.programs[program].path);
+        command.env("DATABASE_URL", self.postgres.url("engine", proxy.port, name));
+        command.env("POSTRIDER_MASTER_KEY", MASTER_KEY).env("HOSTNAME", name);
+        command.env("POSTRIDER_WEBHOOK_ALLOW", "127.0.0.1/32").env("NO_COLOR", "1");
+        command
+    }
+
+    /// Runs a command of the first program, given as words with spaces between them.
+    pub(crate) async fn operate(&self, line: &str) -> Result<String> {
+        self.operate_with(0, &line.split_whitespace().collect::<Vec<_>>()).await
+    }
+
+    /// Runs a command and returns its output.
+    pub(crate) async fn operate_with(&self, program: usize, words: &[&str]) -> Result<String> {
+        let mut command = self.program(program, &self.operators, "operator");
+        let running = Box::pin(output_of(command.args(words)));
+        let result = tokio::time::timeout(Duration::from_secs(120), running).await;
+        let result = result.unwrap_or_else(|_| Err("it did not end in two minutes".into()));
+        let line = words.join(" ");
+        let outcome = result.as_ref().map_or_else(ToString::to_string, |_| "done".into());
+        self.journal.log("operator", &format!("{line}: {outcome}"));
+        result.map_err(|error| format!("`postrider {line}`: {error}").into())
+    }
+}
