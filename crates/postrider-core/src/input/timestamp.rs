@@ -3,8 +3,8 @@
 //! A time without a zone is rejected, since any guess would be wrong by hours for somebody.
 
 use serde::de::{Deserialize as _, Deserializer, Error as _};
-use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
+use time::{OffsetDateTime, UtcOffset};
 
 use super::InputError;
 
@@ -15,7 +15,13 @@ use super::InputError;
 pub fn parse(text: &str) -> Result<OffsetDateTime, InputError> {
     let text = text.trim();
     if let Some(time) = with_offset(text) {
-        return Ok(time);
+        // The database driver converts to UTC, and panics if that overflows.
+        return match time.checked_to_offset(UtcOffset::UTC) {
+            Some(_) => Ok(time),
+            None => {
+                Err(InputError::new(format!("`{text}` is out of range: in UTC, its year is 10000")))
+            }
+        };
     }
     let completions = ["Z", ":00Z", "T00:00:00Z"].map(|end| format!("{text}{end}"));
     let with_plus = text.rsplit_once(' ').map(|(time, offset)| format!("{time}+{offset}"));
