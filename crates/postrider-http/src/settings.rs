@@ -75,7 +75,7 @@ impl FromStr for WebAddress {
         let rest = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"));
         let is_plain = |c: char| c.is_ascii_graphic() && !"\"'<>;,\\".contains(c);
         match rest {
-            Some(rest) if !rest.is_empty() && rest.chars().all(is_plain) => {
+            Some(rest) if rest.starts_with(|c| c != '/') && rest.chars().all(is_plain) => {
                 Ok(Self(text.trim_end_matches('/').to_owned()))
             }
             _ => Err("expected a URL such as https://example.com"),
