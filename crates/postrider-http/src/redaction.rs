@@ -131,12 +131,15 @@ enum Parts<'a> {
     Items(Vec<&'a RawValue>),
     /// A string, number, boolean or null, which has no children.
     Scalar,
+    /// An object with half of a surrogate pair in a name, so its members cannot be listed.
+    Unreadable,
 }
 
 impl<'a> Parts<'a> {
     fn of(json: &'a RawValue) -> Self {
         match serde_json::from_str(json.get()) {
             Ok(Members(members)) => Self::Members(members),
+            Err(_) if json.get().starts_with('{') => Self::Unreadable,
             Err(_) => serde_json::from_str(json.get()).map_or(Self::Scalar, Self::Items),
         }
     }
@@ -149,7 +152,7 @@ impl<'a> Parts<'a> {
                 let index = |(index, item): (usize, _)| (index.to_string(), item);
                 items.into_iter().enumerate().map(index).collect()
             }
-            Self::Scalar => Vec::new(),
+            Self::Scalar | Self::Unreadable => Vec::new(),
         }
     }
 }
@@ -189,6 +192,7 @@ impl Redaction {
         let (begin, end) = match parts {
             Parts::Members(_) => ('{', '}'),
             Parts::Items(_) => ('[', ']'),
+            Parts::Unreadable => return to.push_str(mask().get()),
             Parts::Scalar => return self.write_scalar(json, hidden, path, to),
         };
         to.push(begin);
@@ -239,6 +243,9 @@ impl Redaction {
             return hidden.mark_unknown();
         }
         let parts = Parts::of(json);
+        if let Parts::Unreadable = parts {
+            return hidden.mark_unknown();
+        }
         if let Parts::Scalar = parts {
             if let Some(inner) = embedded_json(json.get()) {
                 self.collect(&inner, path, is_match, hidden);
