@@ -134,3 +134,21 @@ fn parse(line: &[u8]) -> Result<Option<Entry>, String> {
         Err(error) => Err(error.to_string().replace(" at line 1 column ", " at column ")),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fuzzed_entries_survive_printing() {
+        let examples = [
+            r#"{"at":1,"by":"a","produced":{"transaction":"t","items":[{"item":"i"}]}}"#,
+            r#"{"wal":["start",{"job_updated":{"id":1,"token":2}}],"at":1,"by":"a"}"#,
+        ];
+        postrider_fuzz::text(&examples, &|text| {
+            if let Ok(Some(entry)) = parse(text.as_bytes()) {
+                assert_eq!(parse(&serde_json::to_vec(&entry).unwrap()), Ok(Some(entry)));
+            }
+        });
+    }
+}

@@ -15,6 +15,8 @@ mod backoff;
 pub mod cloudevents;
 mod event;
 mod event_type;
+#[cfg(test)]
+mod fuzz;
 mod glob;
 pub mod input;
 mod invalid;

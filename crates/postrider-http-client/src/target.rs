@@ -109,3 +109,27 @@ fn check_parts(url: &Url, guard: &Guard) -> Result<(), Refused> {
 fn check_address(address: IpAddr, guard: &Guard) -> Result<(), Refused> {
     if guard.admits(address) { Ok(()) } else { Err(Refused(BLOCKED)) }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fuzzed_urls_mean_the_same_to_the_guard_and_the_connection() {
+        let examples = [
+            "https://a.example.:8443/b?c#d",
+            "http://0x7f.1/",
+            "http://[::ffff:127.0.0.1]/",
+            "127.0.0.0/8",
+        ];
+        postrider_fuzz::text(&examples, &|text| {
+            _ = Guard::default().allow(text);
+            let guard = Guard::default();
+            let Ok(target) = Target::parse(text, &guard) else { return };
+            assert_eq!(target.uri.host(), target.url.host_str());
+            let host = target.uri.host().unwrap().trim_matches(['[', ']']);
+            assert!(host.parse::<IpAddr>().ok().is_none_or(|address| guard.admits(address)));
+            assert_eq!(Target::parse(target.as_str(), &guard).as_ref(), Ok(&target));
+        });
+    }
+}

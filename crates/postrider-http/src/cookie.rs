@@ -105,4 +105,15 @@ mod tests {
             assert_eq!(session(&request(base, &headers)), expected, "{base} {headers:?}");
         }
     }
+
+    #[test]
+    fn fuzzed_cookies_of_other_applications_do_not_hide_ours() {
+        let examples: [&[u8]; _] = [b"a=1; b=\"x=y\"; c", b"\xff=;"];
+        postrider_fuzz::bytes(&examples, &|others| {
+            let header = [others, b"; our-session=7".as_slice()].concat();
+            if let Ok(request) = Request::builder().header(COOKIE, header).body(()) {
+                assert_eq!(find(&request.into_parts().0, "our-session"), Some("7"));
+            }
+        });
+    }
 }

@@ -176,4 +176,16 @@ mod tests {
             assert_eq!(verify(&keys, &invalid), None, "{invalid}");
         }
     }
+
+    #[test]
+    fn fuzzed_links_grant_nothing_else() {
+        let keys = Keys::new(vec![1; 32]);
+        let signed = sign(&keys, "acme", 1_700_000_000);
+        let examples = [signed.as_str()];
+        postrider_fuzz::text(&examples, &|text| {
+            if let Some(granted) = verify(&keys, text) {
+                assert_eq!(granted, ("acme".to_owned(), 1_700_000_000));
+            }
+        });
+    }
 }

@@ -424,4 +424,22 @@ mod tests {
             assert!(seen.contains(MASK) && !seen.contains("a@b"), "{times} times: {seen}");
         }
     }
+
+    #[test]
+    fn fuzzed_neighbours_do_not_reveal_a_masked_field() {
+        let redaction = Redaction(vec![Rule::Name("email".to_owned())]);
+        let examples = [r#""a": [1, {"b": "[2]"}]"#, r#""\ud800": 1"#, "$.a.*.b"];
+        postrider_fuzz::text(&examples, &|text| {
+            _ = text.parse::<Rule>();
+            let Ok(json) = RawValue::from_string(format!(r#"{{"email": "secret", {text}}}"#))
+            else {
+                return;
+            };
+            for json in [to_raw_value(json.get()).unwrap(), json] {
+                assert!(!redaction.masked(&json, &Hidden::default()).get().contains("secret"));
+                let hidden = redaction.hidden_in([&*json]);
+                assert!(!hidden.is_known() || !hidden.redact("a secret").contains("secret"));
+            }
+        });
+    }
 }

@@ -148,4 +148,26 @@ mod tests {
         }
         assert!("javascript:alert(1)".parse::<WebAddress>().is_err());
     }
+
+    #[test]
+    fn fuzzed_addresses_and_colours_survive_printing() {
+        let examples =
+            ["https://a.example:8443/ops/", "https:///", "/ops/a%20b", "[::1]:80", "#0a7"];
+        postrider_fuzz::text(&examples, &|text| {
+            if let Ok(address) = text.parse::<WebAddress>() {
+                assert_eq!(address.as_str().parse::<WebAddress>().as_ref(), Ok(&address));
+            }
+            if let Ok(origin) = text.parse::<Origin>() {
+                assert_eq!(origin.as_str().matches('/').count(), 2);
+            }
+            if let Ok(path) = text.parse::<BasePath>() {
+                assert!(!path.to_string().contains("//"));
+                assert_eq!(path.to_string().parse::<BasePath>(), Ok(path));
+            }
+            if let Ok(color) = text.parse::<crate::Color>() {
+                assert_eq!(color.to_string().parse::<crate::Color>().ok(), Some(color));
+            }
+            _ = text.parse::<Listen>();
+        });
+    }
 }

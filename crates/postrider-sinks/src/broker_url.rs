@@ -78,4 +78,14 @@ mod tests {
             assert_eq!(parsed.login, login.map(|(user, password)| (user.into(), password.into())));
         }
     }
+
+    #[test]
+    fn fuzzed_logins_are_always_treated_as_secrets() {
+        let examples = ["redis://u:p%40@h:1/0?a=b", "amqp://u:p@h:1/v@x", "nats://token@[::1]"];
+        postrider_fuzz::text(&examples, &|text| {
+            if BrokerUrl::parse(text).is_ok_and(|url| url.login.is_some()) {
+                assert!(postrider_core::settings::holds_secret("url", text));
+            }
+        });
+    }
 }

@@ -108,3 +108,27 @@ fn matching(
     }
     Err(refusal)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fuzzed_requests_verify_only_with_the_signed_content() {
+        let key = "whsec_AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
+        let secret = crate::SigningSecret::parse(key).unwrap();
+        let signature = secret.sign(&Message::new("id", 1000, b"{}").unwrap());
+        let (request, secrets) =
+            (format!("id|1000|v1a,AA== {signature}|{{}}"), [secret.verifying()]);
+        let examples = [request.as_str(), key];
+        postrider_fuzz::text(&examples, &|text| {
+            _ = (crate::SigningSecret::parse(text), VerifyingSecret::parse(text));
+            let parts: Vec<&str> = text.splitn(4, '|').collect();
+            let [id, at, signatures, body] = parts[..] else { return };
+            match verify(&secrets, id, at, signatures, body.as_bytes(), Now::At(1000)) {
+                Ok(_) => assert_eq!((id, seconds(at).ok(), body), ("id", Some(1000), "{}")),
+                Err(_) => assert_ne!(text, request),
+            }
+        });
+    }
+}

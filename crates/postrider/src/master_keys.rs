@@ -220,4 +220,15 @@ mod tests {
             assert!(text.trim().len() < 4 || !invalid.to_string().contains(text), "{invalid}");
         }
     }
+
+    #[test]
+    fn fuzzed_keys_never_appear_in_an_error() {
+        let key = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
+        let list = format!("{key},\nB{}", &key[1..]);
+        let examples = [key, &list];
+        postrider_fuzz::text(&examples, &|text| match MasterKeys::parse(text) {
+            Ok(keys) => assert!(keys.ids().next().is_some()),
+            Err(error) => assert!(!error.to_string().contains(&key[8..24])),
+        });
+    }
 }

@@ -113,3 +113,20 @@ fn find<'a>(value: &'a Value, field: &str) -> Option<&'a str> {
         _ => None,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fuzzed_rows_give_at_most_one_change() {
+        let examples = [
+            "lease: INSERT: token[bigint]:1 session_id[\"a b\".t]:'it''s' x[text]:null",
+            "fanout_default: INSERT: seq[bigint]:1 job_ids[bigint[]]:'{1,2}'",
+            r#"event_20270101: INSERT: seq[bigint]:1 data[jsonb]:'{"a": [{"n": "x"}]}'"#,
+        ];
+        postrider_fuzz::text(&examples, &|text| {
+            assert!(transaction(&[text], Some("n")).unwrap_or_default().len() <= 1);
+        });
+    }
+}

@@ -333,4 +333,16 @@ mod tests {
         let (_, after) = rest.split_once("\n\n").unwrap();
         compare(path, &format!("{before}{}\n{after}", reference(&Cli::command())));
     }
+
+    #[test]
+    fn fuzzed_files_give_settings_or_a_message() {
+        let command = <crate::cli::Cli as clap::CommandFactory>::command();
+        let examples =
+            ["schema = 'é'\npool_size = 8\n", "redact = [\"a\", \"C:\\b\"]\n[serve]\nx = “y”"];
+        postrider_fuzz::text(&examples, &|text| {
+            if let Err(failure) = super::parse(text, &command) {
+                assert!(!failure.message().is_empty());
+            }
+        });
+    }
 }

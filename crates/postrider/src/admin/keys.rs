@@ -278,3 +278,25 @@ async fn retry_failed(store: &Store, job: i64) -> Result<(), Error> {
     Err(Error::new(ErrorKind::Conflict, message)
         .with_hint("release the key with --skip (`skip` over HTTP) to continue without it"))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fuzzed_cursors_and_receipts_keep_their_meaning() {
+        use crate::admin::{EventRef, Receipt};
+
+        let examples = ["1700000000000000.7", "0192f3577b347da6a3ce929d0e0e4736.1.2.-3", "42"];
+        postrider_fuzz::text(&examples, &|text| {
+            if let Ok((since, id)) = parse_cursor(text) {
+                let printed = format!("{}.{id}", since.unix_timestamp_nanos() / 1000);
+                assert_eq!(parse_cursor(&printed).ok(), Some((since, id)));
+            }
+            let receipt = |text: &str| text.parse::<Receipt>().ok().map(|it| it.to_string());
+            assert_eq!(receipt(text).as_deref().and_then(receipt), receipt(text));
+            let event = |text: &str| text.parse::<EventRef>().ok().map(|it| it.to_string());
+            assert_eq!(event(text).as_deref().and_then(event), event(text));
+        });
+    }
+}

@@ -66,4 +66,17 @@ mod tests {
             assert_eq!(found.as_deref(), expected.map(str::as_bytes), "{contents}");
         }
     }
+
+    #[test]
+    fn fuzzed_passwords_survive_escaping() {
+        let examples = ["h:1:d:u:pass\\:word\n#x\r\n*:*:*:*:other", "p:a\\ss"];
+        postrider_fuzz::text(&examples, &|text| {
+            let wanted = ["h", "1", "d", "u"];
+            _ = super::find(text.as_bytes(), wanted);
+            if !text.is_empty() && !text.contains(['\r', '\n']) {
+                let line = format!("h:*:d:u:{}", text.replace('\\', r"\\").replace(':', r"\:"));
+                assert_eq!(super::find(line.as_bytes(), wanted).unwrap(), text.as_bytes());
+            }
+        });
+    }
 }

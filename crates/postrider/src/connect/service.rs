@@ -71,3 +71,21 @@ fn parse_entry(line: &[u8], origin: String) -> Result<Entry, Error> {
         )),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fuzzed_entries_keep_their_value() {
+        let examples: [&[u8]; _] = [b"host=h", b"password=a=b", b"service=x"];
+        postrider_fuzz::bytes(&examples, &|line| {
+            if let Ok(entry) = parse_entry(line, String::new()) {
+                assert_eq!(
+                    line.splitn(2, |byte| *byte == b'=').nth(1).unwrap(),
+                    entry.value.as_slice()
+                );
+            }
+        });
+    }
+}

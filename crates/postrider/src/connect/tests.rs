@@ -184,3 +184,18 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn fuzzed_connection_strings_are_parsed_or_refused() {
+    let examples = [
+        "postgres://u:p%40@h:1,[::1]:2/d?connect_timeout=5&options=-c%20a%3Db",
+        r"host=h,i port=1,2 password='a\' b' keepalives_idle=9",
+        "jdbc:postgresql://h/d?user=u&ssl=true",
+        "Host=h;Port=1;Username=u",
+    ];
+    postrider_fuzz::text(&examples, &|text| {
+        if let Ok(database) = Database::without_environment(text) {
+            assert!(!database.place().is_empty());
+        }
+    });
+}

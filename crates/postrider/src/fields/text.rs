@@ -195,4 +195,31 @@ mod tests {
             assert!(parse_rate(malformed).is_err(), "{malformed}");
         }
     }
+
+    #[test]
+    fn fuzzed_settings_survive_printing() {
+        let examples =
+            ["90s", "10/1s", "1s..1h", "1s,5m,2d", "a.* b", "404, 410", "a=b\nc=", "a: b", "yes"];
+        postrider_fuzz::text(&examples, &|text| {
+            use FieldKind as Kind;
+            for kind in [
+                Kind::Millis(0, 1),
+                Kind::Rate,
+                Kind::Backoff,
+                Kind::Globs,
+                Kind::Statuses,
+                Kind::Switch,
+                Kind::SinkSettings,
+            ] {
+                let Ok(value) = kind.parse(&kind.split(text)) else { continue };
+                // Ranges are checked later.
+                if value.as_i64().is_none_or(|number| number >= 0) {
+                    let printed = kind.format(&value).join("\n");
+                    assert_eq!(kind.parse(&kind.split(&printed)), Ok(value));
+                }
+            }
+            _ = Kind::Headers.parse(&Kind::Headers.split(text));
+            _ = parse_time(text);
+        });
+    }
 }

@@ -255,4 +255,18 @@ mod tests {
         let yearly = schedule("0 0 29 2 *", "UTC").plan(due, now, CatchUp::Once, 1);
         assert_eq!(yearly.ticks, [datetime!(2024-02-29 00:00 UTC)]);
     }
+
+    #[test]
+    fn fuzzed_schedules_only_move_forward() {
+        let examples =
+            ["30 2 * * *", "*/15 1-5 1,L * MON-FRI", "0 0 12 ? JAN 5#2", "0 0 15W * 5L", "@daily"];
+        postrider_fuzz::text(&examples, &|text| {
+            if let Ok(schedule) = Schedule::parse(text, "Europe/Berlin") {
+                // Just before the clocks go forward, and in the hour that repeats.
+                for at in [datetime!(2027-03-28 00:59 UTC), datetime!(2027-10-31 01:10 UTC)] {
+                    assert!(schedule.next_after(at).is_none_or(|next| next > at), "{at}");
+                }
+            }
+        });
+    }
 }

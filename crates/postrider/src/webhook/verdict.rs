@@ -188,4 +188,14 @@ mod tests {
         let verdict = judge(&response(429, &headers), &[], FIVE, now());
         assert!(matches!(verdict, Verdict::After(wait, _) if wait.as_secs() == 60), "{verdict:?}");
     }
+
+    #[test]
+    fn fuzzed_retry_after_headers_give_a_bounded_delay() {
+        let examples = ["120", "Sun, 06 Nov 1994 08:51:37 GMT", "Sunday, 06-Nov-94 08:51:37 GMT"];
+        postrider_fuzz::text(&examples, &|text| {
+            if !text.contains(char::is_control) {
+                assert!(wait(&[text]).is_none_or(|seconds| (5..=36_000).contains(&seconds)));
+            }
+        });
+    }
 }

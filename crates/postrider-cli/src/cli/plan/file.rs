@@ -216,4 +216,18 @@ mod tests {
         let empty = toml::from_str::<File>("").expect("an empty file");
         assert!(empty.types.is_empty() && empty.name == "default");
     }
+
+    #[test]
+    fn fuzzed_files_give_a_plan_or_a_message() {
+        let examples = [
+            "[types.a]\nexposure = 'external'\n",
+            "[periodic.\"é\"]\ncron = '* * * * *'\narguments = { a = [1.5, 2027-01-31] }",
+        ];
+        postrider_fuzz::text(&examples, &|text| {
+            if let Err(error) = toml::from_str::<File>(text) {
+                let failure = files::with_toml_hint(Failure::usage(&error), text, &error);
+                assert!(!failure.message().is_empty());
+            }
+        });
+    }
 }

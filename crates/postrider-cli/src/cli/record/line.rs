@@ -161,4 +161,22 @@ mod tests {
         let event: NewEvent = parse(br#"{"type":"a","subject":"s"}"#).expect("valid");
         assert_eq!(event.payload.as_json(), Some("{}"));
     }
+
+    #[test]
+    fn fuzzed_lines_give_events_or_a_message() {
+        let examples: [&[u8]; _] = [
+            br#"{"type":"a","subject":"s","data":[1],"headers":{"A":"b"}}"#,
+            br#"{"event":{"type":"a","subject":"s","body":"00ff","content_type":"a/b"}}"#,
+        ];
+        postrider_fuzz::bytes(&examples, &|bytes| {
+            let mut records = input::JsonRecords::default();
+            records.push(bytes);
+            records.push(&[]);
+            while let Ok(Some(record)) = records.next_record() {
+                if let Err(failure) = read(&record) {
+                    assert!(!failure.message().is_empty());
+                }
+            }
+        });
+    }
 }

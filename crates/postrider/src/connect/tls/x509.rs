@@ -140,3 +140,22 @@ impl Certificate {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fuzzed_signed_content_is_part_of_the_input() {
+        let examples: [&[u8]; _] =
+            [b"\x30\x0e\x30\x03\x02\x01\x01\x30\x03\x06\x01\x2a\x03\x02\x00\xff"];
+        postrider_fuzz::bytes(&examples, &|der| {
+            if let Ok(signed) = Signed::parse(der) {
+                assert!(
+                    der.windows(signed.content.len()).any(|part| part == signed.content.as_slice())
+                );
+            }
+            _ = Certificate::parse(der);
+        });
+    }
+}
