@@ -156,7 +156,7 @@ const FUNCTIONS_REVISION: i32 = 19;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x0353_582e_b950_af78;
+const FUNCTIONS_HASH: u64 = 0xcf6f_9796_0452_4ed6;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -176,8 +176,9 @@ begin
     end if;
   end if;
   if standing is null and 'running' = any(states) then
+    -- A job that was running may have become pending since the previous statement.
     select j.id into standing from {schema}.job j
-      where j.id = any(jobs) and j.state = 'running' and (since is null or j.created_at > since)
+      where j.id = any(jobs) and j.state::text = any(states) and (since is null or j.created_at > since)
       order by j.id limit 1;
   end if;
   return standing;
