@@ -20,3 +20,6 @@ from postrider.alert a, postrider.subscription s where s.name = 'webhook.alert';
 
 insert into postrider.audit (at, actor, via, action, target)
 values (now(), 'tenant acme', 'portal', 'endpoint.test', 'endpoint/1');
+
+insert into postrider.replay (subscription_id, tenant, key, routing_version, last_seq, phase, finished_at)
+select 1, nullif(tenant, ''), subject, 1, 1, 'completed', now() from customer;
