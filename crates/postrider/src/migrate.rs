@@ -156,7 +156,7 @@ const FUNCTIONS_REVISION: i32 = 19;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xcf6f_9796_0452_4ed6;
+const FUNCTIONS_HASH: u64 = 0xa6ee_5709_67c3_bbd4;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -108,9 +108,7 @@ begin
      order by j.id desc limit 2000000)
   ), counted as (
     select coalesce('tenant ' || e.tenant, 'type ' || e.type collate "default") as label, count(*) as events
-    from unfinished u cross join lateral (
-      select e.tenant, e.type from {schema}.event e
-      where e.seq = u.seq and e.occurred_at = u.occurred_at limit 1) e
+    from unfinished u cross join {schema}.event_at(u.seq, u.occurred_at) e
     where u.seq <= last_seq
     group by grouping sets (e.tenant, e.type)
   )
