@@ -5,7 +5,7 @@
 
 use percent_encoding::percent_decode_str;
 use postrider_core::Invalid;
-use postrider_core::settings::{broker_login, is_secret};
+use postrider_core::settings::{broker_login, holds_secret, is_secret};
 use url::Url;
 
 /// The hint for a failed login.
@@ -40,6 +40,11 @@ impl BrokerUrl {
         }
         let (user, password) = (decode(url.username())?, decode(url.password().unwrap_or(""))?);
         let login = (!user.is_empty() || !password.is_empty()).then_some((user, password));
+        // The URL parser skips tabs and line breaks, even within `://`. A login that only it finds
+        // would be neither encrypted nor hidden.
+        if login.is_some() && !holds_secret("url", text) {
+            return Err(invalid(&format!("must look like scheme://user:password@host; {ESCAPES}")));
+        }
         url.set_password(None).and(url.set_username("")).map_err(|()| invalid("has no host"))?;
         Ok(Self { url, login })
     }
@@ -81,10 +86,15 @@ mod tests {
 
     #[test]
     fn fuzzed_logins_are_always_treated_as_secrets() {
-        let examples = ["redis://u:p%40@h:1/0?a=b", "amqp://u:p@h:1/v@x", "nats://token@[::1]"];
+        let examples = [
+            "redis://u:p%40@h:1/0?a=b",
+            "amqp://u:p@h:1/v@x",
+            "nats://token@[::1]",
+            "redis:\n//u:p@h",
+        ];
         postrider_fuzz::text(&examples, &|text| {
             if BrokerUrl::parse(text).is_ok_and(|url| url.login.is_some()) {
-                assert!(postrider_core::settings::holds_secret("url", text));
+                assert!(holds_secret("url", text));
             }
         });
     }
