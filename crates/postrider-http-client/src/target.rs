@@ -69,6 +69,9 @@ impl Target {
             None => return Err(Refused("the URL has no host")),
         }
         url.set_fragment(None);
+        if url.as_str().len() > URL_BYTES_MAX {
+            return Err(Refused("the URL is over 4096 bytes long once it is percent-encoded"));
+        }
         let uri =
             url.as_str().parse().map_err(|_| Refused("the URL is not valid in an HTTP request"))?;
         Ok(Self { url, uri })

@@ -47,7 +47,7 @@ impl FromStr for BasePath {
         if text.contains("://") {
             return Err("give only the path of the URL, such as /ops/postrider".to_owned());
         }
-        if text.len() > BYTES_MAX {
+        if text.strip_prefix('/').unwrap_or(text).len() > BYTES_MAX {
             return Err(format!("the path is longer than {BYTES_MAX} bytes"));
         }
         let is_allowed = |c: &char| c.is_ascii_alphanumeric() || "/-._~%:@+=!$()".contains(*c);
