@@ -65,13 +65,15 @@ async fn explains(client: &Client, but: &[&str]) -> String {
 
 /// Those of the HTTP server are run by no engine, and those of `apply` and of watched tables only
 /// by the owner.
-const OF_SERVER: [&str; 9] = [
+const OF_SERVER: [&str; 11] = [
     "access_",
     "adoption_",
     "applied_",
     "audit_",
     "backlog_limit_put",
     "erasure_next",
+    "retention_delete",
+    "retention_put",
     "token_",
     "watch_",
     "web_session_",
