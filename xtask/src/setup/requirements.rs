@@ -363,9 +363,16 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
     Requirement {
         name: "Python client tools",
         purpose: "build the wheel, and test it with each driver",
-        scope: Packages(&[SERVER]),
+        scope: Packages(&[LIBRARY, SERVER]),
         is_installed: projects::has_python_dependencies,
         source: PyPi { package: PYTHON_CLIENT, programs: &[] },
+    },
+    Requirement {
+        name: "standardwebhooks",
+        purpose: "the example webhook receiver",
+        scope: Packages(&[LIBRARY]),
+        is_installed: || runs(PYTHON, &["-c", "import standardwebhooks"]),
+        source: PyPi { package: "standardwebhooks==1.4.2", programs: &[] },
     },
     Requirement {
         name: "Node client tools",

@@ -20,6 +20,9 @@ use crate::fixture::{Fixture, PATIENCE};
 mod rust;
 
 pub(crate) const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples");
+/// The interpreter for which `cargo xtask setup` installs the examples' dependencies.
+pub(crate) const PYTHON: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/ci-tools/bin/python3");
 const CLIENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../clients");
 
 /// A payment service: a key that it knows is an answer and no second payment.
@@ -89,7 +92,7 @@ async fn rust_part() {
 }
 
 /// Runs a command that installs what an example needs.
-pub(crate) async fn install(program: impl AsRef<std::ffi::OsStr>, arguments: &[&str]) {
+async fn install(program: impl AsRef<std::ffi::OsStr>, arguments: &[&str]) {
     let output = Command::new(program).args(arguments).output().await.unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{arguments:?}: {said}");
@@ -105,8 +108,7 @@ async fn commands() -> Vec<(PathBuf, Vec<String>)> {
     let mut commands = vec![(std::env::current_exe().unwrap(), part.to_vec())];
     let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("consumers");
     let at = |path: &str| place.join(path).to_str().unwrap().to_owned();
-    let python = crate::python::with_libraries().await.to_owned();
-    commands.push((python, vec![format!("{EXAMPLES}/python/consumer.py")]));
+    commands.push((PYTHON.into(), vec![format!("{EXAMPLES}/python/consumer.py")]));
     if is_there("npm").await {
         // Compile the client into a project of its own, which shares the client's driver.
         let (source, client) =
@@ -126,8 +128,7 @@ async fn commands() -> Vec<(PathBuf, Vec<String>)> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_payment_service_of_the_examples_pays_once_for_an_event_that_comes_twice() {
-    let python = crate::python::with_libraries().await;
-    let mut service = Command::new(python)
+    let mut service = Command::new(PYTHON)
         .arg(format!("{EXAMPLES}/python/payments.py"))
         .arg("0")
         .stdout(Stdio::piped())
@@ -136,7 +137,7 @@ async fn the_payment_service_of_the_examples_pays_once_for_an_event_that_comes_t
         .unwrap();
     let mut said = BufReader::new(service.stdout.take().unwrap()).lines();
     let consumer = vec![format!("{EXAMPLES}/python/consumer.py")];
-    let mut stage = Stage::set((python.to_owned(), consumer)).await;
+    let mut stage = Stage::set((PYTHON.into(), consumer)).await;
     let listening = said.next_line().await.unwrap().unwrap();
     stage.payments.url = listening.rsplit(' ').next().unwrap().to_owned();
     for words in [": paid", ": asked 2 times, paid once"] {

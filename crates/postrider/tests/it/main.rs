@@ -91,7 +91,6 @@ mod process;
 mod publication;
 mod pull;
 mod pull_jobs;
-mod python;
 mod queues;
 mod record_batch;
 mod record_ids;

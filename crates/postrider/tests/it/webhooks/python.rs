@@ -10,9 +10,8 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 
 use super::Stage;
-use crate::consumers::EXAMPLES;
+use crate::consumers::{EXAMPLES, PYTHON};
 use crate::fixture::PATIENCE;
-use crate::python;
 
 /// `examples/python/receiver.py`.
 struct Receiver {
@@ -25,7 +24,7 @@ struct Receiver {
 impl Receiver {
     /// On a port, 0 for any.
     async fn start(port: u16, secret: &str) -> Self {
-        let mut child = Command::new(python::with_libraries().await)
+        let mut child = Command::new(PYTHON)
             .args([&format!("{EXAMPLES}/python/receiver.py"), &port.to_string()])
             .env("POSTRIDER_WEBHOOK_SECRET", secret)
             .stdout(Stdio::piped())
