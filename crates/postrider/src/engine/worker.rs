@@ -106,8 +106,8 @@ pub(crate) struct Worker {
     leases: Vec<(i64, Arc<AtomicUsize>)>,
     /// Whether a claim's response may have been lost, leaving unknown jobs under this session.
     answer_lost: bool,
-    /// When to check for such jobs a second time.
-    lost_again_at: Option<Instant>,
+    /// When the worker last checked for such jobs.
+    lost_checked_at: Instant,
     /// Jobs that the relay of this process started.
     handed: mpsc::UnboundedReceiver<Vec<Claimed>>,
     /// When to reload lane and queue settings; `None` if they are not loaded.
@@ -200,7 +200,7 @@ impl Worker {
             prefetches: Prefetches::default(),
             leases: Vec::new(),
             answer_lost: false,
-            lost_again_at: None,
+            lost_checked_at: Instant::now(),
             handed,
             refresh_at: None,
             turns: Turns::default(),

@@ -62,6 +62,39 @@ async fn an_engine_goes_on_after_its_schema_was_dropped_and_restored() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_job_that_a_restore_shows_as_running_in_a_live_session_runs_again() {
+    let mut fixture = Fixture::new().await;
+    let seen = Seen::default();
+    let engine = fixture
+        .engine()
+        .poll_interval(std::time::Duration::from_millis(20))
+        .declare(event_type("a.b"))
+        .subscribe(eager("s", &["a.b"], 1), seen.handler())
+        .start()
+        .await
+        .unwrap();
+    fixture.record("a.b", "x").await;
+    wait_until("the job is completed", PATIENCE, async || {
+        let completed = fixture.count("select count(*) from postrider.job_history").await;
+        (completed == 1).then_some(()).ok_or_else(|| "it is unfinished".to_owned())
+    })
+    .await;
+    // A restore in one transaction makes no claim fail.
+    let rewind = "with undone as (delete from postrider.job_history returning *),
+        leased as (
+          insert into postrider.lease (session_id, job_ids, claimed_at)
+          select session_id, array[id], now() from undone returning token)
+        insert into postrider.job (id, event_seq, event_occurred_at, due_at, lease_token,
+          started_at, created_at, subscription_id, attempt, state, origin, priority, tenant)
+        select id, event_seq, event_occurred_at, created_at, token,
+          started_at, created_at, subscription_id, attempt, 'running', origin, priority, tenant
+        from undone, leased";
+    fixture.sql(rewind).await;
+    seen.wait_for(2).await;
+    engine.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_changed_result_type_costs_one_connection_and_causes_no_failure() {
     let mut fixture = Fixture::new().await;
     let seen = Seen::default();

@@ -11,8 +11,11 @@ use tokio::time::Instant;
 
 use super::Worker;
 
-/// The delay before a second check: a claim on a broken connection may commit after the first.
-const ONCE_MORE: Duration = Duration::from_secs(60);
+/// The number of polls between checks that no error prompted. A claim on a broken connection may
+/// commit late, and a restore or failover may bring back a lease that the worker has settled.
+const POLLS_PER_CHECK: u32 = 60;
+/// The longest poll interval that counts towards this, so that checks are at most a minute apart.
+const POLL_MAX: Duration = Duration::from_secs(1);
 
 impl Worker {
     /// At shutdown, starts the jobs already handed over and returns any lost claims.
@@ -34,8 +37,8 @@ impl Worker {
     pub(super) async fn return_lost_claims(&mut self) -> Result<(), crate::Error> {
         self.leases.retain(|(_, jobs)| jobs.load(Ordering::Acquire) > 0);
         self.answer_lost |= self.wakes.handover.answer_was_lost();
-        let is_due_again = self.lost_again_at.is_some_and(|at| at <= Instant::now());
-        if !self.answer_lost && !is_due_again {
+        let interval = self.config.poll.min(POLL_MAX) * POLLS_PER_CHECK;
+        if !self.answer_lost && self.lost_checked_at.elapsed() < interval {
             return Ok(());
         }
         // Block handovers and drain their channel, so that every valid token is known. If a fan-out
@@ -46,7 +49,7 @@ impl Worker {
         }
         let known: Vec<i64> = self.leases.iter().map(|(token, _)| *token).collect();
         let jobs = self.store.return_claims(self.session, &known).await?;
-        self.lost_again_at = self.answer_lost.then(|| Instant::now() + ONCE_MORE);
+        self.lost_checked_at = Instant::now();
         self.answer_lost = false;
         if jobs > 0 {
             tracing::warn!(jobs, "a claim's response was lost; its jobs are pending again");
