@@ -23,9 +23,9 @@ const START_TIMEOUT: Duration = Duration::from_secs(90);
 /// The interval between readiness checks.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Forks a watchdog, then execs the broker. The watchdog kills the process group when its pipe
-/// closes, which happens when this process exits.
+/// closes, which happens when this process exits. dash accepts `--` only after `-s`.
 const WATCHDOG: &str =
-    r#"exec 3<&0; { read -r _; kill -KILL -- "-$$"; } <&3 & exec "$@" 3<&- </dev/null"#;
+    r#"exec 3<&0; { read -r _; kill -s KILL -- "-$$"; } <&3 & exec "$@" 3<&- </dev/null"#;
 
 /// A running broker.
 ///
@@ -154,4 +154,18 @@ fn find(kind: BrokerKind) -> Option<PathBuf> {
         files.into_iter().find(|file| file.is_file())
     };
     known.or_else(named)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
+
+    #[test]
+    fn the_watchdog_kills_the_broker_when_its_pipe_closes() {
+        let mut shell = std::process::Command::new("/bin/sh");
+        shell.args(["-c", super::WATCHDOG, "sh", "sleep", "60"]).process_group(0);
+        // Waiting closes the pipe.
+        let status = shell.stdin(super::Stdio::piped()).spawn().unwrap().wait().unwrap();
+        assert_eq!(status.signal(), Some(9));
+    }
 }
