@@ -12,7 +12,7 @@ with result as materialized (
   select j.id, j.attempt, j.started_at, j.cancel_requested_at is not null as cancelled,
     r.delay, r.outcome, r.error, r.report
   from {schema}.job j join result r on r.id = j.id and r.token = j.lease_token
-  -- After a failover that lost records a token may be given out twice, but not to the same session.
+  -- After a restore or a failover that lost records, another session may get the same id and token.
   where j.id = any($1) and r.token = any(array(
     select l.token from {schema}.lease l where l.token = any($2) and l.session_id = $6))
   -- Lock in the same order as bulk_cancel, to avoid deadlocks.
