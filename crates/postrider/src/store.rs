@@ -76,6 +76,7 @@ use std::time::Duration;
 
 use deadpool_postgres::TimeoutType;
 use futures_util::join;
+use time::{OffsetDateTime, UtcOffset};
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{GenericClient as _, Row};
 
@@ -114,7 +115,7 @@ pub(crate) use subscription::StoredSubscription;
 
 use crate::connect::{Mark, Object, PoolError, TOO_MANY_CONNECTIONS};
 use crate::sql::{Statement, Statements};
-use crate::{Database, Error, ErrorKind, MasterKeys, Schema};
+use crate::{Database, Error, ErrorKind, Invalid, MasterKeys, Schema};
 
 /// The offset of Postrider's clock from the database's; zero except in tests.
 #[derive(Debug, Clone, Default)]
@@ -135,6 +136,14 @@ impl Clock {
 /// Converts a duration to a statement parameter in microseconds.
 pub(crate) fn micros(duration: Duration) -> i64 {
     i64::try_from(duration.as_micros()).unwrap_or(i64::MAX / 4)
+}
+
+/// Checks a caller's time, because the driver panics if its conversion to UTC overflows.
+fn check_time(field: &'static str, at: Option<OffsetDateTime>) -> Result<(), Invalid> {
+    if at.is_some_and(|at| at.checked_to_offset(UtcOffset::UTC).is_none()) {
+        return Err(Invalid::new(field, "the year is out of range"));
+    }
+    Ok(())
 }
 
 /// How much state the store may keep on its connections.

@@ -9,7 +9,7 @@ use time::OffsetDateTime;
 use tokio_postgres::Row;
 
 use super::endpoint::one;
-use super::{Param, Store, micros};
+use super::{Param, Store, check_time, micros};
 use crate::model::delivery::{Delivered, DeliveryFilter, EventReceiver, Recalled};
 use crate::model::job::{JobView, Retried};
 use crate::model::request_key::RequestKey;
@@ -116,6 +116,7 @@ impl Store {
         (after, most): (i64, i64),
         sent: i64,
     ) -> Result<RedeliveryBatch, Error> {
+        check_time("since", Some(redelivery.since))?;
         let apart = micros(redelivery.apart);
         let first = apart.saturating_mul(sent);
         let params: &[Param<'_>] = &[

@@ -11,7 +11,7 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 use uuid::Uuid;
 
-use super::{Param, Store};
+use super::{Param, Store, check_time};
 use crate::model::event::{
     EventFilter, EventJob, EventRef, EventSearch, EventState, EventSummary, FanoutFailure,
 };
@@ -68,6 +68,7 @@ impl Store {
                 &self.statements.event_page_any
             }
         };
+        check_time("since", filter.since)?;
         let regex = filter.type_glob.as_ref().map(postrider_core::Glob::to_regex);
         let state = filter.state.map(EventState::as_str);
         let limit = filter.limit + 1;

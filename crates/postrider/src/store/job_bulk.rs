@@ -3,7 +3,7 @@
 //! Each batch scans a bounded number of rows in its own transaction, so an error leaves earlier
 //! batches committed. Locked jobs and unique keys are skipped rather than waited for.
 
-use super::{Param, Store};
+use super::{Param, Store, check_time};
 use crate::Error;
 use crate::model::bulk::{BulkAction, JobSelection};
 use crate::sql::Statement;
@@ -52,6 +52,8 @@ impl Store {
             BulkAction::Move { run_at } => Some(run_at),
             _ => None,
         };
+        check_time("run_at", run_at)?;
+        check_time("created_before", selection.created_before)?;
         let params: &[Param<'_>] = &[
             &after,
             &up_to,

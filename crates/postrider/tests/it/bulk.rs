@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use postrider::ErrorKind;
-use postrider::admin::{Admin, BulkAction, JobSelection, JobView};
+use postrider::admin::{Admin, BulkAction, EventFilter, JobSelection, JobView};
 use time::OffsetDateTime;
 
 use crate::fixture::Fixture;
@@ -81,6 +81,23 @@ async fn retrying_brings_discarded_jobs_back_and_makes_waiting_ones_due() {
         and extra_attempts = attempt and attempts_before = attempt";
     assert_eq!(fixture.count(again).await, 2500, "each has all its attempts again");
     assert_eq!(admin.act_on_jobs(BulkAction::Retry, &mail(), |_| {}).await.unwrap(), 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_time_that_overflows_in_utc_is_refused() {
+    let fixture = Fixture::new().await;
+    fixture.kinds(&["mail"]).await;
+    fixture.sql("select postrider.enqueue('mail')").await;
+    let admin = fixture.admin().await;
+    let west = time::UtcOffset::from_hms(-23, 0, 0).unwrap();
+    let run_at = time::PrimitiveDateTime::MAX.assume_offset(west);
+    let error = admin.act_on_jobs(BulkAction::Move { run_at }, &mail(), |_| {}).await.unwrap_err();
+    assert_eq!((error.kind(), error.field()), (ErrorKind::Invalid, Some("run_at")));
+    let older = JobSelection { created_before: Some(run_at), ..mail() };
+    let error = admin.preview_jobs(BulkAction::Cancel, &older, |_| {}).await.unwrap_err();
+    assert_eq!(error.field(), Some("created_before"));
+    let filter = EventFilter { since: Some(run_at), ..EventFilter::default() };
+    assert_eq!(admin.events(&filter).await.unwrap_err().field(), Some("since"));
 }
 
 #[tokio::test(flavor = "multi_thread")]
