@@ -54,6 +54,9 @@ impl Postgres {
         superuser.host_path(sandbox.sockets()).port(port).dbname("postgres");
         superuser.user(login.get_user().unwrap_or_default()).password(&*password);
         let metadata = data.metadata()?;
+        // From now on, no other user may put a socket in the place of the server's or the pooler's.
+        std::os::unix::fs::chown(sandbox.sockets(), Some(metadata.uid()), None)?;
+        set_mode(&sandbox.sockets(), 0o700)?;
         Ok(Self {
             server: Mutex::new(server),
             port,
