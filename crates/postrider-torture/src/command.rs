@@ -89,6 +89,9 @@ async fn search(args: &Args, own: PathBuf, json: bool, results: &mut Results) ->
     if !json {
         print(&format!("\n{report}"));
     }
+    if let Some(reason) = report.why_inconclusive() {
+        Err(reason)?;
+    }
     let limit = Duration::from_secs(u64::from(args.shrink_minutes) * 60);
     shrink(report, &machine, directory, Instant::now() + limit, &mut results.smallest).await
 }

@@ -10,6 +10,8 @@ use crate::plan::Plan;
 
 /// The number of periods in which memory is reported.
 pub(crate) const PERIODS: usize = 10;
+/// The group that counts the checks that ended with an error.
+pub(crate) const INCOMPLETE: &str = "incomplete";
 
 /// A violated promise.
 #[derive(Clone, Serialize)]
@@ -37,6 +39,22 @@ pub(crate) struct Report {
     pub(crate) peak_memory_mib: BTreeMap<String, [u64; PERIODS]>,
     pub(crate) not_checked: Vec<String>,
     pub(crate) findings: Vec<Finding>,
+}
+
+impl Report {
+    /// Returns why a run without findings has not passed, if it has not.
+    pub(crate) fn why_inconclusive(&self) -> Option<&'static str> {
+        let has = |group: &str| self.counts.contains_key(group);
+        if !self.findings.is_empty() {
+            None
+        } else if has(INCOMPLETE) {
+            Some("some checks could not run; the report lists them as not checked")
+        } else if has("deliveries") || has("effects") {
+            None
+        } else {
+            Some("nothing was delivered, so there was nothing to check; add --loads or --minutes")
+        }
+    }
 }
 
 impl Moment {
@@ -93,5 +111,27 @@ impl fmt::Display for Finding {
             writeln!(out, "  {}  {by:11} {text}", time_of(*at))?;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_run_passes_only_with_deliveries_and_complete_checks() {
+        let passes = |groups: &[&'static str]| {
+            let report = Report {
+                plan: crate::plan::tests::an_hour(1),
+                seconds: 1,
+                counts: groups.iter().map(|group| (*group, BTreeMap::new())).collect(),
+                peak_memory_mib: BTreeMap::new(),
+                not_checked: Vec::new(),
+                findings: Vec::new(),
+            };
+            report.why_inconclusive().is_none()
+        };
+        assert!(passes(&["deliveries"]) && passes(&["effects"]));
+        assert!(!passes(&["faults"]) && !passes(&["deliveries", INCOMPLETE]));
     }
 }

@@ -8,7 +8,7 @@ use crate::kinds::{Kind, Load};
 use crate::load::{producers, replays};
 use crate::plan::Fault;
 use crate::postgres::rows;
-use crate::report::{Finding, Moment};
+use crate::report::{Finding, INCOMPLETE, Moment};
 use crate::world::World;
 use crate::{Result, witness};
 
@@ -30,6 +30,9 @@ pub(crate) async fn judge(world: &World) -> Result<Vec<String>> {
     let check = move || postrider_checker::check(&history, &Options::default());
     let mut report = tokio::task::spawn_blocking(check).await??;
     report.merge(tables);
+    if report.failed_checks > 0 {
+        journal.count(INCOMPLETE, "checks", report.failed_checks.into());
+    }
     for checked in &report.checked {
         journal.count("checked", checked.rule.name(), checked.cases);
     }
