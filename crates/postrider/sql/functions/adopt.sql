@@ -366,7 +366,9 @@ declare
   statement text;
 begin
   for statement in select {schema}.adopt_function_sql(a, t.relation)
-    from {schema}.adoption a, {schema}.adopt_table(a) t where t.relation is not null
+    from {schema}.adoption a, {schema}.adopt_table(a) t
+    -- A function that was dropped would come back executable by every role.
+    where t.relation is not null and to_regprocedure({schema}.adopt_function(a.id)) is not null
   loop
     execute statement;
   end loop;

@@ -144,7 +144,8 @@ async fn a_writer_needs_no_privileges_and_finishing_deletes_only_forwarded_rows(
     let delete = "delete from outbox where payload = '2' returning payload";
     assert_eq!(fixture.texts(delete).await, ["2"]);
     fixture.sql("commit; drop function postrider.adoption_1 cascade").await;
-    fixture.sql("insert into outbox values (3)").await;
+    fixture.sql("insert into outbox values (3); select postrider.adopt_renew()").await;
+    assert_eq!(fixture.count("select count(*) from pg_proc where proname = 'adoption_1'").await, 0);
     assert_doctor(&fixture, Level::Problem, "missing or disabled").await;
     assert_eq!(admin.adopt(&table).await.unwrap().state, AdoptionState::Finished);
     assert_eq!(admin.undo_adoption("outbox", false).await.unwrap(), AdoptionOutcome::Done);
