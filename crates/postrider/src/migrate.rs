@@ -156,7 +156,7 @@ const FUNCTIONS_REVISION: i32 = 19;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xb4d4_6ce8_381e_2697;
+const FUNCTIONS_HASH: u64 = 0x3661_830e_d5cf_2c58;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

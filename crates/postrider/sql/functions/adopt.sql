@@ -142,6 +142,9 @@ begin
   if not ({schema}.adopt_table(a)).is_active
       or (a.mapping -> 'unsent', a.mapping -> 'only') is distinct from (mapping -> 'unsent', mapping -> 'only') then
     a.phase := 'copying';
+  elsif a.phase = 'forwarding' and a.mapping <> mapping then
+    -- Rows that were set aside have an outdated key or none, so new rows would overtake them.
+    a.phase := 'draining';
   end if;
   a.mapping := mapping;
   return a;

@@ -170,8 +170,10 @@ async fn changing_the_table_or_renaming_the_schema_loses_no_row() {
     let mut table = Outbox::new("box");
     assert_eq!(admin.adopt(&table).await.unwrap_err().field(), Some("payload"));
     table.payload = Some("doc".to_owned());
+    fixture.sql(r#"select postrider.adopt_begin('box', '{"payload": "doc"}')"#).await;
+    fixture.sql("insert into box values ('5')").await;
     admin.adopt(&table).await.unwrap();
-    assert_eq!(fixture.texts(PAYLOADS).await, ["1", "2", "3", "4"]);
+    assert_eq!(fixture.texts(PAYLOADS).await, ["1", "2", "3", "4", "5"]);
     table.unsent = Some("typo is null".to_owned());
     assert_eq!(admin.adopt(&table).await.unwrap_err().field(), Some("unsent"));
     assert_eq!(admin.adoption("outbox").await.unwrap_err().kind(), ErrorKind::NotFound);
@@ -179,8 +181,8 @@ async fn changing_the_table_or_renaming_the_schema_loses_no_row() {
     fixture.sql("alter schema postrider rename to bus").await;
     let schema = Schema::new("bus").unwrap();
     migrate::apply(&mut fixture.client, &schema).await.unwrap();
-    fixture.sql("insert into box values ('5'); drop table box").await;
-    assert_eq!(fixture.count("select count(*) from bus.event").await, 5);
+    fixture.sql("insert into box values ('6'); drop table box").await;
+    assert_eq!(fixture.count("select count(*) from bus.event").await, 6);
     let admin = admin::Admin::connect(&fixture.database(), &schema).await.unwrap();
     let gone = admin.adoptions().await.unwrap().remove(0);
     assert_eq!(gone.state, AdoptionState::Gone);
