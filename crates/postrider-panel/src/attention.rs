@@ -68,7 +68,9 @@ fn details(concern: &Concern) -> (&'static str, String) {
         ConcernKind::RefusedEvents | ConcernKind::UnmeasuredBacklog => {
             ("View subscriptions", "/subscriptions".to_owned())
         }
-        ConcernKind::UnfinishedErasure => ("View audit log", "/audit".to_owned()),
+        ConcernKind::UnfinishedErasure | ConcernKind::StalledAdoption => {
+            ("View audit log", "/audit".to_owned())
+        }
         ConcernKind::HeldKeys => ("View held keys", "/keys".to_owned()),
         ConcernKind::DiscardedJobs => ("View errors", jobs("discarded")),
         ConcernKind::FailingJobs | ConcernKind::UnreachableSink => {

@@ -156,7 +156,7 @@ const FUNCTIONS_REVISION: i32 = 19;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x3661_830e_d5cf_2c58;
+const FUNCTIONS_HASH: u64 = 0x5124_9c8e_56f0_8b7f;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -97,6 +97,7 @@ statements! {
     adoption_step: ["adoption/adoption_step"] (INT4, BOOL);
     adoption_undo: ["adoption/adoption_undo"] (INT4, BOOL);
 
+    alert_adoptions: ["alert/alert_adoptions"] (INT8, INT4, INT8);
     alert_discarded: ["alert/alert_discarded"] (INT8, INT4, INT8);
     alert_endpoints: ["alert/alert_endpoints"] (INT8, INT8, TEXT);
     alert_limits: ["alert/alert_limits"] ();

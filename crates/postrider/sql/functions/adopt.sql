@@ -147,6 +147,7 @@ begin
     a.phase := 'draining';
   end if;
   a.mapping := mapping;
+  a.continued_at := clock_timestamp();
   return a;
 end
 $$;
@@ -206,7 +207,8 @@ begin
       foreach statement in array {schema}.adopt_statements(a, relation) loop
         execute statement;
       end loop;
-      update {schema}.adoption k set mapping = a.mapping, phase = a.phase where k.id = a.id;
+      update {schema}.adoption k set mapping = a.mapping, phase = a.phase, continued_at = a.continued_at
+        where k.id = a.id;
       if not found then
         insert into {schema}.adoption select (a).*;
         perform setval('{schema_in_literal}.adoption_id_seq', a.id);
@@ -265,12 +267,32 @@ begin
           return 'done';
         end if;
       end if;
+      update {schema}.adoption k set continued_at = clock_timestamp() where k.id = $1;
       return 'more';
     exception when lock_not_available or deadlock_detected then null;
     end;
     perform {schema}.await_table(adopted.relation, since, tries);
   end loop;
 end
+$$;
+
+-- Returns the adoptions that need an operator, and why: 'trigger', 'set_aside' or 'interrupted'.
+-- `events` counts the rows that were set aside, or else those that wait, up to one over `count_max`.
+create or replace function {schema}.adopt_stalled(at timestamptz, count_max bigint)
+  returns table (name text, stall text, events bigint)
+  language sql stable security definer set search_path = pg_catalog, pg_temp set jit = off as $$
+  select coalesce(t.relation::text, format('%I.%I', a.schema_name, a.table_name)), s.stall,
+    coalesce(nullif(aside.events, 0), waiting.events)
+  from {schema}.adoption a, {schema}.adopt_table(a) t,
+    lateral (select count(*) from (select from {schema}.adoption_row r
+      where r.adoption_id = a.id and r.problem is not null order by r.id limit $2 + 1) r) aside(events),
+    lateral (select count(*) from (select from {schema}.adoption_row r
+      where r.adoption_id = a.id and r.problem is null order by r.is_new, r.id limit $2 + 1) r) waiting(events),
+    lateral (select case when t.relation is not null and not t.is_active then 'trigger'
+      when aside.events > 0 then 'set_aside'
+      when (waiting.events > 0 or t.is_active and a.phase <> 'forwarding')
+        and a.continued_at < $1 - interval '5 minutes' then 'interrupted' end) s(stall)
+  where s.stall is not null
 $$;
 
 -- Rejects an adoption whose rows cannot safely be deleted as they are inserted.

@@ -10,6 +10,7 @@ create table {schema}.adoption (
   taken_over bigint not null,
   adopted_at timestamptz not null,
   finished_at timestamptz,
+  continued_at timestamptz not null default now(),
   constraint phase_is_known check (phase in ('copying', 'draining', 'forwarding'))
 );
 

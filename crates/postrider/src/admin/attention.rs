@@ -48,6 +48,7 @@ pub(crate) async fn examine(store: &Store, backlog: &Backlog) -> Result<Attentio
     }
     concerns.extend(store.stalled(i64::from(limits.owed_age_max_s) * 1_000).await?);
     concerns.extend(super::backpressure::concerns(&store.backlog_limits().await?));
+    concerns.extend(store.stalled_adoptions().await?);
     concerns.extend(store.stalled_erasures().await?);
     concerns.extend(store.endpoint_concerns(None).await?);
     concerns.extend(of_outages(&store.outages().await?));

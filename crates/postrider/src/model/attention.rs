@@ -31,6 +31,8 @@ pub enum ConcernKind {
     NotificationQueue,
     /// Events are poisoned: their fan-out failed too often.
     PoisonedEvents,
+    /// An adopted table has rows that were set aside, an interrupted takeover, or no trigger.
+    StalledAdoption,
     /// A subscription or kind has due jobs that no process handles or pulls.
     UnhandledJobs,
     /// A job that failed permanently holds up the later jobs of its key.
@@ -73,6 +75,7 @@ impl ConcernKind {
             AlertCause::FailingEndpoint => Self::FailingEndpoint,
             AlertCause::Backlog if details.contains_key("limit") => Self::RefusedEvents,
             AlertCause::Backlog => Self::Backlog,
+            AlertCause::PoisonedEvents if details.contains_key("adoption") => Self::StalledAdoption,
             AlertCause::PoisonedEvents => Self::PoisonedEvents,
             AlertCause::DiscardedJobs => Self::DiscardedJobs,
             AlertCause::DisabledEndpoint => Self::DisabledEndpoint,
@@ -89,7 +92,7 @@ impl ConcernKind {
             Self::FailingEndpoint | Self::UnreachableSink => AlertCause::FailingEndpoint,
             Self::DiscardedJobs | Self::FailingJobs => AlertCause::DiscardedJobs,
             Self::Backlog | Self::RefusedEvents | Self::UnmeasuredBacklog => AlertCause::Backlog,
-            Self::PoisonedEvents => AlertCause::PoisonedEvents,
+            Self::PoisonedEvents | Self::StalledAdoption => AlertCause::PoisonedEvents,
             Self::DisabledEndpoint => AlertCause::DisabledEndpoint,
             Self::HeldSnapshot => AlertCause::HeldSnapshot,
             Self::NotificationQueue => AlertCause::NotificationQueue,
@@ -102,6 +105,7 @@ impl ConcernKind {
         match self {
             Self::RefusedEvents => "deliver or cancel the waiting jobs, or raise the limit",
             Self::UnmeasuredBacklog => "run an engine of this version, or remove the limit",
+            Self::StalledAdoption => "run `postrider doctor` for the commands that repair it",
             Self::UnfinishedErasure => "repeat it with the same selection",
             Self::UnhandledJobs => "start a worker for these jobs, or pause or cancel them",
             Self::HeldKeys => "fix the cause, then retry or skip the job",
@@ -137,6 +141,11 @@ impl ConcernKind {
             }
             Self::UnmeasuredBacklog => format!("{about}: its backlog limit is not enforced"),
             Self::UnfinishedErasure => format!("erasure {about} was started but not finished"),
+            Self::StalledAdoption => match text("adoption") {
+                "trigger" => format!("outbox {about}: its trigger is missing or disabled"),
+                "interrupted" => format!("outbox {about}: rows wait until the takeover is resumed"),
+                _ => format!("outbox {about}: {} set aside", count("events", "row is", "rows are")),
+            },
             Self::Backlog => format!("{} waiting for fan-out", events("owed")),
             Self::OldBacklog => format!("an event has been waiting {age} for fan-out"),
             Self::PoisonedEvents => {
@@ -195,7 +204,7 @@ fn endpoint_name(id: &str, label: &str, url: &str) -> String {
 pub struct Concern {
     /// What is wrong.
     pub kind: ConcernKind,
-    /// The affected subscription, job kind, endpoint id or session; otherwise empty.
+    /// The affected subscription, job kind, endpoint id, table or session; otherwise empty.
     pub about: String,
     /// What was found, in one sentence.
     pub found: String,

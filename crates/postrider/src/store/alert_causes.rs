@@ -1,4 +1,4 @@
-//! The queries for concerns about jobs and endpoints, which cause alerts when they last.
+//! The queries for concerns about jobs, endpoints and adoptions, which cause alerts when they last.
 
 use serde_json::json;
 use tokio_postgres::Row;
@@ -56,6 +56,12 @@ impl Store {
         Ok(concerns)
     }
 
+    /// The adopted tables with rows that will not become events until an operator acts.
+    pub(crate) async fn stalled_adoptions(&self) -> Result<Vec<Concern>, Error> {
+        let params: &[Param<'_>] = &[&COUNT_MAX, &CONCERNS_MAX, &self.clock.shift()];
+        self.query(&self.statements.alert_adoptions, params).await?.iter().map(adoption).collect()
+    }
+
     /// The endpoints of one or all tenants that were disabled for failing, or are failing.
     pub(crate) async fn endpoint_concerns(
         &self,
@@ -68,6 +74,13 @@ impl Store {
 
 fn with_job(concern: Concern, row: &Row) -> Result<Concern, Error> {
     Ok(Concern { job_id: row.try_get("job_id")?, error: row.try_get("error")?, ..concern })
+}
+
+fn adoption(row: &Row) -> Result<Concern, Error> {
+    let stall: &str = row.try_get("stall")?;
+    let events = Count::of(row.try_get("events")?);
+    let details = json!({"adoption": stall, "events": events.at_least, "more": !events.exact});
+    Ok(Concern::new(ConcernKind::StalledAdoption, row.try_get("name")?, details))
 }
 
 fn endpoint(row: &Row) -> Result<Concern, Error> {

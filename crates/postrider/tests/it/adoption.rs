@@ -2,7 +2,7 @@
 
 mod layouts;
 
-use postrider::admin::{self, AdoptionOutcome, AdoptionState, Level, Limits, Outbox};
+use postrider::admin::{self, AdoptionOutcome, AdoptionState, ConcernKind, Level, Limits, Outbox};
 use postrider::{ErrorKind, Schema, migrate};
 
 use crate::fixture::Fixture;
@@ -20,6 +20,11 @@ async fn outbox() -> Fixture {
         created_at timestamptz default now(), sent_at timestamptz)";
     fixture.sql(table).await;
     fixture
+}
+
+async fn concern(admin: &admin::Admin) -> Option<String> {
+    let mut concerns = admin.attention().await.unwrap().items.into_iter();
+    concerns.find(|one| one.kind == ConcernKind::StalledAdoption).map(|one| one.found)
 }
 
 async fn assert_doctor(fixture: &Fixture, level: Level, words: &str) {
@@ -47,6 +52,9 @@ async fn an_interrupted_takeover_keeps_the_order_ids_and_times_of_old_and_new_ro
     }
     assert_doctor(&fixture, Level::Problem, "unfinished takeover").await;
     let admin = fixture.admin().await;
+    assert_eq!(concern(&admin).await, None);
+    fixture.sql("update postrider.adoption set continued_at = now() - interval '1 hour'").await;
+    assert!(concern(&admin).await.unwrap().contains("until the takeover is resumed"));
     assert_eq!(admin.finish_adoption("outbox").await.unwrap(), AdoptionOutcome::NotForwarding);
     // The old relay goes on, and one writer's snapshot is from the middle of the takeover.
     fixture.sql("update outbox set sent_at = now()").await;
@@ -105,6 +113,7 @@ async fn a_refused_row_is_set_aside_and_holds_its_ordered_key() {
         insert into outbox select '0', 'a.b', 'taken', id from old";
     fixture.sql(rows).await;
     assert_doctor(&fixture, Level::Problem, "5 set aside, 2 waiting").await;
+    assert_eq!(concern(&admin).await.unwrap(), "outbox public.outbox: 5 rows are set aside");
     let rows = admin.set_aside_rows("outbox").await.unwrap();
     let problems = ["not declared", "limit", "type: is empty", "reserved", "different content"];
     for (row, problem) in rows.iter().zip(problems) {
@@ -119,6 +128,7 @@ async fn a_refused_row_is_set_aside_and_holds_its_ordered_key() {
         assert_eq!(admin.discard_set_aside_rows("outbox", ids).await.unwrap(), outcome);
     }
     assert_eq!(admin.resume_adoption("outbox").await.unwrap().set_aside, 0);
+    assert_eq!(concern(&admin).await, None);
     // A writer that also calls `record` with the row's id creates no second event.
     fixture
         .sql("select postrider.record(type, key, '4', id => id) from outbox where seq = 5")
@@ -147,6 +157,7 @@ async fn a_writer_needs_no_privileges_and_finishing_deletes_only_forwarded_rows(
     fixture.sql("insert into outbox values (3); select postrider.adopt_renew()").await;
     assert_eq!(fixture.count("select count(*) from pg_proc where proname = 'adoption_1'").await, 0);
     assert_doctor(&fixture, Level::Problem, "missing or disabled").await;
+    assert!(concern(&admin).await.unwrap().contains("missing or disabled"));
     assert_eq!(admin.adopt(&table).await.unwrap().state, AdoptionState::Finished);
     assert_eq!(admin.undo_adoption("outbox", false).await.unwrap(), AdoptionOutcome::Done);
     fixture.sql("insert into outbox values (4)").await;

@@ -142,6 +142,7 @@ const NOT_HOT: &[&str] = &[
     "alert_discarded",
     "alert_endpoints",
     "alert_limits",
+    "alert_adoptions",
     "alert_limits_set",
     "alert_list",
     "alert_note",

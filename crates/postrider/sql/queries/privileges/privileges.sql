@@ -56,6 +56,7 @@ with listed(role, kind, name, privileges) as (values
   ('engine', 'table', 'unique_key', 'select, update, delete'),
   ('engine', 'sequence', 'event_seq', 'select'),
   ('engine', 'sequence', 'job_id_seq', 'usage, select'),
+  ('engine', 'function', 'adopt_stalled', 'execute'),
   ('engine', 'function', 'complete', 'execute'),
   ('engine', 'function', 'drop_event_day', 'execute'),
   ('engine', 'function', 'drop_history_day', 'execute'),
