@@ -8,7 +8,8 @@ use std::process::ExitCode;
 
 use postrider::Glob;
 use postrider::admin::{
-    EventFilter, EventPage, EventRef, EventSearch, EventState, EventTrail, Requeued, Skipped,
+    EventFilter, EventRef, EventSearch, EventState, EventSummary, EventTrail, Page, Requeued,
+    Skipped,
 };
 pub(super) use postrider::fields::parse_time as parse_since;
 use time::OffsetDateTime;
@@ -94,12 +95,9 @@ pub(super) struct ListArgs {
     #[arg(long)]
     key: Option<String>,
     /// Only events whose fan-out, job or webhook is failing or was discarded with an error that
-    /// contains this text, ignoring case. Searches the newest 50000 failures of each sort.
+    /// contains this text, ignoring case.
     #[arg(long, value_name = "TEXT")]
     error: Option<String>,
-    /// Search all failures for --error, which is slow if there are millions.
-    #[arg(long, requires = "error")]
-    all_failures: bool,
     /// Only this state: owed (awaiting fan-out), failing, poisoned (out of fan-out attempts),
     /// fanned_out or skipped.
     #[arg(long)]
@@ -127,7 +125,6 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
 }
 
 async fn list(args: ListArgs, context: &Context) -> Result<ExitCode, Failure> {
-    let has_error = args.error.as_ref().is_some_and(|text| !text.trim().is_empty());
     let filter = EventFilter {
         type_glob: args.type_glob,
         tenant: args.tenant,
@@ -136,11 +133,10 @@ async fn list(args: ListArgs, context: &Context) -> Result<ExitCode, Failure> {
         since: args.since,
         before: args.before,
         limit: args.limit,
-        // A search by error has a fixed limit, which any value turns on.
-        look_max: (has_error && !args.all_failures).then_some(i64::MAX),
+        look_max: None,
     };
     let search = EventSearch::default().key(args.key).error(args.error);
-    let page = context.admin().await?.event_page(&filter, &search).await?;
+    let page = context.admin().await?.search_events(&filter, &search).await?;
     let EventFilter { type_glob, tenant, subject, state, since, before, .. } = &filter;
     let is_unfiltered = type_glob.is_none()
         && search == EventSearch::default()
@@ -151,7 +147,7 @@ async fn list(args: ListArgs, context: &Context) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn table(page: &EventPage, empty: &str, output: Output) -> String {
+fn table(page: &Page<EventSummary>, empty: &str, output: Output) -> String {
     let head = ["SEQ", "RECORDED", "TYPE", "SUBJECT", "TENANT", "STATE", "TRIES", "ERROR", "ID"];
     let mut table = Table::new(output, &head);
     for event in &page.items {
@@ -168,9 +164,6 @@ fn table(page: &EventPage, empty: &str, output: Output) -> String {
         ]);
     }
     let mut text = table.render(empty);
-    if page.is_partial {
-        text.push_str("\nonly the newest failures were searched; for the rest: --all-failures\n");
-    }
     if let Some(next) = page.next {
         text.push_str(&format!("\nmore: --before {next}\n"));
     }
