@@ -156,7 +156,7 @@ const FUNCTIONS_REVISION: i32 = 19;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x5124_9c8e_56f0_8b7f;
+const FUNCTIONS_HASH: u64 = 0x2143_a844_d757_5e27;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

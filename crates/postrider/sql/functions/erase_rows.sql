@@ -4,6 +4,13 @@
 -- `payload`. A step reads 2,000 rows above the id `after`. It returns the `last` id read (null at the
 -- end), its `counts`, and what it `waits_for` if the same rows must be read again.
 
+-- Returns the value of the header `postrider-erased`. When deleting, it is specific to the selection,
+-- so that another erasure cannot delete an event before its jobs.
+create or replace function {schema}.erasure_mark(w jsonb) returns text language sql immutable as $$
+  select case when ($1 -> 'delete')::boolean
+    then 'deleting ' || jsonb_hash_extended($1 - '{dry_run,last_seq}'::text[], 0)::text else 'true' end
+$$;
+
 -- Returns whether the selection covers an event or an enqueued job. An event that was selected by
 -- its payload is afterwards recognized by the header that replaced it. The planner inlines this.
 create or replace function {schema}.is_selected(
@@ -11,7 +18,7 @@ create or replace function {schema}.is_selected(
   language sql immutable as $$
   select $2 = $1 ->> 'tenant' and (not $1 ?| '{subject,payload}' or $1 ->> 'subject' in ($3, $4)
     or $1 ? 'payload' and ($5 @> ($1 -> 'payload')
-      or $6 ->> 'postrider-erased' = case when ($1 -> 'delete')::boolean then 'deleting' else 'true' end))
+      or $6 ->> 'postrider-erased' = {schema}.erasure_mark($1)))
 $$;
 
 -- Returns the selected jobs of `job` or `job_history` among the next 2,000. Deleting a tenant also
@@ -155,13 +162,13 @@ end
 $$;
 
 -- Clears the payloads of the selected events, or deletes the events if `deletes`. Does the same in
--- the copies that maintenance has not attached yet.
+-- the copies that maintenance has not attached yet. An event that committed too late to be cleared is
+-- not deleted, because it may have jobs; the check finds it.
 create or replace function {schema}.erase_events(w jsonb, after bigint, deletes boolean,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
   last_seq bigint := w -> 'last_seq';
-  mark jsonb := jsonb_build_object('postrider-erased',
-    case when (w -> 'delete')::boolean then 'deleting' else 'true' end);
+  mark jsonb := jsonb_build_object('postrider-erased', {schema}.erasure_mark(w));
   seqs bigint[];
   ids uuid[];
   days date[];
@@ -172,7 +179,7 @@ begin
   select array_agg(e.seq), array_agg(e.id), array_agg(distinct e.occurred_at::date) into seqs, ids, days
     from {schema}.event e where e.seq > after and e.seq <= coalesce(last, last_seq)
       and {schema}.is_selected(w, e.tenant, e.subject, e.key, e.data, e.headers)
-      and (deletes or e.headers -> 'postrider-erased' is null);
+      and (deletes = (e.headers -> 'postrider-erased' is not null) or deletes and (w -> 'dry_run')::boolean);
   counts := jsonb_build_object('events', case when deletes = (w -> 'delete')::boolean then cardinality(seqs) end);
   if (w -> 'dry_run')::boolean then
     return;
@@ -189,7 +196,8 @@ begin
     where c.relnamespace = {schema_literal}::regnamespace and c.relkind = 'r' and not c.relispartition
       and c.relname ~ '^event_[0-9]{8}'
   loop
-    execute format(case when deletes then 'delete from %1$s.%2$I e where'
+    execute format(case when deletes then 'delete from %1$s.%2$I e
+          where e.headers -> ''postrider-erased'' is not null and'
         else 'update %1$s.%2$I e set data = ''null'', body = null, content_type = null, headers = $4
           where e.headers -> ''postrider-erased'' is null and' end
         || ' e.seq > $2 and e.seq <= $3 and ($5 is null or e.seq = any($5))

@@ -92,6 +92,34 @@ async fn an_erasure_that_stops_after_any_batch_is_finished_by_repeating_it() {
 }
 
 #[tokio::test]
+async fn an_erasure_deletes_only_the_events_whose_jobs_it_has_deleted() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a"]).await;
+    fixture.subscription("s", &["a"]).await;
+    fixture.sql(CUSTOMERS).await;
+    let (admin, writer) = (fixture.admin().await, fixture.db.client().await);
+    let [mut first, second] = [r#"{"id": 7}"#, r#"{"id": 8}"#].map(|payload| {
+        let mut erasure = Erasure::default();
+        erasure.payload = Some(Erasure::parse_payload(payload).unwrap());
+        erasure.delete = true;
+        erasure
+    });
+    let late = r#"begin; select postrider.record('a', 'late', '{"id": 7}')"#;
+    writer.batch_execute(late).await.unwrap();
+    // The first is about to delete its events, and the second has just cleared its own.
+    first.after = batches(&admin, &first, 8).await.next;
+    assert_eq!(batches(&admin, &second, 5).await.receipt, None);
+    writer.batch_execute("commit").await.unwrap();
+
+    for erasure in [&first, &second] {
+        assert_eq!(admin.erase(erasure, PATIENCE).await.unwrap().counts.events, 2);
+    }
+    assert_eq!(rows_with(&fixture, "secret").await, 0);
+    first.after = None;
+    assert_eq!(admin.preview_erasure(&first, PATIENCE).await.unwrap().counts.events, 1);
+}
+
+#[tokio::test]
 async fn a_running_job_is_stopped_before_its_payload_goes() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a"]).await;
