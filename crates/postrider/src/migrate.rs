@@ -156,7 +156,7 @@ const FUNCTIONS_REVISION: i32 = 19;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x2143_a844_d757_5e27;
+const FUNCTIONS_HASH: u64 = 0xfbb8_bb5f_a577_94b4;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

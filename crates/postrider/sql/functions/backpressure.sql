@@ -90,6 +90,7 @@ create or replace function {schema}.measure_backlogs(at timestamptz) returns boo
 declare
   started_at timestamptz := clock_timestamp();
   first_due_at timestamptz := (select min(l.due_at) from {schema}.backlog_limit l);
+  recent_from timestamptz := started_at - interval '7 days';
   last_seq bigint;
   backlogs jsonb;
 begin
@@ -106,11 +107,19 @@ begin
     -- Replays and redeliveries must not stop business writes.
     (select j.event_seq, j.event_occurred_at from {schema}.job j where j.origin = 'fanout'
      order by j.id desc limit 2000000)
+  ), described as (
+    select e.tenant, e.type from unfinished u cross join {schema}.event_at(u.seq, u.occurred_at) e
+    where u.seq <= last_seq and u.occurred_at >= recent_from
+    union all
+    -- Older events are read in batches, because each lookup is planned anew.
+    select e.tenant, e.type from (
+      select array_agg(u.seq) as seqs, min(u.occurred_at) as first, max(u.occurred_at) as last
+      from unfinished u where u.seq <= last_seq and u.occurred_at < recent_from
+      group by date_trunc('day', u.occurred_at, 'UTC'), u.seq / 2000) b
+    cross join {schema}.events_of_day(b.seqs, b.first, b.last) e
   ), counted as (
     select coalesce('tenant ' || e.tenant, 'type ' || e.type collate "default") as label, count(*) as events
-    from unfinished u cross join {schema}.event_at(u.seq, u.occurred_at) e
-    where u.seq <= last_seq
-    group by grouping sets (e.tenant, e.type)
+    from described e group by grouping sets (e.tenant, e.type)
   )
   select jsonb_object_agg(c.label, c.events) into backlogs from counted c
   where c.label in (select l.scope || ' ' || l.name collate "default" from {schema}.backlog_limit l);

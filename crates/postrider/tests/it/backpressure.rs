@@ -98,4 +98,12 @@ async fn an_engine_counts_undelivered_events_once_and_accepts_again_at_nine_tent
     fixture.sql(&format!("delete from postrider.job where event_seq <= 3; {MEASURE}")).await;
     let limit = admin.backlog_limits().await.unwrap().remove(0);
     assert_eq!((limit.backlog, limit.state), (18, BacklogState::Accepting));
+
+    // Events count whatever their age.
+    let old = "with aged as (update postrider.event
+          set occurred_at = occurred_at - seq / 2 * interval '1 day'
+          where seq <= 20 returning seq, occurred_at)
+        update postrider.job set event_occurred_at = occurred_at from aged where event_seq = seq";
+    fixture.sql(&format!("{old}; {MEASURE}")).await;
+    assert_eq!(admin.backlog_limits().await.unwrap()[0].backlog, 18);
 }
