@@ -9,6 +9,7 @@ use postrider::admin::{
 };
 use postrider::{ErrorKind, Globs, Handle, Inbox, Received, Settings, SinkKind};
 
+use crate::collect::collector;
 use crate::fixture::{Fixture, PATIENCE};
 use crate::process::Process;
 use crate::support::eager;
@@ -153,6 +154,29 @@ async fn a_replay_keeps_to_its_limits_and_can_be_paused_and_cancelled() {
     advance(&engine, 1).await;
     let replay = admin.replay(id).await.unwrap();
     assert_eq!((replay.state, replay.jobs), (ReplayState::Cancelled, 0));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_replay_rests_when_it_yields_and_a_later_live_event_runs_first() {
+    let (fixture, admin, _engine) = with_past(3).await;
+    admin.create_subscription(&eager("s", &["a.*"], 1)).await.unwrap();
+    admin.start_replay(&all()).await.unwrap();
+    let rests = "select count(*) from postrider.replay where due_at > advanced_at";
+    for yields in [false, true] {
+        fixture.sql(&format!("select postrider.advance_replay(0, {yields})")).await;
+        assert_eq!(fixture.count(rests).await, i64::from(yields));
+    }
+    assert_eq!(fixture.count(JOBS).await, 3);
+    fixture.record_many("a.b", "live", 1).await;
+    fan_out(&fixture).await;
+
+    let (handler, mut got) = collector();
+    let worker = fixture.engine().queue("default", 1).subscribe(eager("s", &["a.*"], 1), handler);
+    let worker = worker.start().await.unwrap();
+    for is_replay in [false, true, true, true] {
+        assert_eq!(got.next().await.is_replay, is_replay);
+    }
+    worker.shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
