@@ -50,6 +50,8 @@ async fn replay_all(db: &BenchDb, admin: &Admin) -> Result<f64, BenchError> {
     let mut new = NewReplay::new("audit", Since::Beginning);
     new.backlog_max = BACKLOG_MAX;
     let engine = db.engine()?.start().await?;
+    // An engine that has just connected assumes live traffic, to which the replay would yield.
+    tokio::time::sleep(Duration::from_secs(1)).await;
     admin.start_replay(&new).await?;
     let sends = "select phase in ('counting', 'sending') from {schema}.replay";
     db.until_false(sends, Duration::from_secs(300)).await?;
