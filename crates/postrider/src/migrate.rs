@@ -156,7 +156,7 @@ const FUNCTIONS_REVISION: i32 = 19;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xfbb8_bb5f_a577_94b4;
+const FUNCTIONS_HASH: u64 = 0xed30_b91b_7329_0471;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

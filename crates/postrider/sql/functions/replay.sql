@@ -2,21 +2,57 @@
 -- then waits for those jobs. Each batch commits together with the replay's position, so any process
 -- can run the next batch, and a crash neither skips nor repeats an event.
 
--- Returns the sequence number at which the next batch ends. No index covers `occurred_at`, so only
--- whole days are skipped here; that keeps the cost of a batch bounded.
-create or replace function {schema}.replay_batch_end(r {schema}.replay) returns bigint
-  language plpgsql stable set plan_cache_mode = force_custom_plan as $$
+-- Returns the range of sequence numbers in each day of a replay's period, so that a batch can name
+-- its days and lock only their partitions. A day extends to the next partition, which covers the
+-- default partition too. The result stays valid, because a replay's events are fixed at its start.
+create or replace function {schema}.replay_days(r {schema}.replay) returns jsonb
+  language plpgsql set plan_cache_mode = force_custom_plan set enable_seqscan = off
+  set enable_bitmapscan = off set timezone = 'UTC' as $$
 declare
-  lower_bound timestamptz := coalesce(date_trunc('day', r.since, 'UTC'), '-infinity');
-  upper_bound timestamptz := coalesce(date_trunc('day', r.until, 'UTC') + interval '24 hours', 'infinity');
+  starts timestamptz;
+  ends timestamptz;
+  first_seq bigint;
+  last_seq bigint;
+  days jsonb[] := '{}';
+begin
+  -- Keeps partitions from being replaced meanwhile.
+  perform from only {schema}.event;
+  for starts, ends in
+    select d.at, lead(d.at, 1, 'infinity') over (order by d.at) from (
+      select right(c.relname, 8)::timestamptz from pg_inherits i join pg_class c on c.oid = i.inhrelid
+      where i.inhparent = '{schema_in_literal}.event'::regclass and c.relname ~ '^event_[0-9]{8}$'
+      union all select '-infinity') d(at)
+  loop
+    continue when ends <= r.since or starts >= r.until;
+    begin
+      select e.seq into first_seq from {schema}.event e
+      where e.occurred_at >= starts and e.occurred_at < ends order by e.seq limit 1;
+      select e.seq into last_seq from {schema}.event e
+      where e.occurred_at >= starts and e.occurred_at < ends order by e.seq desc limit 1;
+      -- Rolling back the subtransaction releases the partition's locks.
+      raise no_data_found;
+    exception when no_data_found then
+      if last_seq > r.after_seq then
+        days := days || jsonb_build_object('starts', starts, 'ends', ends, 'first', first_seq, 'last', last_seq);
+      end if;
+    end;
+  end loop;
+  return to_jsonb(days);
+end
+$$;
+
+-- Returns the sequence number at which the next batch ends. A batch enters at most seven new days.
+create or replace function {schema}.replay_batch_end(r {schema}.replay) returns bigint
+  language plpgsql stable as $$
+declare
   size integer := (
     select case when s.filter is null then 10000 else 500 end
     from {schema}.subscription s where s.id = r.subscription_id);
 begin
-  return least(r.last_seq, size - 1 + (
-    select e.seq from {schema}.event e
-    where e.seq > r.after_seq and e.occurred_at >= lower_bound and e.occurred_at < upper_bound
-    order by e.seq limit 1));
+  return (
+    select least(r.last_seq, min(greatest(d.first - 1, r.after_seq)) + size,
+      (array_agg(d.first order by d.first) filter (where d.first > r.after_seq))[8] - 1)
+    from jsonb_to_recordset(r.days) d(first bigint, last bigint) where d.last > r.after_seq);
 end
 $$;
 
@@ -29,12 +65,18 @@ create or replace function {schema}.replay_events(r {schema}.replay, batch_end b
   set enable_bitmapscan = off set enable_nestloop = off set enable_hashjoin = off as $$
 declare
   s {schema}.subscription := (select o from {schema}.subscription o where o.id = r.subscription_id);
-  lower_bound timestamptz := coalesce(r.since, '-infinity');
-  upper_bound timestamptz := coalesce(r.until, 'infinity');
+  lower_bound timestamptz;
+  upper_bound timestamptz;
   types text[] := array(
     select t.type from {schema}.route t
     where t.subscription_id = r.subscription_id and (r.type_pattern is null or t.type ~ r.type_pattern));
 begin
+  select greatest(r.since, min(d.starts)), least(r.until, max(d.ends)) into lower_bound, upper_bound
+  from jsonb_to_recordset(r.days) d(starts timestamptz, ends timestamptz, first bigint, last bigint)
+  where d.last > r.after_seq and d.first <= batch_end having count(*) > 0;
+  if not found then
+    return;
+  end if;
   return query
   select m.* from (
     select e.seq, e.occurred_at, e.tenant::text, e.key::text,
@@ -64,8 +106,10 @@ $$;
 create or replace function {schema}.replay_count(r {schema}.replay) returns {schema}.replay
   language plpgsql as $$
 declare
-  batch_end bigint := {schema}.replay_batch_end(r);
+  batch_end bigint;
 begin
+  r.days := coalesce(r.days, {schema}.replay_days(r));
+  batch_end := {schema}.replay_batch_end(r);
   select r.events + count(*), least(r.min_seq, min(e.seq)), greatest(r.max_seq, max(e.seq)),
     least(r.oldest_at, min(e.occurred_at)), greatest(r.newest_at, max(e.occurred_at)), batch_end
   into r.events, r.min_seq, r.max_seq, r.oldest_at, r.newest_at, r.after_seq
@@ -195,7 +239,7 @@ begin
     return;
   end if;
   -- The routing lock keeps retention from deleting an event while its job is created.
-  -- A batch locks the partitions of its whole period, so only one runs at a time.
+  -- Only one batch runs at a time, which limits the load of all replays together.
   if not pg_try_advisory_xact_lock(hashtextextended({schema_literal} || ' replay', 11))
     or not {schema}.share_routing((select version from {schema}.routing))
   then
@@ -218,7 +262,7 @@ begin
     update {schema}.replay o
     set phase = r.phase, after_seq = r.after_seq, last_seq = r.last_seq, events = r.events,
       min_seq = r.min_seq, max_seq = r.max_seq, oldest_at = r.oldest_at, newest_at = r.newest_at,
-      jobs = r.jobs, backlog = r.backlog, measured_since = r.measured_since,
+      jobs = r.jobs, backlog = r.backlog, measured_since = r.measured_since, days = coalesce(o.days, r.days),
       due_at = greatest(r.due_at, case when yields then at + 4 * (clock_timestamp() - now()) end),
       advanced_at = case when (r.phase, r.after_seq, r.backlog) = (old.phase, old.after_seq, old.backlog)
         then o.advanced_at else at end,

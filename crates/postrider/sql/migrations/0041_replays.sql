@@ -24,6 +24,8 @@ create table {schema}.replay (
   -- The sequence number that the current phase has reached, and the one at which it ends.
   after_seq bigint not null default 0,
   last_seq bigint not null,
+  -- The result of `replay_days`, from the first batch on.
+  days jsonb,
   -- The number and range of the events that were counted.
   events bigint not null default 0,
   min_seq bigint,

@@ -1,6 +1,6 @@
 //! Many partitions: frequent statements lock only a few of them, and searches take turns.
 
-use postrider::admin::EventFilter;
+use postrider::admin::{EventFilter, NewReplay, Since};
 use postrider::{Schema, Subscription, for_tests};
 use postrider_testkit::wait_until;
 use tokio_postgres::types::Type;
@@ -93,4 +93,30 @@ async fn a_search_of_many_partitions_waits_for_a_slot_and_writers_do_not() {
     fixture.record("a.b", "meanwhile").await;
     other.batch_execute("select pg_advisory_unlock_all()").await.unwrap();
     assert_eq!(search.await.unwrap().unwrap().items.len(), 42);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_batch_of_a_replay_locks_only_the_partitions_of_its_days() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a.b"]).await;
+    fixture.sql(PAST).await;
+    // The last event moves to the default partition.
+    let fan_out = "delete from postrider.owed;
+        update postrider.event set occurred_at = now() - interval '45 days' where subject = '40';
+        insert into postrider.fanout
+          (seq, occurred_at, fanned_out_at, routing_version, subscription_ids, job_ids)
+        select seq, occurred_at, now(), 0, '{}', '{}' from postrider.event";
+    fixture.sql(fan_out).await;
+    let admin = fixture.admin().await;
+    admin.create_subscription(&Subscription::new("s", ["a.b"]).unwrap()).await.unwrap();
+    let new = NewReplay::new("s", Since::Beginning);
+    assert_eq!(admin.preview_replay(&new, PATIENCE).await.unwrap().events, 41);
+    admin.start_replay(&new).await.unwrap();
+    // Six batches count, and six send.
+    for _ in 0..12 {
+        fixture.sql("begin; select postrider.advance_replay(0, false)").await;
+        assert!(fixture.count(LOCKED).await <= 8);
+        fixture.sql("commit").await;
+    }
+    assert_eq!(fixture.count("select count(*) from postrider.job").await, 41);
 }

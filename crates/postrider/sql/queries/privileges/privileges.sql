@@ -81,6 +81,7 @@ with listed(role, kind, name, privileges) as (values
   ('engine', 'function', 'replay_backlog', 'execute'),
   ('engine', 'function', 'replay_batch_end', 'execute'),
   ('engine', 'function', 'replay_count', 'execute'),
+  ('engine', 'function', 'replay_days', 'execute'),
   ('engine', 'function', 'replay_events', 'execute'),
   ('engine', 'function', 'replay_needs', 'execute'),
   ('engine', 'function', 'replay_send', 'execute'),
