@@ -120,3 +120,23 @@ async fn a_batch_of_a_replay_locks_only_the_partitions_of_its_days() {
     }
     assert_eq!(fixture.count("select count(*) from postrider.job").await, 41);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_single_fan_out_locks_its_tables_in_the_order_of_retention() {
+    let fixture = Fixture::new().await;
+    let statements = for_tests::statements(&Schema::default());
+    let (_, text, _) = statements.iter().find(|(name, ..)| *name == "fanout_single").unwrap();
+    let run =
+        format!("prepare p (int8, int8, uuid, int4[]) as {text}; execute p (0, 0, null, null)");
+    let relay = fixture.db.client().await;
+    fixture.sql("begin; lock table only postrider.event").await;
+    let fan_out = tokio::spawn(async move { relay.batch_execute(&run).await });
+    let waiting = "select count(*) from pg_locks
+        where not granted and pg_backend_pid() = any(pg_blocking_pids(pid))";
+    wait_until("the fan-out waits", PATIENCE, async || {
+        (fixture.count(waiting).await == 1).then_some(()).ok_or("it does not".to_owned())
+    })
+    .await;
+    fixture.sql("lock table only postrider.fanout nowait; commit").await;
+    fan_out.await.unwrap().unwrap();
+}

@@ -22,9 +22,12 @@ with fact as materialized (
     order by o.seq limit 1
     for no key update skip locked) o
   cross join lateral (
-    -- The time range prunes all but one or two partitions.
-    select * from {schema}.recent_event(o.seq, o.occurred_at) e
-    where e.occurred_at between now() - interval '1 hour' and now() + interval '1 hour'
+    -- The time range prunes all but one or two partitions. `recent_event` would lock `event` after
+    -- `fanout`, the reverse of retention's order, and the routing lock is not held yet.
+    select * from {schema}.event e
+    where e.seq = o.seq and e.occurred_at = o.occurred_at
+      and e.occurred_at >= {schema}.planning_day(-7) and e.occurred_at < {schema}.planning_day(3)
+      and e.occurred_at between now() - interval '1 hour' and now() + interval '1 hour'
     limit 1) e
   where (select true from {schema}.event_type t where t.type = e.type)
 ), wanted as materialized (
