@@ -93,6 +93,10 @@ async fn a_search_of_many_partitions_waits_for_a_slot_and_writers_do_not() {
     fixture.record("a.b", "meanwhile").await;
     other.batch_execute("select pg_advisory_unlock_all()").await.unwrap();
     assert_eq!(search.await.unwrap().unwrap().items.len(), 42);
+
+    other.batch_execute(&take_all.replace("series(0", "series(1")).await.unwrap();
+    let (admin, all) = (fixture.admin().await, EventFilter::default());
+    assert_eq!(admin.events(&all).await.unwrap().items.len(), 42, "one slot is free");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -10,8 +10,14 @@ with parent as (
   from pg_class c
   where c.relnamespace = to_regnamespace({schema_literal})
     and c.relname in ('event', 'fanout', 'job_completed', 'job_discarded', 'job_attempt')
+), slots as materialized (
+  select greatest(1, floor(current_setting('max_locks_per_transaction')::bigint
+    * current_setting('max_connections')::bigint * 2 / 3 / sum(partitions * (1 + indexes))))::bigint as total
+  from parent having bool_or(name = any($1) and partitions > 40)
 )
-select pg_advisory_xact_lock(hashtextextended({schema_literal} || ' partition slot', floor(random()
-  * floor(current_setting('max_locks_per_transaction')::bigint
-    * current_setting('max_connections')::bigint * 2 / 3 / sum(partitions * (1 + indexes))))::bigint))
-from parent having bool_or(name = any($1) and partitions > 40)
+select pg_advisory_xact_lock(hashtextextended({schema_literal} || ' partition slot', coalesce(
+  -- Take the first free slot, and wait for a random one only if there is none.
+  (select n from generate_series(0, s.total - 1) n
+    where pg_try_advisory_xact_lock(hashtextextended({schema_literal} || ' partition slot', n)) limit 1),
+  floor(random() * s.total)::bigint)))
+from slots s
