@@ -38,7 +38,7 @@ impl Admin {
     ) -> Result<Retention, Error> {
         let mut rules = self.store.retention_rules().await?;
         for (glob, retention) in changes {
-            let new = RetentionRule::new(glob.clone(), self.check_retention(*retention).await?);
+            let new = RetentionRule::new(glob.clone(), check_retention(*retention)?);
             rules.retain(|rule| rule.glob != *glob);
             let before = |rule: &RetentionRule| !rule.is_default() && rule.glob < *glob;
             rules.insert(rules.partition_point(|rule| new.is_default() || before(rule)), new);
@@ -57,10 +57,12 @@ impl Admin {
             }
         }
         let (stored_bytes, inbox_ms) = self.store.event_storage().await?;
+        let mut warnings = Vec::from_iter(self.lock_warning(&rules).await?);
+        warnings.extend(rules.iter().filter_map(|rule| warning(rule, inbox_ms)));
         Ok(Retention {
             stored_bytes,
             projected_bytes: rules.iter().map(|rule| rule.projected_bytes).sum(),
-            warnings: rules.iter().filter_map(|rule| warning(rule, inbox_ms)).collect(),
+            warnings,
             rules,
         })
     }
@@ -69,14 +71,14 @@ impl Admin {
     /// raises the inbox's retention if it would otherwise be too short.
     ///
     /// # Errors
-    /// [`ErrorKind::Invalid`] for a retention below a day, above ten years or too long for the
-    /// server's lock table, and for more than 100 rules.
+    /// [`ErrorKind::Invalid`] for a retention below a day or above ten years, and for more than 100
+    /// rules.
     pub async fn set_retention(
         &self,
         glob: &Glob,
         retention: Duration,
     ) -> Result<RetentionSet, Error> {
-        let retention_ms = self.check_retention(retention).await?;
+        let retention_ms = check_retention(retention)?;
         let store = self.store.acting("retention.set", format_args!("retention/{glob}"));
         store.put_retention(glob, retention_ms, RULES_MAX).await?.ok_or_else(too_many_rules)
     }
@@ -98,23 +100,29 @@ impl Admin {
         Err(error.with_hint("see: postrider retention list"))
     }
 
-    /// Checks a retention and returns it in milliseconds.
-    async fn check_retention(&self, retention: Duration) -> Result<i64, Error> {
-        let ms = i64::try_from(retention.as_millis()).unwrap_or(i64::MAX);
-        if !(DAY_MS..=DAYS_MAX * DAY_MS).contains(&ms) {
-            let problem = format!("must be between 1 and {DAYS_MAX} days");
-            return Err(Invalid::new("retention", problem).into());
-        }
+    /// Returns a warning if a retention needs more locks than the server has room for.
+    async fn lock_warning(&self, rules: &[RetentionRule]) -> Result<Option<String>, Error> {
         let partitions = self.store.locks().await?.capacity * 2 / 3 / LOCKS_PER_DAY;
         // The parent, the default partition and today count too.
         let days_max = partitions - i64::from(PARTITION_DAYS_AHEAD) - 3;
-        if ms / DAY_MS > days_max {
-            let problem = format!("the server's lock table has room for {days_max} days of events");
-            return Err(Error::from(Invalid::new("retention", problem))
-                .with_hint("raise max_locks_per_transaction and restart the server"));
-        }
-        Ok(ms)
+        Ok(rules.iter().find(|rule| rule.retention_ms / DAY_MS > days_max).map(|rule| {
+            format!(
+                "`{}` is kept longer than the {days_max} days that fit in the server's lock \
+                 table, so raise max_locks_per_transaction before events reach that age",
+                rule.glob
+            )
+        }))
     }
+}
+
+/// Checks a retention and returns it in milliseconds.
+fn check_retention(retention: Duration) -> Result<i64, Error> {
+    let ms = i64::try_from(retention.as_millis()).unwrap_or(i64::MAX);
+    if !(DAY_MS..=DAYS_MAX * DAY_MS).contains(&ms) {
+        let problem = format!("must be between 1 and {DAYS_MAX} days");
+        return Err(Invalid::new("retention", problem).into());
+    }
+    Ok(ms)
 }
 
 fn too_many_rules() -> Error {

@@ -192,6 +192,11 @@ async fn rules_are_bounded_and_their_storage_is_estimated_before_they_are_set() 
     assert!(admin.retention().await.unwrap().warnings.is_empty());
     fixture.sql("insert into postrider.inbox values (now(), gen_random_uuid(), 'c', '')").await;
     assert!(admin.retention().await.unwrap().warnings[0].contains("inbox_retention (47 days)"));
+    assert_eq!(set(&admin, "a", 3_650).await, RetentionSet::Updated);
+    fixture
+        .sql("update postrider.setting set event_retention = '900y', inbox_retention = '901y'")
+        .await;
+    assert!(admin.retention().await.unwrap().warnings[0].contains("max_locks_per_transaction"));
 
     let fill = "insert into postrider.retention_rule
         select n, n, '1 day' from generate_series(1, 99) n";
