@@ -63,6 +63,8 @@ pub(crate) async fn retention(db: &BenchDb, settings: &Settings) -> Result<Repor
     db.script(DAYS, &[("days", 365)]).run_once(&db.client).await?;
     let engine = worker(db, settings).await?;
     let admin = Admin::connect(&db.database.clone().pool_size(SEARCHES), &db.schema).await?;
+    // The engine's own first round would compete with the measured drop for its locks.
+    engine.maintain().await?;
     let whole = expire(db, WHOLE, 100).await?;
     admin.set_retention(&Glob::parse("order.*")?, Duration::from_secs(510 * 86_400)).await?;
     // The orders stay, and the 90 pinned events of the other type.
@@ -140,7 +142,8 @@ async fn expire(db: &BenchDb, age: i64, left: i64) -> Result<Expired, BenchError
             match maintenance.query_one(&step, &[]).await?.try_get::<_, &str>(0)? {
                 "more" => {}
                 "busy" => tokio::time::sleep(Duration::from_millis(100)).await,
-                _ => return Ok::<f64, BenchError>(elapsed_ms()),
+                "dropped" => return Ok(elapsed_ms()),
+                other => return Err(BenchError::new(format!("the day was not dropped: {other}"))),
             }
         }
     };
