@@ -54,9 +54,12 @@ impl std::fmt::Display for Failed {
 
 impl std::error::Error for Failed {}
 
-/// Returns the directories searched for programs: `PATH`, and those we install tools into.
+/// Returns the directories searched for programs. The installed tools precede `PATH`, so that they
+/// replace programs that are too old.
 pub(crate) fn search_path() -> Vec<PathBuf> {
-    broker_places()
+    let mut directories = broker_places();
+    directories.sort_by_key(|directory| !directory.ends_with("target/ci-tools/bin"));
+    directories
 }
 
 /// Creates a command whose `PATH` includes the installed tools.
@@ -193,6 +196,11 @@ mod tests {
         let mut command = Command::new("sh");
         command.args(["-c", script]);
         command
+    }
+
+    #[test]
+    fn installed_tools_precede_those_of_the_system() {
+        assert!(search_path()[0].join("python3").ends_with(crate::setup::PYTHON));
     }
 
     #[tokio::test]
