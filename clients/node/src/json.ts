@@ -7,7 +7,8 @@ import { randomUUID } from "node:crypto";
 import { InvalidError } from "./errors.js";
 
 const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i;
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.e+-]*/gi;
+/** Not whole strings: matching one with millions of escapes would overflow the stack. */
+const ESCAPE_QUOTE_OR_NUMBER = /\\["\\]|"|-?\d[\d.e+-]*/gi;
 const INTEGER = /^-?\d+$/;
 
 /** A JSON number with more digits than a `number` holds. */
@@ -56,9 +57,11 @@ function fitsNumber(text: string): boolean {
 /** Like `JSON.parse`, but returns a `bigint` or `ExactNumber` where a `number` would lose digits. */
 export function parse(text: string): unknown {
   const marker = randomUUID();
-  const marked = text.replace(STRING_OR_NUMBER, (token) =>
-    NUMBER.test(token) && !fitsNumber(token) ? `"${marker}${token}"` : token,
-  );
+  let isInString = false;
+  const marked = text.replace(ESCAPE_QUOTE_OR_NUMBER, (token) => {
+    if (token === '"') isInString = !isInString;
+    return !isInString && NUMBER.test(token) && !fitsNumber(token) ? `"${marker}${token}"` : token;
+  });
   if (marked.length === text.length) return JSON.parse(text);
   // A reviver would overflow the stack on nesting that PostgreSQL accepts.
   const root = { value: JSON.parse(marked) as unknown };

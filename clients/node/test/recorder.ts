@@ -58,5 +58,7 @@ test("JSON keeps every digit", () => {
   assert.equal(stringify(parse(text)), text);
   assert.deepEqual(parse("[1.50, 0.00000001, 0.0, 12.0]"), [1.5, 1e-8, 0, 12]);
   assert.ok(parse(`${"[".repeat(20_000)}${2n ** 64n}${"]".repeat(20_000)}`));
+  const escaped = ["\n".repeat(4_000_000), "\\", 2n ** 64n];
+  assert.deepEqual(parse(stringify(escaped)), escaped);
   assert.throws(() => new ExactNumber("1,2"), client.InvalidError);
 });
