@@ -119,8 +119,13 @@ fn the_readme_lists_every_page_and_no_link_is_broken() {
     let readme = page("README.md");
     let unlisted = pages.iter().filter(|path| !readme.contains(path.as_str()));
     let mut problems: Vec<_> = unlisted.map(|path| format!("README.md lacks {path}")).collect();
-    for path in pages.iter().map(String::as_str).chain(["README.md"]) {
-        let (text, file) = (page(path), Path::new(ROOT).join(path));
+    let published = ["clients/python/README.md", "clients/node/README.md"];
+    for path in pages.iter().map(String::as_str).chain(["README.md"]).chain(published) {
+        let (mut text, file) = (page(path), Path::new(ROOT).join(path));
+        if published.contains(&path) {
+            assert!(!text.contains("](../"), "{path}: a registry cannot resolve relative links");
+            text = text.replace(concat!(env!("CARGO_PKG_REPOSITORY"), "/blob/main"), "../..");
+        }
         let links = text.split("](").skip(1).filter_map(|rest| rest.split(')').next());
         for link in links.filter(|link| !link.contains("://")) {
             let (target, anchor) = link.split_once('#').unwrap_or((link, ""));
