@@ -24,6 +24,7 @@ with live as materialized (
 ),
 -- Last part: active subscriptions whose jobs make no progress, with an example job.
 --   unhandled: jobs are due, but no process handles them and no client pulled within five minutes.
+--              `unhandled_ms` is the time since their last handler stopped, if that was recent.
 --   held:      a job that failed permanently holds its key.
 --   failing:   one of the next or last jobs to become due has failed three times. Endpoints and unreachable
 --              sinks are reported separately.
@@ -46,6 +47,10 @@ moment as materialized (
       order by j.due_at, j.id limit 1) j
     order by j.due_at limit 1) head
   where s.id not in (select h.id from handled h)
+), recent as materialized (
+  select o.id, least(o.ended_at, o.expires_at) as ran_until from "postrider".session o
+  where o.version <> 'pull' and least(o.ended_at, o.expires_at) > (select at from moment)
+    - (select t.alert_owed_age_max_s from "postrider".setting t) * interval '1 second'
 ), stalled as (
   (select 'unhandled' as stall, s.name, s.sink, s.due_at as since, null::bigint as job_id, null::text as error
   from unhandled s
@@ -88,5 +93,12 @@ moment as materialized (
   order by s.name limit $2)
 )
 select t.stall, t.name, t.sink, t.job_id, t.error,
-  (extract(epoch from (select at from moment) - t.since) * 1000)::bigint as lasts_ms
+  (extract(epoch from (select at from moment) - t.since) * 1000)::bigint as lasts_ms,
+  case when t.stall = 'unhandled' then (
+    select (extract(epoch from (select at from moment) - max(o.ran_until)) * 1000)::bigint
+    from "postrider".subscription s, recent o
+    where s.name = case t.sink when 'webhook' then 'webhook.delivery' else t.name end and s.deleted_at is null
+      and (s.sink not in ('handler', 'pull', 'webhook') or (
+        select true from "postrider".registration r where r.session_id = o.id and r.subscription_id = s.id))
+  ) end as unhandled_ms
 from stalled t

@@ -23,8 +23,9 @@ with scanned as materialized (
   select h.id from "postrider".job_history h
   join "postrider".subscription s on s.id = h.subscription_id and s.deleted_at is null
   where h.id = any(array(select id from picked)) and h.state in ('discarded', 'cancelled')
+    and h.last_error is distinct from '[erased]'
     and (h.event_seq is null or exists (
-      select from "postrider".event e where e.seq = h.event_seq and e.occurred_at = h.event_occurred_at))
+      select from "postrider".event_at(h.event_seq, h.event_occurred_at) e))
 )
 -- Last part: only counts the jobs. `last_id` is null after the last batch.
 select max(l.id) as last_id, count(*) as looked_at, (select count(*) from able) as changed from scanned l

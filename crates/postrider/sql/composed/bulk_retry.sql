@@ -23,8 +23,9 @@ with scanned as materialized (
   select h.id from "postrider".job_history h
   join "postrider".subscription s on s.id = h.subscription_id and s.deleted_at is null
   where h.id = any(array(select id from picked)) and h.state in ('discarded', 'cancelled')
+    and h.last_error is distinct from '[erased]'
     and (h.event_seq is null or exists (
-      select from "postrider".event e where e.seq = h.event_seq and e.occurred_at = h.event_occurred_at))
+      select from "postrider".event_at(h.event_seq, h.event_occurred_at) e))
 )
 , gone as (
   -- Last part, after bulk_retryable: retries the jobs like job_retry. The caller holds the routing
@@ -37,8 +38,7 @@ with scanned as materialized (
       1 - s.max_attempts), 2147483647)::integer as extra_anew,
     case when s.lane_by is not null then
     "postrider".lane_of(s.id, s.lane_by, h.tenant, coalesce(h.key, (
-      select e.key::text from "postrider".event e
-      where e.seq = h.event_seq and e.occurred_at = h.event_occurred_at))) end as lane_id
+      select e.key::text from "postrider".event_at(h.event_seq, h.event_occurred_at) e))) end as lane_id
 ), called as (
   insert into "postrider".lane_call (subscription_id, lane_id, due_at)
   select distinct g.subscription_id, g.lane_id, now() + $4 * interval '1 microsecond' from gone g

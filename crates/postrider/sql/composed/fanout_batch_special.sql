@@ -35,8 +35,7 @@ with in_order as materialized (
   for no key update skip locked
 ), keyed as materialized (
   select c.seq, e.tenant, e.key, e.type from claimed c cross join lateral (
-    select v.type, v.tenant::text as tenant, v.key::text as key from "postrider".event v
-    where v.seq = c.seq and v.occurred_at = c.occurred_at limit 1) e
+    select v.type, v.tenant::text as tenant, v.key::text as key from "postrider".event_at(c.seq, c.occurred_at) v) e
   where (select count(*) from in_order) > 0 and e.type in (select type from in_order)
 ), others as materialized (
   -- Visible but not claimed: other relays hold these rows or have just fanned them out.
@@ -45,8 +44,7 @@ with in_order as materialized (
     and not exists (select from claimed c where c.seq = o.seq)
 ), earlier as materialized (
   select e.tenant, e.key, min(o.seq) as seq from others o cross join lateral (
-    select v.type, v.tenant::text as tenant, v.key::text as key from "postrider".event v
-    where v.seq = o.seq and v.occurred_at = o.occurred_at limit 1) e
+    select v.type, v.tenant::text as tenant, v.key::text as key from "postrider".event_at(o.seq, o.occurred_at) v) e
   where e.type in (select type from in_order)
   group by e.tenant, e.key
 ), held_back as materialized (
@@ -79,8 +77,7 @@ with in_order as materialized (
 fact as materialized (
   -- Read the whole event once: opening its partitions is the main cost of a small fan-out.
   select e.*, now() + $3 * interval '1 microsecond' as at
-  from taken t cross join lateral (
-    select * from "postrider".event e where e.seq = t.seq and e.occurred_at = t.occurred_at limit 1) e
+  from taken t cross join "postrider".event_at(t.seq, t.occurred_at) e
 ), types as materialized (
   select distinct f.type from fact f
 ), interest as materialized (

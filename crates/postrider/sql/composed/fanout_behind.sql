@@ -61,8 +61,7 @@ with recursive in_order as materialized (
 fact as materialized (
   -- Read the whole event once: opening its partitions is the main cost of a small fan-out.
   select e.*, now() + $3 * interval '1 microsecond' as at
-  from taken t cross join lateral (
-    select * from "postrider".event e where e.seq = t.seq and e.occurred_at = t.occurred_at limit 1) e
+  from taken t cross join "postrider".event_at(t.seq, t.occurred_at) e
 ), types as materialized (
   select distinct f.type from fact f
 ), interest as materialized (

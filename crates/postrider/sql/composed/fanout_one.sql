@@ -23,8 +23,7 @@ with in_order as materialized (
   where s.lane_on_failure is not null and s.deleted_at is null
 ), keyed as materialized (
   select f.seq, f.tenant, f.key from "postrider".fanout_failure f cross join lateral (
-    select v.type from "postrider".event v
-    where v.seq = f.seq and v.occurred_at = f.occurred_at limit 1) e
+    select v.type from "postrider".event_at(f.seq, f.occurred_at) v) e
   where f.seq = $1 and f.attempts = $2 and f.poisoned_at is null
     and (select count(*) from in_order) > 0 and e.type in (select type from in_order)
 ), watermark as materialized (
@@ -37,8 +36,7 @@ with in_order as materialized (
 ), held_back as materialized (
   select k.seq from keyed k where (select count(*) from others) > 1000 or exists (
     select from others o cross join lateral (
-      select v.type, v.tenant, v.key from "postrider".event v
-      where v.seq = o.seq and v.occurred_at = o.occurred_at limit 1) e
+      select v.type, v.tenant, v.key from "postrider".event_at(o.seq, o.occurred_at) v) e
     where e.tenant = k.tenant and e.key = k.key and e.type in (select type from in_order))
 ), behind as materialized (
   select k.seq, f.seq as first_seq from keyed k cross join lateral (
@@ -64,8 +62,7 @@ with in_order as materialized (
 fact as materialized (
   -- Read the whole event once: opening its partitions is the main cost of a small fan-out.
   select e.*, now() + $3 * interval '1 microsecond' as at
-  from taken t cross join lateral (
-    select * from "postrider".event e where e.seq = t.seq and e.occurred_at = t.occurred_at limit 1) e
+  from taken t cross join "postrider".event_at(t.seq, t.occurred_at) e
 ), types as materialized (
   select distinct f.type from fact f
 ), interest as materialized (

@@ -31,6 +31,5 @@ from page p
 join "postrider".subscription s on s.id = p.subscription_id
 left join "postrider".session o on o.id = p.session_id
 left join lateral (
-  select v.id, v.type, v.subject from "postrider".event v
-  where v.seq = p.event_seq and v.occurred_at = p.event_occurred_at limit 1) e on true
+  select v.id, v.type, v.subject from "postrider".event_at(p.event_seq, p.event_occurred_at) v) e on true
 order by p.id desc

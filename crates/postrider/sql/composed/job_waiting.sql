@@ -40,6 +40,8 @@ select j.id, now() + $2 * interval '1 microsecond' as now, j.due_at,
   s.name as subscription, coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   s.queue, s.lane_by, s.deleted_at is not null as is_deleted,
   s.paused_at is not null as is_paused, q.paused_at is not null as is_queue_paused,
+  (select r.id from "postrider".replay r
+    where s.paused_at is not null and r.subscription_id = s.id and r.is_backfill and r.finished_at is null) as backfill,
   s.id in (select h.id from handled h) as is_handled,
   case when q.running_max is not null and q.running_max <= (select b.jobs from busy b where b.queue = s.queue)
     then q.running_max end as full_queue,

@@ -9,7 +9,12 @@
 -- now be empty.
 -- Indexes: job_pkey, lease_pkey. A stale token has no effect.
 with pair as materialized (
-  select unnest($1) as id, unnest($2) as token
+  -- Another session's token becomes 0, which matches nothing; see settle_pending. A filter would lower
+  -- the row estimate and change the join. `is true` avoids lease_of_session and its dead entries.
+  select p.id, case when p.token = any(array(
+      select l.token from "postrider".lease l where l.token = any($2) and (l.session_id = $3) is true))
+    then p.token else 0 end as token
+  from (select unnest($1) as id, unnest($2) as token) p
 ), gone as (
   delete from "postrider".job j
   where j.id = any($1) and (j.id, j.lease_token) in (select id, token from pair)
