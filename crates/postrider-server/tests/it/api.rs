@@ -37,10 +37,11 @@ async fn a_viewer_can_change_nothing_and_a_producer_sees_nothing() {
         // A preview is a question with a body. Its transactions can only read, as those of any
         // operation for viewers.
         let is_question = method == Method::GET || path.ends_with("/preview");
-        let is_for_admins = path.starts_with("/v1/tokens") || path.starts_with("/v1/erasures");
+        let restricted = ["/v1/tokens", "/v1/erasures", "/v1/replays/preview"];
+        let is_restricted = restricted.iter().any(|prefix| path.starts_with(prefix));
         let status = call(&method, &path, has_body, &viewer).await;
         let is_refused = status == StatusCode::FORBIDDEN;
-        assert_eq!(is_refused, !is_question || is_for_admins, "viewer: {asked}: {status}");
+        assert_eq!(is_refused, !is_question || is_restricted, "viewer: {asked}: {status}");
         let status = call(&method, &path, has_body, &producer).await;
         let is_produced =
             ["POST /v1/events", "POST /v1/events/batch", "POST /v1/jobs", "POST /v1/jobs/batch"];

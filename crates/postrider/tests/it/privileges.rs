@@ -27,13 +27,25 @@ const ALL: &str = r#"
     where p.pronamespace = 'postrider'::regnamespace
     order by 1"#;
 
-/// What is needed beside: for the look at the schema, for handlers that settle in their own
-/// transaction, and by a default value, which a plan does not show.
-const BESIDE: [&str; 4] = [
+/// Privileges that no plan shows a need for.
+const BESIDE: [&str; 11] = [
+    // For the version check, for handlers that settle in their transaction, and for a default.
     "select on table \"postrider\".migration",
     "select on table \"postrider\".function_set",
     "execute on function \"postrider\".complete(job_id bigint, token bigint, output jsonb)",
     "usage on sequence \"postrider\".job_id_seq",
+    // For older programs.
+    "execute on function \"postrider\".drop_event_day(day date, pinned_max integer)",
+    // Used inside the replay functions, which run with the caller's privileges.
+    "insert on table \"postrider\".replay_job",
+    "execute on function \"postrider\".replay_days(r postrider.replay)",
+    "execute on function \"postrider\".replay_batch_end(r postrider.replay)",
+    "execute on function \"postrider\".replay_events(r postrider.replay, batch_end bigint, \
+     most bigint)",
+    "execute on function \"postrider\".replay_step(r postrider.replay, \
+     at timestamp with time zone)",
+    "execute on function \"postrider\".replay_send(r postrider.replay, most bigint, \
+     at timestamp with time zone)",
 ];
 
 /// Whether the current role may not run one of the prepared statements. They come as one text, and
