@@ -75,7 +75,6 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
 use deadpool_postgres::TimeoutType;
-use futures_util::join;
 use time::{OffsetDateTime, UtcOffset};
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{GenericClient as _, Row};
@@ -177,6 +176,7 @@ pub(crate) struct Store {
 }
 
 const BEGIN: &str = include_str!("../sql/session/begin.sql");
+const BEGIN_TO_READ: &str = concat!(include_str!("../sql/session/begin.sql"), ", read only");
 const COMMIT: &str = "commit";
 
 /// One parameter of a statement.
@@ -249,7 +249,7 @@ impl Store {
             is_shared,
         );
         if is_new || source.database.settings_known().is_none() {
-            connection.set_up().await?;
+            Box::pin(connection.set_up()).await?;
         }
         Ok(connection)
     }
@@ -287,27 +287,27 @@ impl Store {
         statement: &Statement,
         params: &[Param<'_>],
     ) -> Result<Vec<Row>, Error> {
-        let is_pipelined = !self.guard.wants_transaction() && self.mode != StatementMode::Bare;
-        if is_pipelined && !statement.partitioned_tables().is_empty() {
+        if self.guard.is_audited() {
+            return Box::pin(self.query_audited(statement, params)).await;
+        }
+        let needs_transaction = match self.mode {
+            StatementMode::Prepared => !statement.partitioned_tables().is_empty(),
+            StatementMode::Unnamed => true,
+            StatementMode::Bare => false,
+        };
+        if needs_transaction || !self.guard.may_write() {
             return Box::pin(self.query_admitted(statement, params)).await;
         }
+        self.query_on(&self.connection().await?, statement, params).await
+    }
+
+    /// Runs a statement in a transaction that also writes its audit entry.
+    async fn query_audited(
+        &self,
+        statement: &Statement,
+        params: &[Param<'_>],
+    ) -> Result<Vec<Row>, Error> {
         let mut connection = self.connection().await?;
-        if !self.guard.wants_transaction() {
-            let request = self.query_on(&connection, statement, params);
-            if self.mode != StatementMode::Unnamed {
-                return request.await;
-            }
-            // Pipelined in one round trip.
-            let (begun, rows, committed) = join!(
-                self.command(&connection, self.opening()),
-                request,
-                self.command(&connection, COMMIT)
-            );
-            begun?;
-            let rows = rows?;
-            committed?;
-            return Ok(rows);
-        }
         let transaction = connection.begin().await?;
         self.admit(&transaction, statement).await?;
         let rows = self.query_on(&transaction, statement, params).await?;
@@ -343,9 +343,12 @@ impl Store {
 
     /// The command that begins a transaction with the settings that our statements rely on.
     fn opening(&self) -> &str {
-        match self.source.database.settings_known() {
-            Some(settings) if self.mode == StatementMode::Unnamed => settings.opening(),
-            _ => BEGIN,
+        let shared = self.source.database.settings_known();
+        match (shared.filter(|_| self.mode == StatementMode::Unnamed), self.guard.may_write()) {
+            (Some(settings), true) => settings.opening(),
+            (Some(settings), false) => settings.opening_to_read(),
+            (None, true) => BEGIN,
+            (None, false) => BEGIN_TO_READ,
         }
     }
 

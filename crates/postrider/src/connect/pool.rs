@@ -18,7 +18,8 @@ impl managed::Manager for Manager {
     type Error = Error;
 
     async fn create(&self) -> Result<ClientWrapper, Error> {
-        let (client, driver) = self.0.connect_with(|_| ()).await?;
+        // Boxed, or the future of every statement would have room for a whole login.
+        let (client, driver) = Box::pin(self.0.connect_with(|_| ())).await?;
         Ok(ClientWrapper::new(client, tokio::spawn(driver)))
     }
 

@@ -25,6 +25,8 @@ pub(crate) struct Settings {
     opening: String,
     /// Begins an explicitly READ WRITE transaction on a shared connection.
     opening_to_write: String,
+    /// Begins a READ ONLY transaction on a shared connection.
+    opening_to_read: String,
     /// The role's default isolation level.
     isolation: IsolationLevel,
     /// Whether transactions must request READ WRITE explicitly.
@@ -47,6 +49,7 @@ impl Settings {
             own: text("own").to_owned(),
             opening: format!("{};\n{each}", BEGIN.trim_end()),
             opening_to_write: format!("{}, read write;\n{each}", BEGIN.trim_end()),
+            opening_to_read: format!("{}, read only;\n{each}", BEGIN.trim_end()),
             each,
             isolation: match text("isolation") {
                 "serializable" => IsolationLevel::Serializable,
@@ -86,6 +89,11 @@ impl Settings {
     /// Returns the SQL that begins a transaction and applies the settings in one message.
     pub(crate) fn opening(&self) -> &str {
         if self.is_read_only() { &self.opening_to_write } else { &self.opening }
+    }
+
+    /// Like [`Self::opening`], for a transaction that must not write.
+    pub(crate) fn opening_to_read(&self) -> &str {
+        &self.opening_to_read
     }
 
     /// Begins a transaction on a caller's connection, without changing its session settings.

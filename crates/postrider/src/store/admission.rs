@@ -25,15 +25,17 @@ impl Store {
         Ok(())
     }
 
-    /// Waits for a slot and runs `statement`, in one transaction and one round trip.
+    /// Runs `statement`, after waiting for a slot if it needs one, in one transaction and one round
+    /// trip.
     pub(super) async fn query_admitted(
         &self,
         statement: &Statement,
         params: &[Param<'_>],
     ) -> Result<Vec<Row>, Error> {
         let tables = statement.partitioned_tables();
-        let tables: &[Param<'_>] = &[&tables];
-        let batch = [(&self.statements.partitions_admit, tables), (statement, params)];
-        Ok(self.together(&batch).await?.pop().unwrap_or_default())
+        let admitted: &[Param<'_>] = &[&tables];
+        let batch = [(&self.statements.partitions_admit, admitted), (statement, params)];
+        let batch = if tables.is_empty() { &batch[1..] } else { &batch };
+        Ok(self.together_once(batch).await?.pop().unwrap_or_default())
     }
 }

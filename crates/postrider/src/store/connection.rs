@@ -243,7 +243,7 @@ pub(crate) struct PooledTransaction<'a> {
 impl PooledTransaction<'_> {
     pub(crate) async fn commit(self) -> Result<(), Error> {
         let token = self.inner.cancel_token();
-        if matches!(self.checkout.guard, Guard::Audited(_)) {
+        if self.checkout.guard.is_audited() {
             let noted = self.checkout.guard.before_commit(&self.inner);
             self.checkout.answer(token.clone(), noted).await?;
         }

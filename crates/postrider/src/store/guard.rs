@@ -51,9 +51,9 @@ impl Guard {
         !matches!(self, Self::ReadOnly)
     }
 
-    /// Whether a single statement needs a transaction around it.
-    pub(super) fn wants_transaction(&self) -> bool {
-        !matches!(self, Self::Free)
+    /// Whether changes get an audit entry.
+    pub(super) fn is_audited(&self) -> bool {
+        matches!(self, Self::Audited(_))
     }
 
     /// Configures a `READ COMMITTED` transaction. Set `says_writes` for connections that default to

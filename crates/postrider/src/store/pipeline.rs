@@ -18,7 +18,7 @@ impl Store {
         if super::is_invalidated(&answers) { self.together_once(batch).await } else { answers }
     }
 
-    async fn together_once(
+    pub(super) async fn together_once(
         &self,
         batch: &[(&Statement, &[Param<'_>])],
     ) -> Result<Vec<Vec<Row>>, Error> {
