@@ -107,6 +107,7 @@ statements! {
     alert_limits_set: ["alert/alert_limits_set"] (INT4, INT4, INT4, INT4, INT4, INT4);
     alert_list: ["alert/alert_list"] (BOOL, INT8);
     alert_note: ["alert/alert_note"] (TEXT_ARRAY, TEXT_ARRAY, JSONB_ARRAY, INT8);
+    alert_notifications: ["alert/alert_notifications"] ();
     alert_page: ["alert/alert_page"] (BOOL, INT8, INT8);
     alert_pinned: ["alert/alert_pinned"] (INT8);
     alert_stalled: ["subscription/subscription_handled", "alert/alert_stalled"] (INT8, INT8);

@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use futures_util::future::try_join;
 use serde_json::json;
 
 use super::Admin;
@@ -40,23 +41,30 @@ impl Admin {
 /// Finds all current concerns, most urgent first.
 pub(crate) async fn examine(store: &Store, backlog: &Backlog) -> Result<Attention, Error> {
     let limits = store.alert_limits().await?;
+    // The discards take about as long as all the rest.
+    let (discarded, others) = try_join(store.discarded(), other_concerns(store, &limits)).await?;
     let mut attention = Attention { items: of_backlog(backlog, &limits), ..Attention::default() };
-    let concerns = &mut attention.items;
-    for (concern, discards) in store.discarded().await? {
+    for (concern, discards) in discarded {
         attention.discards.insert(concern.about.clone(), discards);
-        concerns.extend(over(discards.jobs, limits.discarded_max).then_some(concern));
+        attention.items.extend(over(discards.jobs, limits.discarded_max).then_some(concern));
     }
-    concerns.extend(store.stalled(i64::from(limits.owed_age_max_s) * 1_000).await?);
+    attention.items.extend(others);
+    attention.items.sort_by_key(|concern| concern.kind);
+    Ok(attention)
+}
+
+/// Finds the concerns other than the backlog and discarded jobs.
+async fn other_concerns(store: &Store, limits: &AlertLimits) -> Result<Vec<Concern>, Error> {
+    let mut concerns = store.stalled(i64::from(limits.owed_age_max_s) * 1_000).await?;
     concerns.extend(super::backpressure::concerns(&store.backlog_limits().await?));
     concerns.extend(store.stalled_adoptions().await?);
     concerns.extend(store.stalled_erasures().await?);
     concerns.extend(store.endpoint_concerns(None).await?);
     concerns.extend(of_outages(&store.outages().await?));
-    concerns.extend(of_holders(&store.horizon_holders().await?, &limits));
-    concerns.extend(of_queue(store.server_info().await?.notification_queue_usage, &limits));
-    concerns.extend(of_pinned(store.pinned().await?, &limits));
-    concerns.sort_by_key(|concern| concern.kind);
-    Ok(attention)
+    concerns.extend(of_holders(&store.horizon_holders().await?, limits));
+    concerns.extend(of_queue(store.notification_queue_usage().await?, limits));
+    concerns.extend(of_pinned(store.pinned().await?, limits));
+    Ok(concerns)
 }
 
 /// Whether a count exceeds `limit`. A count that hit its cap exceeds every limit.

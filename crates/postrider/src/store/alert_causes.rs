@@ -62,6 +62,11 @@ impl Store {
         self.query(&self.statements.alert_adoptions, params).await?.iter().map(adoption).collect()
     }
 
+    /// The used part of the server's notification queue, from 0 to 1.
+    pub(crate) async fn notification_queue_usage(&self) -> Result<f64, Error> {
+        Ok(self.only_row(&self.statements.alert_notifications, &[]).await?.try_get("usage")?)
+    }
+
     /// The endpoints of one or all tenants that were disabled for failing, or are failing.
     pub(crate) async fn endpoint_concerns(
         &self,

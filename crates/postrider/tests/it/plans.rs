@@ -141,6 +141,7 @@ const NOT_HOT: &[&str] = &[
     "alert_limits_set",
     "alert_list",
     "alert_note",
+    "alert_notifications",
     "alert_page",
     "applied_list",
     "applied_put",

@@ -1,0 +1,2 @@
+-- The used part of the server's notification queue, from 0 to 1. Always one row.
+select pg_notification_queue_usage() as usage
