@@ -12,13 +12,15 @@ insert into {schema}.fanout (seq, occurred_at, fanned_out_at, routing_version, s
 select seq, occurred_at, now(), 1, '{1}', array[seq] from {schema}.event;
 insert into {schema}.job_history (id, event_seq, event_occurred_at, finished_at, started_at, created_at,
   subscription_id, attempt, extra_attempts, state, origin, priority, tenant, last_error)
-select nextval('{schema}.job_id_seq'), 1 + n % (:n / 5), now(), now(), now(), now(), 1 + n % 39, 1, 0,
+select nextval('{schema}.job_id_seq'), 1 + n % (:n / 5),
+  (select occurred_at from {schema}.event limit 1), now(), now(), now(), 1 + n % 39, 1, 0,
   (case when n % 200 = 0 then 'discarded' else 'completed' end)::{schema}.job_state, 'fanout', 2, '',
   case when n % 200 = 0 then 'connection refused' end
 from generate_series(1, :n * 4 / 5) n;
 insert into {schema}.job (id, event_seq, event_occurred_at, due_at, created_at, subscription_id, origin, priority,
   tenant, attempt, last_error)
-select nextval('{schema}.job_id_seq'), 1 + n % (:n / 5), now(), now() + (n % 7 - 5) * interval '1 hour', now(),
+select nextval('{schema}.job_id_seq'), 1 + n % (:n / 5),
+  (select occurred_at from {schema}.event limit 1), now() + (n % 7 - 5) * interval '1 hour', now(),
   case when n % 2 = 0 then 1 else 1 + n % 39 end, 'fanout', 2, '', n % 3,
   case when n % 3 > 0 then 'timeout after 30 s' end
 from generate_series(1, :n / 5) n;
