@@ -30,7 +30,7 @@ pub(crate) use change::Headers;
 pub(crate) use consent::{Consent, allowed_rate};
 pub(crate) use endpoint::refused;
 pub(crate) use message::Content;
-pub(crate) use send::Loaded;
+pub(crate) use send::{Loaded, Sent};
 
 pub use crate::MasterKeys;
 pub use crate::admin::{

@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
 use postrider_core::{Event, HandlerError, IntoOutcome, Outcome};
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
@@ -137,10 +138,7 @@ impl Handler {
         Fut: Future<Output: IntoOutcome> + Send + 'static,
     {
         Self::Plain(Arc::new(move |work| match work {
-            Work::Delivery(delivery) => {
-                let future = function(delivery);
-                Box::pin(async move { future.await.into_outcome() })
-            }
+            Work::Delivery(delivery) => boxed(function(delivery)),
             Work::Job(_) => Box::pin(async { Err::<(), _>(misplaced("delivery")).into_outcome() }),
         }))
     }
@@ -167,10 +165,7 @@ impl Handler {
         Fut: Future<Output: IntoOutcome> + Send + 'static,
     {
         Self::Plain(Arc::new(move |work| match typed(work) {
-            Ok(job) => {
-                let future = function(job);
-                Box::pin(async move { future.await.into_outcome() })
-            }
+            Ok(job) => boxed(function(job)),
             Err(error) => Box::pin(async { Err::<(), _>(error).into_outcome() }),
         }))
     }
@@ -194,6 +189,11 @@ impl Handler {
     pub(crate) fn holds_connection(&self) -> bool {
         matches!(self, Self::InTransaction(_))
     }
+}
+
+/// Boxes a handler's future. An `async` block around it would store it twice.
+fn boxed(future: impl Future<Output: IntoOutcome> + Send + 'static) -> BoxFuture<'static, Outcome> {
+    Box::pin(future.map(IntoOutcome::into_outcome))
 }
 
 /// Deserializes the job's arguments. A mismatch is retryable, because during a deployment another

@@ -72,11 +72,11 @@ impl Webhooks {
         if let Some(Ok(origin)) = self.consent_origin.as_deref().map(HeaderValue::from_str) {
             headers.insert(REQUEST_ORIGIN, origin);
         }
-        let shown = header_texts(&headers, |name| REPORTED_HEADERS.contains(&name));
+        let text = |name| Some((name, storable_bytes(headers.get(name)?.as_bytes())));
+        let shown = REPORTED_HEADERS.into_iter().filter_map(text).collect();
         let started = Instant::now();
         let body = content.body.clone();
-        let called =
-            self.client.send(target, Method::POST, headers.clone(), body, self.deadline).await;
+        let called = self.client.send(target, Method::POST, headers, body, self.deadline).await;
         let took_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
         let response = called.as_ref().ok();
         let report = Report {
@@ -84,9 +84,7 @@ impl Webhooks {
             took_ms,
             request: shown,
             status: response.map(|response| response.status),
-            response: response
-                .map(|response| header_texts(&response.headers, |_| true))
-                .unwrap_or_default(),
+            response: response.map(|response| header_texts(&response.headers)).unwrap_or_default(),
             body: response.map(|response| body_text(&response.body)).unwrap_or_default(),
             body_is_cut: response.is_some_and(|response| response.is_cut),
             failure: called.as_ref().err().map(ToString::to_string),
@@ -97,10 +95,10 @@ impl Webhooks {
 }
 
 /// Converts headers to storable text, up to a size limit.
-fn header_texts(headers: &HeaderMap, include: impl Fn(&str) -> bool) -> BTreeMap<&str, String> {
+fn header_texts(headers: &HeaderMap) -> BTreeMap<&str, String> {
     let mut remaining = HEADERS_BYTES_MAX;
     let mut texts = BTreeMap::new();
-    for (name, value) in headers.iter().filter(|(name, _)| include(name.as_str())) {
+    for (name, value) in headers {
         let bytes = name.as_str().len() + value.len();
         if bytes > remaining {
             break;

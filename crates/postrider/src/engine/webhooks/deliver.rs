@@ -20,7 +20,7 @@ use crate::engine::{Delivery, Handler};
 use crate::store::Store;
 use crate::webhook::health::{FAILURES_TO_HOLD, HOLD, SLOW_DOWN};
 use crate::webhook::verdict::{RETRY_AFTER_MAX, Verdict, has_retry_after, judge};
-use crate::webhook::{Content, Loaded, Webhooks};
+use crate::webhook::{Content, Loaded, Sent, Webhooks};
 
 /// The delay for a delivery that found no free slot or could not reach the database.
 const AGAIN: Duration = Duration::from_secs(5);
@@ -53,7 +53,9 @@ impl Deliverer {
         };
         let endpoint = match self.loader.load(id).await {
             Ok(Lookup::Ready(endpoint)) => endpoint,
-            Ok(Lookup::Closed(error)) => return self.put_off(&delivery, id, &error).await,
+            Ok(Lookup::Closed(error)) => {
+                return Box::pin(self.put_off(&delivery, id, &error)).await;
+            }
             Ok(Lookup::Gone) => return Outcome::Discard("the endpoint was deleted".into()),
             Err(error) => {
                 tracing::warn!(endpoint = id, %error, "could not load an endpoint");
@@ -94,6 +96,21 @@ impl Deliverer {
         let scheduled = delivery.context.policy.backoff.delay(delivery.context.budget.step, 1.0);
         let permanent = &endpoint.permanent_statuses;
         let verdict = judge(&sent.called, permanent, scheduled, SystemTime::now());
+        if matches!(verdict, Verdict::Delivered) && !endpoint.is_failing {
+            return Outcome::Done(sent.report);
+        }
+        // Boxed, so that the usual delivery does not allocate and copy room for database calls.
+        Box::pin(self.react(delivery, endpoint, sent, verdict)).await
+    }
+
+    /// Handles a failure, or the first success after failures.
+    async fn react(
+        &self,
+        delivery: &Delivery,
+        endpoint: &Loaded,
+        sent: Sent,
+        verdict: Verdict,
+    ) -> Outcome {
         let is_requested = has_retry_after(&sent.called, SystemTime::now());
         let noted = self.note(delivery, endpoint, &verdict, is_requested).await;
         let is_over = noted.unwrap_or_else(|error| {
@@ -156,9 +173,7 @@ impl Deliverer {
         let (kind, id) = (delivery.context.subscription_id, endpoint.id);
         let (error, pause) = match verdict {
             Verdict::Delivered => {
-                if endpoint.is_failing {
-                    self.store.endpoint_recovered(kind, id).await?;
-                }
+                self.store.endpoint_recovered(kind, id).await?;
                 return Ok(false);
             }
             Verdict::Never { error, gone: true } => {
