@@ -208,9 +208,14 @@ impl Capacity {
         self.own.load().1 == 0
     }
 
+    /// The number of slots, free or not.
+    pub(crate) fn limit(&self) -> usize {
+        self.own.load().0.min(self.queue.slots.load().0)
+    }
+
     /// Whether at least half of the slots are free.
     pub(crate) fn is_half_free(&self) -> bool {
-        self.free() * 2 >= self.own.load().0.min(self.queue.slots.load().0)
+        self.free() * 2 >= self.limit()
     }
 
     /// Whether no slot is free.

@@ -37,9 +37,9 @@ with due as materialized (
 ), drained as (
   delete from {schema}.lane_call c
   where c.ctid = any(array(
-    -- An array, so that the plan does not depend on the estimated number of lanes.
+    -- `is true` makes this a hash lookup, whatever the estimated number of lanes.
     select d.place from due d
-    where d.lane_id = any(array(select id from known union all select id from new))))
+    where (d.lane_id in (select id from known union all select id from new)) is true))
   returning 1
 )
 select (select count(*) from due) - (select count(*) from drained) as left_alone,

@@ -17,6 +17,9 @@ use crate::store::{Claimed, LaneClaim};
 /// How long to let free slots accumulate after a claim that used them all. A small claim costs
 /// nearly as much as a large claim.
 const GATHER: Duration = Duration::from_millis(5);
+/// A claim is limited to half of the slots, so that one half runs and settles while the other is
+/// claimed. The limit is never lower than this, because small claims are expensive.
+const SPLIT_MIN: usize = 64;
 /// The retry delay for lane calls that could not be drained yet.
 const CALL_AGAIN: Duration = Duration::from_millis(5);
 
@@ -59,7 +62,7 @@ impl Worker {
             *next_scan = (*next_scan).min(rest);
             return Ok(false);
         }
-        let slots = capacity.take(CLAIM_MAX);
+        let slots = capacity.take((capacity.limit() / 2).clamp(SPLIT_MIN, CLAIM_MAX));
         if slots == 0 {
             return Ok(false);
         }
