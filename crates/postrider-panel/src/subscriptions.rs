@@ -26,8 +26,8 @@ pub(super) async fn page(
     caller: As<Viewer>,
     _: PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
-    let mut all = caller.admin().subscriptions_at_a_glance().await?;
-    let attention = caller.attention().await?;
+    let all = async { Ok(caller.admin().subscriptions_at_a_glance().await?) };
+    let (mut all, attention) = tokio::try_join!(all, caller.attention())?;
     all.sort_by_cached_key(|info| attention.of_subscription(&info.declared.name).next().is_none());
     let frame = Frame::of(&caller).await?;
     let brokers = caller.admin().sinks().iter().map(|sink| sink.kind);
@@ -153,9 +153,9 @@ pub(super) async fn one(
     let info = info.map(|info| caller.visibility().subscription(info));
     let info =
         info.ok_or_else(|| Problem::not_found(format!("there is no subscription `{name}`")))?;
-    let mut attention = caller.attention().await?;
+    let counts = async { Ok(caller.admin().job_counts(Some(&name), None).await?) };
+    let (counts, mut attention) = tokio::try_join!(counts, caller.attention())?;
     attention.items.retain(|concern| concern.subscription() == Some(name.as_str()));
-    let counts = caller.admin().job_counts(Some(&name), None).await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let latest = replays::section(caller.admin(), &frame, Some(&name)).await?;
     let body = detail(&frame, &info, &attention, &counts, &latest);
