@@ -103,6 +103,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(39, "adoption", "0039_adoption"),
     migration!(40, "retention_rules", "0040_retention_rules"),
     migration!(41, "replays", "0041_replays"),
+    migration!(42, "lease_tokens", "0042_lease_tokens"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released
@@ -154,11 +155,11 @@ const GRANTS: &str = concat!(
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 20;
+const FUNCTIONS_REVISION: i32 = 21;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x3b89_aa5a_4762_060d;
+const FUNCTIONS_HASH: u64 = 0x2fdd_4cb2_1b83_0a9f;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

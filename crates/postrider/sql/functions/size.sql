@@ -27,11 +27,13 @@ begin
     -- the decimal point, minus one.
     select sum(scale(n::numeric) + case when get_byte(b, 2) < 128
         then 4 * (256 * get_byte(b, 2) + get_byte(b, 3) + 1) else 1 end) into bytes
-      from jsonb_path_query(data, 'strict $.** ? (@.abs() >= 1e1024 || @.abs() < 1e-1000)') n
+      from jsonb_path_query(data, 'strict $.** ? (@.abs() >= 1e32 || @.abs() < 1e-32)') n
       cross join numeric_send(n::numeric) b;
   end if;
   is_expanded := coalesce(bytes > 32 * stored, false);
-  if not is_expanded then
+  -- The count is approximate, but twice the limit leaves no doubt.
+  if not is_expanded
+    and (bytes is null or bytes <= (select 2 * s.data_bytes_max from {schema}.setting s)) then
     bytes := octet_length(data::text);
     is_expanded := bytes > 1024 and bytes > 32 * stored;
   end if;

@@ -52,6 +52,20 @@ async fn numbers_that_expand_hugely_as_text_are_rejected_before_expansion() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn many_numbers_with_moderate_exponents_are_rejected_before_expansion() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a.b"]).await;
+    let record = "select postrider.record('a.b', 's',
+        (select jsonb_agg($1::text::jsonb) from generate_series(1, 10000)))";
+    // These are the digits alone. The size of the printed text would include its commas.
+    for (number, bytes) in [("1e1023", 10_240_000), ("1e299", 3_000_000), ("1e-299", 3_000_000)] {
+        let error = fixture.client.query(record, &[&number]).await.unwrap_err();
+        let message = error.as_db_error().unwrap().message();
+        assert!(message.starts_with(&format!("data: is {bytes} bytes long")), "{message}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn written_out_numbers_and_machine_floats_keep_every_digit() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;

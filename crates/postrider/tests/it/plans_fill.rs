@@ -27,6 +27,7 @@ pub const FILL: &str = "
         now(),
         case when n > 2 then now() end, case when n > 2 then 'lost' end
       from generate_series(1, 5) n;
+    alter table postrider.lease disable trigger stamp;
     insert into postrider.lease (session_id, job_ids, claimed_at)
       select ('00000000-0000-0000-0000-' || lpad((1 + n % 5)::text, 12, '0'))::uuid,
         array(select generate_series(n * 10, n * 10 + 9)), now() from generate_series(1, 100) n;

@@ -3,8 +3,9 @@
 
 use std::process::{Command, Stdio};
 
-use postrider::Part;
+use postrider::{Job, Kind, Part};
 use postrider_testkit::wait_until;
+use serde_json::Value;
 
 use crate::fixture::{Fixture, PATIENCE, event_type};
 use crate::health::{wait_ill, wait_well};
@@ -92,6 +93,30 @@ async fn a_job_that_a_restore_shows_as_running_in_a_live_session_runs_again() {
     fixture.sql(rewind).await;
     seen.wait_for(2).await;
     engine.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_result_from_before_a_restore_does_not_settle_the_job_that_gets_its_id() {
+    let fixture = Fixture::new().await;
+    let (started, mut leases) = tokio::sync::mpsc::unbounded_channel();
+    let handler = move |job: Job<Value>| {
+        let _ = started.send(job.lease);
+        std::future::pending::<()>()
+    };
+    let engine = fixture.engine().handle(Kind::named("k").unwrap(), handler);
+    let _engine = engine.start().await.unwrap();
+    fixture.sql("select postrider.enqueue('k')").await;
+    let old = leases.recv().await.unwrap();
+    let restore = "delete from postrider.job; delete from postrider.lease;
+        select setval('postrider.job_id_seq', 1, false),
+          setval('postrider.lease_token_seq', 1, false);
+        select postrider.enqueue('k')";
+    fixture.sql(restore).await;
+    let new = leases.recv().await.unwrap();
+    assert_eq!(new.job_id, old.job_id);
+    let complete = "select postrider.complete($1, $2)";
+    fixture.client.execute(complete, &[&old.job_id, &old.token]).await.unwrap_err();
+    fixture.client.execute(complete, &[&new.job_id, &new.token]).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
