@@ -77,4 +77,11 @@ async fn the_api_and_the_panel_start_and_control_replays() {
     assert_eq!(post("/v1/replays", request).await.0, StatusCode::CONFLICT);
     let audited = "select count(*) from postrider.audit where action like 'replay.%'";
     assert_eq!(served.program.count(audited).await, 4);
+
+    let form = [("csrf", proof.as_str()), ("name", "late"), ("types", "a.b"), ("from", "2")];
+    let request = served.client.post(format!("{}/sinks/pull", served.url));
+    assert_eq!(request.form(&form).send().await.unwrap().status(), StatusCode::SEE_OTHER);
+    let backfilled = "select count(*) from postrider.job j
+        join postrider.subscription s on s.id = j.subscription_id where s.name = 'late'";
+    served.program.wait_for_count("the backfill", backfilled, 1).await;
 }

@@ -348,12 +348,12 @@ impl Worker {
         let lost_before = std::mem::replace(&mut self.answer_lost, true);
         let (from, sent_at) = (bounds.next(), Instant::now());
         let taken = self.store.claim_jobs(self.session, subscriptions, most, &from).await?;
+        let first_due_at = taken.as_ref().and_then(|taken| taken.first_due_at);
         let claimed = self.store.read_taken(taken).await?;
         self.answer_lost = lost_before;
         // Under a backlog, jobs that commit out of order can wait for a full scan.
         let slack = if claimed.len() < most { scan_bounds::SLACK } else { Duration::ZERO };
-        let head = claimed.iter().min_by_key(|job| job.due_at);
-        let head = head.map(|job| (job.priority, job.due_at - slack));
+        let head = claimed.first().zip(first_due_at).map(|(job, at)| (job.priority, at - slack));
         bounds.record_scan(from, sent_at.elapsed(), head);
         if claimed.is_empty() && !Bounds::was_full_scan(&from) {
             *next_scan = (*next_scan).min(bounds.until_full_scan().max(SCAN_AGAIN));

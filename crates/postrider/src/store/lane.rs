@@ -30,7 +30,7 @@ pub(crate) struct LaneClaim {
     pub(crate) next_turn_us: Option<i64>,
     /// The number of calls left undrained because their lanes were locked.
     pub(crate) left_alone: i64,
-    /// The earliest turn among the claimed lanes.
+    /// The earliest turn among the lanes that were due.
     pub(crate) turn_at: Option<OffsetDateTime>,
     /// The due time of the earliest call found.
     pub(crate) first_call_at: Option<OffsetDateTime>,

@@ -38,23 +38,30 @@ pub(crate) struct Taken {
     is_in_lanes: bool,
     /// For ordered lanes, the reaction to a permanent failure.
     on_failure: Option<OnFailure>,
+    /// Without lanes: the earliest due time at the claim's priority, in any of its subscriptions.
+    pub(crate) first_due_at: Option<OffsetDateTime>,
 }
 
 impl Taken {
     /// Reads the result of a claim; `None` if it took no jobs.
     pub(super) fn of(row: Option<&Row>) -> Result<Option<Self>, Error> {
-        let Some(row) = row else { return Ok(None) };
-        let Some(token) = row.try_get("lease_token")? else { return Ok(None) };
-        let policy = Arc::new(policy(row)?);
-        Ok(Some(Self { token, policy, is_in_lanes: false, on_failure: None }))
+        let (Some(row), Some(taken)) = (row, Self::lease_of(row)?) else { return Ok(None) };
+        Ok(Some(Self { first_due_at: row.try_get("first_due_at")?, ..taken }))
     }
 
     /// Reads the result of a claim in lanes; `None` if it took no jobs.
     pub(super) fn in_lanes(row: Option<&Row>) -> Result<Option<Self>, Error> {
-        let (Some(row), Some(taken)) = (row, Self::of(row)?) else { return Ok(None) };
+        let (Some(row), Some(taken)) = (row, Self::lease_of(row)?) else { return Ok(None) };
         let on_failure: Option<&str> = row.try_get("lane_on_failure")?;
         let on_failure = on_failure.map(str::parse).transpose()?;
         Ok(Some(Self { is_in_lanes: true, on_failure, ..taken }))
+    }
+
+    fn lease_of(row: Option<&Row>) -> Result<Option<Self>, Error> {
+        let Some(row) = row else { return Ok(None) };
+        let Some(token) = row.try_get("lease_token")? else { return Ok(None) };
+        let policy = Arc::new(policy(row)?);
+        Ok(Some(Self { token, policy, is_in_lanes: false, on_failure: None, first_due_at: None }))
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! While an old snapshot is open, vacuum cannot remove the entries of finished jobs, and a claim
 //! from the start of the index reads them all: 22,000 buffers instead of 5,000 after 30,000 jobs. A
-//! claim takes the longest-due job, so no earlier job is waiting at that priority. Later claims
+//! claim reports the longest-due job at its priority, so no earlier job is waiting. Later claims
 //! start there, minus [`SLACK`] for fan-outs that commit out of order.
 //!
 //! Lanes use two such bounds: the turn of the last lane served, and the due time of the last call

@@ -1,18 +1,19 @@
 -- Claims due jobs for a session, from the subscription whose first due job (its head) ranks best:
--- by priority, then by due time. The worker repeats this for each queue with free slots.
+-- by priority, then by due time. A replayed head ranks last. The worker repeats this for each queue
+-- with free slots.
 -- $1 session, $2 subscriptions that the process handles, $3 maximum jobs, $4 clock shift in
 -- microseconds, $5 scan bound per priority.
 -- Index: job_due, one probe per subscription and priority, then a range. Both start at $5, to skip
 -- entries of finished jobs that an old snapshot keeps from being vacuumed.
--- One row: the lease, whose jobs `lease_jobs` reads after the commit, and the subscription's
--- policy.
+-- One row: the lease, whose jobs `lease_jobs` reads after the commit, the subscription's policy, and
+-- the earliest due time of any head with the same priority.
 -- No row: nothing is due, or the session has ended.
 with pick as materialized (
-  select s.id, p.priority, head.due_at
+  select s.id, p.priority, head.due_at, min(head.due_at) over (partition by p.priority) as first_due_at
   from {schema}.subscription s
   cross join generate_series(1, 4) p(priority)
   cross join lateral (
-    select j.due_at from {schema}.job j
+    select j.due_at, j.origin = 'replay' and j.attempt = 0 as is_replayed from {schema}.job j
     where j.subscription_id = s.id and j.priority = p.priority and j.state = 'pending'
       and j.due_at >= $5[p.priority] and j.due_at <= now() + $4 * interval '1 microsecond'
     order by j.due_at, j.id limit 1) head
@@ -24,7 +25,7 @@ with pick as materialized (
   -- ahead of all urgent work.
   order by case when random() < 0.125
       and head.due_at <= now() + $4 * interval '1 microsecond' - interval '1 minute' then 0
-    else p.priority end, head.due_at
+    when head.is_replayed then 5 else p.priority end, head.due_at
   limit 1
 ), claimed as materialized (
   select j.id, j.ctid as place from {schema}.job j
@@ -48,5 +49,6 @@ with pick as materialized (
   -- there, so it stays untouched and the lease holds one job fewer.
   where j.ctid = any(array(select place from claimed))
 )
-select l.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms
+select l.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms,
+  (select first_due_at from pick) as first_due_at
 from leased l join {schema}.subscription s on s.id = (select id from pick)

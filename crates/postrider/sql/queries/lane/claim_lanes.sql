@@ -11,7 +11,7 @@ with moment as materialized (
   select now() + $4 * interval '1 microsecond' as at, random() < 0.125 as for_the_aged
 ), pick as materialized (
   select s.id, s.lane_running_max, s.lane_on_failure is not null as in_order, s.lane_rate_jobs,
-    s.lane_rate_per_ms, head.turn_at
+    s.lane_rate_per_ms, head.turn_at, min(head.turn_at) over () as first_turn_at
   from {schema}.subscription s
   cross join lateral (
     select l.turn_at from {schema}.lane l
@@ -20,7 +20,8 @@ with moment as materialized (
   where s.id = any($2) and s.lane_by is not null and s.lanes_change_up_to is null and s.paused_at is null and s.deleted_at is null
     and (select q.paused_at from {schema}.queue q where q.name = s.queue collate "C") is null
     and exists (select from {schema}.session o where o.id = $1 and o.ended_at is null)
-  order by head.turn_at
+  -- A turn from before the subscription existed is a backfill's, which yields in seven claims of eight.
+  order by head.turn_at < s.created_at and not (select for_the_aged from moment), head.turn_at
   limit 1
 ), turn as materialized (
   select l.id, l.version, l.ctid as spot from {schema}.lane l
@@ -130,7 +131,7 @@ with moment as materialized (
   -- By the ctid of the locked version.
   from result r where l.ctid = r.spot and not r.is_over
 )
-select (select count(*) from turn) as looked_at, (select turn_at from pick) as turn_at,
+select (select count(*) from turn) as looked_at, (select first_turn_at from pick) as turn_at,
   (select count(*) from candidate where is_due and rank = capacity + 1) as more,
   case when not exists (select from turn) then (
     select (extract(epoch from min(n.turn_at) - (select at from moment)) * 1000000)::bigint

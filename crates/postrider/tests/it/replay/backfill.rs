@@ -6,6 +6,7 @@ use postrider::admin::{EventRef, ReplayAction, ReplayState, Since, WaitReason};
 use postrider::{Delivery, EngineBuilder, OnFailure, Subscription};
 
 use super::{advance, fan_out, with_past};
+use crate::process::Process;
 use crate::support::eager;
 
 /// The key, seq and replay of each delivery, in the order in which handlers ran.
@@ -70,6 +71,70 @@ async fn a_handler_without_an_order_gets_the_past_before_live_events() {
     worker.shutdown().await;
     let replays: Vec<_> = log.lock().unwrap().iter().map(|one| one.2).collect();
     assert_eq!(replays, [Some(1), Some(1), Some(1), None, None]);
+}
+
+/// Backfills 24 events to `s`, records a live event for `s` and `other`, and runs both in one slot.
+/// Returns the seqs that `s` handled, and how many of them ran before the job of `other`.
+async fn beside_live_traffic(lanes: fn(Subscription) -> Subscription) -> (Vec<i64>, usize) {
+    let (fixture, admin, engine) = with_past(24).await;
+    fixture.sql("update postrider.event set key = 'k' || seq").await;
+    let [s, other] = ["s", "other"].map(|name| lanes(eager(name, &["a.*"], 1)));
+    admin.create_subscription(&other).await.unwrap();
+    admin.create_subscription_from(&s, Some(Since::Beginning)).await.unwrap();
+    advance(&engine, 2).await;
+    assert_eq!(admin.replay(1).await.unwrap().state, ReplayState::Completed);
+    fixture.sql("select postrider.record('a.b', 'k0')").await;
+    fan_out(&fixture).await;
+    let (backfilled, live) = (Log::default(), Arc::new(Mutex::new(None)));
+    let builder = logging(fixture.engine().queue("default", 1), s, &backfilled);
+    let (log, position) = (Arc::clone(&backfilled), Arc::clone(&live));
+    let builder = builder.subscribe(other, move |_: Delivery| {
+        *position.lock().unwrap() = Some(log.lock().unwrap().len());
+        std::future::ready(())
+    });
+    let worker = builder.start().await.unwrap();
+    fixture.wait_finished().await;
+    worker.shutdown().await;
+    let seqs = backfilled.lock().unwrap().iter().map(|one| one.1).collect();
+    (seqs, live.lock().unwrap().unwrap())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_backfill_yields_to_other_subscriptions_and_stays_ahead_of_its_own_live_events() {
+    let (seqs, before_live) = beside_live_traffic(|plain| plain).await;
+    assert_eq!((seqs, before_live), ((1..=25).collect(), 0));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_backfill_in_lanes_yields_to_other_subscriptions() {
+    let (seqs, before_live) = beside_live_traffic(|new| new.in_order(OnFailure::Park)).await;
+    // One claim in eight goes to the backfill, so it almost never gets twelve in a row.
+    assert!(seqs.len() == 25 && before_live < 12, "{before_live} of {seqs:?} ran first");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_backfill_whose_process_is_killed_keeps_its_subscription_waiting_and_then_continues() {
+    let (fixture, admin, engine) = with_past(6).await;
+    let stall = "create function stall() returns trigger language plpgsql
+          as 'begin perform pg_sleep(600); return new; end';
+        create trigger stall before insert on postrider.job for each row when (new.event_seq = 4)
+          execute function stall()";
+    fixture.sql(stall).await;
+    admin.create_subscription_from(&eager("s", &["a.*"], 1), Some(Since::Beginning)).await.unwrap();
+    let mut process = Process::start(&fixture, "relays");
+    let stalled = "from pg_stat_activity
+        where datname = current_database() and wait_event = 'PgSleep'";
+    fixture.wait_count(&format!("select count(*) {stalled}"), 1).await;
+    process.kill();
+    fixture.sql(&format!("select pg_terminate_backend(pid) {stalled}")).await;
+    fixture.sql("drop trigger stall on postrider.job").await;
+    let waiting = "select count(*) from postrider.subscription where paused_at is not null";
+    assert_eq!(fixture.count(waiting).await, 1);
+
+    advance(&engine, 1).await;
+    assert_eq!(fixture.count(waiting).await, 0);
+    let seqs = fixture.texts("select event_seq::text from postrider.job order by id").await;
+    assert_eq!(seqs, ["1", "2", "3", "4", "5", "6"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
