@@ -171,19 +171,24 @@ async fn create(args: &CreateArgs, context: &Context) -> Result<ExitCode, Failur
 }
 
 async fn show(name: &str, context: &Context) -> Result<(), Failure> {
-    let info = context.admin().await?.subscription(name).await?.ok_or_else(|| {
+    let admin = context.admin().await?;
+    let info = admin.subscription(name).await?.ok_or_else(|| {
         Failure::operation(format!("subscription `{name}` does not exist"))
             .hint("see: postrider subscriptions list")
     })?;
     let noun = if info.declared.source == Source::Enqueue { "job kind" } else { "subscription" };
+    let attention = admin.attention().await?;
     let status = [
+        ("state", attention.state(&info).to_owned()),
         ("waiting", info.lag.waiting.to_string()),
+        ("discarded", attention.discarded(name).map(|n| n.to_string()).unwrap_or_default()),
         ("filter error", safe(info.filter_error.as_deref().unwrap_or_default())),
         ("paused", time_or_none(info.paused_at)),
         ("created", time(info.created_at)),
     ];
     Ok(context.output.print(&info, |info| {
         fields::render(context.output, &[(noun, name.to_owned())], &info.values(), &status)
+            + &concerns_of(std::slice::from_ref(info), &attention)
     })?)
 }
 

@@ -1,10 +1,12 @@
 //! An event's subscriptions and endpoints: each one's job, or why it has none.
 
 use maud::{Markup, html};
-use postrider::admin::{EventOutcome, EventTrail, JobView, NoJobReason, Recipient, TrailJob};
+use postrider::admin::{
+    EventOutcome, EventTrail, JobView, NoJobReason, Recipient, TrailJob, WaitReason,
+};
 
 use crate::frame::Frame;
-use crate::parts::{Table, prose, state, time_or_none};
+use crate::parts::{ButtonStyle, Table, button, prose, state, time_or_none};
 use crate::{display, replays, subscriptions};
 
 /// Renders the badge of an event's overall outcome.
@@ -47,7 +49,7 @@ pub(super) fn view(frame: &Frame, trail: &EventTrail) -> Markup {
 }
 
 fn table(frame: &Frame, recipients: &[&Recipient], caption: &str) -> Markup {
-    let mut table = Table::new(&["Recipient", "State", "Details", "Job"]);
+    let mut table = Table::new(&["Recipient", "State", "Details", "Job", ""]);
     for one in recipients {
         table.row([
             name(one),
@@ -63,6 +65,7 @@ fn table(frame: &Frame, recipients: &[&Recipient], caption: &str) -> Markup {
                 } }
             } },
             html! { @if let Some(job) = &one.job { a href=(job_path(one, job.id)) { (job.id) } } },
+            html! { @if frame.may_act && !one.is_deleted { (action(frame, one)) } },
         ]);
     }
     table.render(caption)
@@ -87,6 +90,24 @@ fn job_path(one: &Recipient, job: i64) -> String {
         Some(id) if !one.is_deleted => format!("/endpoints/{id}/deliveries/{job}"),
         _ => format!("/jobs/{job}"),
     }
+}
+
+/// Renders the button that tries a failed or waiting job again.
+fn action(frame: &Frame, one: &Recipient) -> Markup {
+    let Some(job) = &one.job else { return html! {} };
+    let (path, reason) = (job_path(one, job.id), job.waiting.as_ref().map(|wait| wait.reason));
+    let (path, text) = match (one.endpoint_id, job.state, reason) {
+        (Some(id), _, Some(WaitReason::FailingEndpoint)) => {
+            (format!("/endpoints/{id}/retry"), "Try now")
+        }
+        (Some(_), JobView::Discarded, _) => (format!("{path}/again"), "Send again"),
+        (None, JobView::Discarded, _) => (format!("{path}/retry"), "Retry"),
+        (_, _, Some(WaitReason::Backoff | WaitReason::Unreachable)) => {
+            (format!("/jobs/{}/retry", job.id), "Try now")
+        }
+        _ => return html! {},
+    };
+    button(&frame.csrf, &path, text, ButtonStyle::Plain, &format!("job {}", job.id))
 }
 
 /// Renders how a job ended or what happens next, and its error.

@@ -44,6 +44,15 @@ async fn sidebar_counts_the_banners(browser: &Browser) {
 }
 
 #[tokio::test]
+async fn showing_a_subscription_reports_its_concerns() {
+    let served = troubled(&[]).await;
+    let program = &served.program;
+    let shown = program.ok(&["subscriptions", "show", "mail"]).await;
+    shown.says("failing").says("mail: 6 jobs were discarded");
+    program.ok(&["subscriptions", "show", "report"]).await.says(UNHANDLED);
+}
+
+#[tokio::test]
 async fn discarded_jobs_are_found_from_the_overview_and_retried_by_selection_or_error() {
     let served = troubled(&[]).await;
     let Some(browser) = Browser::start(&served.url).await else { return };
@@ -104,6 +113,10 @@ async fn a_failing_endpoint_is_tried_from_the_overview_and_brought_back_by_a_tes
     served.program.ok(&["keys", "list"]).await.says(&url);
     served.program.ok(&["endpoints", "show", "1"]).await.says("next attempt");
     served.program.run(&["doctor"]).await.says("endpoints test 1").says("no matching type");
+    let trail = served.program.ok(&["events", "show", "8"]).await;
+    trail.says("to try now: postrider endpoints retry 1");
+    browser.open("/events/8").await;
+    shows(&browser, "#fanout form[action='/endpoints/1/retry']", "Try now").await;
     browser.open("/keys").await;
     shows(&browser, "#keys", &url).await;
     browser.open("/").await;

@@ -48,6 +48,7 @@ async fn the_event_page_shows_what_became_of_an_event_and_why() {
     }
     shows("#fanout", "No running process handles billing").await;
     assert_eq!(browser.barriers_in_view("event").await, Vec::<String>::new());
+    shows("#fanout tbody tr:first-child button", "Send again").await;
     browser.follow(&delivery).await;
     shows("#attempts", "returned 404").await;
 

@@ -133,7 +133,8 @@ impl ConcernKind {
             ms.map(|ms| format!(" for {}", duration(ms))).unwrap_or_default()
         };
         let (age, lasts) = (duration(number("owed_age_ms")), lasted("lasts_ms"));
-        let (endpoint, reason) = (endpoint_name(about, text("label"), text("url")), text("reason"));
+        let endpoint = endpoint_name(about, text("label"), text("url"), text("tenant"));
+        let reason = text("reason");
         match self {
             Self::RefusedEvents => {
                 let (waiting, limit) = (events("owed"), number("limit"));
@@ -187,13 +188,14 @@ impl ConcernKind {
     }
 }
 
-/// Names an endpoint by id, label and host. The rest of its URL may contain a token.
-fn endpoint_name(id: &str, label: &str, url: &str) -> String {
+/// Names an endpoint by id, label, host and tenant. The rest of its URL may contain a token.
+fn endpoint_name(id: &str, label: &str, url: &str, tenant: &str) -> String {
     let label = if label.is_empty() { String::new() } else { format!(" \"{label}\"") };
+    let tenant = if tenant.is_empty() { String::new() } else { format!(" of tenant {tenant}") };
     let authority = url.split(['/', '?', '#']).nth(2);
     match authority.and_then(|authority| authority.rsplit('@').next()) {
-        Some(host) => format!("endpoint {id}{label} ({host})"),
-        None => format!("endpoint {id}{label}"),
+        Some(host) => format!("endpoint {id}{label} ({host}){tenant}"),
+        None => format!("endpoint {id}{label}{tenant}"),
     }
 }
 

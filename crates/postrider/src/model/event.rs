@@ -61,9 +61,10 @@ impl FromStr for EventRef {
         if let Ok(seq) = text.parse::<i64>() {
             return Ok(Self::Seq(seq));
         }
-        Uuid::parse_str(text)
-            .map(Self::Id)
-            .map_err(|_| Invalid::new("event", format!("`{text}` is neither an id nor a seq")))
+        Uuid::parse_str(text).map(Self::Id).map_err(|_| {
+            let advice = "to find a subject's events, filter the event list by subject";
+            Invalid::new("event", format!("`{text}` is neither an id nor a seq; {advice}"))
+        })
     }
 }
 

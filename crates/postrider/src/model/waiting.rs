@@ -179,7 +179,7 @@ impl PendingJob<'_> {
         }
         let (reason, text) = match (self.is_unreached, self.was_tried) {
             (true, _) if self.is_webhook() => {
-                (WaitReason::Unreachable, "the receiver was unreachable; next retry")
+                (WaitReason::Unreachable, "the receiver was unavailable; next retry")
             }
             (true, _) => (WaitReason::Unreachable, "the sink was unreachable; next retry"),
             (false, true) => (WaitReason::Backoff, "next retry"),

@@ -37,7 +37,7 @@ const TROUBLE: &str = "
         last_error)
       select '', 'http://127.0.0.1/token', '', '{**}', 'standard', '{}', '{}', 1, now(),
         now() - interval '3 h', now(), failures, 'refused' from unnest(array[3, 1]) failures;
-    update endpoint set label = 'Billing' where id = 1";
+    update endpoint set label = 'Billing', tenant = 'a' where id = 1";
 
 async fn concerns(admin: &Admin) -> Vec<Concern> {
     let mut all = admin.attention().await.unwrap().items;
@@ -59,7 +59,7 @@ async fn lists_alerts_and_the_doctor_report_the_same_concerns() {
         ("idle: jobs have been due for 3 h, but no running process handles them", true),
         ("held: a failed job has been holding its key for 3 h", true),
         ("dead: 1 job was discarded", true),
-        ("endpoint 1 \"Billing\" (127.0.0.1) has been failing for 3 h: refused", true),
+        ("endpoint 1 \"Billing\" (127.0.0.1) of tenant a has been failing for 3 h: refused", true),
         ("endpoint 2 (127.0.0.1) has been failing for 3 h: refused", false),
         ("flaky: jobs keep failing and are being retried", false),
     ];

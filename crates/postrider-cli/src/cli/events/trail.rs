@@ -1,6 +1,6 @@
 //! The text form of an event's trail: one line per recipient, with its details indented below.
 
-use postrider::admin::{EventTrail, NoJobReason, Recipient};
+use postrider::admin::{EventTrail, NoJobReason, Recipient, WaitReason};
 
 use crate::cli::output::{Output, Table, counted, safe, short, time_or_none};
 
@@ -65,12 +65,20 @@ fn details(one: &Recipient) -> Vec<String> {
         let command = if one.endpoint_id.is_some() { "deliveries redeliver" } else { "jobs retry" };
         format!("no more retries; to try again: postrider {command} {}", job.id)
     });
+    let try_now = job.and_then(|job| match (job.waiting.as_ref()?.reason, one.endpoint_id) {
+        (WaitReason::FailingEndpoint, Some(id)) => Some(format!("endpoints retry {id}")),
+        (WaitReason::Backoff | WaitReason::Unreachable, _) => {
+            Some(format!("jobs retry {}", job.id))
+        }
+        _ => None,
+    });
     let lines = [
         one.replay_id.map(|id| format!("sent by replay {id}")),
         one.why.as_ref().map(|why| why.sentence.clone()),
         one.coalesced_into.map(|seq| format!("coalesced into the job of event {seq}")),
         error.map(|error| format!("error: {}", short(error, 500))),
         job.and_then(|job| job.waiting.as_ref()).map(ToString::to_string),
+        try_now.map(|command| format!("to try now: postrider {command}")),
         retry,
     ];
     lines.iter().flatten().map(|line| safe(line)).collect()
