@@ -38,8 +38,8 @@ mod endpoint_health;
 mod endpoints;
 mod erasure;
 mod events;
+mod held_keys;
 mod jobs;
-mod keys;
 mod kinds;
 mod overview;
 pub(crate) mod periodic;
@@ -71,7 +71,7 @@ pub use bulk::{BulkDone, BulkProgress};
 pub use doctor::{Finding, Level, Limits, Report, examine};
 #[cfg(feature = "webhook")]
 pub use endpoints::{EndpointCreated, EndpointMade, Endpoints, TestSent};
-pub use keys::{Held, HeldKey, KeyRef, KeyReleased, Release};
+pub use held_keys::{Held, HeldKey, KeyRef, KeyReleased, Release};
 pub use kinds::KindDeclared;
 pub use overview::{Overview, Process, ProcessState, VacuumHolder};
 pub use pull::{PULL_MAX, PullRequest, Pulled, PulledJob, Receipt, Refusal, Told};

@@ -33,25 +33,26 @@ pub(crate) enum Pooling {
 impl Database {
     /// Detects the pooling mode. `other` is a connection that is already open.
     pub(crate) async fn pooling(&self, other: &Client) -> Result<Pooling, Error> {
-        let (tell, heard) = mpsc::unbounded_channel();
+        let (sender, notifications) = mpsc::unbounded_channel();
         let connect = self.connect_with(move |_| {
             // The receiver is gone once the result is known.
-            let _ = tell.send(());
+            let _ = sender.send(());
         });
         let (client, driver) = connect.await?;
-        let mut ear = Ear { client, driver: tokio::spawn(driver), heard };
-        let pooling = self.look(&mut ear, other).await;
-        ear.driver.abort();
+        let mut listener = Listener { client, driver: tokio::spawn(driver), notifications };
+        let pooling = self.detect(&mut listener, other).await;
+        listener.driver.abort();
         pooling
     }
 
-    async fn look(&self, ear: &mut Ear, other: &Client) -> Result<Pooling, Error> {
+    async fn detect(&self, listener: &mut Listener, other: &Client) -> Result<Pooling, Error> {
         for wait_ms in WAITS_MS {
-            let first = self.process(&ear.client).await?;
-            if self.process(other).await? == first || self.process(&ear.client).await? != first {
-                return Ok(self.kind_of_pooler(ear).await);
+            let first = self.process(&listener.client).await?;
+            if self.process(other).await? == first || self.process(&listener.client).await? != first
+            {
+                return Ok(self.kind_of_pooler(listener).await);
             }
-            match self.in_time(ear.call(other)).await {
+            match self.in_time(listener.probe(other)).await {
                 Ok(()) => {}
                 // On a standby, or with a full notification queue, only backend ids can be
                 // compared.
@@ -60,7 +61,7 @@ impl Database {
             }
             // The connection is idle, so a pooler has no client to forward the notification to.
             let wait = Duration::from_millis(wait_ms);
-            if let Ok(Some(())) = tokio::time::timeout(wait, ear.heard.recv()).await {
+            if let Ok(Some(())) = tokio::time::timeout(wait, listener.notifications.recv()).await {
                 return Ok(Pooling::Session);
             }
         }
@@ -74,15 +75,15 @@ impl Database {
 
     /// A pooler in statement mode rejects a transaction and disconnects; either may be noticed
     /// first.
-    async fn kind_of_pooler(&self, ear: &mut Ear) -> Pooling {
-        let client = &ear.client;
+    async fn kind_of_pooler(&self, listener: &mut Listener) -> Pooling {
+        let client = &listener.client;
         let begun = async {
             client.batch_execute("start transaction read only").await?;
             Ok(client.batch_execute("commit").await?)
         };
         match self.in_time(begun).await {
             Err(error) if error.to_string().contains("statement pooling") => Pooling::Statement,
-            Err(_) if tokio::time::timeout(HUNG_UP_WITHIN, &mut ear.driver).await.is_ok() => {
+            Err(_) if tokio::time::timeout(HUNG_UP_WITHIN, &mut listener.driver).await.is_ok() => {
                 Pooling::Statement
             }
             _ => Pooling::Transaction,
@@ -91,18 +92,18 @@ impl Database {
 }
 
 /// A connection that listens.
-struct Ear {
+struct Listener {
     client: Client,
     driver: JoinHandle<()>,
-    heard: mpsc::UnboundedReceiver<()>,
+    notifications: mpsc::UnboundedReceiver<()>,
 }
 
-impl Ear {
+impl Listener {
     /// Sends the probe notification from `other`.
-    async fn call(&mut self, other: &Client) -> Result<(), Error> {
+    async fn probe(&mut self, other: &Client) -> Result<(), Error> {
         self.client.batch_execute(include_str!("../../sql/session/probe_listen.sql")).await?;
         // Earlier notifications may have arrived along with a query response.
-        while self.heard.try_recv().is_ok() {}
+        while self.notifications.try_recv().is_ok() {}
         Ok(other.batch_execute(include_str!("../../sql/session/probe_notify.sql")).await?)
     }
 }

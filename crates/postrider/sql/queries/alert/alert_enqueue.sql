@@ -8,20 +8,20 @@ with kind as materialized (
   where s.name = $1 and s.source = 'enqueue' and s.deleted_at is null and exists (
     select from {schema}.registration r join {schema}.session l on l.id = r.session_id
     where r.subscription_id = s.id and l.ended_at is null)
-), untold as materialized (
+), unsent as materialized (
   select a.id, a.cause, a.about, a.details, a.raised_at, a.cleared_at,
     case when a.cleared_at is null then 'raised' else 'cleared' end as change
   from {schema}.alert a
   where exists (select from kind)
     and case when a.cleared_at is null then a.told is null else a.told = 'raised' end
   order by a.id limit $2 for no key update skip locked
-), told as (
-  update {schema}.alert a set told = u.change from untold u where a.id = u.id
+), marked as (
+  update {schema}.alert a set told = u.change from unsent u where a.id = u.id
 )
 insert into {schema}.job (due_at, created_at, subscription_id, origin, priority, tenant, key, arguments)
 select now() + $3 * interval '1 microsecond', now() + $3 * interval '1 microsecond', k.id, 'enqueue',
   k.priority, '', u.id::text, jsonb_build_object('alert_id', u.id, 'change', u.change,
     'cause', u.cause, 'about', u.about, 'details', u.details, 'raised_at', u.raised_at,
     'cleared_at', u.cleared_at, 'database', $4, 'schema', $5)
-from untold u cross join kind k
+from unsent u cross join kind k
 returning id
