@@ -127,7 +127,7 @@ async fn jobs_of_a_fan_out_whose_answer_was_lost_run_with_no_attempt_used() {
     let blocked = "select pid, exists (select from pg_locks l
             where l.pid = a.pid and l.relation = 'postrider.lease'::regclass)
         from pg_stat_activity a where datname = current_database()
-        and wait_event_type = 'Lock' and query like '-- Fan-out of a batch%'";
+        and wait_event_type = 'Lock' and query like '-- Fan-out%'";
     let mut events = 1;
     let pid: i32 = loop {
         other.batch_execute("begin; lock table postrider.fanout").await.unwrap();
