@@ -155,19 +155,19 @@ const GRANTS: &str = concat!(
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 21;
+const FUNCTIONS_REVISION: i32 = 22;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x2fdd_4cb2_1b83_0a9f;
+const FUNCTIONS_HASH: u64 = 0x8ef5_c59b_b83c_77cd;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
-const LAST_RELEASED: i32 = 41;
+const LAST_RELEASED: i32 = 42;
 
 /// The [`crate::schema::fnv1a`] hash of the migrations up to [`LAST_RELEASED`].
 #[cfg(test)]
-const RELEASED_HASH: u64 = 0xbc57_0238_9805_7393;
+const RELEASED_HASH: u64 = 0xadf1_c11a_d120_d234;
 
 /// How many days of partitions are created in advance.
 pub(crate) const PARTITION_DAYS_AHEAD: i32 = 7;

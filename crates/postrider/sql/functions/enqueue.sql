@@ -57,6 +57,68 @@ begin
 end
 $$;
 
+-- Validates the arguments and the options of a job that is enqueued `at` that time, and returns
+-- when it is due.
+create or replace function {schema}.checked_due_at(
+  arguments jsonb, run_at timestamptz, delay interval, priority text, max_attempts integer,
+  tenant text, key text, unique_by text[], unique_states text[], unique_for interval,
+  debounce interval, debounce_max interval, batch_position integer, at timestamptz)
+  returns timestamptz language plpgsql as $$
+declare
+  due timestamptz;
+begin
+  if arguments is null then
+    perform {schema}.refuse('PR002', 'arguments', 'arguments: are missing',
+      'Pass {} for a job without arguments.', batch_position);
+  elsif not {schema}.is_short(arguments) then
+    perform {schema}.check_json('arguments', arguments, batch_position);
+  end if;
+  if ((tenant = '' or {schema}.is_name(tenant, 255)) and (key is null or {schema}.is_name(key, 1024)))
+      is not true then
+    perform {schema}.check_text('tenant', tenant, 255, batch_position);
+    perform {schema}.check_text('key', key, 1024, batch_position);
+  end if;
+  if num_nonnulls(run_at, delay, debounce) > 1 then
+    perform {schema}.refuse('PR002', 'run_at', 'run_at: only one of run_at, delay and debounce is allowed',
+      null, batch_position);
+  end if;
+  if least(delay, unique_for, debounce, debounce_max) < interval '0'
+     or greatest(delay, unique_for, debounce, debounce_max) > interval '366 days' then
+    perform {schema}.check_span('delay', delay, batch_position);
+    perform {schema}.check_span('unique_for', unique_for, batch_position);
+    perform {schema}.check_span('debounce', debounce, batch_position);
+    perform {schema}.check_span('debounce_max', debounce_max, batch_position);
+  end if;
+  due := coalesce(run_at, at + coalesce(delay, debounce, interval '0'));
+  if not due between at - interval '100 years' and at + interval '100 years' then
+    perform {schema}.refuse('PR002', 'run_at', 'run_at: is more than a hundred years away', null,
+      batch_position);
+  end if;
+  if priority not in ('high', 'normal', 'low', 'bulk') then
+    perform {schema}.refuse('PR002', 'priority',
+      format('priority: %s is not one of high, normal, low, bulk', to_json(priority)), null, batch_position);
+  end if;
+  if max_attempts not between 1 and 1000 then
+    perform {schema}.refuse('PR002', 'max_attempts', 'max_attempts: must be between 1 and 1000', null,
+      batch_position);
+  end if;
+  if unique_by is null and num_nonnulls(unique_for, debounce, debounce_max) > 0
+     or debounce is null and debounce_max is not null then
+    perform {schema}.refuse('PR002', 'unique_by',
+      'unique_by: is required with unique_for or debounce; debounce_max requires debounce', null,
+      batch_position);
+  end if;
+  if unique_by is not null and (unique_states is null or array_position(unique_states, null) is not null
+      or not unique_states <@ '{pending,running,completed,discarded,cancelled}'::text[]
+      or cardinality(unique_states) = 0) then
+    perform {schema}.refuse('PR002', 'unique_states',
+      'unique_states: must be one or more of pending, running, completed, discarded, cancelled', null,
+      batch_position);
+  end if;
+  return due;
+end
+$$;
+
 -- Computes a job's unique key: a hash of its kind, tenant and chosen arguments.
 create or replace function {schema}.unique_hash(
   kind_id integer, tenant text, arguments jsonb, unique_by text[], batch_position integer)
@@ -200,7 +262,7 @@ declare
   found_kind record;
   standing bigint;
   at timestamptz := clock_timestamp();
-  due timestamptz;
+  due timestamptz := at;
   lane bigint;
 begin
   select s.id, s.priority, s.max_attempts, s.lane_by, s.lane_on_failure into found_kind from {schema}.subscription s
@@ -209,45 +271,10 @@ begin
   if not found then
     perform {schema}.refuse_kind($1, $14);
   end if;
-  if $2 is null then
-    perform {schema}.refuse('PR002', 'arguments', 'arguments: are missing',
-      'Pass {} for a job without arguments.', $14);
-  elsif not {schema}.is_short($2) then
-    perform {schema}.check_json('arguments', $2, $14);
-  end if;
-  if $7 is null or $7 <> '' then
-    perform {schema}.check_text('tenant', $7, 255, $14);
-  end if;
-  if $8 is not null then
-    perform {schema}.check_text('key', $8, 1024, $14);
-  end if;
-  if num_nonnulls($3, $4, $12) > 1 then
-    perform {schema}.refuse('PR002', 'run_at', 'run_at: only one of run_at, delay and debounce is allowed',
-      null, $14);
-  end if;
-  perform {schema}.check_span('delay', $4, $14);
-  perform {schema}.check_span('unique_for', $11, $14);
-  perform {schema}.check_span('debounce', $12, $14);
-  perform {schema}.check_span('debounce_max', $13, $14);
-  due := coalesce($3, at + coalesce($4, $12, interval '0'));
-  if not due between at - interval '100 years' and at + interval '100 years' then
-    perform {schema}.refuse('PR002', 'run_at', 'run_at: is more than a hundred years away', null, $14);
-  end if;
-  if $5 is not null and $5 not in ('high', 'normal', 'low', 'bulk') then
-    perform {schema}.refuse('PR002', 'priority',
-      format('priority: %s is not one of high, normal, low, bulk', to_json($5)), null, $14);
-  end if;
-  if $6 not between 1 and 1000 then
-    perform {schema}.refuse('PR002', 'max_attempts', 'max_attempts: must be between 1 and 1000', null, $14);
-  end if;
-  if $9 is null and num_nonnulls($11, $12, $13) > 0 or $12 is null and $13 is not null then
-    perform {schema}.refuse('PR002', 'unique_by',
-      'unique_by: is required with unique_for or debounce; debounce_max requires debounce', null, $14);
-  end if;
-  if $9 is not null and ($10 is null or array_position($10, null) is not null or not $10 <@
-      '{pending,running,completed,discarded,cancelled}'::text[] or cardinality($10) = 0) then
-    perform {schema}.refuse('PR002', 'unique_states',
-      'unique_states: must be one or more of pending, running, completed, discarded, cancelled', null, $14);
+  -- Typical jobs pass in one expression; each extra one would slow down every job.
+  if (num_nonnulls($3, $4, $5, $6, $8, $9, $11, $12, $13) = 0 and $7 = '' and {schema}.is_short($2))
+      is not true then
+    due := {schema}.checked_due_at($2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, at);
   end if;
 
   enqueue.job_id := nextval('{schema_in_literal}.job_id_seq');
@@ -275,7 +302,9 @@ begin
     end if;
     return;
   end if;
-  lane := {schema}.lane_of(found_kind.id, found_kind.lane_by, $7, $8);
+  if found_kind.lane_by is not null then
+    lane := {schema}.lane_of(found_kind.id, found_kind.lane_by, $7, $8);
+  end if;
   insert into {schema}.job (id, due_at, created_at, subscription_id, origin, priority, tenant,
       extra_attempts, arguments, key, lane_id, place)
     values (enqueue.job_id, due, at, found_kind.id, 'enqueue',
