@@ -19,6 +19,7 @@ const FEATURE_SETS: [(&str, &[&str]); 3] = [
         &[
             "",
             "tokio-postgres",
+            "deadpool-postgres",
             "sqlx",
             "diesel-async",
             "sea-orm",

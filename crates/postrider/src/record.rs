@@ -4,12 +4,14 @@
 //! define the contract. Input is validated locally where possible. An error from the database
 //! aborts the caller's transaction, like any failed statement.
 //!
-//! Each call takes one round trip, and nothing is cached between calls. All drivers pass the same
-//! text parameters, so they write the same rows.
+//! Each call takes one round trip, once a driver that caches statements has prepared it. All
+//! drivers pass the same text parameters, so they write the same rows.
 
 mod enqueue;
 mod transaction;
 
+#[cfg(feature = "deadpool-postgres")]
+mod deadpool;
 #[cfg(feature = "diesel-async")]
 mod diesel;
 #[cfg(feature = "sea-orm")]

@@ -4,7 +4,7 @@
 //! trip and works behind transaction poolers.
 
 use tokio_postgres::types::{ToSql, Type};
-use tokio_postgres::{Client, GenericClient, Transaction as PgTransaction};
+use tokio_postgres::{Client, GenericClient, Row, Transaction as PgTransaction};
 
 use super::{Transaction, TransactionError};
 
@@ -48,7 +48,11 @@ pub(crate) async fn call_on<C: GenericClient + Sync>(
 ) -> Result<Option<String>, TransactionError> {
     let typed: Vec<(&(dyn ToSql + Sync), Type)> =
         params.iter().map(|text| (text as &(dyn ToSql + Sync), Type::TEXT)).collect();
-    let rows = client.query_typed(sql, &typed).await?;
+    only_value(&client.query_typed(sql, &typed).await?)
+}
+
+/// Returns a function's result.
+pub(super) fn only_value(rows: &[Row]) -> Result<Option<String>, TransactionError> {
     let row =
         rows.first().ok_or_else(|| TransactionError::refused("the function returned no row"))?;
     Ok(row.try_get(0)?)

@@ -13,11 +13,12 @@ use crate::error::Report;
 /// A driver's transaction, reduced to the one operation that Postrider needs.
 ///
 /// Implemented for `tokio_postgres::{Client, Transaction}`, and behind features for the
-/// transactions of sqlx, diesel-async and SeaORM. Implement it for your own wrapper by delegating
-/// to the inner transaction.
+/// transactions of deadpool-postgres, sqlx, diesel-async and SeaORM. Implement it for your own
+/// wrapper by delegating to the inner transaction.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a transaction that Postrider can record in",
-    note = "enable the feature for your driver: tokio-postgres, sqlx, diesel-async or sea-orm"
+    note = "enable the feature for your driver: tokio-postgres, deadpool-postgres, sqlx, \
+            diesel-async or sea-orm"
 )]
 pub trait Transaction: Send {
     /// Runs `sql` with `params` bound as text, in one round trip if possible, and returns the first

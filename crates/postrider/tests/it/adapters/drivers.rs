@@ -19,6 +19,8 @@ pub enum End {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Driver {
     TokioPostgres,
+    #[cfg(feature = "deadpool-postgres")]
+    Deadpool,
     #[cfg(feature = "sqlx")]
     Sqlx,
     #[cfg(feature = "diesel-async")]
@@ -30,6 +32,8 @@ pub enum Driver {
 impl Driver {
     pub const ALL: &[Self] = &[
         Self::TokioPostgres,
+        #[cfg(feature = "deadpool-postgres")]
+        Self::Deadpool,
         #[cfg(feature = "sqlx")]
         Self::Sqlx,
         #[cfg(feature = "diesel-async")]
@@ -43,6 +47,8 @@ impl Driver {
     pub async fn run<W: Work>(self, url: &str, end: End, work: W) -> W::Output {
         match self {
             Self::TokioPostgres => tokio_postgres(url, end, work).await,
+            #[cfg(feature = "deadpool-postgres")]
+            Self::Deadpool => deadpool(url, end, work).await,
             #[cfg(feature = "sqlx")]
             Self::Sqlx => sqlx(url, end, work).await,
             #[cfg(feature = "diesel-async")]
@@ -57,6 +63,20 @@ async fn tokio_postgres<W: Work>(url: &str, end: End, work: W) -> W::Output {
     let (mut client, connection) =
         tokio_postgres::connect(url, tokio_postgres::NoTls).await.unwrap();
     tokio::spawn(connection);
+    let mut transaction = client.transaction().await.unwrap();
+    let output = work.run(&mut transaction).await;
+    let _ = match end {
+        End::Commit => transaction.commit().await,
+        End::RollBack => transaction.rollback().await,
+    };
+    output
+}
+
+#[cfg(feature = "deadpool-postgres")]
+async fn deadpool<W: Work>(url: &str, end: End, work: W) -> W::Output {
+    let manager = deadpool_postgres::Manager::new(url.parse().unwrap(), tokio_postgres::NoTls);
+    let pool = deadpool_postgres::Pool::builder(manager).build().unwrap();
+    let mut client = pool.get().await.unwrap();
     let mut transaction = client.transaction().await.unwrap();
     let output = work.run(&mut transaction).await;
     let _ = match end {
