@@ -5,7 +5,7 @@
 
 use crate::process::{Failed, announce, cargo, run as run_command, run_quietly};
 use crate::setup::{self, Purpose};
-use crate::{build, clients, deploy, documentation, features, package, test, tidy};
+use crate::{build, clients, compare, deploy, documentation, features, package, test, tidy};
 use anyhow::ensure;
 use std::collections::BTreeSet;
 use std::process::Stdio;
@@ -28,6 +28,7 @@ pub(crate) async fn run() -> anyhow::Result<()> {
     check(&mut failures, deploy::run()).await?;
     check(&mut failures, package::lint()).await?;
     check(&mut failures, clients::lint()).await?;
+    check(&mut failures, compare::lint()).await?;
     check(&mut failures, library_size()).await?;
     check(&mut failures, dependencies()).await?;
     let built = build::run(&["build"], build::EVERYTHING).await?;

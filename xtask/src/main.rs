@@ -3,6 +3,7 @@
 mod build;
 mod ci;
 mod clients;
+mod compare;
 mod deploy;
 mod documentation;
 mod features;
@@ -32,6 +33,7 @@ Tasks:
   tidy                 check the project rules that no other tool covers
   quick                formatting, tidy, lints and unit tests; under a minute after a small change
   ci                   everything that must pass before a change is merged
+  compare [OPTIONS]    measure Postrider beside other PostgreSQL job queues; see --help
   package [PARTS]      build the portable program and its packages in target/dist; see --help
   test-install [PARTS] install each package into a clean directory and run it; see --help
   image [PROGRAM]      run the runtime stage of deploy/Dockerfile in a chroot, with the packaged
@@ -66,6 +68,7 @@ async fn main() -> ExitCode {
         ("tidy", []) => tidy::run().await,
         ("quick", []) => quick::run().await,
         ("ci", []) => ci::run().await,
+        ("compare", rest) => compare::run(rest).await,
         ("package", rest) => package::build(rest).await,
         ("test-install", rest) => package::test(rest).await,
         ("image", [] | [_]) => image::run(rest.first().map(String::as_str)).await,

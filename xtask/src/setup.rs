@@ -10,7 +10,9 @@ use crate::process::announce;
 use anyhow::bail;
 pub(crate) use projects::NODE_CLIENT;
 pub(crate) use requirements::PYTHON;
-use requirements::{FOR_INSTALL_TESTS, FOR_PACKAGING, REQUIREMENTS, Requirement, Scope, Source};
+use requirements::{
+    FOR_COMPARISON, FOR_INSTALL_TESTS, FOR_PACKAGING, REQUIREMENTS, Requirement, Scope, Source,
+};
 
 /// What a run is going to do.
 #[derive(Debug, Clone, Copy)]
@@ -23,6 +25,8 @@ pub(crate) enum Purpose<'a> {
     Packaging,
     /// Installing and running the packages.
     InstallTests,
+    /// The comparison with other job queues.
+    Comparison,
 }
 
 impl Purpose<'_> {
@@ -31,6 +35,7 @@ impl Purpose<'_> {
             (Self::Packaging, Scope::Packaging) => true,
             (Self::Packaging, _) => FOR_PACKAGING.contains(&need.name),
             (Self::InstallTests, _) => FOR_INSTALL_TESTS.contains(&need.name),
+            (Self::Comparison, _) => FOR_COMPARISON.contains(&need.name),
             (_, Scope::Packaging) | (Self::Tests(_), Scope::Checks) => false,
             (Self::Everything, _) | (Self::Tests(_), Scope::Tests) => true,
             (Self::Tests(named), Scope::Packages(packages)) => may_select(named, packages),
@@ -100,6 +105,7 @@ mod tests {
         assert!(!needed(Purpose::Packaging, "PostgreSQL"));
         assert!(FOR_PACKAGING.iter().all(|name| needed(Purpose::Packaging, name)));
         assert!(FOR_INSTALL_TESTS.iter().all(|name| needed(Purpose::InstallTests, name)));
+        assert!(FOR_COMPARISON.iter().all(|name| needed(Purpose::Comparison, name)));
     }
 
     #[test]

@@ -71,6 +71,8 @@ pub(super) const FOR_PACKAGING: [&str; 4] =
 /// The requirements of `cargo xtask test-install`.
 pub(super) const FOR_INSTALL_TESTS: [&str; 5] =
     ["PostgreSQL", "Python with venv", "pip", "Node.js with npm", "Git"];
+/// The requirements of `cargo xtask compare`.
+pub(super) const FOR_COMPARISON: [&str; 3] = ["PostgreSQL", "Python with venv", "Node.js with npm"];
 
 /// All requirements. Order matters: PyPI packages need `python3`, and npm packages need `npm`.
 pub(super) const REQUIREMENTS: &[Requirement] = &[

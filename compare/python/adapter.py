@@ -1,0 +1,110 @@
+"""What the Python adapters share: the payload, and the commands that ../README.md describes."""
+
+import asyncio
+import os
+import sys
+import time
+from abc import ABC, abstractmethod
+from typing import Any, Generic, TypeVar
+
+import uvloop
+
+FETCH = 500
+"""How many jobs a worker fetches at a time."""
+FETCHES = 2
+"""How many fetches a worker may have in progress, where a system lets us choose."""
+
+URL = os.environ["DATABASE_URL"]
+WARM_UP_SECONDS = 0.5
+
+Order = dict[str, Any]
+Connection = TypeVar("Connection")
+
+
+def order(number: int) -> Order:
+    return {
+        "id": number,
+        "customer": f"customer-{number:08}",
+        "currency": "EUR",
+        "cents": 1250,
+        "note": "Please ring twice and wait a moment.",
+    }
+
+
+class System(ABC, Generic[Connection]):
+    """A job queue under test."""
+
+    handled = 0
+    is_tracing = False
+
+    @abstractmethod
+    async def install(self) -> None:
+        """Create the system's tables."""
+
+    @abstractmethod
+    async def connect(self) -> Connection:
+        """Open a connection of the application."""
+
+    @abstractmethod
+    async def transact(self, connection: Connection, payload: Order, *, with_job: bool) -> None:
+        """Commit a business row together with a job, or with a bare insert of the payload."""
+
+    @abstractmethod
+    async def send_batch(self, connection: Connection, orders: list[Order]) -> None:
+        """Add and commit a batch of jobs."""
+
+    @abstractmethod
+    async def work(self) -> None:
+        """Run a worker that calls `handle` for each job."""
+
+    def handle(self, _payload: Order) -> None:
+        self.handled += 1
+        if self.is_tracing:
+            print("handled", flush=True)
+
+    def serve(self) -> None:
+        """Install the system if `install` is an argument, and otherwise answer commands."""
+        uvloop.run(self.install() if "install" in sys.argv else self._answer())
+
+    async def _answer(self) -> None:
+        connection = await self.connect()
+        lines = asyncio.StreamReader()
+        loop = asyncio.get_running_loop()
+        await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(lines), sys.stdin)
+        print(0, flush=True)
+        async with asyncio.TaskGroup() as tasks:
+            async for line in lines:
+                answer = 0.0
+                match line.decode().split():
+                    case ["write", what, connections, seconds]:
+                        answer = await self._write(what, int(connections), float(seconds))
+                    case ["send"]:
+                        await self.transact(connection, order(0), with_job=True)
+                    case ["batch", size]:
+                        await self.send_batch(connection, [order(n) for n in range(int(size))])
+                    case ["work"]:
+                        tasks.create_task(self.work())
+                    case ["trace"]:
+                        self.is_tracing = True
+                    case ["count"]:
+                        answer = self.handled
+                    case _:
+                        raise ValueError(f"unknown command {line!r}")
+                print(answer, flush=True)
+            # A worker would otherwise keep the process alive.
+            os._exit(0)
+
+    async def _write(self, what: str, connections: int, seconds: float) -> float:
+        """Repeat the transaction on several connections, and return transactions per second."""
+        opened = [await self.connect() for _ in range(connections)]
+        start = time.monotonic() + WARM_UP_SECONDS
+
+        async def repeat(connection: Connection) -> int:
+            count = 0
+            while time.monotonic() < start + seconds:
+                await self.transact(connection, order(count), with_job=what == "job")
+                count += time.monotonic() >= start
+            return count
+
+        counts = await asyncio.gather(*map(repeat, opened))
+        return sum(counts) / (time.monotonic() - start)

@@ -1,0 +1,89 @@
+//! Postrider with a queue limit of 1,000, and its defaults otherwise. With the argument `events` it
+//! records events for one subscription, and without it enqueues jobs.
+
+use anyhow::Result;
+use postrider::{
+    Database, Delivery, Engine, EngineBuilder, EventType, HandlerError, Job, Kind, NewEvent,
+    NewJob, Recorder, Subscription,
+};
+use postrider_compare::{FETCH, FETCHES, Order, System, handle, serve, spawn_worker};
+use sqlx::PgConnection;
+
+const TYPE: &str = "order.placed";
+const KIND: &str = "order.ship";
+
+struct Postrider {
+    url: String,
+    recorder: Recorder,
+    uses_events: bool,
+}
+
+impl Postrider {
+    fn engine(&self) -> Result<EngineBuilder> {
+        let engine =
+            Engine::builder(Database::new(&self.url)?).queue("default", (FETCHES * FETCH).into());
+        if !self.uses_events {
+            let handler = async |job: Job<Order>| handle(&job.arguments);
+            return Ok(engine.handle(Kind::named(KIND)?, handler));
+        }
+        let handler = async |delivery: Delivery| {
+            handle(&delivery.event.data()?);
+            Ok::<(), HandlerError>(())
+        };
+        let subscription = Subscription::new("shipping", [TYPE])?;
+        Ok(engine.declare(EventType::new(TYPE)?).subscribe(subscription, handler))
+    }
+}
+
+fn event(order: &Order) -> Result<NewEvent> {
+    Ok(NewEvent::new(TYPE, format!("order:{}", order.id))?.data(order)?)
+}
+
+fn job(order: &Order) -> Result<NewJob> {
+    Ok(NewJob::new(KIND)?.arguments(order)?)
+}
+
+impl System for Postrider {
+    type Connection = PgConnection;
+
+    async fn install(url: &str) -> Result<()> {
+        Self::open(url).await?.engine()?.migrate_on_start().start().await?.shutdown().await;
+        Ok(())
+    }
+
+    async fn open(url: &str) -> Result<Self> {
+        let uses_events = std::env::args().any(|argument| argument == "events");
+        Ok(Self { url: url.to_owned(), recorder: Recorder::default(), uses_events })
+    }
+
+    async fn send(&self, connection: &mut PgConnection, order: Order) -> Result<()> {
+        if self.uses_events {
+            self.recorder.record(connection, &event(&order)?).await?;
+        } else {
+            self.recorder.enqueue(connection, &job(&order)?).await?;
+        }
+        Ok(())
+    }
+
+    async fn send_batch(&self, connection: &mut PgConnection, orders: Vec<Order>) -> Result<()> {
+        if self.uses_events {
+            let events = orders.iter().map(event).collect::<Result<Vec<_>>>()?;
+            self.recorder.record_many(connection, &events).await?;
+        } else {
+            let jobs = orders.iter().map(job).collect::<Result<Vec<_>>>()?;
+            self.recorder.enqueue_many(connection, &jobs).await?;
+        }
+        Ok(())
+    }
+
+    async fn work(&self) -> Result<()> {
+        let engine = self.engine()?.start().await?;
+        spawn_worker(async { Ok(engine.run_until(std::future::pending()).await?) });
+        Ok(())
+    }
+}
+
+#[tokio::main]
+async fn main() -> Result<()> {
+    serve::<Postrider>().await
+}

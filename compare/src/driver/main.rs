@@ -1,0 +1,125 @@
+//! Runs each workload on each system in turn, on one private server, and reports the results.
+
+mod adapter;
+mod drawing;
+mod results;
+mod server;
+mod systems;
+mod workloads;
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail};
+use clap::Parser;
+use clap::builder::PossibleValuesParser;
+
+use results::Results;
+use server::Server;
+use systems::{SYSTEMS, System};
+use workloads::{Size, Workload};
+
+/// Compares Postrider with other PostgreSQL job queues.
+///
+/// Set POSTRIDER_POSTGRES_BIN to the directory of the PostgreSQL version that you want.
+#[derive(Parser)]
+#[command(bin_name = "cargo xtask compare")]
+struct Options {
+    /// The systems to run [default: all]
+    #[arg(long, value_delimiter = ',', value_parser = system_names())]
+    systems: Vec<String>,
+    /// The workloads to run
+    #[arg(long, value_delimiter = ',', default_value = "write,drain,stream,snapshot,latency")]
+    workloads: Vec<Workload>,
+    /// How often to run everything
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=100))]
+    rounds: u32,
+    /// The jobs of a drain; twice as many beside a snapshot
+    #[arg(long, default_value_t = 100_000)]
+    #[arg(value_parser = clap::value_parser!(u32).range(1000..=10_000_000))]
+    jobs: u32,
+    /// The time limit for filling or draining a queue; twice as long beside a snapshot
+    #[arg(long, default_value_t = 6, value_parser = clap::value_parser!(u64).range(1..=3600))]
+    seconds: u64,
+    /// Where to write the table and the drawing
+    #[arg(long, value_name = "DIRECTORY", default_value = "target/compare")]
+    output: PathBuf,
+}
+
+fn system_names() -> PossibleValuesParser {
+    PossibleValuesParser::new(SYSTEMS.map(|system| system.name))
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() -> Result<()> {
+    let options = Options::parse();
+    let mut systems = SYSTEMS.to_vec();
+    if !options.systems.is_empty() {
+        systems.retain(|system| options.systems.iter().any(|name| name == system.name));
+    }
+    for system in &systems {
+        system.check().await?;
+    }
+    std::fs::create_dir_all(&options.output)
+        .with_context(|| format!("cannot create {}", options.output.display()))?;
+    let mut server = Server::start().await?;
+    let mut results = Results::new(server.version());
+    let outcome = tokio::select! {
+        outcome = run(&options, &systems, &mut server, &mut results) => outcome,
+        _ = tokio::signal::ctrl_c() => Err(anyhow::anyhow!("interrupted")),
+    };
+    server.stop().await?;
+    // An interrupted run still reports what it has measured.
+    if !results.is_empty() {
+        print!("{}", results.markdown());
+        for (name, text) in
+            [("results.md", results.markdown()), ("results.svg", drawing::svg(&results))]
+        {
+            let path = options.output.join(name);
+            std::fs::write(&path, text)
+                .with_context(|| format!("cannot write {}", path.display()))?;
+            eprintln!("wrote {}", path.display());
+        }
+    }
+    outcome
+}
+
+/// Runs the rounds. A system that fails does not stop the others.
+async fn run(
+    options: &Options,
+    systems: &[&'static System],
+    server: &mut Server,
+    results: &mut Results,
+) -> Result<()> {
+    let size = Size { jobs: options.jobs, time: Duration::from_secs(options.seconds) };
+    for system in systems {
+        server.install(system).await.with_context(|| format!("cannot install {}", system.name))?;
+    }
+    let mut systems = systems.to_vec();
+    let mut failures = Vec::new();
+    for round in 1..=options.rounds {
+        for workload in &options.workloads {
+            for system in &systems {
+                let database = server.fresh_database(system).await?;
+                let label = format!("round {round}, {workload:?}, {}", system.name);
+                match workload.run(system, &database, size).await {
+                    Ok(samples) => {
+                        let texts: Vec<String> = samples.iter().map(ToString::to_string).collect();
+                        eprintln!("{label}: {}", texts.join("; "));
+                        results.add(system, samples);
+                    }
+                    Err(error) => {
+                        eprintln!("{label}: {error:#}");
+                        failures.push(label);
+                    }
+                }
+            }
+        }
+        // A machine that speeds up or slows down then favours nobody.
+        systems.reverse();
+    }
+    if !failures.is_empty() {
+        bail!("these runs failed and are missing from the results: {}", failures.join("; "));
+    }
+    Ok(())
+}

@@ -1,0 +1,229 @@
+//! The samples of all rounds, and the table of their medians and ranges.
+
+use std::fmt;
+
+use crate::systems::{Role, System};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Metric {
+    WriteRatio,
+    WriteRate,
+    Batches,
+    Drain,
+    Stream,
+    Snapshot,
+    LatencyP50,
+    LatencyP99,
+}
+
+impl Metric {
+    pub fn title(self) -> &'static str {
+        match self {
+            Self::WriteRatio => "write ÷ bare insert",
+            Self::WriteRate => "writes/s",
+            Self::Batches => "batches, jobs/s",
+            Self::Drain => "drain, jobs/s",
+            Self::Stream => "stream, jobs/s",
+            Self::Snapshot => "snapshot, jobs/s",
+            Self::LatencyP50 => "p50, ms",
+            Self::LatencyP99 => "p99, ms",
+        }
+    }
+
+    pub fn is_latency(self) -> bool {
+        matches!(self, Self::LatencyP50 | Self::LatencyP99)
+    }
+
+    pub fn sample(self, value: f64) -> Sample {
+        Sample { metric: self, value, is_cut: false }
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+pub struct Sample {
+    metric: Metric,
+    value: f64,
+    /// The time limit ended the run early.
+    is_cut: bool,
+}
+
+impl Sample {
+    pub fn cut(self, is_cut: bool) -> Self {
+        Self { is_cut, ..self }
+    }
+}
+
+impl fmt::Display for Sample {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.metric.title(), number(self.value))
+    }
+}
+
+/// The rounds of one metric and system.
+pub struct Summary {
+    pub median: f64,
+    pub min: f64,
+    pub max: f64,
+    is_cut: bool,
+}
+
+impl Summary {
+    /// Returns the median, with an asterisk if a run was cut short.
+    pub fn label(&self) -> String {
+        number(self.median) + if self.is_cut { "*" } else { "" }
+    }
+}
+
+pub struct Results {
+    pub postgres: String,
+    systems: Vec<(&'static System, Vec<Sample>)>,
+}
+
+impl Results {
+    pub fn new(postgres: String) -> Self {
+        Self { postgres, systems: Vec::new() }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.systems.is_empty()
+    }
+
+    pub fn add(&mut self, system: &'static System, samples: Vec<Sample>) {
+        match self.systems.iter_mut().find(|(known, _)| known.name == system.name) {
+            Some((_, known)) => known.extend(samples),
+            None => self.systems.push((system, samples)),
+        }
+    }
+
+    /// Returns the metrics that were measured.
+    pub fn metrics(&self) -> Vec<Metric> {
+        let samples = self.systems.iter().flat_map(|(_, samples)| samples);
+        let mut metrics: Vec<Metric> = samples.map(|sample| sample.metric).collect();
+        metrics.sort();
+        metrics.dedup();
+        metrics
+    }
+
+    /// Returns the systems that have a result for `metric`, the best first.
+    pub fn ranking(&self, metric: Metric) -> Vec<(&'static System, Summary)> {
+        let summaries = self.systems.iter();
+        let mut ranking: Vec<_> = summaries
+            .filter_map(|(system, samples)| Some((*system, summarize(samples, metric)?)))
+            .collect();
+        ranking.sort_by(|(_, a), (_, b)| a.median.total_cmp(&b.median));
+        if !metric.is_latency() {
+            ranking.reverse();
+        }
+        ranking
+    }
+
+    /// Returns the table of all systems, and Postrider's ratios to the best peer.
+    pub fn markdown(&self) -> String {
+        let metrics = self.metrics();
+        let mut text = format!("PostgreSQL {}\n\n", self.postgres);
+        text += &row("system", "history", metrics.iter().map(|metric| metric.title().to_owned()));
+        text += &row("---", "---", metrics.iter().map(|_| "--:".to_owned()));
+        for (system, samples) in &self.systems {
+            let history = if system.keeps_history { "yes" } else { "no" };
+            text += &row(system.name, history, metrics.iter().map(|metric| cell(samples, *metric)));
+        }
+        for (system, samples) in &self.systems {
+            if system.role == Role::Postrider {
+                let ratios = metrics.iter().map(|metric| self.ratio(samples, *metric));
+                text += &row(&format!("{} ÷ best peer", system.name), "", ratios);
+            }
+        }
+        text + "\nMedians and ranges. An asterisk means that the time limit cut a run short.\n"
+    }
+
+    fn ratio(&self, samples: &[Sample], metric: Metric) -> String {
+        let best = self.ranking(metric).into_iter().find(|(system, _)| system.role == Role::Peer);
+        match (summarize(samples, metric), best) {
+            (Some(ours), Some((_, best))) => format!("{:.2}", ours.median / best.median),
+            _ => "–".to_owned(),
+        }
+    }
+}
+
+fn summarize(samples: &[Sample], metric: Metric) -> Option<Summary> {
+    let samples = samples.iter().filter(|sample| sample.metric == metric);
+    let values: Vec<f64> = samples.clone().map(|sample| sample.value).collect();
+    (!values.is_empty()).then(|| Summary {
+        median: quantile(&values, 0.5),
+        min: quantile(&values, 0.0),
+        max: quantile(&values, 1.0),
+        is_cut: samples.into_iter().any(|sample| sample.is_cut),
+    })
+}
+
+fn cell(samples: &[Sample], metric: Metric) -> String {
+    match summarize(samples, metric) {
+        Some(summary) if summary.min == summary.max => summary.label(),
+        Some(summary) => {
+            format!("{} ({}–{})", summary.label(), number(summary.min), number(summary.max))
+        }
+        None => "–".to_owned(),
+    }
+}
+
+fn row(name: &str, history: &str, cells: impl Iterator<Item = String>) -> String {
+    format!("| {name} | {history} | {} |\n", cells.collect::<Vec<_>>().join(" | "))
+}
+
+/// Returns a quantile of `values`, which must not be empty, interpolating between neighbours.
+pub fn quantile(values: &[f64], share: f64) -> f64 {
+    let mut sorted = values.to_vec();
+    sorted.sort_by(f64::total_cmp);
+    let place = share * (sorted.len() - 1) as f64;
+    let (below, above) = (sorted[place.floor() as usize], sorted[place.ceil() as usize]);
+    below + (above - below) * place.fract()
+}
+
+/// Rounds to two or three digits, since the noise is larger than that.
+fn number(value: f64) -> String {
+    match value {
+        ..0.995 => format!("{value:.2}"),
+        ..9.95 => format!("{value:.1}"),
+        ..999.5 => format!("{value:.0}"),
+        _ => format!("{:.1}k", value / 1000.0),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::systems::SYSTEMS;
+
+    fn results(metric: Metric, systems: &[(&str, &[f64])]) -> Results {
+        let mut results = Results::new("15".to_owned());
+        for (name, values) in systems {
+            let system = SYSTEMS.iter().find(|system| system.name == *name).expect("it is known");
+            for value in *values {
+                results.add(system, vec![metric.sample(*value)]);
+            }
+        }
+        results
+    }
+
+    #[test]
+    fn a_cell_has_the_median_and_the_range() {
+        let text = results(Metric::Drain, &[("awa", &[9000.0, 800.0, 2500.0])]).markdown();
+        assert!(text.contains("| awa | yes | 2.5k (800–9.0k) |"), "{text}");
+    }
+
+    #[test]
+    fn the_best_peer_has_the_highest_rate_or_the_lowest_latency_and_is_never_the_baseline() {
+        let systems: [(&str, &[f64]); 4] =
+            [("postrider-jobs", &[4.0]), ("awa", &[2.0]), ("pgmq", &[8.0]), ("sql", &[16.0])];
+        for (metric, ratio) in [(Metric::Drain, "0.50"), (Metric::LatencyP50, "2.00")] {
+            let text = results(metric, &systems).markdown();
+            assert!(text.contains(&format!("÷ best peer |  | {ratio} |")), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_run_that_was_cut_short_is_marked() {
+        let samples = [Metric::Drain.sample(20.0), Metric::Drain.sample(10.0).cut(true)];
+        assert_eq!(cell(&samples, Metric::Drain), "15* (10–20)");
+    }
+}
