@@ -105,6 +105,8 @@ async fn a_rate_limit_follows_the_database_clock() {
         let mut process = Process::start_with_clock(&fixture, "keeps to a rate", offset);
         fixture.wait_count("select count(*) from postrider.registration", 1).await;
         fixture.record_many("a.b", "x", 4).await;
+        // A relay that starts during that transaction may fan it out in two parts.
+        fixture.wait_fanned_out().await;
         // Two within ten minutes: five minutes of skew would let one more go, or none.
         let next = "select count(*) from postrider.lane where token_at
             between clock_timestamp() + interval '4 minutes'

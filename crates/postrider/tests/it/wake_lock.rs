@@ -42,17 +42,42 @@ async fn one_subscription() -> Fixture {
     fixture
 }
 
+/// Records an event for a sleeping relay. Returns the backend that held the wake lock, and the
+/// notifications up to that of the fan-out.
+///
+/// A relay that holds the lock may still wake for another reason. The writer is then silent, so
+/// another event is recorded.
+async fn record_while_asleep(fixture: &mut Fixture) -> (i64, Vec<(String, i32)>) {
+    for _ in 0..10 {
+        let mut ear = Ear::new(fixture).await;
+        let wake_lock = held(fixture, "bell").await;
+        fixture.record("a.b", "x").await;
+        let mut words = Vec::new();
+        wait_until("others are told", PATIENCE, async || {
+            words.extend(ear.heard_from().await);
+            words.iter().any(|(word, _)| word == "fanned").then_some(()).ok_or(format!("{words:?}"))
+        })
+        .await;
+        if words[0].0 == "owed" {
+            return (wake_lock, words);
+        }
+    }
+    panic!("no writer notified the sleeping relay");
+}
+
+fn texts(words: &[(String, i32)]) -> Vec<&str> {
+    words.iter().map(|(word, _)| word.as_str()).collect()
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_single_event_wakes_the_relay_that_sleeps() {
     let mut fixture = one_subscription().await;
     let engine = sleepy(&fixture).start().await.unwrap();
-    for count in 1..=3 {
-        held(&fixture, "bell").await;
-        let mut ear = Ear::new(&fixture).await;
-        fixture.record("a.b", "x").await;
-        fixture.wait_count("select count(*) from postrider.job", count).await;
-        let words = ear.heard().await;
-        assert_eq!(words, ["owed", "fanned"], "one notification, one answer without ids");
+    for _ in 0..3 {
+        let (_, words) = record_while_asleep(&mut fixture).await;
+        assert_eq!(texts(&words), ["owed", "fanned"], "one notification, one answer without ids");
+        let events = fixture.count("select count(*) from postrider.event").await;
+        assert_eq!(fixture.count("select count(*) from postrider.job").await, events);
     }
     engine.shutdown().await;
 }
@@ -70,17 +95,9 @@ async fn an_immediately_handled_event_is_announced_and_the_wake_lock_is_released
     let engine = sleepy(&fixture).subscribe(subscription, handler).start().await.unwrap();
     // A worker that has just looked is not offered the first ones: a batch fans them out.
     for round in 0.. {
-        let wake_lock = held(&fixture, "bell").await;
-        let mut ear = Ear::new(&fixture).await;
-        fixture.record("a.b", "x").await;
+        let (wake_lock, words) = record_while_asleep(&mut fixture).await;
         handled.recv().await.unwrap();
-        let mut words = Vec::new();
-        wait_until("others are told", PATIENCE, async || {
-            words.extend(ear.heard_from().await);
-            let said: Vec<&str> = words.iter().map(|(word, _)| word.as_str()).collect();
-            (said == ["owed", "fanned"]).then_some(()).ok_or(format!("{words:?}"))
-        })
-        .await;
+        assert_eq!(texts(&words), ["owed", "fanned"]);
         assert_eq!(held(&fixture, "bell").await, wake_lock, "the same connection has it again");
         if i64::from(words[1].1) == wake_lock {
             break;
