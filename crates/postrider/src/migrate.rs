@@ -155,11 +155,11 @@ const GRANTS: &str = concat!(
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 22;
+const FUNCTIONS_REVISION: i32 = 23;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x8ef5_c59b_b83c_77cd;
+const FUNCTIONS_HASH: u64 = 0xa00e_0611_2512_e897;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -99,6 +99,9 @@ $$;
 
 -- Returns the statements that install a watch, in order. Child tables need their own triggers;
 -- PostgreSQL clones them for partitions.
+--
+-- A watch that keeps its triggers is replaced in place. pg_dump lists objects from its snapshot but
+-- reads their definitions later, and for a dropped one it writes a broken dump without an error.
 create or replace function {schema}.watch_statements(w {schema}.watch, relation regclass) returns text[]
   language sql stable as $$
   with recursive tree(id) as (
@@ -120,26 +123,39 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
     -- Use the owner of Postrider's tables; another role may own the schema.
     join pg_class c on c.relnamespace = s.oid and c.relname = 'watch' join pg_roles r on r.oid = c.relowner
     where s.oid = {schema_literal}::regnamespace
+  ), wanted as (
+    select tree.id, trigger || '_' || t.name as name, t.place,
+      format('after %s on %s for each %s execute function %s', t.event, tree.id::regclass, t.scope, function) as action
+    from names cross join tree cross join lateral (values
+      (1, 'rows', 'insert or delete', 'row'),
+      (2, 'update', 'update' || named, format('row when (%s%s)', {schema}.watch_differs(watched),
+        -- Never true: it binds the columns that only a template reads.
+        (select string_agg(format(' or num_nulls(new.%I) < 0', b), '') from unnest(w.bound) b
+         where b <> all (watched)))),
+      (3, 'truncate', 'truncate', 'statement')
+    ) t(place, name, event, scope)
+    where tree.id = relation or t.name <> 'truncate'
+  ), installed as (
+    select g.tgrelid as id, g.tgname::text collate "default" as name from names join pg_trigger g
+      on g.tgfoid = to_regprocedure(function) and g.tgparentid = 0
+  ), change as (
+    select bool_and(t.place is not null and i.id is not null) as is_in_place
+    from wanted t full join installed i on i.id = t.id and i.name = t.name collate "default"
+  ), statements as (
+    select array[
+        {schema}.watch_make(w, relation, (select jsonb_object_agg(b, b) from unnest(w.bound) b)),
+        format('revoke all on function %s from public', function),
+        format('alter function %s owner to %I', function, owner)] as of_function,
+      array(
+        select format('create %strigger %I %s', case when is_in_place then 'or replace ' end, t.name, t.action)
+        from wanted t order by t.id <> relation, t.id, t.place) as of_triggers
+    from names cross join change
   )
-  select array(select format('drop function %s cascade', function) where to_regprocedure(function) is not null)
-    || array[
-      {schema}.watch_make(w, relation, (select jsonb_object_agg(b, b) from unnest(w.bound) b)),
-      format('revoke all on function %s from public', function),
-      format('alter function %s owner to %I', function, owner)]
-    || array(
-      select format('create trigger %I after %s on %s for each %s execute function %s',
-        trigger || '_' || t.name, t.event, tree.id::regclass, t.scope, function)
-      from tree cross join (values
-        (1, 'rows', 'insert or delete', 'row'),
-        (2, 'update', 'update' || named, format('row when (%s%s)', {schema}.watch_differs(watched),
-          -- Never true: it binds the columns that only a template reads.
-          (select string_agg(format(' or num_nulls(new.%I) < 0', b), '') from unnest(w.bound) b
-           where b <> all (watched)))),
-        (3, 'truncate', 'truncate', 'statement')
-      ) t(place, name, event, scope)
-      where tree.id = relation or t.name <> 'truncate'
-      order by tree.id <> relation, tree.id, t.place)
-  from names
+  -- The triggers come first: they wait for the writers, which may be repairing the function.
+  select case when is_in_place then of_triggers || of_function
+    else array(select format('drop function %s cascade', function) where to_regprocedure(function) is not null)
+      || of_function || of_triggers end
+  from names cross join change cross join statements
 $$;
 
 -- Returns the id of a table's watch for a type, or null. `name` finds a watch whose triggers or

@@ -148,3 +148,34 @@ async fn values_too_large_for_an_event_are_left_out_and_unwatch_ends_it_after_a_
     fixture.sql("insert into purchases values (2)").await;
     assert_eq!(fixture.count("select count(*) from postrider.event").await, 1);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_dump_that_has_begun_can_still_read_a_watch_that_is_replaced() {
+    let fixture = orders().await;
+    fixture.sql("select postrider.watch('orders', 'order.changed', 'order:{id}', '{state}')").await;
+    // Like pg_dump: list objects in a snapshot, lock the tables, and ask for definitions later.
+    let dump = fixture.db.client().await;
+    dump.batch_execute("begin isolation level repeatable read; table public.orders").await.unwrap();
+    fixture.sql("select postrider.watch('orders', 'order.changed', 'order:{id}', '{note}')").await;
+    let readable = "select count(*) from pg_trigger where tgrelid = 'public.orders'::regclass
+        and pg_get_triggerdef(oid) is not null and pg_get_function_result(tgfoid) is not null";
+    assert_eq!(dump.query_one(readable, &[]).await.unwrap().get::<_, i64>(0), 3);
+
+    let changes = "insert into orders values (1);
+        update orders set state = 'paid'; update orders set note = 'fragile'";
+    fixture.sql(changes).await;
+    let changed = "select coalesce(data ->> 'changed', 'all') from postrider.event order by seq";
+    assert_eq!(fixture.texts(changed).await, ["all", r#"["note"]"#]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn replacing_a_watch_removes_its_triggers_from_tables_that_no_longer_inherit() {
+    let fixture = orders().await;
+    let watch = "select postrider.watch('orders', 'order.changed', 'order:{id}')";
+    fixture.sql("create table returns () inherits (orders)").await;
+    fixture.sql(watch).await;
+    fixture.sql("alter table returns no inherit orders").await;
+    fixture.sql(watch).await;
+    fixture.sql("insert into returns values (1); insert into orders values (2)").await;
+    assert_eq!(fixture.texts("select subject from postrider.event").await, ["order:2"]);
+}
