@@ -159,7 +159,7 @@ const FUNCTIONS_REVISION: i32 = 23;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xa00e_0611_2512_e897;
+const FUNCTIONS_HASH: u64 = 0xa339_35b4_1cdc_4cd9;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -100,8 +100,10 @@ $$;
 -- Returns the statements that install a watch, in order. Child tables need their own triggers;
 -- PostgreSQL clones them for partitions.
 --
--- A watch that keeps its triggers is replaced in place. pg_dump lists objects from its snapshot but
--- reads their definitions later, and for a dropped one it writes a broken dump without an error.
+-- A watch whose triggers stay the same is replaced in place. pg_dump lists objects from its snapshot
+-- but reads their definitions later, and for a dropped one it writes a dump that cannot be restored.
+-- Changed triggers are dropped all the same: that dump would pair them with the old function, and
+-- would restore a watch that misses changes.
 create or replace function {schema}.watch_statements(w {schema}.watch, relation regclass) returns text[]
   language sql stable as $$
   with recursive tree(id) as (
@@ -139,7 +141,9 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
     select g.tgrelid as id, g.tgname::text collate "default" as name from names join pg_trigger g
       on g.tgfoid = to_regprocedure(function) and g.tgparentid = 0
   ), change as (
-    select bool_and(t.place is not null and i.id is not null) as is_in_place
+    select bool_and(t.place is not null and i.id is not null) and exists (
+        select from {schema}.watch k where k.id = w.id
+          and (k.columns, k.bound, k.named_only) = (w.columns, w.bound, w.named_only)) as is_in_place
     from wanted t full join installed i on i.id = t.id and i.name = t.name collate "default"
   ), statements as (
     select array[

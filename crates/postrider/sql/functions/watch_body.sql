@@ -209,8 +209,10 @@ $$;
 create or replace function {schema}.watch_mend(w {schema}.watch, relation regclass, names jsonb)
   returns void language plpgsql as $$
 begin
-  if (select p.prosrc from pg_proc p where p.oid = to_regprocedure({schema}.watch_function(w.id) || '()'))
-      is distinct from {schema}.watch_body(w, relation, names)
+  if (select p.prosrc <> {schema}.watch_body(w, relation, names)
+        -- A snapshot that shows an earlier version of the function may show an earlier watch too.
+        and strpos(pg_get_functiondef(p.oid), p.prosrc) > 0
+      from pg_proc p where p.oid = to_regprocedure({schema}.watch_function(w.id) || '()'))
     and pg_try_advisory_xact_lock(hashtextextended({schema}.watch_function(w.id), 0)) then
     execute {schema}.watch_make(w, relation, names);
   end if;
@@ -231,11 +233,16 @@ declare
   e record;
 begin
   select * into w from {schema}.watch k where k.id = watch_id;
+  -- A snapshot from before the triggers were created does not show them, and perhaps no watch either.
+  if relation is null and found then
+    relation := to_regclass(format('%I.%I', w.schema_name, w.table_name));
+  end if;
   names := {schema}.watch_names(w, relation);
   perform {schema}.watch_mend(w, relation, names);
   for e in
     select v.* from (values (1, true), (2, false)) a(place, whole)
-    cross join lateral {schema}.watch_event(w, relation, names, op, a.whole) v order by a.place
+    cross join lateral {schema}.watch_event(w, relation, names, op, a.whole) v
+    where (select relation is not null) order by a.place
   loop
     begin
       execute format('select %s, %s, %s, %s from (select ($1).*) old, lateral (select ($2).*) new',
@@ -245,7 +252,8 @@ begin
       raise log 'the watch % of % leaves values out: %', watch_id, relation, sqlerrm;
     end;
   end loop;
-  subject := coalesce(subject, relation::text);
+  subject := coalesce(subject, relation::text, pg_typeof(coalesce(new, old))::text);
+  tenant := coalesce(tenant, '');
   data := coalesce(data, jsonb_build_object('values_left_out', true,
     'op', case op when 'INSERT' then 'created' when 'DELETE' then 'deleted' else 'updated' end));
 end

@@ -152,20 +152,43 @@ async fn values_too_large_for_an_event_are_left_out_and_unwatch_ends_it_after_a_
 #[tokio::test(flavor = "multi_thread")]
 async fn a_dump_that_has_begun_can_still_read_a_watch_that_is_replaced() {
     let fixture = orders().await;
-    fixture.sql("select postrider.watch('orders', 'order.changed', 'order:{id}', '{state}')").await;
+    fixture.sql("select postrider.watch('orders', 'order.changed', 'order:{id}')").await;
     // Like pg_dump: list objects in a snapshot, lock the tables, and ask for definitions later.
     let dump = fixture.db.client().await;
     dump.batch_execute("begin isolation level repeatable read; table public.orders").await.unwrap();
-    fixture.sql("select postrider.watch('orders', 'order.changed', 'order:{id}', '{note}')").await;
+    fixture.sql("select postrider.watch('orders', 'order.changed', 'purchase:{id}')").await;
     let readable = "select count(*) from pg_trigger where tgrelid = 'public.orders'::regclass
         and pg_get_triggerdef(oid) is not null and pg_get_function_result(tgfoid) is not null";
     assert_eq!(dump.query_one(readable, &[]).await.unwrap().get::<_, i64>(0), 3);
+    fixture.sql("insert into orders values (1)").await;
+    assert_eq!(fixture.texts("select subject from postrider.event").await, ["purchase:1"]);
+}
 
-    let changes = "insert into orders values (1);
-        update orders set state = 'paid'; update orders set note = 'fragile'";
-    fixture.sql(changes).await;
-    let changed = "select coalesce(data ->> 'changed', 'all') from postrider.event order by seq";
-    assert_eq!(fixture.texts(changed).await, ["all", r#"["note"]"#]);
+#[tokio::test(flavor = "multi_thread")]
+async fn a_writer_with_an_older_snapshot_neither_fails_nor_brings_back_an_earlier_watch() {
+    let watch = |subject| {
+        let arguments = format!("'orders', 'order.changed', '{subject}:{{id}}', include => 'new'");
+        format!("select postrider.watch({arguments})")
+    };
+    let renamed = format!("{}; alter table orders rename note to remark", watch("old"));
+    let named_back = format!("alter table orders rename remark to note; {}", watch("new"));
+    for (before, meanwhile) in [
+        (String::new(), watch("new")),
+        (watch("new"), "select postrider.rewatch('orders')".to_owned()),
+        (renamed, named_back),
+    ] {
+        let fixture = orders().await;
+        fixture.sql(&before).await;
+        let writer = fixture.db.client().await;
+        writer.batch_execute("begin isolation level repeatable read; select 1").await.unwrap();
+        fixture.sql(&meanwhile).await;
+        // A row this large makes the trigger look its watch up.
+        let large = "insert into public.orders values (1, repeat('x', 300000)); commit";
+        writer.batch_execute(large).await.expect(&meanwhile);
+        fixture.sql("insert into orders values (2)").await;
+        let subjects = fixture.texts("select subject from postrider.event order by seq").await;
+        assert_eq!((subjects.len(), subjects[1].as_str()), (2, "new:2"), "{meanwhile}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
