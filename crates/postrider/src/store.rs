@@ -93,7 +93,7 @@ pub(crate) use endpoint_fanout::Expanded;
 pub(crate) use endpoint_settings::{EndpointChange, EndpointPut, SecretPut};
 pub(crate) use event_type::StoredType;
 pub(crate) use fanout::{Fanned, Started, fanned_single};
-pub(crate) use fanout_failure::Failure;
+pub(crate) use fanout_failure::{DueFailure, Failure};
 pub(crate) use functions::Callable;
 use guard::Guard;
 pub(crate) use job::FoundJob;

@@ -93,8 +93,6 @@ pub(crate) struct Relay {
     last_help: Instant,
     /// The number of batches that will still use the special fan-out.
     special_for: u32,
-    /// Whether a special subscription was ever met, so events may be waiting behind a failure.
-    has_met_special: bool,
     /// Whether a notification woke the relay and no pass has run since.
     was_notified: bool,
 }
@@ -124,7 +122,6 @@ impl Relay {
             succeeded: 0,
             last_help,
             special_for: 0,
-            has_met_special: false,
             was_notified: false,
         }
     }
@@ -205,8 +202,7 @@ impl Relay {
             // that woke the relay.
             self.wake_lock.release().await;
         }
-        self.try_failures(stop).await?;
-        if self.has_met_special {
+        if self.try_failures(stop).await? {
             self.try_behind(stop).await?;
         }
         Ok(more)
@@ -246,7 +242,7 @@ impl Relay {
         }
         let mut fanned = self.fan_out(claim).await?;
         if fanned.is_special {
-            (self.special_for, self.has_met_special) = (SPECIAL_FOR, true);
+            self.special_for = SPECIAL_FOR;
             fanned = self.fan_out(claim).await?;
         }
         while !fanned.undeclared.is_empty() {

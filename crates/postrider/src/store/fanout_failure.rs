@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio_postgres::Row;
 
 use super::{Store, micros};
-use crate::Error;
+use crate::{Error, ErrorKind};
 
 /// An owed event that failed before, claimed for one more try.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -13,6 +13,15 @@ pub(crate) struct Failure {
     pub(crate) seq: i64,
     /// The number of this attempt, 1 for the first.
     pub(crate) attempt: i32,
+}
+
+/// The result of looking for a failed event to retry.
+pub(crate) enum DueFailure {
+    Claimed(Failure),
+    /// None is due. `has_behind` tells whether any event waits behind another of its key.
+    None {
+        has_behind: bool,
+    },
 }
 
 impl Store {
@@ -38,10 +47,15 @@ impl Store {
         &self,
         wait: Duration,
         tried: &[i64],
-    ) -> Result<Option<Failure>, Error> {
+    ) -> Result<DueFailure, Error> {
         let params: &[super::Param<'_>] = &[&micros(wait), &self.clock.shift(), &tried];
         let rows = self.query(&self.statements.failure_claim, params).await?;
-        rows.first().map(failure).transpose()
+        let row =
+            rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "a claim returned no row"))?;
+        Ok(match row.try_get::<_, Option<i64>>("seq")? {
+            Some(_) => DueFailure::Claimed(failure(row)?),
+            None => DueFailure::None { has_behind: row.try_get("has_behind")? },
+        })
     }
 
     /// Records an attempt's error. Returns whether the event is now poisoned.

@@ -34,6 +34,17 @@ async fn requeue(fixture: &Fixture, subject: &str) {
     fixture.client.execute(sql, &[&subject]).await.unwrap();
 }
 
+/// Poisons the owed events about `subject`, and makes all others wait behind a failure.
+async fn set_all_aside(fixture: &Fixture, subject: &str) {
+    let sql = "with taken as (delete from postrider.owed returning seq)
+        insert into postrider.fanout_failure
+          (seq, occurred_at, tenant, key, type, is_behind, retry_at, poisoned_at, last_error)
+        select seq, occurred_at, tenant, key, type, not is_bad,
+          case when not is_bad then timestamptz 'infinity' end, case when is_bad then now() end, 'x'
+        from taken join postrider.event using (seq), lateral (select subject = $1::text) b(is_bad)";
+    fixture.client.execute(sql, &[&subject]).await.unwrap();
+}
+
 /// Waits until the key `k` has exactly these jobs.
 async fn wait_for_jobs_of_key(fixture: &Fixture, subjects: &str) {
     wait_until("the key has its jobs", PATIENCE, async || {
@@ -164,7 +175,7 @@ async fn a_successor_waits_while_its_predecessor_waits_and_other_keys_go_on() {
     let fixture = Fixture::new().await;
     let seen = Seen::default();
     let mut subscription = eager("s", &["a.b"], 3).in_order(OnFailure::Skip);
-    subscription.policy.backoff = postrider::Backoff::list([Duration::from_secs(5)]).unwrap();
+    subscription.policy.backoff = postrider::Backoff::list([Duration::from_secs(600)]).unwrap();
     let fails = async |delivery: postrider::Delivery| match delivery.event.subject.as_str() {
         "k:1" if delivery.attempt == 1 => Err(postrider::HandlerError::from("once")),
         _ => Ok(()),
@@ -180,7 +191,7 @@ async fn a_successor_waits_while_its_predecessor_waits_and_other_keys_go_on() {
     seen.wait_for(11).await;
     fixture.wait_count("select count(*) from postrider.job where state = 'pending'", 10).await;
     assert_eq!(seen.runs().iter().filter(|run| run.subject.starts_with('k')).count(), 1);
-    engines.iter().for_each(|engine| engine.advance_clock(Duration::from_secs(6)));
+    engines.iter().for_each(|engine| engine.advance_clock(Duration::from_secs(700)));
     fixture.wait_finished().await;
     for engine in engines {
         engine.shutdown().await;
@@ -190,4 +201,50 @@ async fn a_successor_waits_while_its_predecessor_waits_and_other_keys_go_on() {
     let expected: Vec<String> =
         std::iter::once(1).chain(1..=10).map(|n| format!("k:{n}")).collect();
     assert_eq!(order, expected);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_relay_without_new_events_releases_those_that_wait_up_to_the_next_failure() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a.b"]).await;
+    in_order(&fixture, "s").await;
+    fixture.record_of_key("k", 1..=4).await;
+    // An earlier relay resolved the event that `k:1` waited for, and stopped. `k:3` is poisoned.
+    set_all_aside(&fixture, "k:3").await;
+    let engine = fixture.engine().start().await.unwrap();
+    wait_until("the first events are released", PATIENCE, async || {
+        let found = fixture.texts(OF_KEY).await.remove(0);
+        (!found.is_empty()).then_some(()).ok_or(found)
+    })
+    .await;
+    engine.shutdown().await;
+    assert_eq!(fixture.texts(OF_KEY).await, ["k:1 k:2"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_key_does_not_wait_for_the_same_key_of_another_tenant() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a.b"]).await;
+    in_order(&fixture, "s").await;
+    fixture
+        .sql("select postrider.record('a.b', 'k', tenant => t) from unnest('{x,y}'::text[]) t")
+        .await;
+    let (one, two) = (fixture.db.client().await, fixture.db.client().await);
+    assert_eq!(fan_out(&one, 1).await, (1, 0));
+    assert_eq!(fan_out(&two, 1).await, (1, 0));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_thousand_blocked_keys_do_not_hide_a_key_that_is_free() {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a.b"]).await;
+    in_order(&fixture, "s").await;
+    let blocked = "select postrider.record('a.b', subject, key => 'a' || n)
+        from unnest('{bad,behind}'::text[]) subject, generate_series(1, 1000) n order by subject";
+    fixture.sql(blocked).await;
+    fixture.record_of_key("k", 1..=1).await;
+    set_all_aside(&fixture, "bad").await;
+    let engine = fixture.engine().start().await.unwrap();
+    wait_for_jobs_of_key(&fixture, "k:1").await;
+    engine.shutdown().await;
 }

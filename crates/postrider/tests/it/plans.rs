@@ -85,7 +85,11 @@ const CASES: &[Case] = &[
     ("session_others", "'{S}', 15000000", &[]),
     ("session_open", "'{S}', 'n', 'v', true, 15000000, null", &[]),
     ("session_live", "'{S}'", &[]),
-    ("failure_claim", "2000000, 0, '{9}'", &["fanout_failure_due", "fanout_failure_pkey"]),
+    (
+        "failure_claim",
+        "2000000, 0, '{9}'",
+        &["fanout_failure_due", "fanout_failure_pkey", "fanout_failure_behind"],
+    ),
     ("failure_suspect", "100000, 2000000, 0", &["owed_pkey", "event_*_pkey"]),
     ("failure_note", "7, 1, 'x', 5, 0", &["fanout_failure_pkey"]),
     ("failure_refund", "'{7,8}'", &["fanout_failure_pkey"]),

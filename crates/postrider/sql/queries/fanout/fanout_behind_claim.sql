@@ -17,12 +17,14 @@ with recursive in_order as materialized (
     where f.is_behind and (f.tenant, f.key) > (h.tenant, h.key)
     order by f.tenant, f.key, f.seq limit 1) n
 ), free as materialized (
-  select h.seq from (select * from head limit $1) h
+  -- Keys that are still blocked do not count towards the limit, or they could hide all others.
+  select h.seq from head h
   where (
     select f.seq from {schema}.fanout_failure f
     where f.tenant = h.tenant and f.key = h.key and f.seq < h.seq
       and (f.type is null or f.type = any(array(select type from in_order)))
     limit 1) is null
+  limit $1
 ), locked as materialized (
   select f.seq, f.tenant, f.key from {schema}.fanout_failure f
   where f.seq = any(array(select seq from free)) and f.is_behind

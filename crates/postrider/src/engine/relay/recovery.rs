@@ -13,7 +13,7 @@
 use tokio::sync::watch;
 
 use super::Relay;
-use crate::store::{Failure, Fanned};
+use crate::store::{DueFailure, Failure, Fanned};
 use crate::{Error, ErrorKind};
 
 /// The number of identical failures, without a success, that indicate an outage.
@@ -102,17 +102,23 @@ impl Relay {
 
     /// Retries the failed events that are due, until `stop` turns true. The preceding pass
     /// succeeded, so an apparent outage here only postpones these events and does not stall the
-    /// relay.
-    pub(super) async fn try_failures(&mut self, stop: &watch::Receiver<bool>) -> Result<(), Error> {
-        let mut round = Round::new();
+    /// relay. Returns whether events may be waiting behind others of their key.
+    pub(super) async fn try_failures(
+        &mut self,
+        stop: &watch::Receiver<bool>,
+    ) -> Result<bool, Error> {
+        let (mut round, mut may_have_behind) = (Round::new(), true);
         for _ in 0..self.config.batch_max {
             if *stop.borrow() {
                 break;
             }
             let tried: Vec<i64> = round.iter().map(|(failure, _)| failure.seq).collect();
             let failure = match self.store.claim_failure(self.config.retry_wait, &tried).await {
-                Ok(Some(failure)) => failure,
-                Ok(None) => break,
+                Ok(DueFailure::Claimed(failure)) => failure,
+                Ok(DueFailure::None { has_behind }) => {
+                    may_have_behind = has_behind;
+                    break;
+                }
                 Err(error) => {
                     self.conclude(round).await?;
                     return Err(error);
@@ -138,7 +144,7 @@ impl Relay {
                 "all retried events failed with the same error; assuming an outage"
             );
         }
-        Ok(())
+        Ok(may_have_behind)
     }
 
     /// Fans out events whose failed predecessor with the same key has been resolved. On error, the
