@@ -96,7 +96,7 @@ named! {
         Pooler,
         /// Brokers and webhook receivers refuse connections.
         ReceiverOutage,
-        /// A pull client acknowledges after its lease has expired.
+        /// A pull client acknowledges after its lease has expired, and for other sessions.
         LateAck,
         /// One step of the load `deploys`.
         #[value(hide = true)]

@@ -104,6 +104,7 @@ async fn wait_for_rest(world: &World) -> Result {
     let client = world.postgres.connect().await?;
     // An owed event outweighs the jobs that it becomes.
     let mut sql = "select 100 * (select count(*) from postrider.owed)
+        + 100 * (select count(*) from postrider.fanout_failure)
         + (select count(*) from postrider.job)"
         .to_owned();
     if world.plan.has(Load::Replays) {

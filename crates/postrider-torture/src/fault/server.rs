@@ -117,6 +117,7 @@ async fn promote(world: &World, standby: &Path, read_only_seconds: u32) -> Resul
 /// Replaces both schemas in one transaction. The engines keep their connections.
 async fn restore(world: &World, dump: &Path) -> Result {
     let mut psql = world.postgres.tool(&world.sandbox, "psql");
+    psql.arg("--set=VERBOSITY=verbose");
     psql.args(["-X", "--single-transaction", "--set=ON_ERROR_STOP=1", "-c", DROP, "-f"]).arg(dump);
     let ending_blockers = async {
         loop {
@@ -124,10 +125,20 @@ async fn restore(world: &World, dump: &Path) -> Result {
             let _ = world.postgres.run(END_BLOCKERS).await;
         }
     };
-    tokio::select! {
-        restored = output_of(&mut psql) => restored?,
+    let restored = tokio::select! {
+        restored = output_of(&mut psql) => restored,
         never = ending_blockers => never,
     };
+    // Class 42 has the errors of syntax and of missing objects, which no other fault causes.
+    let errors = restored.as_ref().err().map(ToString::to_string).unwrap_or_default();
+    let is_in_dump = |line: &&str| line.starts_with("psql:/") && line.contains("ERROR:  42");
+    match errors.lines().find(is_in_dump) {
+        Some(error) => {
+            let summary = format!("pg_dump wrote a dump that cannot be restored: {error}");
+            world.journal.find("backup", summary, (now(), now()), Vec::new());
+        }
+        None => drop(restored?),
+    }
     world.postgres.run("analyze").await?;
     Ok(std::fs::remove_file(dump)?)
 }

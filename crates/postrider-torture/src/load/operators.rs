@@ -47,16 +47,28 @@ async fn act(world: &World, load: Load, random: &mut Random) -> Result {
     let command = match load {
         Load::Webhooks => return retry_endpoints(world).await,
         Load::Watches => format!("{WATCH} --include {}", random.pick(&["none", "new", "both"])),
-        _ => {
-            let (command, action) = random.pick(&BULK);
-            if let Some(action) = action {
-                let recipient = Some("chores".into());
-                world.journal.record(Fact::Operator { action, recipient, item: None });
-            }
-            command.into()
-        }
+        _ => match random.pick(&BULK) {
+            (command, Some(action)) => return act_on_chores(world, command, action).await,
+            (command, None) => command.into(),
+        },
     };
     world.operate(&command).await.map(drop)
+}
+
+/// Runs a command and records its action for as long as it lasts, because it may take effect late.
+async fn act_on_chores(world: &World, command: &str, action: Action) -> Result {
+    let recording = async {
+        loop {
+            let recipient = Some("chores".into());
+            world.journal.record(Fact::Operator { action, recipient, item: None });
+            pause(1000).await;
+        }
+    };
+    tokio::select! {
+        biased;
+        never = recording => never,
+        result = world.operate(command) => result.map(drop),
+    }
 }
 
 /// Sends failed webhooks now, whose next attempt may be hours away.
@@ -72,6 +84,7 @@ pub(crate) async fn retry_endpoints(world: &World) -> Result {
 pub(crate) async fn finish(world: &World) -> Result {
     if world.plan.has(Load::Bulk) {
         world.operate("subscriptions resume chores").await?;
+        world.operate("jobs bulk move --subscription chores --in 1s").await?;
     }
     if world.plan.has(Load::Schedules) {
         world.operate("periodic pause clock").await?;

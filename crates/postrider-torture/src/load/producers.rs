@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep_until};
 use tokio_postgres::Client;
 
 use super::recipients::{LARGE, ORDERS, RARE, WATCHED};
-use crate::journal::SECOND;
+use crate::journal::{SECOND, Span};
 use crate::kinds::{Kind, Load, Target};
 use crate::postgres::{self, rows, value};
 use crate::random::Random;
@@ -21,6 +21,10 @@ use crate::{Result, pause};
 const PRODUCERS: u32 = 4;
 /// The account of the open writer, which no other producer waits for.
 const RESERVED_ACCOUNT: u32 = 1000;
+/// Two unique chores that the open writer enqueues again, the newer one first. An operator's
+/// command that locks them by id and waits would deadlock with it.
+const OLDER_CHORE: &str = "older";
+const NEWER_CHORE: &str = "newer";
 
 /// What the producers remember.
 #[derive(Default)]
@@ -44,8 +48,10 @@ struct Business {
     account: u32,
     /// The types of its events and the kinds of its jobs.
     items: Vec<&'static str>,
-    /// The time between the last write and the end.
+    /// The time for which it stays open after writing them.
     hold_ms: u32,
+    /// An item that is written after that time, and undone by a savepoint.
+    afterthought: Option<&'static str>,
     commits: bool,
 }
 
@@ -88,12 +94,21 @@ async fn produce(world: Rc<World>, mut random: Random, only: Option<&'static str
 
 /// Keeps a transaction with events open, and commits it long after later ones.
 pub(crate) async fn write_slowly(world: &World, seconds: u32) -> Result {
-    let mut items = ORDERS.to_vec();
+    let (client, began) = (connect(world).await?, now());
+    let write = async |items, hold_ms, afterthought| {
+        let account = RESERVED_ACCOUNT;
+        let business = Business { account, items, hold_ms, afterthought, commits: true };
+        let written = Box::pin(transact(world, &client, &business)).await;
+        written.inspect_err(|error| judge_failure(world, &**error, began))
+    };
+    let (mut items, has_chores) = (ORDERS.to_vec(), world.plan.has(Load::Bulk));
     items.extend(world.plan.has(Load::Watches).then_some(WATCHED));
     items.extend(world.plan.has(Load::Jobs).then_some("jobs-ordered"));
-    let (account, hold_ms) = (RESERVED_ACCOUNT, seconds * 1000);
-    let business = Business { account, items, hold_ms, commits: true };
-    transact(world, &connect(world).await?, &business).await
+    if has_chores {
+        write(vec![OLDER_CHORE, NEWER_CHORE], 0, None).await?;
+        items.push(NEWER_CHORE);
+    }
+    write(items, seconds * 1000, has_chores.then_some(OLDER_CHORE)).await
 }
 
 async fn connect(world: &World) -> Result<Client> {
@@ -120,7 +135,7 @@ fn draw(world: &World, random: &mut Random, only: Option<&'static str>) -> Busin
     }
     let hold_ms = random.between(1, 300) * u32::from(random.one_in(world.plan.rate.max(10)));
     let account = random.between(1, world.plan.rate.clamp(6, RESERVED_ACCOUNT - 1));
-    Business { account, items, hold_ms, commits: !random.one_in(12) }
+    Business { account, items, hold_ms, afterthought: None, commits: !random.one_in(12) }
 }
 
 /// Returns statements that create one item, and return its name unless it is a duplicate.
@@ -138,15 +153,18 @@ fn statement(name: &str, account: u32, number: u64) -> String {
             format!("select postrider.record('{name}', {key}, {data}, {tenant}), '{name}';")
         }
         _ => {
-            let options = match (name, number % 3) {
-                ("jobs-ordered", _) | ("jobs", 0) => "",
-                (_, 1) => ", delay => '2 s', unique_by => '{account}'",
-                _ => ", delay => '3 s'",
+            let (kind, options) = match (name, number % 3) {
+                (OLDER_CHORE | NEWER_CHORE, _) => {
+                    ("chores", ", delay => '5 min', unique_by => '{name}'")
+                }
+                ("jobs-ordered", _) | ("jobs", 0) => (name, ""),
+                (_, 1) => (name, ", delay => '2 s', unique_by => '{account}'"),
+                _ => (name, ", delay => '3 s'"),
             };
             format!(
-                r#"select 'task-{number}', '{name}' from postrider.enqueue('{name}',
-                   '{{"item": "task-{number}", "account": {account}}}', key => {key},
-                   {tenant}{options}) where result = 'inserted';"#
+                r#"select 'task-{number}', '{kind}' from postrider.enqueue('{kind}',
+                   '{{"item": "task-{number}", "account": {account}, "name": "{name}"}}',
+                   key => {key}, {tenant}{options}) where result = 'inserted';"#
             )
         }
     }
@@ -184,7 +202,11 @@ async fn transact(world: &World, client: &Client, business: &Business) -> Result
     if business.hold_ms > 0 {
         pause(business.hold_ms).await;
     }
-    let result = client.batch_execute(if business.commits { "commit" } else { "rollback" }).await;
+    let undone =
+        |name| format!("savepoint s; {} rollback to s;", statement(name, account, ledger.next()));
+    let end = if business.commits { "commit" } else { "rollback" };
+    let sql = business.afterthought.map(undone).unwrap_or_default() + end;
+    let result = client.batch_execute(&sql).await;
     let (outcome, word) = match (business.commits, &result) {
         (false, _) => (Outcome::RolledBack, "rolled back"),
         (true, Ok(())) => (Outcome::Committed, "committed"),
@@ -208,10 +230,9 @@ fn judge_failure(world: &World, error: &(dyn std::error::Error + 'static), began
     let refusal = error.downcast_ref().and_then(tokio_postgres::Error::as_db_error);
     let Some(refusal) = refusal.filter(|refusal| refusal.severity() == "ERROR") else { return };
     // The queue is filled so fast that it can go from half to full during a transaction.
-    let is_filling =
-        world.journal.spans.borrow().iter().any(|span| {
-            span.fault.kind == Kind::NotifyFull && (span.began - began).abs() < 5 * SECOND
-        });
+    let fills =
+        |span: &Span| span.fault.kind == Kind::NotifyFull && span.began > began - 5 * SECOND;
+    let is_filling = world.journal.spans.borrow().iter().any(fills);
     let faults = world.journal.faults_between(began, now());
     if !is_filling && !faults.iter().any(|fault| fault.kind.changes_server()) {
         let summary = format!("a business write failed: {}", refusal.message());

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use postrider_checker::{Delivery, Fact, Writer};
+use postrider_checker::{Delivery, Fact, Writer, now};
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
@@ -24,6 +24,7 @@ struct Client {
     subscription: String,
     server: usize,
     writer: Writer,
+    alters_receipts: bool,
 }
 
 pub(super) fn start(world: &Rc<World>) {
@@ -38,7 +39,8 @@ pub(super) fn start(world: &Rc<World>) {
 async fn keep_pulling(world: Rc<World>, subscription: String, server: usize) -> Result {
     let name = format!("{subscription}.{server}");
     let mut random = Random::new(world.plan.seed, &name);
-    let client = Client { writer: world.journal.writer(&name)?, world, subscription, server };
+    let writer = world.journal.writer(&name)?;
+    let client = Client { world, subscription, server, writer, alters_receipts: false };
     loop {
         if let Err(error) = client.work(random.between(5, 50), !random.one_in(30)).await {
             client.world.journal.log(&name, &error.to_string());
@@ -50,7 +52,8 @@ async fn keep_pulling(world: Rc<World>, subscription: String, server: usize) -> 
 /// Pulls events and acknowledges them only after `seconds`.
 pub(crate) async fn acknowledge_late(world: &Rc<World>, seconds: u32) -> Result {
     let writer = world.journal.writer("pull.late")?;
-    let client = Client { world: Rc::clone(world), subscription: "pull".into(), server: 0, writer };
+    let (world, subscription) = (Rc::clone(world), "pull".into());
+    let client = Client { world, subscription, server: 0, writer, alters_receipts: true };
     for _ in 0..5 {
         if client.work(seconds * 1000, true).await? {
             return Ok(());
@@ -69,6 +72,13 @@ impl Client {
             return Ok(false);
         }
         batch.iter().for_each(|pulled| self.write(Fact::Started, pulled));
+        if self.alters_receipts {
+            let receipt = batch[0]["receipt"].as_str().unwrap_or_default();
+            // Another fault may have taken the server or the database away.
+            if self.acknowledge_for_others(receipt).await.is_err() {
+                self.world.journal.count("cut short", "altered receipts", 1);
+            }
+        }
         pause(work_ms).await;
         let fact = if succeeds { Fact::Succeeded } else { Fact::Failed };
         batch.iter().for_each(|pulled| self.write(fact, pulled));
@@ -88,6 +98,21 @@ impl Client {
             }
         }
         Ok(true)
+    }
+
+    /// Puts the numbers of other sessions' running jobs into a receipt, as a confused client might.
+    async fn acknowledge_for_others(&self, receipt: &str) -> Result {
+        let session = receipt.split('.').next().unwrap_or_default();
+        let held = self.world.postgres.run(include_str!("../sql/running.sql")).await?.concat();
+        let receipts: Vec<String> = held.iter().map(|job| format!("{session}.{job}")).collect();
+        let request = json!({ "receipts": receipts });
+        let answers = self.post(self.server, "pull/acknowledge", &request).await?;
+        self.world.journal.count("receipts", "altered", answers.len() as u64);
+        for (job, _) in held.iter().zip(answers).filter(|(_, answer)| answer == "taken") {
+            let summary = format!("a pull client completed {job} (token.job) of another session");
+            self.world.journal.find("stale", summary, (now(), now()), Vec::new());
+        }
+        Ok(())
     }
 
     fn write(&self, fact: fn(Delivery) -> Fact, pulled: &Value) {

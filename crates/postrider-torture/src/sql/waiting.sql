@@ -2,12 +2,17 @@
 -- await their rescue. A row that keeps appearing is a stall. Works on every schema since 26.
 select format('event %s was not fanned out', min(seq)) from postrider.owed having count(*) > 0
 union all
+select format('event %s was set aside and not fanned out', min(seq)) from postrider.fanout_failure
+having count(*) > 0
+union all
 (select distinct on (s.name)
   format('job %s of `%s` (attempt %s, due %s) did not finish', j.id, s.name, j.attempt, j.due_at::time(3))
 from postrider.job j join postrider.subscription s on s.id = j.subscription_id
 left join postrider.lane l on l.id = j.lane_id
--- A failing endpoint is left alone for minutes.
 where j.due_at <= now() and s.paused_at is null
+  -- A unique job waits for the open writer that has enqueued it again.
+  and j.arguments ->> 'name' is distinct from 'newer'
+  -- A failing endpoint is left alone for minutes.
   and (s.name = 'webhook.delivery' and l.held_until > now()) is not true
 order by s.name, j.place, j.due_at, j.id)
 union all
