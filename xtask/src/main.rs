@@ -9,6 +9,7 @@ mod documentation;
 mod features;
 mod image;
 mod memory;
+mod mutants;
 mod package;
 mod process;
 mod quick;
@@ -33,6 +34,7 @@ Tasks:
   tidy                 check the project rules that no other tool covers
   quick                formatting, tidy, lints and unit tests; under a minute after a small change
   ci                   everything that must pass before a change is merged
+  mutants [NAMES]      break statements on purpose, and check that tests or torture runs notice
   compare [OPTIONS]    measure Postrider beside other PostgreSQL job queues; see --help
   package [PARTS]      build the portable program and its packages in target/dist; see --help
   test-install [PARTS] install each package into a clean directory and run it; see --help
@@ -52,7 +54,7 @@ async fn main() -> ExitCode {
         Some((task, rest)) => (task.as_str(), rest),
         None => ("help", &[][..]),
     };
-    if ["test", "ci"].contains(&task) {
+    if ["test", "ci", "mutants"].contains(&task) {
         memory::use_for_temp_files();
     }
     // All tasks run in the root of the repository.
@@ -68,6 +70,7 @@ async fn main() -> ExitCode {
         ("tidy", []) => tidy::run().await,
         ("quick", []) => quick::run().await,
         ("ci", []) => ci::run().await,
+        ("mutants", rest) => mutants::run(rest).await,
         ("compare", rest) => compare::run(rest).await,
         ("package", rest) => package::build(rest).await,
         ("test-install", rest) => package::test(rest).await,

@@ -113,21 +113,41 @@ pub(crate) async fn run(command: Command) -> anyhow::Result<()> {
 ///
 /// [`Failed`] if the command fails or is interrupted.
 pub(crate) async fn run_and_read(
-    mut command: Command,
+    command: Command,
     mut read: impl FnMut(&str),
 ) -> anyhow::Result<()> {
     let shown = show(&command);
     announce(&shown);
+    let status = run_until(command, |line| {
+        read(line);
+        false
+    });
+    succeeded(&shown, status.await?)
+}
+
+/// Runs a command without announcing it, and kills it at the first line of its standard output for
+/// which `is_enough` returns true.
+///
+/// # Errors
+///
+/// [`Failed`] if the command is interrupted.
+pub(crate) async fn run_until(
+    mut command: Command,
+    mut is_enough: impl FnMut(&str) -> bool,
+) -> anyhow::Result<ExitStatus> {
     command.stdout(Stdio::piped());
-    let status = run_with(command, async |child| {
+    run_with(command, async |child| {
         let output = child.stdout.take().context("the command's output is not piped")?;
         let mut lines = BufReader::new(output).lines();
         while let Some(line) = lines.next_line().await? {
-            read(&line);
+            if is_enough(&line) {
+                kill_group(child).await;
+                break;
+            }
         }
         Ok(child.wait().await?)
-    });
-    succeeded(&shown, status.await?)
+    })
+    .await
 }
 
 /// Converts an unsuccessful exit status into an error.

@@ -3,6 +3,8 @@
 //! Each world is a file in `worlds/`, whose format `worlds/spec.rs` describes.
 //! `POSTRIDER_IT_WORLDS=large` adds the actors that the suite leaves out, and
 //! `POSTRIDER_IT_SCHEDULE=TEXT` runs only the schedules whose name contains the text.
+//! `cargo xtask mutants` sets `POSTRIDER_IT_WORLDS=mutant`, which leaves out the broken variants:
+//! a patch that no longer applies must not count as catching the mutant.
 
 mod connection;
 mod explore;
@@ -14,9 +16,10 @@ use explore::World;
 
 /// Checks that a world's invariants hold, and that they catch each of its broken variants.
 async fn check(name: &str) {
-    let is_large = match std::env::var("POSTRIDER_IT_WORLDS").as_deref() {
-        Ok("large") => true,
-        Ok("") | Err(_) => false,
+    let (is_large, is_mutant) = match std::env::var("POSTRIDER_IT_WORLDS").as_deref() {
+        Ok("large") => (true, false),
+        Ok("mutant") => (false, true),
+        Ok("") | Err(_) => (false, false),
         Ok(other) => panic!("POSTRIDER_IT_WORLDS is `{other}`; set it to `large` or unset it"),
     };
     let only = std::env::var("POSTRIDER_IT_SCHEDULE").unwrap_or_default();
@@ -31,7 +34,7 @@ async fn check(name: &str) {
             Ok(summary) => println!("{title}: {summary}"),
             Err(finding) => problems.push(format!("{title}\n{finding}")),
         }
-        for broken in &schedule.broken {
+        for broken in schedule.broken.iter().filter(|_| !is_mutant) {
             let title = format!("{title}: the broken `{}`", broken.target);
             match world.explore(schedule, Some(broken)).await {
                 Err(finding) if finding.problem.contains(&broken.caught_by) => {
