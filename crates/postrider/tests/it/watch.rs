@@ -172,10 +172,14 @@ async fn a_writer_with_an_older_snapshot_neither_fails_nor_brings_back_an_earlie
     };
     let renamed = format!("{}; alter table orders rename note to remark", watch("old"));
     let named_back = format!("alter table orders rename remark to note; {}", watch("new"));
+    // As if an earlier release had generated the function.
+    let alter = "update pg_proc set prosrc = prosrc || ' ' where proname = 'watch_1'";
+    let outdated = format!("{}; {alter}", watch("old"));
     for (before, meanwhile) in [
         (String::new(), watch("new")),
         (watch("new"), "select postrider.rewatch('orders')".to_owned()),
         (renamed, named_back),
+        (outdated, watch("new")),
     ] {
         let fixture = orders().await;
         fixture.sql(&before).await;
