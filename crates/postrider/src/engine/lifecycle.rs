@@ -1,8 +1,8 @@
 //! Starting and stopping the engine's tasks.
 //!
 //! Shutdown stops the relay first, then the worker, and renews the lease until the last handler has
-//! finished. A panic in a task is a bug: it is logged and stops the engine, so that the process
-//! does not continue half working.
+//! finished. Each step may wait for the database, so one limit covers them all. A panic in a task
+//! is a bug: it is logged and stops the engine, so that the process does not continue half working.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -20,7 +20,7 @@ use super::connectivity::Connectivity;
 use super::counts::Counts;
 use super::handler::Handler;
 use super::health::Health;
-use super::heartbeat::Heartbeat;
+use super::heartbeat::{Heartbeat, LEASE};
 use super::relay::{Relay, RelayConfig};
 use super::session::Sessions;
 use super::wake::Wakes;
@@ -80,6 +80,7 @@ pub struct Observer {
 pub struct Handle {
     observer: Observer,
     connectivity: Arc<Connectivity>,
+    drain_limit: Duration,
     stop_relay: watch::Sender<bool>,
     stop_worker: watch::Sender<bool>,
     stop_rest: watch::Sender<bool>,
@@ -91,7 +92,7 @@ pub struct Handle {
 /// Opens the session and starts every task.
 pub(crate) async fn start(parts: Parts) -> Result<Handle, Error> {
     let wakes = Arc::new(Wakes::new());
-    let (health, is_leader) = (wakes.health.clone(), Arc::new(AtomicBool::new(false)));
+    let is_leader = Arc::new(AtomicBool::new(false));
     let (stop_relay, relay_stops) = watch::channel(false);
     let (stop_worker, worker_stops) = watch::channel(false);
     let (stop_rest, rest_stops) = watch::channel(false);
@@ -114,21 +115,7 @@ pub(crate) async fn start(parts: Parts) -> Result<Handle, Error> {
         wakes: Arc::clone(&wakes),
     };
     let session = sessions.open().await?;
-    let mut rest = vec![
-        tokio::spawn(maintenance::run_rescue(
-            store.clone(),
-            Arc::clone(&connectivity),
-            health.clone(),
-            rest_stops.clone(),
-        )),
-        tokio::spawn(maintenance::run_housekeeping(
-            store.clone(),
-            health.clone(),
-            rest_stops.clone(),
-        )),
-        tokio::spawn(super::backpressure::run(store.clone(), rest_stops.clone())),
-        tokio::spawn(alerts::run(store.clone(), health, rest_stops.clone())),
-    ];
+    let mut rest = start_maintenance(&store, &connectivity, &wakes, &rest_stops);
     if parts.relay.is_some() {
         rest.push(tokio::spawn(periodic::run(store.clone(), wakes.clone(), rest_stops.clone())));
         rest.push(tokio::spawn(replay::run(store.clone(), wakes.clone(), rest_stops.clone())));
@@ -157,7 +144,34 @@ pub(crate) async fn start(parts: Parts) -> Result<Handle, Error> {
     let worker = Some(tokio::spawn(sessions.run(session, worker_stops)));
     let waiters = Arc::new(Semaphore::new(parts.waiters_max));
     let observer = Observer { store, wakes, waiters };
-    Ok(Handle { observer, connectivity, stop_relay, stop_worker, stop_rest, relay, worker, rest })
+    Ok(Handle {
+        observer,
+        connectivity,
+        drain_limit: parts.drain_limit,
+        stop_relay,
+        stop_worker,
+        stop_rest,
+        relay,
+        worker,
+        rest,
+    })
+}
+
+/// Starts the maintenance tasks that every engine runs.
+fn start_maintenance(
+    store: &Store,
+    connectivity: &Arc<Connectivity>,
+    wakes: &Wakes,
+    stop: &watch::Receiver<bool>,
+) -> Vec<JoinHandle<()>> {
+    let (connectivity, health) = (Arc::clone(connectivity), &wakes.health);
+    let rescue = maintenance::run_rescue(store.clone(), connectivity, health.clone(), stop.clone());
+    vec![
+        tokio::spawn(rescue),
+        tokio::spawn(maintenance::run_housekeeping(store.clone(), health.clone(), stop.clone())),
+        tokio::spawn(super::backpressure::run(store.clone(), stop.clone())),
+        tokio::spawn(alerts::run(store.clone(), health.clone(), stop.clone())),
+    ]
 }
 
 impl Handle {
@@ -208,17 +222,28 @@ impl Handle {
     /// Shuts down gracefully. The relay finishes its pass, the worker stops claiming, and handlers
     /// get the drain limit (20 s by default) to finish. Unfinished jobs then return to pending
     /// without counting as failed. The lease is renewed throughout.
+    ///
+    /// If the database does not respond, this gives up after the drain limit plus one lease of at
+    /// least 15 s, and aborts what is left. Other processes then rescue the unsettled jobs.
     pub async fn shutdown(mut self) {
+        let limit = self.drain_limit.saturating_add(self.connectivity.lease().max(LEASE));
+        if tokio::time::timeout(limit, self.stop_tasks()).await.is_err() {
+            tracing::warn!(?limit, "stopping took too long; unsettled jobs will run again");
+        }
+    }
+
+    /// Stops the tasks in order. They stay in the handle, which aborts any that are left.
+    async fn stop_tasks(&mut self) {
         self.stop_relay.send_replace(true);
-        if let Some(relay) = self.relay.take() {
+        if let Some(relay) = &mut self.relay {
             joined(relay, "relay").await;
         }
         self.stop_worker.send_replace(true);
-        if let Some(worker) = self.worker.take() {
+        if let Some(worker) = &mut self.worker {
             joined(worker, "worker").await;
         }
         self.stop_rest.send_replace(true);
-        for task in self.rest.drain(..) {
+        for task in &mut self.rest {
             joined(task, "maintenance").await;
         }
     }
@@ -306,7 +331,7 @@ impl Drop for Handle {
     }
 }
 
-async fn joined(task: JoinHandle<()>, name: &str) {
+async fn joined(task: &mut JoinHandle<()>, name: &str) {
     if let Err(error) = task.await
         && error.is_panic()
     {
@@ -331,24 +356,49 @@ mod tests {
     use super::*;
     use crate::Schema;
 
-    #[tokio::test]
-    async fn an_engine_one_of_whose_tasks_ended_unasked_ends_with_an_error_that_names_it() {
+    /// Returns an engine without tasks.
+    fn handle() -> Handle {
         let database = Database::new("postgres://nobody@127.0.0.1:1/none").expect("a URL");
         let store = Store::new(&database, &Schema::default()).expect("nothing is connected yet");
         let stop = || watch::channel(false).0;
         let (wakes, waiters) = (Arc::new(Wakes::new()), Arc::new(Semaphore::new(1)));
-        let handle = Handle {
+        Handle {
             observer: Observer { store, wakes, waiters },
-            connectivity: Arc::new(Connectivity::new(Duration::from_secs(15))),
+            connectivity: Arc::new(Connectivity::new(LEASE)),
+            drain_limit: Duration::from_secs(20),
             stop_relay: stop(),
             stop_worker: stop(),
             stop_rest: stop(),
-            relay: Some(tokio::spawn(async {})),
+            relay: None,
             worker: None,
             rest: Vec::new(),
-        };
+        }
+    }
+
+    #[tokio::test]
+    async fn an_engine_one_of_whose_tasks_ended_unasked_ends_with_an_error_that_names_it() {
+        let mut handle = handle();
+        handle.relay = Some(tokio::spawn(async {}));
         let ended = handle.run_until(std::future::pending()).await.expect_err("a task ended");
         assert_eq!(ended.kind(), ErrorKind::Bug);
         assert!(ended.to_string().contains("relay"), "{ended}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_shutdown_ends_at_its_limit_and_aborts_the_tasks_that_hang() {
+        for hanging in 0..3 {
+            let (alive, mut ended) = tokio::sync::mpsc::channel::<()>(1);
+            let task = tokio::spawn(async move { alive.closed().await });
+            let mut handle = handle();
+            match hanging {
+                0 => handle.relay = Some(task),
+                1 => handle.worker = Some(task),
+                _ => handle.rest.push(task),
+            }
+            let began = tokio::time::Instant::now();
+            handle.shutdown().await;
+            assert_eq!(began.elapsed().as_secs(), 35);
+            assert_eq!(tokio::time::timeout(LEASE, ended.recv()).await, Ok(None));
+        }
     }
 }
