@@ -12,10 +12,14 @@ use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::{ChildStdin, ChildStdout};
 use tokio::sync::Mutex;
 
+use crate::journal::SECOND;
 use crate::kinds::{Point, Target};
 use crate::random::Random;
 use crate::world::World;
 use crate::{Result, pause, spawn};
+
+/// The length of the attempts that outlast both a lease and the drain of a stopping process.
+const LONG_SECONDS: u32 = 22;
 
 /// The command of `tail --exec`, which prints the same lines as `torture-worker`.
 const COMMAND: &str = r#"printf '{"call":%s,"subscription":"command","event":"%s","attempt":%s}\n' \
@@ -62,7 +66,7 @@ pub(crate) async fn serve(
         }
         world.process(target).has_started.set(true);
         let delivery = delivery_of(&line);
-        let (work_ms, outcome) = decide(&delivery.recipient, &mut random);
+        let (work_ms, outcome) = decide(&world, &delivery.recipient, &mut random);
         running.insert(call, delivery.clone());
         world.journal.write(&writer, Fact::Started(delivery));
         let (world, input) = (Rc::clone(&world), Rc::clone(&input));
@@ -96,9 +100,13 @@ fn delivery_of(line: &Value) -> Delivery {
 }
 
 /// Returns how many milliseconds an attempt takes, and how it ends.
-fn decide(recipient: &str, random: &mut Random) -> (u32, &'static str) {
+fn decide(world: &World, recipient: &str, random: &mut Random) -> (u32, &'static str) {
+    let seconds_left = i64::from(world.plan.seconds) - (now() - world.journal.began) / SECOND;
     let work_ms = match recipient {
-        "one-attempt" => return (random.between(500, 3000), "done"),
+        "one-attempt" | "one-attempt-in-lane" => {
+            let is_long = random.one_in(10) && seconds_left > LONG_SECONDS.into();
+            return (if is_long { LONG_SECONDS * 1000 } else { random.between(500, 3000) }, "done");
+        }
         "limited" | "queued" => random.between(20, 150),
         "transactional" => 0,
         _ if random.one_in(50) => random.between(100, 1000),

@@ -25,7 +25,7 @@ pub(super) const WATCHED: &str = "account.changed";
 pub(super) const TYPES: [&str; 6] = [PLACED, PAID, SHIPPED, RARE, LARGE, WATCHED];
 
 /// The load, name, types and flags of each recipient. One without types is a job kind.
-const RECIPIENTS: [(Load, &str, &[&str], &str); 21] = [
+const RECIPIENTS: [(Load, &str, &[&str], &str); 22] = [
     (Load::Workers, "plain", &[PLACED, LARGE, WATCHED], ""),
     (Load::Workers, "ordered", &[PAID, LARGE, WATCHED], "--in-order block"),
     (Load::Workers, "limited", &[RARE, LARGE], "--lanes tenant --running 2"),
@@ -33,7 +33,8 @@ const RECIPIENTS: [(Load, &str, &[&str], &str); 21] = [
     (Load::Workers, "coalesced", &[SHIPPED], "--coalesce"),
     (Load::Workers, "transactional", &[SHIPPED], "--queue transactions"),
     (Load::Workers, "queued", &[RARE, LARGE], "--queue narrow"),
-    (Load::Workers, "one-attempt", &[RARE], "--max-attempts 1 --lanes tenant --running 20"),
+    (Load::Workers, "one-attempt", &[RARE], "--max-attempts 1"),
+    (Load::Workers, "one-attempt-in-lane", &[RARE], "--max-attempts 1 --lanes tenant --running 20"),
     (Load::Commands, "command", &[RARE, LARGE], "--max-attempts 1"),
     (Load::Webhooks, "endpoint:1", &[PLACED, LARGE], "--tenant t0 --at-once 4"),
     (Load::Webhooks, "endpoint:2", &[RARE], "--tenant t1 --at-once 1"),
