@@ -13,6 +13,7 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 use postrider_checker::Effect;
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 
 use crate::kinds::{Kind, Target};
 use crate::load::{producers, pull};
@@ -23,9 +24,13 @@ use crate::{Result, describe, pause};
 
 /// How long a fault waits for its point before it begins anyway.
 const POINT_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long after the planned end of a run a fault may still get its turn. Restores and failovers
+/// take longer as the database grows, and would otherwise prolong a run many times over.
+const OVERTIME: Duration = Duration::from_secs(120);
 
 /// Runs one fault from its start to its end.
 pub(crate) async fn run(world: Rc<World>, mut fault: Fault) -> Result {
+    let deadline = Instant::now() + Duration::from_secs(world.plan.seconds.into()) + OVERTIME;
     pause(fault.at * 1000).await;
     let _turn = match (fault.kind, fault.target) {
         (Kind::Kill | Kind::Freeze | Kind::Deploy, Some(target)) => {
@@ -37,6 +42,10 @@ pub(crate) async fn run(world: Rc<World>, mut fault: Fault) -> Result {
         }
         (kind, _) => Some(world.turns[kind as usize].lock().await),
     };
+    if Instant::now() > deadline {
+        world.journal.count("skipped", &fault.kind.to_string(), 1);
+        return Ok(());
+    }
     if fault.kind.rewinds() {
         return Box::pin(server::rewind(&world, fault)).await;
     }

@@ -55,9 +55,14 @@ struct Business {
     commits: bool,
 }
 
+/// Returns the mean number of orders in a transaction. At high rates transactions grow instead of
+/// multiplying, so that the producers keep up on a busy machine.
+fn mean_orders(world: &World) -> u32 {
+    (world.plan.rate / 40).max(2)
+}
+
 pub(super) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
-    // A transaction has two orders on average.
-    let interval = Duration::from_secs(2) * PRODUCERS / world.plan.rate;
+    let interval = Duration::from_secs(1) * mean_orders(world) * PRODUCERS / world.plan.rate;
     let mut streams = vec![(None, interval); PRODUCERS as usize];
     streams.push((Some(RARE), Duration::from_secs(1)));
     if world.plan.has(Load::Large) {
@@ -120,7 +125,10 @@ fn draw(world: &World, random: &mut Random, only: Option<&'static str>) -> Busin
     let mut items = match only {
         Some(LARGE) => vec![LARGE; 5],
         Some(name) => vec![name],
-        None => (0..random.between(1, 3)).map(|_| random.pick(&ORDERS)).collect(),
+        None => {
+            let count = random.between(1, 2 * mean_orders(world) - 1);
+            (0..count).map(|_| random.pick(&ORDERS)).collect()
+        }
     };
     let extras = [
         (Load::Watches, WATCHED, 6),

@@ -50,6 +50,11 @@ const RECIPIENTS: [(Load, &str, &[&str], &str); 22] = [
     (Load::Bulk, "chores", &[], "--lanes tenant --running 10"),
 ];
 
+/// The recipients that handle only a few jobs at once. Above [`SLOW_RATE_MAX`] they get the rare
+/// events instead of their own, or their backlog would take hours to drain.
+const SLOW: [&str; 3] = ["transactional", "endpoint:1", "function"];
+const SLOW_RATE_MAX: u32 = 200;
+
 /// The limit of the queue that handlers and pull clients share.
 const NARROW_MAX: u32 = 4;
 
@@ -66,7 +71,7 @@ pub(crate) fn of(plan: &Plan) -> Vec<Recipient> {
     let listed = RECIPIENTS.map(|(load, name, types, flags)| Recipient {
         load,
         name: name.into(),
-        types,
+        types: if plan.rate > SLOW_RATE_MAX && SLOW.contains(&name) { &[RARE] } else { types },
         flags,
     });
     // With so few attempts, an outage that used them would discard events.
