@@ -143,6 +143,23 @@ mod tests {
     }
 
     #[test]
+    fn backoffs_at_the_limits_are_accepted() {
+        let (least, most) = (Duration::from_millis(1), Duration::from_hours(30 * 24));
+        assert!(Backoff::exponential(least, least).is_ok());
+        assert!(Backoff::exponential(most, most).is_ok());
+        assert!(Backoff::exponential(least, most + least).is_err());
+        assert!(Backoff::list(vec![most; 100]).is_ok());
+    }
+
+    #[test]
+    fn jitter_shifts_a_delay_by_up_to_ten_percent() {
+        let backoff = Backoff::list([Duration::from_secs(100)]).expect("ok");
+        let seconds = |jitter| backoff.delay(1, jitter).as_secs_f64().round() as u64;
+        let jitters = [-7.0, -1.0, 0.5, 1.0, 7.0, f64::NAN];
+        assert_eq!(jitters.map(seconds), [90, 90, 105, 110, 110, 100]);
+    }
+
+    #[test]
     fn the_last_delay_of_a_list_repeats() {
         let list = Backoff::list([Duration::from_secs(5), Duration::from_secs(300)]).expect("ok");
         assert_eq!(list.delay(1, 0.0).as_secs(), 5);

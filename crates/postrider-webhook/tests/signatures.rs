@@ -66,6 +66,7 @@ fn the_official_vectors_sign_and_verify() {
 fn one_right_signature_among_junk_is_enough() {
     let junk = "v2,abc v1 v1, v1,g0hM v1,AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA= v1a,!";
     assert_eq!(first(junk), Err(Refusal::Mismatch));
+    assert_eq!(first(&format!("{junk} v1,g0hM")), Err(Refusal::Mismatch));
     assert!(first(&format!("{junk} {}", FIRST[5])).is_ok());
     assert!(first(&format!("{} {junk}", FIRST[5])).is_ok());
 }
@@ -93,6 +94,7 @@ fn any_modification_is_rejected() {
     for line_end in ["\n", "\r\n"] {
         let body = format!("{body}{line_end}");
         assert_eq!(refusal(secret, id, at, signature, &body), Refusal::TrailingNewline);
+        assert_eq!(refusal(SECOND[1], id, at, signature, &body), Refusal::Mismatch);
     }
     let [_, public, .., ed25519] = THIRD;
     assert_eq!(refusal(public, id, at, ed25519, "{}"), Refusal::Mismatch);
@@ -151,6 +153,10 @@ fn an_invalid_secret_is_rejected_and_never_echoed() {
     assert!(SigningSecret::parse(THIRD[1]).is_err(), "a public key signs nothing");
     for (bytes, good) in [(23, false), (24, true), (64, true), (65, false)] {
         assert_eq!(SigningSecret::hmac(&vec![7; bytes]).is_ok(), good, "{bytes}");
+        assert_eq!(
+            format!("{:?}", VerifyingSecret::parse(FIRST[1]).unwrap()),
+            "VerifyingSecret(…)"
+        );
     }
     assert_eq!(format!("{:?}", SigningSecret::parse(FIRST[0]).unwrap()), "SigningSecret(…)");
 }

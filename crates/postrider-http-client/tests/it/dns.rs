@@ -1,4 +1,6 @@
 //! Every resolved address is checked for each new connection.
+//!
+//! All names resolve to loopback addresses, so that even a broken guard reaches no other host.
 
 use std::io;
 use std::net::IpAddr;
@@ -51,14 +53,14 @@ fn kind(result: Result<Answer, Failure>) -> FailureKind {
 #[tokio::test]
 async fn one_blocked_address_blocks_the_host() {
     let receiver = Receiver::responding(OK).await;
+    let guard = Guard::default().allow("127.0.0.1").unwrap();
     for answer in [
-        &["93.184.216.34", "127.0.0.1"][..],
-        &["127.0.0.1", "93.184.216.34"],
-        &["93.184.216.34", "::1"],
+        &["127.0.0.1", "127.0.0.2"][..],
+        &["127.0.0.2", "127.0.0.1"],
+        &["127.0.0.1", "::1"],
         &["::ffff:127.0.0.1"],
-        &["64:ff9b::7f00:1"],
     ] {
-        let client = Client::with(Guard::default(), zone(&[answer]), &[]);
+        let client = Client::with(guard.clone(), zone(&[answer]), &[]);
         let failure = call(&client, receiver.port).await.unwrap_err();
         assert_eq!(failure.kind(), FailureKind::Blocked, "{answer:?}");
         assert_eq!(failure.to_string(), "the URL points to an address that is not allowed");
@@ -81,7 +83,7 @@ async fn a_changed_dns_answer_is_checked_again() {
 #[tokio::test]
 async fn localhost_is_loopback_without_a_lookup() {
     let receiver = Receiver::responding(OK).await;
-    let zone = zone(&[&["93.184.216.34"]]);
+    let zone = zone(&[&["127.0.0.2"]]);
     let guard = Guard::default().allow("127.0.0.1").unwrap();
     let client = Client::with(guard, Arc::clone(&zone) as Arc<dyn Resolve>, &[]);
     for name in ["localhost", "localhost.", "a.LOCALHOST"] {

@@ -57,13 +57,15 @@ fn invalid_urls_are_rejected_with_a_hint() {
         ("https://:secret@example.com/", "user name"),
         ("http://example.com:25/", "port"),
         ("http://example.com:0/", "port"),
+        ("http://example.com:1023/", "port"),
         ("http://example.com:99999/", "such as https://"),
         ("https://example..", "no host"),
     ] {
         assert!(rejection(url).contains(reason), "{url}: {}", rejection(url));
     }
     let https = Guard::default().https_only();
-    assert!(Target::parse("http://example.com/", &https).is_err());
+    let refused = Target::parse("http://example.com/", &https).unwrap_err();
+    assert_eq!(refused.to_string(), "the URL must begin with https://");
     assert!(Target::parse("https://example.com/", &https).is_ok());
 }
 
@@ -73,9 +75,21 @@ fn unusual_urls_are_normalized_as_in_browsers() {
     assert_eq!(normalize("HTTPS://Example.COM./a/../b?x=ä#part"), "https://example.com/b?x=%C3%A4");
     assert_eq!(normalize("https://bücher.example/"), "https://xn--bcher-kva.example/");
     assert_eq!(normalize("https://example.com:443/\r\nX: y"), "https://example.com/X:%20y");
-    let long = format!("https://example.com/{}", "a".repeat(2_000));
-    assert_eq!(normalize(&long), long);
-    assert!(rejection(&format!("{long}{}", "a".repeat(URL_BYTES_MAX))).contains("4096 bytes"));
+}
+
+#[test]
+fn a_url_may_have_4096_bytes_before_and_after_encoding() {
+    let padded = |url: &str| format!("{url}{}", "a".repeat(URL_BYTES_MAX - url.len()));
+    let longest = padded("https://example.com/");
+    assert_eq!(Target::parse(&longest, &Guard::default()).unwrap().as_str(), longest);
+    assert_eq!(rejection(&format!("{longest}a")), "the URL is over 4096 bytes long");
+    assert!(rejection(&padded("https://example.com/ä")).contains("percent-encoded"));
+}
+
+#[test]
+fn the_origin_has_the_port_but_no_path_or_query() {
+    let target = Target::parse("https://example.com:1024/a?token=b", &Guard::default()).unwrap();
+    assert_eq!(target.origin(), "https://example.com:1024");
 }
 
 #[test]
