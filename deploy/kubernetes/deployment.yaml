@@ -17,8 +17,8 @@ spec:
       automountServiceAccountToken: false
       # The Service would otherwise add POSTRIDER_* variables, the prefix of Postrider's settings.
       enableServiceLinks: false
-      # 5 seconds for preStop, 20 for running jobs and 5 for requests.
-      terminationGracePeriodSeconds: 40
+      # 5 seconds for preStop, at most 35 for the engine, 5 for requests and 5 for traces.
+      terminationGracePeriodSeconds: 55
       securityContext:
         runAsNonRoot: true
         runAsUser: 65534

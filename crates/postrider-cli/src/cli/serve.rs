@@ -141,9 +141,8 @@ impl Serving {
 
     /// Stops the engines after a failed startup.
     pub(super) async fn shutdown(self) {
-        for engine in std::iter::once(self.engine).chain(self.others) {
-            engine.shutdown().await;
-        }
+        let engines = std::iter::once(self.engine).chain(self.others);
+        engines.map(Handle::shutdown).collect::<tokio::task::JoinSet<()>>().join_all().await;
     }
 }
 

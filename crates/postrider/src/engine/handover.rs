@@ -106,6 +106,11 @@ impl Handover {
         Arc::clone(&self.order).try_lock_owned().ok()
     }
 
+    /// Waits until no offer is outstanding.
+    pub(crate) async fn offer_ended(&self) {
+        drop(self.order.lock().await);
+    }
+
     fn worker(&self) -> std::sync::MutexGuard<'_, Option<WorkerSide>> {
         self.worker.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -142,17 +147,14 @@ impl Offer {
 
     /// Passes the started jobs, if any, to the worker and releases the unused slots.
     pub(crate) fn hand_over(mut self, started: Vec<Claimed>) {
-        self.is_answered = true;
         for taken in &mut self.taken {
             let is_here = |job: &&Claimed| taken.subscriptions.contains(&job.subscription_id);
             let unused = taken.slots.saturating_sub(started.iter().filter(is_here).count());
             taken.capacity.release(unused);
             taken.slots = 0;
         }
-        if !started.is_empty() {
-            // If the worker is gone, its session ends and the jobs are rescued.
-            let _ = self.jobs.send(started);
-        }
+        // A worker that is stopping takes no more jobs, and returns them like a lost claim.
+        self.is_answered = started.is_empty() || self.jobs.send(started).is_ok();
     }
 }
 

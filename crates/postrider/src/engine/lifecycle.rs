@@ -30,6 +30,8 @@ use crate::{Database, Error, ErrorKind};
 
 /// How often the engine checks that its tasks are still running.
 const TASKS_CHECK_EVERY: Duration = Duration::from_secs(1);
+/// How long a shutdown lets the relay finish its pass before the worker begins to drain.
+const RELAY_WAIT: Duration = Duration::from_secs(5);
 
 /// The validated configuration from the builder.
 pub(crate) struct Parts {
@@ -224,23 +226,29 @@ impl Handle {
     /// without counting as failed. The lease is renewed throughout.
     ///
     /// If the database does not respond, this gives up after the drain limit plus one lease of at
-    /// least 15 s, and aborts what is left. Other processes then rescue the unsettled jobs.
+    /// least 15 s, and aborts the handlers. Unsettled jobs are then rescued like those of a killed
+    /// process, so their attempts count.
     pub async fn shutdown(mut self) {
         let limit = self.drain_limit.saturating_add(self.connectivity.lease().max(LEASE));
         if tokio::time::timeout(limit, self.stop_tasks()).await.is_err() {
-            tracing::warn!(?limit, "stopping took too long; unsettled jobs will run again");
+            tracing::warn!(?limit, "stopping took too long; unsettled jobs will be rescued");
         }
     }
 
     /// Stops the tasks in order. They stay in the handle, which aborts any that are left.
     async fn stop_tasks(&mut self) {
         self.stop_relay.send_replace(true);
-        if let Some(relay) = &mut self.relay {
-            joined(relay, "relay").await;
+        if let Some(relay) = &mut self.relay
+            && tokio::time::timeout(RELAY_WAIT, joined(relay, "relay")).await.is_ok()
+        {
+            self.relay = None;
         }
         self.stop_worker.send_replace(true);
         if let Some(worker) = &mut self.worker {
             joined(worker, "worker").await;
+        }
+        if let Some(relay) = &mut self.relay {
+            joined(relay, "relay").await;
         }
         self.stop_rest.send_replace(true);
         for task in &mut self.rest {

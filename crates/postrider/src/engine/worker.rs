@@ -251,6 +251,9 @@ impl Worker {
         self.wakes.handover.close(self.session);
         self.take_last_handed(lost).await;
         self.finish(lost, &mut stop).await;
+        if *stop.borrow() != Stop::SessionLost {
+            self.return_late_handover().await;
+        }
     }
 
     /// Waits for a reason to claim, at most `wait`.

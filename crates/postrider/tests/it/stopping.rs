@@ -8,6 +8,7 @@ use postrider::{Delivery, ErrorKind, Subscription};
 use crate::fixture::{Fixture, PATIENCE, event_type};
 use crate::gate::Gate;
 use crate::support::{Seen, eager};
+use crate::suspects::INSIDE;
 
 const LEADERSHIP: &str = "select count(*) from pg_locks l, postrider.wake_keys() k
     where l.locktype = 'advisory' and l.granted and l.objsubid = 1
@@ -44,6 +45,34 @@ async fn a_stop_ends_the_relay_first_and_waits_for_handlers_while_the_lease_is_r
     assert_eq!(fixture.texts(states).await, ["completed 1"]);
     assert_eq!(fixture.texts("select end_reason from postrider.session").await, ["stopped"]);
     assert_eq!(fixture.count("select count(*) from postrider.owed").await, 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_blocked_relay_does_not_delay_the_drain_and_its_late_jobs_keep_their_attempts() {
+    let mut fixture = Fixture::new().await;
+    let (seen, gate) = (Seen::default(), Gate::closed());
+    let engine = fixture
+        .engine()
+        .lease(PATIENCE)
+        .drain_limit(Duration::from_millis(50))
+        .declare(event_type("a.b"))
+        .subscribe(eager("s", &["a.b"], 1), seen.then(gate.handler()))
+        .start()
+        .await
+        .unwrap();
+    fixture.record("a.b", "running").await;
+    seen.wait_for(1).await;
+    fixture.block_new_jobs().await;
+    fixture.record("a.b", "late").await;
+    fixture.wait_count(INSIDE, 1).await;
+    let stopping = tokio::spawn(engine.shutdown());
+    let returned = "select count(*) from postrider.job where state = 'pending' and attempt = 0";
+    fixture.wait_count(returned, 1).await;
+    assert_eq!(fixture.count(INSIDE).await, 1, "the relay is still blocked");
+    fixture.open_gate().await;
+    stopping.await.unwrap();
+    assert_eq!(fixture.count(returned).await, 2);
+    assert_eq!(fixture.texts("select end_reason from postrider.session").await, ["stopped"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -13,7 +13,7 @@ const JOBS: &str = "select count(*) from postrider.job";
 const OWED: &str = "select count(*) from postrider.owed";
 const ALONE: &str = "select count(*) from postrider.fanout_failure where attempts = 1";
 /// The relays that stand in a fan-out because it waits for the gate.
-const INSIDE: &str = "select count(*) from pg_locks where locktype = 'advisory' and not granted
+pub const INSIDE: &str = "select count(*) from pg_locks where locktype = 'advisory' and not granted
     and database = (select oid from pg_database where datname = current_database())
     and objid = 42";
 
@@ -22,15 +22,7 @@ async fn ten_behind_a_gate() -> Fixture {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     fixture.subscription("s", &["a.b"]).await;
-    fixture
-        .sql(
-            "create function wait_for_42() returns trigger language plpgsql as $$
-             begin perform pg_advisory_xact_lock_shared(42); return new; end $$;
-             create trigger wait before insert on postrider.job
-               for each row execute function wait_for_42();
-             select pg_advisory_lock(42);",
-        )
-        .await;
+    fixture.block_new_jobs().await;
     fixture.record_many("a.b", "x", 10).await;
     fixture
 }
@@ -46,7 +38,19 @@ impl Fixture {
         .await;
     }
 
-    async fn open_gate(&self) {
+    /// Makes every insert of a job wait until the gate is opened.
+    pub async fn block_new_jobs(&self) {
+        self.sql(
+            "create function wait_for_42() returns trigger language plpgsql as $$
+             begin perform pg_advisory_xact_lock_shared(42); return new; end $$;
+             create trigger wait before insert on postrider.job
+               for each row execute function wait_for_42();
+             select pg_advisory_lock(42);",
+        )
+        .await;
+    }
+
+    pub async fn open_gate(&self) {
         self.sql("select pg_advisory_unlock(42)").await;
     }
 

@@ -33,6 +33,15 @@ impl Worker {
         }
     }
 
+    /// After the drain, returns the jobs of a fan-out that was still in progress when it began.
+    pub(super) async fn return_late_handover(&mut self) {
+        self.wakes.handover.offer_ended().await;
+        if self.wakes.handover.answer_was_lost() {
+            self.answer_lost = true;
+            self.take_last_handed(false).await;
+        }
+    }
+
     /// Returns the jobs of possibly lost claims to pending.
     pub(super) async fn return_lost_claims(&mut self) -> Result<(), crate::Error> {
         self.leases.retain(|(_, jobs)| jobs.load(Ordering::Acquire) > 0);
