@@ -11,10 +11,10 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
-use postrider_checker::Effect;
+use postrider_checker::{Effect, Micros, now};
 use tokio::sync::mpsc;
-use tokio::time::Instant;
 
+use crate::journal::SECOND;
 use crate::kinds::{Kind, Target};
 use crate::load::{producers, pull};
 use crate::plan::Fault;
@@ -26,11 +26,10 @@ use crate::{Result, describe, pause};
 const POINT_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long after the planned end of a run a fault may still get its turn. Restores and failovers
 /// take longer as the database grows, and would otherwise prolong a run many times over.
-const OVERTIME: Duration = Duration::from_secs(120);
+const OVERTIME: Micros = 120 * SECOND;
 
 /// Runs one fault from its start to its end.
 pub(crate) async fn run(world: Rc<World>, mut fault: Fault) -> Result {
-    let deadline = Instant::now() + Duration::from_secs(world.plan.seconds.into()) + OVERTIME;
     pause(fault.at * 1000).await;
     let _turn = match (fault.kind, fault.target) {
         (Kind::Kill | Kind::Freeze | Kind::Deploy, Some(target)) => {
@@ -42,7 +41,7 @@ pub(crate) async fn run(world: Rc<World>, mut fault: Fault) -> Result {
         }
         (kind, _) => Some(world.turns[kind as usize].lock().await),
     };
-    if Instant::now() > deadline {
+    if now() > world.planned_end.get() + OVERTIME {
         world.journal.count("skipped", &fault.kind.to_string(), 1);
         return Ok(());
     }

@@ -63,6 +63,7 @@ async fn conduct(plan: &Plan, machine: &Machine, output: &Path) -> Result<Report
 async fn exercise(world: &Rc<World>) -> Result {
     start_processes(world).await?;
     world.journal.say("the load begins");
+    world.planned_end.set(now() + i64::from(world.plan.seconds) * SECOND);
     let mut clients = load::start(world);
     clients.push(crate::spawn(witness::follow(Rc::clone(world))));
     let mut faults = Vec::new();

@@ -8,6 +8,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use clap::ValueEnum as _;
+use postrider_checker::Micros;
 use tokio::process::Command;
 use tokio::sync::Mutex;
 use tokio::task::JoinHandle;
@@ -42,6 +43,8 @@ pub(crate) struct World {
     pub(crate) migrated: RefCell<Vec<usize>>,
     /// Whether producers and operators should go on.
     pub(crate) has_load: Cell<bool>,
+    /// The planned end of the load, which is 0 until the load begins.
+    pub(crate) planned_end: Cell<Micros>,
     /// One lock for each kind of fault, for those that must not overlap.
     pub(crate) turns: Vec<Mutex<()>>,
     pub(crate) witness: crate::witness::Follower,
@@ -72,6 +75,7 @@ impl World {
             broker_reads: RefCell::default(),
             migrated: RefCell::new(vec![0]),
             has_load: Cell::new(true),
+            planned_end: Cell::default(),
             turns: Kind::value_variants().iter().map(|_| Mutex::new(())).collect(),
             witness: crate::witness::Follower::default(),
             processes,

@@ -101,7 +101,7 @@ fn delivery_of(line: &Value) -> Delivery {
 
 /// Returns how many milliseconds an attempt takes, and how it ends.
 fn decide(world: &World, recipient: &str, random: &mut Random) -> (u32, &'static str) {
-    let seconds_left = i64::from(world.plan.seconds) - (now() - world.journal.began) / SECOND;
+    let seconds_left = (world.planned_end.get() - now()) / SECOND;
     let work_ms = match recipient {
         "one-attempt" | "one-attempt-in-lane" => {
             let is_long = random.one_in(10) && seconds_left > LONG_SECONDS.into();

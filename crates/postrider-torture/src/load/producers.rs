@@ -141,7 +141,9 @@ fn draw(world: &World, random: &mut Random, only: Option<&'static str>) -> Busin
             items.push(name);
         }
     }
-    let hold_ms = random.between(1, 300) * u32::from(random.one_in(world.plan.rate.max(10)));
+    // At most one transaction in two seconds stays open.
+    let is_held = random.one_in((2 * world.plan.rate / mean_orders(world)).max(10));
+    let hold_ms = random.between(1, 300) * u32::from(is_held);
     let account = random.between(1, world.plan.rate.clamp(6, RESERVED_ACCOUNT - 1));
     Business { account, items, hold_ms, afterthought: None, commits: !random.one_in(12) }
 }
