@@ -153,11 +153,8 @@ fn an_invalid_secret_is_rejected_and_never_echoed() {
     assert!(SigningSecret::parse(THIRD[1]).is_err(), "a public key signs nothing");
     for (bytes, good) in [(23, false), (24, true), (64, true), (65, false)] {
         assert_eq!(SigningSecret::hmac(&vec![7; bytes]).is_ok(), good, "{bytes}");
-        assert_eq!(
-            format!("{:?}", VerifyingSecret::parse(FIRST[1]).unwrap()),
-            "VerifyingSecret(…)"
-        );
     }
+    assert_eq!(format!("{:?}", VerifyingSecret::parse(FIRST[1]).unwrap()), "VerifyingSecret(…)");
     assert_eq!(format!("{:?}", SigningSecret::parse(FIRST[0]).unwrap()), "SigningSecret(…)");
 }
 
