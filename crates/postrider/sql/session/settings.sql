@@ -10,18 +10,23 @@
 -- Always one row. The first setting keeps a short timeout from cancelling this query.
 set local statement_timeout = 0;
 select string_agg(format('set %s = %L', s.name, s.value), '; ') filter (where s.is_own)
-    -- Checked on every connection, because the default can change at runtime.
+    -- These two are checked on every connection, because defaults can change at runtime.
+    || format(min(durable.template), 'false')
     || '; select set_config(''default_transaction_read_only'', ''off'', false)
       where current_setting(''default_transaction_read_only'')::boolean and exists (
         select from pg_settings g where g.name = ''default_transaction_read_only''
           and g.source in (''database'', ''user'', ''database user''))' as own,
-  string_agg(format('set local %s = %L', s.name, s.value), '; ') filter (where s.is_each) as each,
+  string_agg(format('set local %s = %L', s.name, s.value), '; ') filter (where s.is_each)
+    || format(min(durable.template), 'true') as each,
   current_setting('default_transaction_isolation') as isolation,
   bool_or(writes.by_default) as read_only
 from (
   select exists (select from pg_settings g
     where g.name = 'default_transaction_read_only' and g.setting = 'on'
       and g.source in ('database', 'user', 'database user')) as by_default) writes
+-- A claim must be durable before its jobs start. Stricter levels are kept.
+cross join (values ('; select set_config(''synchronous_commit'', ''local'', %s)
+  where current_setting(''synchronous_commit'') = ''off''')) durable(template)
 cross join lateral (values
   -- The client has its own timeouts and cancels the statement itself.
   ('statement_timeout', '0', true, true),
@@ -33,9 +38,6 @@ cross join lateral (values
   ('default_transaction_isolation', 'read committed', true, false),
   -- Backslashes in string literals are not escapes.
   ('standard_conforming_strings', 'on', true, true),
-  -- A claim must be durable before its jobs start. Stricter levels are kept.
-  ('synchronous_commit', 'local', current_setting('synchronous_commit') = 'off',
-    current_setting('synchronous_commit') = 'off'),
   -- JIT compilation takes longer than our small statements run, and the planner would use it on
   -- tables that were never analyzed.
   ('jit', 'off', true, true),

@@ -163,9 +163,40 @@ async fn an_engine_behind_a_pooler_goes_on_when_read_only_becomes_a_default() {
         admin.record(&[event]).await.map_err(|error| error.to_string())
     })
     .await;
+    // After a failed pass the event is briefly set aside, and is then neither owed nor a job.
+    seen.wait_for(1).await;
     fixture.wait_finished().await;
     engine.shutdown().await;
     assert_eq!(seen.subjects("s"), ["x"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn claims_stay_durable_when_asynchronous_commit_becomes_a_default() {
+    for is_pooled in [false, true] {
+        let mut fixture = Fixture::new().await;
+        fixture.declare(&["a.b"]).await;
+        fixture.sql(WATCH).await;
+        let (mut pooler, url) = (Pooler::start(&fixture.db.url(), 3, 0).await, fixture.db.url());
+        let url = if is_pooled { pooler.url_through(&url) } else { url };
+        let seen = Seen::default();
+        let engine = Engine::builder(Database::new(&url).unwrap())
+            .poll_interval(Duration::from_millis(100))
+            .subscribe(eager("s", &["a.b"], 3), seen.handler());
+        let engine = engine.start().await.unwrap();
+        set(&fixture, &["synchronous_commit = off"]).await;
+        // Only new server processes have the default.
+        let terminate = "select pg_terminate_backend(pid, 10000) from pg_stat_activity
+            where datname = current_database() and application_name like 'postrider%'
+              and pid <> pg_backend_pid()";
+        fixture.sql(terminate).await;
+        pooler.restart().await;
+        fixture.record("a.b", "x").await;
+        seen.wait_for(1).await;
+        engine.shutdown().await;
+        let levels =
+            "select value from told where place = 'lease' and setting = 'synchronous_commit'";
+        assert_eq!(fixture.texts(levels).await, ["local"], "behind a pooler: {is_pooled}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
