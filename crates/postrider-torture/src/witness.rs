@@ -1,17 +1,27 @@
 //! Keeps the checker's witness reading the write-ahead log through restarts and rewinds.
 
+use std::cell::Cell;
 use std::rc::Rc;
 
-use postrider_checker::{Database, Slot, Witness};
+use postrider_checker::{Database, Micros, Slot, Witness, now};
 use tokio::sync::{Mutex, MutexGuard};
 use tokio_postgres::Client;
 
+use crate::journal::SECOND;
 use crate::world::World;
 use crate::{Result, describe, pause};
 
-/// The witness, which is absent before the first read and after a rewind.
+/// How long the witness may lag before the producers wait for it.
+const LAG_MAX: Micros = 10 * SECOND;
+
+/// The reader of a run's log.
 #[derive(Default)]
-pub(crate) struct Follower(Mutex<Option<Witness>>);
+pub(crate) struct Follower {
+    /// Absent before the first read and after a rewind.
+    witness: Mutex<Option<Witness>>,
+    /// Since when each read has left more to read.
+    behind_since: Cell<Option<Micros>>,
+}
 
 /// Returns the checker's view of the run's database.
 pub(crate) fn database(client: &Client) -> Database<'_> {
@@ -21,7 +31,19 @@ pub(crate) fn database(client: &Client) -> Database<'_> {
 impl Follower {
     /// Reads the log, and returns whether more is waiting.
     pub(crate) async fn read(&self, world: &World) -> Result<bool> {
-        let mut witness = self.0.lock().await;
+        let result = Box::pin(self.poll(world)).await;
+        let since = self.behind_since.get().unwrap_or_else(now);
+        self.behind_since.set(matches!(result, Ok(true)).then_some(since));
+        result
+    }
+
+    /// Returns whether the load outruns the witness, which has to catch up before every rewind.
+    pub(crate) fn is_outrun(&self) -> bool {
+        self.behind_since.get().is_some_and(|since| now() - since > LAG_MAX)
+    }
+
+    async fn poll(&self, world: &World) -> Result<bool> {
+        let mut witness = self.witness.lock().await;
         let client = world.postgres.connect().await?;
         let database = database(&client);
         let witness = match &mut *witness {
@@ -41,7 +63,7 @@ impl Follower {
     pub(crate) async fn suspend(&self, world: &World) -> Result<MutexGuard<'_, Option<Witness>>> {
         // A witness cannot start beside an open writer, and then has nothing to read.
         while self.read(world).await.unwrap_or(false) {}
-        let mut guard = self.0.lock().await;
+        let mut guard = self.witness.lock().await;
         if let Some(witness) = guard.take() {
             witness.stop(&database(&world.postgres.connect().await?)).await?;
         }

@@ -78,6 +78,10 @@ pub(super) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
 async fn produce(world: Rc<World>, mut random: Random, only: Option<&'static str>, gap: Duration) {
     let (mut client, mut due) = (None, Instant::now());
     while world.has_load.get() {
+        if world.witness.is_outrun() {
+            pause(100).await;
+            continue;
+        }
         let (business, began) = (draw(&world, &mut random, only), now());
         if client.is_none() {
             client = connect(&world).await.ok();
