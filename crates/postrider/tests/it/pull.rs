@@ -22,8 +22,9 @@ async fn fixture(events: i32) -> (Fixture, Admin, Handle) {
     fixture.subscription("handled", &["a.c"]).await;
     fixture.sql("update postrider.subscription set sink = 'pull' where name = 'out'").await;
     let admin = fixture.admin().await;
-    let engine = fixture.engine().start().await.unwrap();
+    // A relay that starts during the write may fan out the later events first.
     fixture.record_many("a.b", "x", events).await;
+    let engine = fixture.engine().start().await.unwrap();
     fixture.wait_fanned_out().await;
     (fixture, admin, engine)
 }
