@@ -51,12 +51,13 @@ async fn a_stop_ends_the_relay_first_and_waits_for_handlers_while_the_lease_is_r
 async fn a_blocked_relay_does_not_delay_the_drain_and_its_late_jobs_keep_their_attempts() {
     let mut fixture = Fixture::new().await;
     let (seen, gate) = (Seen::default(), Gate::closed());
+    // Beside a subscription that coalesces, every fan-out starts the jobs of an idle worker.
     let engine = fixture
         .engine()
         .lease(PATIENCE)
         .drain_limit(Duration::from_millis(50))
         .declare(event_type("a.b"))
-        .subscribe(eager("s", &["a.b"], 1), seen.then(gate.handler()))
+        .subscribe(eager("s", &["a.b"], 1).coalesce(), seen.then(gate.handler()))
         .start()
         .await
         .unwrap();
