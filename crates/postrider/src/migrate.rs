@@ -155,11 +155,11 @@ const GRANTS: &str = concat!(
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 23;
+const FUNCTIONS_REVISION: i32 = 24;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xa339_35b4_1cdc_4cd9;
+const FUNCTIONS_HASH: u64 = 0xfc74_41fd_2a72_b5ed;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -57,6 +57,22 @@ begin
 end
 $$;
 
+-- Lists up to 100,001 copied events whose fan-out record is not in the copy. The `retained` types
+-- are left out, because the day's inventory lists those.
+create or replace function {schema}.copied_without_fanout(day date, retained text[]) returns bigint[]
+  language plpgsql as $$
+declare
+  seqs bigint[];
+begin
+  if {schema}.partition_of('fanout', day) is not null then
+    execute format('select array(select e.seq from %1$s.event_%2$s_kept e
+        where e.type <> all($1) and not exists (select from %1$s.fanout_%2$s_kept f where f.seq = e.seq)
+        limit 100001)', {schema_literal}, to_char(day, 'YYYYMMDD')) into seqs using retained;
+  end if;
+  return seqs;
+end
+$$;
+
 -- Replaces a day's partition of `parent` with the copied rows plus the events in `late`. They form
 -- the day's new partition if `is_much`, and otherwise go into the default partition.
 create or replace function {schema}.replace_day(
@@ -81,8 +97,9 @@ begin
       execute format('drop table %s', copy);
     end if;
   end if;
-  execute format('insert into %1$s.%2$I select * from %1$s.%3$I e where e.seq = any($1)',
-    {schema_literal}, parent, name || '_over') using late;
+  -- Fan-out records are copied after the events, so the copy may hold that of a late event.
+  execute format('insert into %1$s.%2$I select * from %1$s.%3$I e where e.seq = any($1)
+      on conflict do nothing', {schema_literal}, parent, name || '_over') using late;
   execute format('drop table %s.%I', {schema_literal}, name || '_over');
 end
 $$;
@@ -108,6 +125,7 @@ declare
   is_much boolean;
   is_half boolean;
   late bigint[];
+  unfanned bigint[];
   held bigint;
   last_job bigint;
   retained text[];
@@ -171,7 +189,7 @@ begin
       return;
     end if;
   end if;
-  if held > 0 and not {schema}.copy_pinned(day) then
+  if (held > 0 or to_regclass(copy) is not null) and not {schema}.copy_pinned(day) then
     return query select 'more', held;
     return;
   end if;
@@ -180,6 +198,11 @@ begin
     -- An earlier copy may contain rows that are no longer pinned; they count too.
     execute format('select $1 or count(*) > 2000 from (select from %s limit 2001) c', copy)
       into is_much using is_much or retained <> '{}';
+    unfanned := {schema}.copied_without_fanout(day, retained);
+    if cardinality(unfanned) > 100000 then
+      return query select 'pinned', held;
+      return;
+    end if;
   end if;
   begin
     perform pg_advisory_xact_lock({routing_key});
@@ -187,7 +210,9 @@ begin
     if {schema}.retained_types(day, at) is distinct from retained then
       raise lock_not_available using message = 'the rules or the day changed during the copy; retry';
     end if;
-    perform {schema}.copy_fanouts(i.day, i.owed) from {schema}.day_inventory i where i.day = $1;
+    -- Events that were owed when they were copied may have been fanned out since.
+    perform {schema}.copy_fanouts(day,
+      unfanned || (select i.owed from {schema}.day_inventory i where i.day = $1));
     -- Owed, failing and discarded work was copied above; only newer jobs can pin more old events.
     execute format('select array(select p.seq from (
           select distinct j.event_seq as seq from (
