@@ -159,7 +159,7 @@ const FUNCTIONS_REVISION: i32 = 24;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xfc74_41fd_2a72_b5ed;
+const FUNCTIONS_HASH: u64 = 0x92af_aba9_560b_4eab;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -200,6 +200,8 @@ begin
       into is_much using is_much or retained <> '{}';
     unfanned := {schema}.copied_without_fanout(day, retained);
     if cardinality(unfanned) > 100000 then
+      -- Too many to look up under the lock. Those that were fanned out will not count next time.
+      perform {schema}.copy_fanouts(day, unfanned);
       return query select 'pinned', held;
       return;
     end if;
