@@ -306,11 +306,11 @@ CREATE TABLE job (
   CONSTRAINT only_a_running_job_is_asked_to_stop CHECK (cancel_requested_at IS NULL OR state = 'running'::job_state),
   CONSTRAINT priority_is_known CHECK (priority >= 1 AND priority <= 4)
 ) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=20000, autovacuum_vacuum_cost_delay=0, fillfactor=45);
-CREATE INDEX job_due ON job (subscription_id, priority, due_at, id);
 CREATE INDEX job_due_in_lane ON job (lane_id, priority, due_at, id) WHERE lane_id IS NOT NULL AND place IS NULL;
 CREATE INDEX job_place_in_lane ON job (lane_id, place, id) WHERE place IS NOT NULL;
 CREATE INDEX job_of_endpoint ON job (lane_id, event_seq, id) WHERE lane_id IS NOT NULL AND event_seq IS NOT NULL AND key IS NOT NULL;
 CREATE INDEX job_to_stop ON job (id) WHERE cancel_requested_at IS NOT NULL;
+CREATE INDEX job_next ON job (subscription_id, priority, due_at, id) WHERE subscription_id IS NOT NULL;
 
 CREATE TABLE job_history (
   id bigint NOT NULL,

@@ -4,11 +4,11 @@
 //! nothing behind. Its lock requests block other sessions only briefly. Nothing is granted to
 //! PUBLIC, and functions are only replaced by a newer revision.
 //!
-//! Migrations only add, so a deployment can roll back to an older program. Programs reject a
-//! version above their own in the `migration` table or in `function_set.schema_version`, so these
-//! stay at 26 and 32, and later migrations are recorded in `function_set.applied_version`. A
-//! migration that older programs cannot run on must raise `schema_version` itself; they then fail
-//! with [`ErrorKind::Schema`].
+//! Migrations only add, or replace an index, so a deployment can roll back to an older program.
+//! Programs reject a version above their own in the `migration` table or in
+//! `function_set.schema_version`, so these stay at 26 and 32, and later migrations are recorded in
+//! `function_set.applied_version`. A migration that older programs cannot run on must raise
+//! `schema_version` itself; they then fail with [`ErrorKind::Schema`].
 //!
 //! Building an index in a migration's SQL would block writers, so indexes are listed in
 //! `Migration::indexes` instead; see `migrate/index.rs`.
@@ -104,6 +104,14 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(40, "retention_rules", "0040_retention_rules"),
     migration!(41, "replays", "0041_replays"),
     migration!(42, "lease_tokens", "0042_lease_tokens"),
+    Migration {
+        indexes: &[Index {
+            name: "job_next",
+            table: "job",
+            definition: "(subscription_id, priority, due_at, id) where subscription_id is not null",
+        }],
+        ..migration!(43, "job_next", "0043_job_next")
+    },
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released
@@ -155,11 +163,11 @@ const GRANTS: &str = concat!(
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 24;
+const FUNCTIONS_REVISION: i32 = 25;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x92af_aba9_560b_4eab;
+const FUNCTIONS_HASH: u64 = 0x2228_38c4_ff3f_6ca8;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -27,7 +27,7 @@ with known as materialized (
 -- Last part: counts the unfinished work up to a cutoff, excluding poisoned events.
 -- $1 subscription, $2 queue, each null for any; $3 last event, $4 last job, $5 count limit. A count
 -- is $5 + 1 if there are more.
--- Indexes: owed_pkey from the watermark, fanout_failure_pkey from its start, job_due.
+-- Indexes: owed_pkey from the watermark, fanout_failure_pkey from its start, job_next.
 meant as materialized (
   select s.id from "postrider".subscription s
   where ($1 is null or s.name = $1) and ($2 is null or s.queue = $2)

@@ -3,7 +3,7 @@
 --   job/bulk/bulk_cancel.sql
 
 -- First half, before `bulk_cancel`: a batch of the unfinished jobs of a cancelled replay.
--- $1 replay, $2 above this job id, $3 maximum jobs, $4 clock shift in microseconds. Index: job_due.
+-- $1 replay, $2 above this job id, $3 maximum jobs, $4 clock shift in microseconds. Index: job_next.
 with scanned as materialized (
   select j.id from "postrider".replay r cross join lateral "postrider".replay_backlog(r) j(id)
   where r.id = $1 and r.phase = 'cancelled' and not r.is_backfill and j.id > $2

@@ -8,16 +8,17 @@
 -- $1 job ids, $2 tokens, $3 session, $4 clock shift in microseconds, $5 tokens of leases that may
 -- now be empty.
 -- Indexes: job_pkey, lease_pkey. A stale token has no effect.
+-- `(select $1)` hides the length of the array, or each small batch would be planned anew.
 with pair as materialized (
   -- Another session's token becomes 0, which matches nothing; see settle_pending. A filter would lower
   -- the row estimate and change the join. `is true` avoids lease_of_session and its dead entries.
   select p.id, case when p.token = any(array(
       select l.token from "postrider".lease l where l.token = any($2) and (l.session_id = $3) is true))
     then p.token else 0 end as token
-  from (select unnest($1) as id, unnest($2) as token) p
+  from (select unnest((select $1)) as id, unnest((select $2)) as token) p
 ), gone as (
   delete from "postrider".job j
-  where j.id = any($1) and (j.id, j.lease_token) in (select id, token from pair)
+  where j.id = any((select $1)::bigint[]) and (j.id, j.lease_token) in (select id, token from pair)
   returning j.id, j.event_seq, j.event_occurred_at, j.lease_token, j.started_at, j.created_at,
     j.subscription_id, j.attempt, j.extra_attempts, j.origin, j.priority, j.tenant, j.last_error,
     j.arguments, j.key, j.tick_at

@@ -37,7 +37,7 @@ $$;
 create or replace function {schema}.adopt_is_behind(
   adoption_id integer, is_new boolean, id bigint, e {schema}.adoption_row) returns boolean
   -- The table's statistics are those of a takeover, and would have each call planned anew.
-  language plpgsql set plan_cache_mode = force_generic_plan set enable_seqscan = off as $$
+  language plpgsql set plan_cache_mode = force_generic_plan set enable_seqscan = off set jit = off as $$
 begin
   perform from {schema}.adoption_row r
     where r.adoption_id = $1 and r.key = e.key and (r.is_new, r.id) < ($2, $3) and r.tenant = e.tenant

@@ -257,7 +257,8 @@ create or replace function {schema}.enqueue(
   unique_states text[] default '{pending}', unique_for interval default null,
   debounce interval default null, debounce_max interval default null,
   batch_position integer default null, out job_id bigint, out result text)
-  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+  language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 declare
   found_kind record;
   standing bigint;

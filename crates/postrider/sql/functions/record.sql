@@ -254,7 +254,7 @@ $$;
 -- content.
 create or replace function {schema}.claim_record_key(
   id uuid, hash bytea, seq bigint, occurred_at timestamptz, batch_position integer) returns boolean
-  language plpgsql as $$
+  language plpgsql set enable_seqscan = off set jit = off as $$
 declare
   known bytea;
 begin

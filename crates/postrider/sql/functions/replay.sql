@@ -6,7 +6,7 @@
 -- its days and lock only their partitions. A day extends to the next partition, which covers the
 -- default partition too. The result stays valid, because a replay's events are fixed at its start.
 create or replace function {schema}.replay_days(r {schema}.replay) returns jsonb
-  language plpgsql set plan_cache_mode = force_custom_plan set enable_seqscan = off
+  language plpgsql set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off
   set enable_bitmapscan = off set timezone = 'UTC' as $$
 declare
   starts timestamptz;
@@ -61,7 +61,7 @@ $$;
 -- is the error of the filter.
 create or replace function {schema}.replay_events(r {schema}.replay, batch_end bigint, most bigint)
   returns table (seq bigint, occurred_at timestamptz, tenant text, key text, failure text)
-  language plpgsql set plan_cache_mode = force_custom_plan set enable_seqscan = off
+  language plpgsql set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off
   set enable_bitmapscan = off set enable_nestloop = off set enable_hashjoin = off as $$
 declare
   s {schema}.subscription := (select o from {schema}.subscription o where o.id = r.subscription_id);
@@ -171,7 +171,7 @@ $$;
 
 -- Returns the ids of a replay's unfinished jobs. Does not apply to backfills.
 create or replace function {schema}.replay_backlog(r {schema}.replay) returns setof bigint
-  language sql stable set enable_seqscan = off set enable_bitmapscan = off as $$
+  language sql stable set enable_seqscan = off set jit = off set enable_bitmapscan = off as $$
   select j.id from {schema}.job j
   where j.subscription_id = r.subscription_id and j.priority = 4 and j.origin = 'replay'
     -- `+ 0` rules out the index on replay_id, which looks selective for a new replay.

@@ -1,7 +1,8 @@
 -- `complete`: settles a job inside the transaction of the handler that did its work.
 
 create or replace function {schema}.complete(job_id bigint, token bigint, output jsonb default null)
-  returns void language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+  returns void language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
 begin
   if $3 is not null and not {schema}.is_short($3) and ({schema}.json_size($3)).is_expanded then
     perform {schema}.refuse('PR003', 'output',

@@ -43,9 +43,11 @@ cross join lateral (values
   ('jit', 'off', true, true),
   -- Starting parallel workers takes tens of milliseconds, even if every partition is then pruned.
   ('max_parallel_workers_per_gather', '0', true, true),
-  -- Our rows are recent and cached. With the default, PostgreSQL 17 and later plan a sequential
-  -- scan of an empty table and keep that plan as the table grows.
+  -- Our rows are recent and cached.
   ('random_page_cost', '1.1', true, true),
+  -- A queue is usually almost empty. A plan that is cached then would read the whole table, and
+  -- go on doing so during a burst, until the table is next analyzed.
+  ('enable_seqscan', 'off', true, false),
   -- Planning on every call can take longer than executing.
   ('plan_cache_mode', 'auto', true, false),
   -- Idle connections must stay open, but the server must soon notice a vanished client.

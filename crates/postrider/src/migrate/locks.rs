@@ -86,6 +86,9 @@ fn lock(before: &[&str], after: &[&str]) -> Option<(LockMode, bool)> {
             let constraints = count(&["check", "unique", "primary", "references"]);
             (LockMode::AccessExclusive, constraints > count(&["valid"]))
         }
+        (["lock", "table"], ["in", "access", "exclusive", ..]) => {
+            (LockMode::AccessExclusive, false)
+        }
         ([.., "index", _, "on"], _) => (LockMode::Share, true),
         (["create", "trigger", .., "on"] | [.., "references"], _) => {
             (LockMode::ShareRowExclusive, false)

@@ -4,14 +4,14 @@
 //! a failure and the tool may put transaction boundaries anywhere.
 
 use super::{
-    FUNCTIONS_REVISION, GRANTS, Migration, PARTITION_DAYS_AHEAD, functions, partitions,
-    record_applied, version,
+    FUNCTIONS_REVISION, GRANTS, LockMode, Migration, PARTITION_DAYS_AHEAD, functions, locks,
+    partitions, record_applied, version,
 };
 use crate::{Error, Invalid, Schema};
 
 /// Renders all migrations as plain SQL, for your own migration tool. The script upgrades a schema
 /// of any version to this program's, in one transaction or several, and is idempotent. Unlike
-/// [`apply`](super::apply), it blocks writers while it builds indexes.
+/// [`apply`](super::apply), it blocks a table while it builds an index on it.
 #[must_use]
 pub fn print(schema: &Schema) -> String {
     script(schema, 0)
@@ -53,10 +53,16 @@ fn script(schema: &Schema, from: i32) -> String {
 
 /// Renders the SQL of a migration, including its indexes.
 fn text_of(migration: &Migration<'_>, schema: &Schema) -> String {
-    let template = include_str!("../../sql/migrate/index_plain.sql");
-    let indexes: String =
-        migration.indexes.iter().map(|index| index.render(template, schema)).collect();
-    indexes + &schema.render(migration.text) + &record_applied(migration, schema)
+    let locks = locks::of_text(migration.text);
+    let mut text = String::new();
+    for index in migration.indexes {
+        // Upgrading the lock after the build would deadlock with statements that began meanwhile.
+        if locks.iter().any(|l| l.table == index.table && l.mode == LockMode::AccessExclusive) {
+            text += &index.render(include_str!("../../sql/migrate/index_lock.sql"), schema);
+        }
+        text += &index.render(include_str!("../../sql/migrate/index_plain.sql"), schema);
+    }
+    text + &schema.render(migration.text) + &record_applied(migration, schema)
 }
 
 /// Renders a statement that runs `text` if the condition `is_missing` holds for the version `v`.

@@ -237,6 +237,7 @@ async fn a_handler_in_a_transaction_may_be_silent_as_long_as_its_job_and_keeps_t
                     let sql = "select json_build_object(
                         'isolation', current_setting('transaction_isolation'),
                         'statement', current_setting('statement_timeout'),
+                        'scans', current_setting('enable_seqscan'),
                         'idle', current_setting('idle_in_transaction_session_timeout'))::text";
                     let told: String = transaction.query_one(sql, &[]).await?.get(0);
                     Ok(Some(serde_json::value::RawValue::from_string(told)?))
@@ -250,6 +251,6 @@ async fn a_handler_in_a_transaction_may_be_silent_as_long_as_its_job_and_keeps_t
     fixture.wait_finished().await;
     engine.shutdown().await;
     let told = "select (output ->> 'isolation') || ' ' || (output ->> 'statement') || ' '
-        || (output ->> 'idle') from postrider.job_history";
-    assert_eq!(fixture.texts(told).await, ["serializable 7s 105s"]);
+        || (output ->> 'idle') || ' ' || (output ->> 'scans') from postrider.job_history";
+    assert_eq!(fixture.texts(told).await, ["serializable 7s 105s on"]);
 }

@@ -82,6 +82,7 @@ mod payloads;
 mod periodic;
 mod periodic_processes;
 mod plans;
+mod plans_after_quiet;
 mod plans_fill;
 mod poison;
 mod policies;

@@ -73,6 +73,13 @@ async fn the_printed_sql_brings_a_schema_of_any_version_up_to_date_in_any_number
     }
 }
 
+#[test]
+fn the_printed_sql_does_not_upgrade_its_lock_after_building_an_index() {
+    let text = migrate::print_from(&Schema::default(), 42).unwrap();
+    let (before, _) = text.split_once("create index if not exists job_next").unwrap();
+    assert!(before.ends_with(".job in access exclusive mode;\n"), "{before}");
+}
+
 /// The strongest lock of this transaction on each of the tables $1, if it blocks writers. A
 /// partition is left out if its parent is locked too.
 const BLOCKING_LOCKS: &str = "

@@ -123,7 +123,7 @@ impl ByHand {
     /// read, dead ones included.
     async fn entries(&self, client: &Client) -> i64 {
         let read = "select coalesce(
-            pg_stat_get_xact_tuples_returned('postrider.job_due'::regclass), 0)";
+            pg_stat_get_xact_tuples_returned('postrider.job_next'::regclass), 0)";
         client.batch_execute("begin").await.unwrap();
         let before: i64 = client.query_one(read, &[]).await.unwrap().get(0);
         self.round(client, "epoch").await;
@@ -179,7 +179,7 @@ async fn the_engine_does_not_walk_over_what_it_finished_again_and_again() {
     fixture.wait_finished().await;
     engine.shutdown().await;
     assert_eq!(seen.runs().len(), 6_000);
-    let read = walked(&fixture, "job_due").await;
+    let read = walked(&fixture, "job_next").await;
     assert!(read < 3_000_000, "{read} index entries for 6,000 jobs");
     let_go(&fixture, holder, &["job", "lease"]).await;
 }

@@ -1,4 +1,4 @@
-//! Every hot statement uses the index that it names, on both analysed and newly created tables,
+//! Every hot statement uses the index that it names, on filled, newly created and emptied tables,
 //! under generic and custom plans.
 
 use std::collections::BTreeSet;
@@ -36,7 +36,7 @@ const CASES: &[Case] = &[
         "7, 1, 0, '{100000}'",
         &["fanout_failure_pkey", "event_*_pkey", "a_type_routes_once"],
     ),
-    ("claim_jobs", "'{S}', '{1,2,3}', 50, 0, '{-infinity,-infinity,epoch,epoch}'", &["job_due"]),
+    ("claim_jobs", "'{S}', '{1,2,3}', 50, 0, '{-infinity,-infinity,epoch,epoch}'", &["job_next"]),
     ("lanes_drain_calls", "'{8,9}', 0, 'epoch', 'epoch'", &["lane_call_due", "lane_pkey"]),
     (
         "claim_lanes",
@@ -69,7 +69,7 @@ const CASES: &[Case] = &[
     (
         "endpoint_expand",
         "200, 50, 0, '{-infinity,-infinity,epoch,epoch}'",
-        &["job_due", "event_*_pkey", "a_glob_matches_a_type_once", "an_endpoint_has_a_glob_once"],
+        &["job_next", "event_*_pkey", "a_glob_matches_a_type_once", "an_endpoint_has_a_glob_once"],
     ),
     ("endpoint_read", "'{1,2}', 0", &[]),
     ("endpoint_failed", "1, 'x', 0", &[]),
@@ -105,7 +105,7 @@ const CASES: &[Case] = &[
         &["event_*_id_idx", "fanout_*_pkey", "job_pkey", "job_completed_*_pkey"],
     ),
     ("fanned_out", "'{{S}}'", &["event_*_id_idx", "fanout_*_pkey"]),
-    ("deleted_cancel", "1000, 0", &["job_due", "job_pkey"]),
+    ("deleted_cancel", "1000, 0", &["job_next", "job_pkey"]),
     ("job_end", "77", &["job_pkey", "job_completed_*_pkey"]),
     (
         "unique_key_forget",
@@ -115,12 +115,12 @@ const CASES: &[Case] = &[
     (
         "pull_check",
         "'s1', 0, '{epoch,epoch,epoch,epoch}'",
-        &["job_due", "lane_turn", "lane_call_due"],
+        &["job_next", "lane_turn", "lane_call_due"],
     ),
     // Not hot, but asked for with millions of jobs: what waits is counted up to a limit, by index.
-    ("subscription_lag", "1000, 0, '{1,2,3}'", &["job_due"]),
-    ("alert_stalled", "0, 100", &["job_due", "lane_held"]),
-    ("job_counts", "0, 's1', null, 1000, 5000", &["job_due", "job_completed_*_pkey"]),
+    ("subscription_lag", "1000, 0, '{1,2,3}'", &["job_next"]),
+    ("alert_stalled", "0, 100", &["job_next", "lane_held"]),
+    ("job_counts", "0, 's1', null, 1000, 5000", &["job_next", "job_completed_*_pkey"]),
     ("event_counts", "1001", &["owed_pkey", "fanout_*_pkey"]),
     ("delivery_counts", "1, '', 1001", &["job_of_endpoint"]),
     ("endpoint_health", "1, 1000", &["job_due_in_lane"]),
@@ -361,10 +361,24 @@ fn grows(table: &str) -> bool {
     whole.contains(&table) || days.iter().any(|prefix| table.starts_with(prefix))
 }
 
+/// Indexes that cover most of a queue, each with its first column. A scan without a condition on
+/// that column reads the whole index.
+const QUEUE_INDEXES: [(&str, &str); 8] = [
+    ("job_pkey", "id"),
+    ("job_next", "subscription_id"),
+    ("job_due_in_lane", "lane_id"),
+    ("job_place_in_lane", "lane_id"),
+    ("job_of_endpoint", "lane_id"),
+    ("lane_pkey", "id"),
+    ("lane_turn", "subscription_id"),
+    ("lane_call_due", "subscription_id"),
+];
+
 /// What a plan reads: tables read as a whole, and indexes.
 #[derive(Debug, Default)]
 struct Reads {
     whole: BTreeSet<String>,
+    whole_indexes: BTreeSet<&'static str>,
     indexes: BTreeSet<String>,
 }
 
@@ -372,6 +386,12 @@ impl Reads {
     fn add(&mut self, node: &Value) {
         if node["Node Type"] == "Seq Scan" {
             self.whole.extend(node["Relation Name"].as_str().map(str::to_owned));
+        }
+        for (index, first) in QUEUE_INDEXES {
+            let condition = node["Index Cond"].as_str().unwrap_or_default();
+            if node["Index Name"] == index && !condition.contains(&format!("({first} ")) {
+                self.whole_indexes.insert(index);
+            }
         }
         self.indexes.extend(node["Index Name"].as_str().map(str::to_owned));
         for child in node["Plans"].as_array().into_iter().flatten() {
@@ -418,10 +438,17 @@ async fn plan(
     (reads, format!("{plan:#}"))
 }
 
-/// Checks every case; `filled` tells whether the indexes must be used too.
-async fn check(client: &Client, filled: bool) {
-    // As the engine's own connections are set.
+/// Checks every case with the settings of the engine's own connections, and again with sequential
+/// scans, which are allowed behind a pooler.
+async fn check_with_and_without_scans(client: &Client, filled: bool) {
     for_tests::set_up(client).await.unwrap();
+    check(client, filled).await;
+    client.batch_execute("reset enable_seqscan").await.unwrap();
+    check(client, filled).await;
+}
+
+/// Checks every case; `filled` tells whether the indexes must be used too.
+pub(crate) async fn check(client: &Client, filled: bool) {
     let statements = statements();
     let mut problems = Vec::new();
     for (name, arguments, indexes) in CASES {
@@ -429,7 +456,8 @@ async fn check(client: &Client, filled: bool) {
         let arguments = arguments.replace("{S}", SESSION);
         for mode in ["force_generic_plan", "force_custom_plan"] {
             let (reads, plan) = plan(client, text, types, &arguments, mode).await;
-            let whole: Vec<_> = reads.whole.iter().filter(|table| grows(table)).collect();
+            let tables = reads.whole.iter().map(String::as_str).filter(|table| grows(table));
+            let whole: Vec<_> = tables.chain(reads.whole_indexes.iter().copied()).collect();
             let unused: Vec<_> =
                 indexes.iter().filter(|index| filled && !reads.uses(index)).collect();
             if !whole.is_empty() || !unused.is_empty() {
@@ -456,13 +484,13 @@ async fn on_filled_tables_every_hot_statement_uses_its_indexes() {
     let fixture = Fixture::new().await;
     fixture.client.batch_execute(FILL).await.unwrap();
     fixture.client.batch_execute(ANALYZE).await.unwrap();
-    check(&fixture.client, true).await;
+    check_with_and_without_scans(&fixture.client, true).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn right_after_a_migration_no_hot_statement_reads_a_growing_table_as_a_whole() {
     let fixture = Fixture::new().await;
-    check(&fixture.client, false).await;
+    check_with_and_without_scans(&fixture.client, false).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

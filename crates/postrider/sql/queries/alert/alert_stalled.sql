@@ -5,7 +5,7 @@
 --   failing:   one of the next or last jobs to become due has failed three times. Endpoints and unreachable
 --              sinks are reported separately.
 -- $1 clock shift in microseconds, $2 maximum rows of each.
--- Indexes: job_due, at most 40 entries per subscription and priority; lane_held, at most 1,000 per
+-- Indexes: job_next, at most 40 entries per subscription and priority; lane_held, at most 1,000 per
 -- subscription; lane_turn and lane_call_due, one probe.
 moment as materialized (
   select now() + $1 * interval '1 microsecond' as at

@@ -1,7 +1,7 @@
 -- Subscriptions whose sink is unreachable, with the error and a lower bound on the duration. The
 -- most recently tried jobs are due last, so a few entries suffice.
 -- $1 clock shift in microseconds, $2 maximum rows.
--- Index: job_due, at most 100 entries per sink subscription and priority.
+-- Index: job_next, at most 100 entries per sink subscription and priority.
 select s.name, coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   (array_agg(j.last_error order by j.unreached_since))[1] as error,
   (extract(epoch from now() + $1 * interval '1 microsecond' - min(j.unreached_since))

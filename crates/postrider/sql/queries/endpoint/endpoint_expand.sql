@@ -2,7 +2,7 @@
 -- per matching endpoint. Safe to run in several processes at once.
 -- $1 maximum events, $2 maximum endpoints per event (with more, the job stays and continues next
 -- time), $3 clock shift in microseconds, $4 scan bound per priority.
--- Indexes: job_due from $4, which skips the entries of finished jobs; an_endpoint_has_a_glob_once,
+-- Indexes: job_next from $4, which skips the entries of finished jobs; an_endpoint_has_a_glob_once,
 -- one range per matching glob; endpoint_pkey.
 -- Always one row: the events scanned, the deliveries created, whether an event has more endpoints,
 -- and the first event's priority and due time.

@@ -1,5 +1,5 @@
 -- Postpones the job whose expansion fails, so that it blocks no others.
--- $1 error, $2 clock shift in microseconds. Index: job_due. No row: no such job.
+-- $1 error, $2 clock shift in microseconds. Index: job_next. No row: no such job.
 update {schema}.job j
 set due_at = now() + ($2 + 60000000) * interval '1 microsecond', last_error = $1
 where j.id = (

@@ -3,7 +3,7 @@
 -- with free slots.
 -- $1 session, $2 subscriptions that the process handles, $3 maximum jobs, $4 clock shift in
 -- microseconds, $5 scan bound per priority.
--- Index: job_due, one probe per subscription and priority, then a range. Both start at $5, to skip
+-- Index: job_next, one probe per subscription and priority, then a range. Both start at $5, to skip
 -- entries of finished jobs that an old snapshot keeps from being vacuumed.
 -- One row: the lease, whose jobs `lease_jobs` reads after the commit, the subscription's policy, and
 -- the earliest due time of any head with the same priority.

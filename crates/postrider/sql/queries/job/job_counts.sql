@@ -1,7 +1,7 @@
 -- The number of jobs in each displayed state. Where no index separates two states or finds a
 -- subscription's jobs, at most $5 rows are read, and `is_cut` says that there are more.
 -- $1 clock shift in microseconds, $2 subscription and $3 queue or null for any, $4 count limit.
--- Indexes: job_due, job_pkey, job_discarded_of_subscription, the primary key of job_history.
+-- Indexes: job_next, job_pkey, job_discarded_of_subscription, the primary key of job_history.
 -- One row per state.
 with interest as materialized (
   select s.id from {schema}.subscription s

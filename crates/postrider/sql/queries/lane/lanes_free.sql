@@ -3,7 +3,7 @@
 -- elsewhere. Holds are rechecked too: a blocked lane waits only while its head does, and a parked
 -- lane until an operator retries the head.
 -- $1 locked lanes, $2 clock shift in microseconds.
--- Indexes: lane_pkey, and job_pkey with one probe per listed job.
+-- Indexes: lane_pkey, and job_pkey with one probe per listed job. See settle_gone for `(select $1)`.
 with moment as materialized (
   select now() + $2 * interval '1 microsecond' as at
 ), left_running as materialized (
@@ -21,7 +21,7 @@ with moment as materialized (
       min(j.due_at) filter (where j.state = 'pending') as due_again_at
     from unnest(l.running) u(id)
     left join lateral (select j.state, j.due_at from {schema}.job j where j.id = u.id limit 1) j on true) r
-  where l.id = any($1)
+  where l.id = any((select $1)::bigint[])
 ), result as materialized (
   select f.id, f.spot, f.still, cardinality(f.still) >= f.running_max as is_full,
     coalesce(least(f.next_due_at, f.due_again_at, case when f.goes_on then (select at from moment) end),

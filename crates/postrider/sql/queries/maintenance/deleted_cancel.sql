@@ -1,5 +1,5 @@
 -- Cancels jobs of deleted subscriptions: waiting ones at once, running ones are asked to stop.
--- $1 maximum jobs, $2 clock shift in microseconds. Index: job_due, one range per deleted subscription.
+-- $1 maximum jobs, $2 clock shift in microseconds. Index: job_next, one range per deleted subscription.
 with doomed as materialized (
   select j.id, j.state from {schema}.subscription s
   join lateral (

@@ -1,7 +1,7 @@
 -- Finds a subscription and checks whether a pull would get a job now.
 -- $1 name, $2 clock shift in microseconds, $3 scan bounds: per priority or, with lanes, for turns
 -- and calls.
--- Indexes: job_due, one probe per priority; with lanes, one probe each of lane_turn and
+-- Indexes: job_next, one probe per priority; with lanes, one probe each of lane_turn and
 -- lane_call_due. No row: not found.
 select s.id, coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   s.queue, s.lane_by is not null as has_lanes, s.lanes_change_up_to,

@@ -9,6 +9,7 @@ select j.id, l.token, l.session_id, j.attempt, j.extra_attempts, j.attempts_befo
 from {schema}.job j
 join {schema}.lease l on l.token = j.lease_token
 join {schema}.session p on p.id = l.session_id and p.version = $4
-join {schema}.subscription s on s.id = j.subscription_id
+-- The limit keeps the planner from finding the jobs by their subscription.
+cross join lateral (select * from {schema}.subscription s where s.id = j.subscription_id limit 1) s
 where j.id = any($1) and (j.id, l.token, l.session_id) in (
   select r.id, r.token, r.session_id from unnest($1, $2, $3) r(id, token, session_id))

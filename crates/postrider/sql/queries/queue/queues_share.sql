@@ -9,7 +9,7 @@
 --
 -- $1 session, $2 locked queue names, $3 jobs running (or wanted by a pull) per queue, $4 clock
 -- shift in microseconds, $5 the `version` of pull sessions.
--- Indexes: queue_pkey, a_session_has_one_share, session_pkey. With a remainder, also job_due (four
+-- Indexes: queue_pkey, a_session_has_one_share, session_pkey. With a remainder, also job_next (four
 -- probes per subscription), or lane_turn and lane_call_due.
 -- One row per limited or paused queue: the session's slots, and whether the queue has a limit.
 with clients as materialized (

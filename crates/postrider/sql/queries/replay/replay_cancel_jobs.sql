@@ -1,5 +1,5 @@
 -- First half, before `bulk_cancel`: a batch of the unfinished jobs of a cancelled replay.
--- $1 replay, $2 above this job id, $3 maximum jobs, $4 clock shift in microseconds. Index: job_due.
+-- $1 replay, $2 above this job id, $3 maximum jobs, $4 clock shift in microseconds. Index: job_next.
 with scanned as materialized (
   select j.id from {schema}.replay r cross join lateral {schema}.replay_backlog(r) j(id)
   where r.id = $1 and r.phase = 'cancelled' and not r.is_backfill and j.id > $2

@@ -1,7 +1,7 @@
 -- The backlog of live subscriptions. `waiting` is $1 + 1 if there are more jobs; `about` is then an
 -- estimate from the server's statistics, or null. `oldest_age_ms` is null if nothing is due.
 -- $1 count limit, $2 clock shift in microseconds, $3 subscriptions.
--- Index: job_due, at most $1 + 1 entries and four probes per subscription.
+-- Index: job_next, at most $1 + 1 entries and four probes per subscription.
 with estimate as materialized (
   select m.subscription_id, (m.part * pg_stat_get_live_tuples(to_regclass({schema_literal} || '.job')))::bigint as jobs
   from pg_stats p

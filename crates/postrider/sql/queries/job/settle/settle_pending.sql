@@ -18,20 +18,21 @@ with result as materialized (
   -- Lock in the same order as bulk_cancel, to avoid deadlocks.
   order by j.id for no key update of j
 ), back as (
+  -- Not a join, which would read all of job if the table was empty when it was last analyzed.
   update {schema}.job j
   set state = 'pending', lease_token = null, started_at = null,
-    due_at = now() + ($7 + h.delay) * interval '1 microsecond',
-    attempt = case when h.outcome = 'retry' then j.attempt else j.attempt - 1 end,
-    unreached_since = case
-      when h.outcome = 'unreached' then coalesce(j.unreached_since, j.started_at)
-      -- A snooze without a report may come from the engine, and says nothing about the receiver.
-      when h.outcome <> 'retry' and h.report is null then j.unreached_since end,
-    last_error = coalesce(h.error, j.last_error)
-  from held h
-  where j.id = h.id and not h.cancelled
+    (due_at, attempt, unreached_since, last_error) = (
+      select now() + ($7 + h.delay) * interval '1 microsecond',
+        case when h.outcome = 'retry' then j.attempt else j.attempt - 1 end,
+        case when h.outcome = 'unreached' then coalesce(j.unreached_since, j.started_at)
+          -- A snooze without a report may come from the engine, and says nothing about the receiver.
+          when h.outcome <> 'retry' and h.report is null then j.unreached_since end,
+        coalesce(h.error, j.last_error)
+      from held h where h.id = j.id limit 1)
+  where j.id = any(array(select h.id from held h where not h.cancelled))
 ), gone as (
-  delete from {schema}.job j using held h where j.id = h.id and h.cancelled
-  returning j.*, h.error
+  delete from {schema}.job j where j.id = any(array(select h.id from held h where h.cancelled))
+  returning j.*
 ), kept as (
   insert into {schema}.job_history
     (id, event_seq, event_occurred_at, finished_at, started_at, created_at, session_id,
@@ -39,7 +40,9 @@ with result as materialized (
      arguments, key, tick_at)
   select g.id, g.event_seq, g.event_occurred_at, now() + $7 * interval '1 microsecond',
     g.started_at, g.created_at, $6, g.subscription_id, g.attempt, g.extra_attempts, g.attempts_before, 'cancelled',
-    g.origin, g.priority, g.tenant, coalesce(g.error, g.last_error), g.arguments, g.key, g.tick_at
+    g.origin, g.priority, g.tenant,
+    coalesce((select h.error from held h where h.id = g.id limit 1), g.last_error),
+    g.arguments, g.key, g.tick_at
   from gone g
 ), logged as (
   insert into {schema}.job_attempt

@@ -1,0 +1,1 @@
+lock table {schema}.{table} in access exclusive mode;
