@@ -171,11 +171,11 @@ const FUNCTIONS_HASH: u64 = 0x2228_38c4_ff3f_6ca8;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
-const LAST_RELEASED: i32 = 42;
+const LAST_RELEASED: i32 = 43;
 
 /// The [`crate::schema::fnv1a`] hash of the migrations up to [`LAST_RELEASED`].
 #[cfg(test)]
-const RELEASED_HASH: u64 = 0xadf1_c11a_d120_d234;
+const RELEASED_HASH: u64 = 0x6f7a_29cd_fe25_b7f2;
 
 /// How many days of partitions are created in advance.
 pub(crate) const PARTITION_DAYS_AHEAD: i32 = 7;
