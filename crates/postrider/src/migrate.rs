@@ -163,11 +163,11 @@ const GRANTS: &str = concat!(
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 25;
+const FUNCTIONS_REVISION: i32 = 26;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x2228_38c4_ff3f_6ca8;
+const FUNCTIONS_HASH: u64 = 0xce73_a67d_7f4d_0e13;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

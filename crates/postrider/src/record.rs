@@ -266,6 +266,7 @@ struct BatchEvent<'a> {
     content_type: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     key: Option<&'a str>,
+    #[serde(skip_serializing_if = "str::is_empty")]
     tenant: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     headers: Option<&'a postrider_core::Headers>,

@@ -58,13 +58,18 @@ create or replace function {schema}.are_plain_jobs(jobs jsonb, at timestamptz) r
 begin
   return not exists (
     select from (
-      select e.job, e.job -> 'kind' as kind, coalesce(e.job -> 'arguments', '{}') as arguments,
+      select e.job -> 'kind' as kind, coalesce(e.job -> 'arguments', '{}') as arguments,
         nullif(e.job -> 'tenant', '""') as tenant, e.job -> 'key' as key,
         case when jsonb_typeof(e.job) = 'object'
           then e.job - '{kind,arguments,tenant,key}'::text[] end as options
       from jsonb_array_elements($1) e(job) offset 0) b
-    where case when jsonb_typeof(b.kind) = 'string' and not {schema}.is_own(b.kind ->> 0)
-        and {schema}.is_name_or_absent(b.tenant, 255) and {schema}.is_name_or_absent(b.key, 1024)
+    group by b.kind
+    having (
+        select true from {schema}.subscription s
+        where s.name = b.kind ->> 0 and jsonb_typeof(b.kind) = 'string' and s.source = 'enqueue'
+          and s.deleted_at is null and not {schema}.is_own(s.name)) is null
+      or count(*) > count(*) filter (
+        where {schema}.is_name_or_absent(b.tenant, 255) and {schema}.is_name_or_absent(b.key, 1024)
         and ({schema}.is_short(b.arguments) or (
           select z.bytes <= s.data_bytes_max and not z.is_expanded
           from {schema}.json_size(b.arguments) z, {schema}.setting s))
@@ -80,10 +85,7 @@ begin
           and coalesce((b.options ->> 'max_attempts')::integer, 1) between 1 and 1000
           and coalesce((b.options ->> 'delay')::interval, '0') between '0' and '366 days'
           and coalesce((b.options ->> 'run_at')::timestamptz, $2 + (b.options ->> 'delay')::interval, $2)
-            between $2 - interval '100 years' and $2 + interval '100 years')
-      then (
-        select true from {schema}.subscription s
-        where s.name = b.kind ->> 0 and s.source = 'enqueue' and s.deleted_at is null) end is not true);
+            between $2 - interval '100 years' and $2 + interval '100 years')));
 exception when data_exception then
   return false;
 end
@@ -99,6 +101,7 @@ declare
   ids bigint[];
   is_due boolean;
   kind_missing integer;
+  usual {schema}.subscription;
 begin
   if jsonb_typeof(jobs) is distinct from 'array' then
     perform {schema}.refuse('PR002', 'jobs', 'jobs: must be an array of objects');
@@ -114,6 +117,9 @@ begin
     return;
   end if;
 
+  -- Most batches have one kind, which is then looked up once.
+  select * into usual from {schema}.subscription s
+    where s.name = jobs -> 0 ->> 'kind' and s.source = 'enqueue' and s.deleted_at is null;
   with batch as materialized (
     select e.place, nextval('{schema_in_literal}.job_id_seq') as id, s.id as subscription_id,
       coalesce((e.job ->> 'run_at')::timestamptz, at + (e.job ->> 'delay')::interval, at) as due_at,
@@ -125,6 +131,8 @@ begin
       {schema}.lane_of(s.id, s.lane_by, coalesce(e.job ->> 'tenant', ''), e.job ->> 'key') as lane_id
     from jsonb_array_elements(jobs) with ordinality e(job, place)
     left join lateral (
+      select usual.* where usual.name = e.job ->> 'kind'
+      union all
       select * from {schema}.subscription s
       where s.name = e.job ->> 'kind' and s.source = 'enqueue' and s.deleted_at is null limit 1) s on true
   ), inserted as (

@@ -69,6 +69,10 @@ declare
   data jsonb;
   oldest timestamptz := clock_timestamp() - (select s.idempotency_window from {schema}.setting s);
   newest timestamptz := clock_timestamp() + interval '1 day';
+  -- Most batches have one type. If it has neither a schema nor a limit, it is looked up once.
+  usual jsonb := (
+    select to_jsonb(t.type) from {schema}.event_type t
+    where t.type = $1 -> 0 ->> 'type' and t.rules is null and not t.is_limited);
 begin
   for event, place in
     select b.event, b.place
@@ -87,7 +91,7 @@ begin
           and coalesce({schema}.id_time(b.id ->> 0), oldest) between oldest and newest)
         and (b.headers is null or {schema}.is_trace_only(b.headers))
         and not starts_with(b.type ->> 0, 'postrider.')
-      then (
+      then b.type = usual or (
         select t.rules is null or {schema}.data_fit(b.data, t.broken, t.texts)
         from {schema}.event_type t where t.type = b.type ->> 0 and not t.is_limited) end is not true
   loop

@@ -199,6 +199,7 @@ impl TextParams {
 struct BatchJob<'a> {
     kind: &'a str,
     arguments: &'a RawValue,
+    #[serde(skip_serializing_if = "str::is_empty")]
     tenant: &'a str,
     #[serde(flatten)]
     options: serde_json::Map<String, serde_json::Value>,

@@ -31,6 +31,7 @@ const JOBS: &[&str] = &[
     r#"{"kind": "a", "debounce": "1 hour"}"#,
     r#"{"kind": "a", "when": null}"#,
     r#"{"kind": "b"}"#,
+    r#"{"kind": 1}"#,
     r#"{"kind": "webhook.delivery"}"#,
     "{}",
     r#"["kind"]"#,
@@ -39,7 +40,7 @@ const JOBS: &[&str] = &[
 #[tokio::test(flavor = "multi_thread")]
 async fn a_batch_has_the_rows_or_the_error_of_single_calls() {
     let fixture = Fixture::new().await;
-    fixture.kinds(&["a", "ordered", "webhook.delivery"]).await;
+    fixture.kinds(&["a", "1", "ordered", "webhook.delivery"]).await;
     fixture
         .sql(
             "update postrider.subscription
@@ -58,9 +59,12 @@ async fn a_batch_has_the_rows_or_the_error_of_single_calls() {
             where (c.lane_id, c.due_at) = (j.lane_id, j.due_at)))::text
         from postrider.job j order by id";
     for job in JOBS {
-        let batch = format!(r#"[{{"kind": "a"}}, {job}, {job}]"#);
-        let expected = outcome(&fixture, singly, &batch, read).await;
-        assert_eq!(outcome(&fixture, as_set, &batch, read).await, expected, "{job}");
+        // The kind of the first job is looked up differently from the others.
+        let other = r#"{"kind": "a"}"#;
+        for batch in [format!("[{other}, {job}, {job}]"), format!("[{job}, {other}]")] {
+            let expected = outcome(&fixture, singly, &batch, read).await;
+            assert_eq!(outcome(&fixture, as_set, &batch, read).await, expected, "{batch}");
+        }
     }
 }
 

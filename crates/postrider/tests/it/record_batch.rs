@@ -194,9 +194,13 @@ async fn a_batch_has_the_rows_or_the_error_of_single_calls() {
     for element in ELEMENTS {
         for subject in ["valid", ""] {
             let other = format!(r#"{{"type": "a.b", "subject": "{subject}"}}"#);
-            let batch = format!("[{element}, {other}, {element}]");
-            let expected = outcome(&fixture, singly, &batch, read).await;
-            assert_eq!(outcome(&fixture, as_set, &batch, read).await, expected, "{batch}");
+            // The type of the first event is looked up differently from the others.
+            let both =
+                [format!("[{element}, {other}, {element}]"), format!("[{other}, {element}]")];
+            for batch in both {
+                let expected = outcome(&fixture, singly, &batch, read).await;
+                assert_eq!(outcome(&fixture, as_set, &batch, read).await, expected, "{batch}");
+            }
         }
     }
 }
