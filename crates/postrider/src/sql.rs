@@ -306,6 +306,7 @@ statements! {
 
     lease_jobs: ["lease/lease_jobs", "lease/lease_jobs_recent"] (INT8, BOOL);
     lease_jobs_any_age: ["lease/lease_jobs", "lease/lease_jobs_any_age"] (INT8, BOOL);
+    lease_jobs_enqueued: ["lease/lease_jobs", "lease/lease_jobs_enqueued"] (INT8, BOOL);
     lease_lanes: ["lease/lease_lanes"] (INT8_ARRAY);
     lease_payloads: ["lease/lease_payloads"] (INT8, INT8_ARRAY, INT8);
     lease_release: ["lease/lease_release"] (INT8_ARRAY);

@@ -23,6 +23,7 @@ use super::event::event_with;
 use super::job_claim::{AttemptBudget, EnqueuedJob, policy};
 use super::{ClaimPolicy, Claimed, Found, InLane, Param, PendingAgain, Store, micros};
 use crate::model::attempt::AttemptOutcome;
+use crate::sql::Statement;
 use crate::{Error, JobLease};
 
 /// The maximum bytes of large payloads per response, sized so a slow network beats the timeout.
@@ -36,6 +37,8 @@ pub(crate) struct Taken {
     token: i64,
     policy: Arc<ClaimPolicy>,
     is_in_lanes: bool,
+    /// Whether the jobs are expected to have arguments, and no events.
+    is_kind: bool,
     /// For ordered lanes, the reaction to a permanent failure.
     on_failure: Option<OnFailure>,
     /// Without lanes: the earliest due time at the claim's priority, in any of its subscriptions.
@@ -46,7 +49,8 @@ impl Taken {
     /// Reads the result of a claim; `None` if it took no jobs.
     pub(super) fn of(row: Option<&Row>) -> Result<Option<Self>, Error> {
         let (Some(row), Some(taken)) = (row, Self::lease_of(row)?) else { return Ok(None) };
-        Ok(Some(Self { first_due_at: row.try_get("first_due_at")?, ..taken }))
+        let (first_due_at, is_kind) = (row.try_get("first_due_at")?, row.try_get("is_kind")?);
+        Ok(Some(Self { first_due_at, is_kind, ..taken }))
     }
 
     /// Reads the result of a claim in lanes; `None` if it took no jobs.
@@ -61,7 +65,8 @@ impl Taken {
         let Some(row) = row else { return Ok(None) };
         let Some(token) = row.try_get("lease_token")? else { return Ok(None) };
         let policy = Arc::new(policy(row)?);
-        Ok(Some(Self { token, policy, is_in_lanes: false, on_failure: None, first_due_at: None }))
+        let (is_in_lanes, is_kind) = (false, false);
+        Ok(Some(Self { token, policy, is_in_lanes, is_kind, on_failure: None, first_due_at: None }))
     }
 }
 
@@ -116,8 +121,12 @@ impl Store {
         bytes_max: usize,
     ) -> Result<(Vec<Claimed>, Left), Error> {
         let Some(taken) = taken else { return Ok((Vec::new(), Left::default())) };
+        let statement = match taken.is_kind {
+            true => &self.statements.lease_jobs_enqueued,
+            false => &self.statements.lease_jobs,
+        };
         let Read { rows, mut large, unread } =
-            self.read_lease(taken.token, false, bytes_max).await?;
+            self.read_lease(statement, taken.token, false, bytes_max).await?;
         let (mut jobs, mut left) = (Vec::with_capacity(rows.len()), Left::default());
         for row in &rows {
             if unread.contains(&row.try_get("id")?) {
@@ -138,21 +147,24 @@ impl Store {
 
     /// Reads the jobs that a fan-out started, which may belong to several subscriptions.
     pub(crate) async fn read_started(&self, token: i64) -> Result<Vec<Claimed>, Error> {
-        let Read { rows, mut large, .. } = self.read_lease(token, true, usize::MAX).await?;
+        let Read { rows, mut large, .. } =
+            self.read_lease(&self.statements.lease_jobs, token, true, usize::MAX).await?;
         let mut started = started(&rows, &mut large)?;
         started.sort_by_key(|job| (job.priority, job.lease.job_id));
         Ok(started)
     }
 
-    /// Reads the jobs of a lease, optionally with a policy per job.
+    /// Reads the jobs of a lease, optionally with a policy per job. If `statement` misses an event,
+    /// they are read again in a slower way that finds it.
     async fn read_lease(
         &self,
+        statement: &Statement,
         token: i64,
         with_policies: bool,
         bytes_max: usize,
     ) -> Result<Read, Error> {
         let params: &[Param<'_>] = &[&token, &with_policies];
-        let mut rows = self.query(&self.statements.lease_jobs, params).await?;
+        let mut rows = self.query(statement, params).await?;
         if rows.iter().any(lacks_event) {
             rows = self.query(&self.statements.lease_jobs_any_age, params).await?;
         }

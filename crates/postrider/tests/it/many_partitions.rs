@@ -40,7 +40,8 @@ const FREQUENT: [&str; 9] = [
 async fn events_of_any_age_are_delivered_without_locking_every_partition() {
     let fixture = Fixture::new().await;
     fixture.sql(PAST).await;
-    for name in FREQUENT {
+    let expected = FREQUENT.map(|name| (name, 10));
+    for (name, partitions) in expected.into_iter().chain([("lease_jobs_enqueued", 0)]) {
         let statements = for_tests::statements(&Schema::default());
         let (_, text, types) = statements.iter().find(|(known, ..)| *known == name).unwrap();
         let nulls = vec!["null"; types.len()].join(", ");
@@ -50,7 +51,7 @@ async fn events_of_any_age_are_delivered_without_locking_every_partition() {
              prepare {name} ({types}) as {text}; explain execute {name} ({nulls})"
         );
         fixture.sql(&plan).await;
-        assert_eq!(fixture.count(LOCKED).await, 10, "{name}");
+        assert_eq!(fixture.count(LOCKED).await, partitions, "{name}");
         fixture.sql("rollback").await;
     }
     fixture.sql("begin").await;

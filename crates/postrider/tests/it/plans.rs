@@ -45,6 +45,7 @@ const CASES: &[Case] = &[
     ),
     ("lease_jobs", "7, true", &["job_pkey", "event_*_pkey"]),
     ("lease_jobs_any_age", "7, true", &["job_pkey"]),
+    ("lease_jobs_enqueued", "7, false", &["job_pkey"]),
     ("lease_lanes", "'{1,2,3}'", &[]),
     ("lease_payloads", "7, '{70,71}', 1000000", &["job_pkey", "event_*_pkey"]),
     ("lanes_lock", "'{1,2,3}'", &["lane_pkey"]),

@@ -49,6 +49,6 @@ with pick as materialized (
   -- there, so it stays untouched and the lease holds one job fewer.
   where j.ctid = any(array(select place from claimed))
 )
-select l.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms,
+select l.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms, s.source = 'enqueue' as is_kind,
   (select first_due_at from pick) as first_due_at
 from leased l join {schema}.subscription s on s.id = (select id from pick)

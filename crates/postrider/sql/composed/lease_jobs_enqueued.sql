@@ -1,0 +1,24 @@
+-- Generated for readers by the test `generated_sql`. Edit, in `queries`:
+--   lease/lease_jobs.sql
+--   lease/lease_jobs_enqueued.sql
+
+-- Reads a lease's jobs and payloads after the claim or fan-out has committed, so that a slow client
+-- holds no locks. TOASTed or compressed payloads may be large; they are returned as null and read
+-- by `lease_payloads`.
+-- $1 token, $2 whether to include policies, which a claim has already returned.
+-- Indexes: lease_pkey, job_pkey, event_is_one of the day's partition. A missing job was rescued.
+select j.id, j.subscription_id, j.attempt, j.extra_attempts, j.attempts_before, j.lease_token, j.origin::text as origin,
+  j.priority, j.due_at, j.started_at, j.lane_id, j.place, j.key as job_key,
+  e.id as event_id, e.seq, coalesce(e.tenant, j.tenant) as tenant, e.type, e.subject,
+  coalesce(e.key, j.key) as key, e.occurred_at, e.content_type, e.headers, j.tick_at,
+  case when pg_column_size(e.data) <= 2000 and pg_column_compression(e.data) is null then e.data end as data,
+  case when pg_column_size(e.body) <= 2000 and pg_column_compression(e.body) is null then e.body end as body,
+  case when pg_column_size(j.arguments) <= 2000 and pg_column_compression(j.arguments) is null
+    then j.arguments end as arguments,
+  s.max_attempts, s.backoff, s.timeout_ms
+-- Continues `lease_jobs` after a claim of enqueued jobs, without opening the partitions of `event`.
+-- The columns of the event and of the policy are null.
+from "postrider".job j
+cross join (select (null::"postrider".event).*) e
+cross join (select (null::"postrider".subscription).*) s
+where j.id = any((select l.job_ids from "postrider".lease l where l.token = $1)::bigint[]) and j.lease_token = $1
