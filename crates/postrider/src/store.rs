@@ -88,7 +88,7 @@ pub(crate) use doctor::{
     SessionState, Vacuumed,
 };
 #[cfg(feature = "webhook")]
-pub(crate) use endpoint_fanout::Expanded;
+pub(crate) use endpoint_fanout::{DeliveryClaim, Expanded};
 #[cfg(feature = "webhook")]
 pub(crate) use endpoint_settings::{EndpointChange, EndpointPut, SecretPut};
 pub(crate) use event_type::StoredType;

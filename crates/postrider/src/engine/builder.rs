@@ -386,7 +386,7 @@ impl EngineBuilder {
         store.check_privileges("engine").await?;
         let master_key_ids = self.check_master_keys(&store).await?;
         #[cfg(feature = "webhook")]
-        let expands = self.add_webhooks(&store);
+        let deliveries = self.add_webhooks(&store);
         let subscriptions: Vec<Subscription> =
             self.subscriptions.iter().map(|(subscription, _)| subscription.clone()).collect();
         let handlers = self.subscriptions.into_iter().map(|(_, handler)| handler).collect();
@@ -415,30 +415,28 @@ impl EngineBuilder {
             drain_limit: self.drain_limit,
             waiters_max: self.waiters_max,
             #[cfg(feature = "webhook")]
-            expands,
+            delivery_kind: deliveries.and_then(|at| declared.subscription_ids.get(at).copied()),
         })
         .await
     }
 
-    /// Adds the handlers for alerts and endpoint deliveries. Returns whether deliveries are
-    /// enabled.
+    /// Adds the handlers for alerts and endpoint deliveries. If deliveries are enabled, returns
+    /// their position among the subscriptions.
     #[cfg(feature = "webhook")]
-    fn add_webhooks(&mut self, store: &Store) -> bool {
+    fn add_webhooks(&mut self, store: &Store) -> Option<usize> {
         use super::webhooks::{alerts, deliver};
         use crate::webhook;
-        let Some(webhooks) = self.webhooks.take() else { return false };
+        let webhooks = self.webhooks.take()?;
         if let Some(listener) = webhooks.listener.clone() {
             let handler = alerts::handler(webhooks.clone(), listener);
             self.subscriptions.push((alerts::kind().into_subscription(), handler));
         }
-        if webhooks.keys.is_none() {
-            return false;
-        }
+        webhooks.keys.as_ref()?;
         let limit = self.queues.entry(webhook::QUEUE.to_owned());
         let slots = *limit.or_insert(webhook::SLOTS_DEFAULT);
         let handler = deliver::Deliverer::handler(store.clone(), webhooks, slots);
         self.subscriptions.push((webhook::policy::kind().into_subscription(), handler));
-        true
+        Some(self.subscriptions.len() - 1)
     }
 
     fn check_subscriptions(&self) -> Result<(), Error> {

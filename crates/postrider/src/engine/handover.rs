@@ -3,7 +3,8 @@
 //! If the local worker is idle, the fan-out inserts some jobs as already running, under a lease of
 //! the local session, and hands them over in memory. That saves a wake-up and a claim between an
 //! event's commit and its handler. Only queues whose last claim found nothing take part, so no
-//! older job is overtaken.
+//! older job is overtaken. The fan-out to webhook endpoints hands over jobs too, which it gets from
+//! an ordinary claim in its transaction.
 //!
 //! Slots are reserved before the fan-out, and unused slots are released afterwards. If the response
 //! is lost, the session may hold jobs that the worker never received, and the worker returns them
@@ -12,10 +13,11 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use tokio::sync::{OwnedMutexGuard, mpsc};
+use tokio::sync::{OwnedRwLockReadGuard, OwnedRwLockWriteGuard, RwLock, mpsc};
 use uuid::Uuid;
 
 use super::capacity::Capacity;
+use crate::Error;
 use crate::store::Claimed;
 
 /// The maximum number of jobs that one fan-out starts. Starting jobs forces a synchronous commit,
@@ -25,14 +27,16 @@ const START_MAX: usize = 64;
 /// A queue's capacity and the subscriptions whose jobs may start there.
 pub(crate) type OpenQueue = (Arc<Capacity>, Vec<i32>);
 
-/// State shared by the relay and the worker of a process.
+/// State shared by the fan-outs and the worker of a process.
 #[derive(Debug, Default)]
 pub(crate) struct Handover {
     worker: Mutex<Option<WorkerSide>>,
     /// Whether the session may hold jobs that the worker never received.
     answer_lost: AtomicBool,
-    /// Held while a fan-out may start jobs, and while the worker returns lost claims.
-    order: Arc<tokio::sync::Mutex<()>>,
+    /// Shared while a fan-out may start jobs, and exclusive while the worker returns lost claims.
+    order: Arc<RwLock<()>>,
+    /// Whether the worker's last attempt to hold `order` failed. No offer is made meanwhile.
+    is_awaited: AtomicBool,
 }
 
 /// The worker that currently accepts jobs.
@@ -52,6 +56,7 @@ impl Handover {
     ) -> mpsc::UnboundedReceiver<Vec<Claimed>> {
         let (jobs, handed) = mpsc::unbounded_channel();
         *self.worker() = Some(WorkerSide { session, queues, jobs });
+        self.is_awaited.store(false, Ordering::Release);
         handed
     }
 
@@ -70,11 +75,23 @@ impl Handover {
 
     /// Reserves slots for a fan-out, if the worker is waiting for jobs.
     pub(crate) fn offer(self: &Arc<Self>) -> Option<Offer> {
+        self.offer_of(&|(capacity, _)| capacity.is_drained())
+    }
+
+    /// Reserves slots for a claim from `subscription` if a quarter of its queue's slots are free.
+    /// An idle worker reserves half of them whenever it looks for jobs.
+    #[cfg(feature = "webhook")]
+    pub(crate) fn offer_to_claim(self: &Arc<Self>, subscription: i32) -> Option<Offer> {
+        self.offer_of(&|(capacity, served)| {
+            served.contains(&subscription) && capacity.free() * 4 >= capacity.limit()
+        })
+    }
+
+    fn offer_of(self: &Arc<Self>, takes_part: &dyn Fn(&OpenQueue) -> bool) -> Option<Offer> {
         let worker = self.worker();
-        let worker = worker.as_ref()?;
-        let order = Arc::clone(&self.order).try_lock_owned().ok()?;
-        let waiting = worker.queues.iter().filter(|(capacity, _)| capacity.is_drained());
-        let taken: Vec<Taken> = waiting
+        let worker = worker.as_ref().filter(|_| !self.is_awaited.load(Ordering::Acquire))?;
+        let order = Arc::clone(&self.order).try_read_owned().ok()?;
+        let taken: Vec<Taken> = (worker.queues.iter().filter(|queue| takes_part(queue)))
             .map(|(capacity, subscriptions)| Taken {
                 slots: capacity.take_half(START_MAX),
                 capacity: Arc::clone(capacity),
@@ -101,14 +118,17 @@ impl Handover {
         self.answer_lost.swap(false, Ordering::AcqRel)
     }
 
-    /// Keeps fan-outs from starting jobs while the guard lives. `None` if an offer is outstanding.
-    pub(crate) fn try_hold(&self) -> Option<OwnedMutexGuard<()>> {
-        Arc::clone(&self.order).try_lock_owned().ok()
+    /// Keeps fan-outs from starting jobs while the guard lives. `None` if an offer is outstanding;
+    /// no new ones are then made until a later call succeeds.
+    pub(crate) fn try_hold(&self) -> Option<OwnedRwLockWriteGuard<()>> {
+        let held = Arc::clone(&self.order).try_write_owned().ok();
+        self.is_awaited.store(held.is_none(), Ordering::Release);
+        held
     }
 
     /// Waits until no offer is outstanding.
     pub(crate) async fn offer_ended(&self) {
-        drop(self.order.lock().await);
+        drop(self.order.write().await);
     }
 
     fn worker(&self) -> std::sync::MutexGuard<'_, Option<WorkerSide>> {
@@ -136,13 +156,21 @@ pub(crate) struct Offer {
     jobs: mpsc::UnboundedSender<Vec<Claimed>>,
     handover: Arc<Handover>,
     is_answered: bool,
-    _order: OwnedMutexGuard<()>,
+    _order: OwnedRwLockReadGuard<()>,
 }
 
 impl Offer {
     /// Whether there are enough slots for an event that matches every subscription.
     pub(crate) fn has_capacity_for_an_event(&self) -> bool {
         usize::try_from(self.most).is_ok_and(|most| most >= self.subscriptions.len())
+    }
+
+    /// Hands over the jobs if they could be read. Otherwise the worker returns them to pending.
+    pub(crate) fn hand_over_read(self, started: Result<Vec<Claimed>, Error>) {
+        match started {
+            Ok(started) => self.hand_over(started),
+            Err(error) => tracing::debug!(%error, "could not read the jobs that a fan-out started"),
+        }
     }
 
     /// Passes the started jobs, if any, to the worker and releases the unused slots.
@@ -191,7 +219,6 @@ mod tests {
         let _handed = handover.open(session, queues);
         let offer = handover.offer().expect("two queues wait");
         assert_eq!((offer.most, offer.subscriptions.clone()), (3, vec![1, 2, 3]));
-        assert!(handover.offer().is_none(), "one at a time");
         assert_eq!((wide.take(200), narrow.take(200)), (50, 4), "claims have the other half");
         wide.release(50);
         narrow.release(4);
@@ -209,5 +236,27 @@ mod tests {
         handover.close(session);
         narrow.release(7);
         assert!(handover.offer().is_none());
+    }
+
+    #[test]
+    #[cfg(feature = "webhook")]
+    fn a_claim_is_offered_slots_beside_the_relay_but_not_of_a_busy_queue() {
+        let handover = Arc::new(Handover::default());
+        let (plain, lanes) = (drained(10), Arc::new(Capacity::new(20, Arc::default())));
+        let _handed = handover.open(Uuid::nil(), vec![(plain, vec![1]), (lanes.clone(), vec![2])]);
+        let relay = handover.offer().expect("one queue waits");
+        let claim = handover.offer_to_claim(2).expect("the queue is idle");
+        assert_eq!((relay.most, claim.most, claim.subscriptions.clone()), (5, 10, vec![2]));
+        relay.hand_over(Vec::new());
+        assert!(handover.try_hold().is_none(), "the claim is still outstanding");
+        assert!(handover.offer().is_none(), "the worker goes first");
+        claim.hand_over(Vec::new());
+        let held = handover.try_hold().expect("no offer is outstanding");
+        assert!(handover.offer_to_claim(2).is_none(), "the worker returns lost claims");
+        drop(held);
+        handover.offer().expect("the worker has finished").hand_over(Vec::new());
+        assert_eq!(lanes.take(16), 16);
+        assert!(handover.offer_to_claim(2).is_none(), "most slots are in use");
+        assert!(handover.offer_to_claim(3).is_none(), "the worker does not serve it");
     }
 }

@@ -30,7 +30,7 @@ use crate::{Database, Error, ErrorKind};
 
 /// How often the engine checks that its tasks are still running.
 const TASKS_CHECK_EVERY: Duration = Duration::from_secs(1);
-/// How long a shutdown lets the relay finish its pass before the worker begins to drain.
+/// How long a shutdown lets the fan-outs finish their passes before the worker begins to drain.
 const RELAY_WAIT: Duration = Duration::from_secs(5);
 
 /// The validated configuration from the builder.
@@ -51,9 +51,9 @@ pub(crate) struct Parts {
     pub(crate) lease: Duration,
     pub(crate) drain_limit: Duration,
     pub(crate) waiters_max: usize,
-    /// Whether this process turns events into deliveries to endpoints.
+    /// The id of the delivery job kind, if this process turns events into deliveries to endpoints.
     #[cfg(feature = "webhook")]
-    pub(crate) expands: bool,
+    pub(crate) delivery_kind: Option<i32>,
 }
 
 /// A shareable view of a running engine, for checking its health and awaiting events and jobs.
@@ -123,11 +123,9 @@ pub(crate) async fn start(parts: Parts) -> Result<Handle, Error> {
         rest.push(tokio::spawn(replay::run(store.clone(), wakes.clone(), rest_stops.clone())));
     }
     #[cfg(feature = "webhook")]
-    if parts.expands {
-        let wakes = Arc::clone(&wakes);
-        let expanding =
-            super::webhooks::fanout::run(store.clone(), wakes, parts.poll, rest_stops.clone());
-        rest.push(tokio::spawn(expanding));
+    if let Some(kind) = parts.delivery_kind {
+        let expander = super::webhooks::fanout::Expander::new(store.clone(), wakes.clone(), kind);
+        rest.push(tokio::spawn(expander.run(parts.poll, relay_stops.clone())));
     }
     if parts.listens {
         rest.push(tokio::spawn(listener::run(
@@ -240,11 +238,15 @@ impl Handle {
     /// Stops the tasks in order. They stay in the handle, which aborts any that are left.
     async fn stop_tasks(&mut self) {
         self.stop_relay.send_replace(true);
-        if let Some(relay) = &mut self.relay
-            && tokio::time::timeout(RELAY_WAIT, joined(relay, "relay")).await.is_ok()
-        {
-            self.relay = None;
-        }
+        let fan_outs = async {
+            if let Some(relay) = &mut self.relay {
+                joined(relay, "relay").await;
+                self.relay = None;
+            }
+            // The fan-out to endpoints stops with the relay, and may be starting jobs.
+            self.observer.wakes.handover.offer_ended().await;
+        };
+        let _ = tokio::time::timeout(RELAY_WAIT, fan_outs).await;
         self.stop_worker.send_replace(true);
         if let Some(worker) = &mut self.worker {
             joined(worker, "worker").await;

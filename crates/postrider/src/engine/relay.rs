@@ -21,13 +21,12 @@ use uuid::Uuid;
 
 use self::recovery::Cause;
 use self::watermark::{Claim, Watermark};
-use super::handover::Offer;
 use super::health::Part;
 use super::neighbours;
 use super::wake::Wakes;
 use super::wake_lock::WakeLock;
 use crate::jitter::jittered;
-use crate::store::{Claimed, Fanned, Store};
+use crate::store::{Fanned, Store};
 use crate::{Database, Error, EventType};
 
 /// How long the relay stays awake after the last event. Sleeping makes writers notify, which costs
@@ -313,7 +312,7 @@ impl Relay {
             Some(token) => self.store.read_started(token).await,
             None => Ok(Vec::new()),
         };
-        hand_over(offer, started);
+        offer.hand_over_read(started);
         Ok(fanned)
     }
 
@@ -404,14 +403,5 @@ impl Relay {
             let woken = tokio::time::timeout(sweep, self.wakes.relay.notified()).await;
             self.was_notified = woken.is_ok();
         }
-    }
-}
-
-/// Hands the started jobs to the worker. If reading them failed, dropping the offer makes the
-/// worker return them to pending.
-fn hand_over(offer: Offer, started: Result<Vec<Claimed>, Error>) {
-    match started {
-        Ok(started) => offer.hand_over(started),
-        Err(error) => tracing::debug!(%error, "could not read the jobs that a fan-out started"),
     }
 }

@@ -31,7 +31,7 @@ pub(crate) struct Wakes {
     changed: AtomicBool,
     /// Whether subscriptions or queues may have changed since the worker last read them.
     rules_changed: AtomicBool,
-    /// Passes jobs from the relay directly to the worker.
+    /// Passes jobs from a fan-out directly to the worker.
     pub(crate) handover: Arc<Handover>,
     /// The health of the loops.
     pub(crate) health: HealthRegistry,

@@ -108,7 +108,7 @@ pub(crate) struct Worker {
     answer_lost: bool,
     /// When the worker last checked for such jobs.
     lost_checked_at: Instant,
-    /// Jobs that the relay of this process started.
+    /// Jobs that a fan-out of this process started.
     handed: mpsc::UnboundedReceiver<Vec<Claimed>>,
     /// When to reload lane and queue settings; `None` if they are not loaded.
     refresh_at: Option<Instant>,
@@ -381,7 +381,7 @@ impl Worker {
         }
     }
 
-    /// Starts the jobs that the local relay handed over.
+    /// Starts the jobs that a local fan-out handed over.
     fn start_handed(&mut self, handed: Vec<Claimed>) {
         let lease_jobs = self.leased(&handed);
         for job in handed {

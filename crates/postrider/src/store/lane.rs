@@ -6,13 +6,17 @@
 //!
 //! `sql/README.md` explains the design, and how to put a job into a lane.
 
+use std::time::Duration;
+
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 use uuid::Uuid;
 
+use super::scan_bounds::{Bounds, CALL, SLACK, Since, TURN};
 use super::{Param, PooledTransaction, Store, Taken};
 use crate::Error;
 use crate::model::count::COUNT_MAX;
+use crate::sql::Statement;
 
 /// The number of jobs scanned per statement when a lane definition changes.
 const CHANGE_BATCH: i64 = 2_000;
@@ -34,6 +38,28 @@ pub(crate) struct LaneClaim {
     pub(crate) turn_at: Option<OffsetDateTime>,
     /// The due time of the earliest call found.
     pub(crate) first_call_at: Option<OffsetDateTime>,
+}
+
+impl LaneClaim {
+    /// Reads the results of `lanes_drain_calls` and `claim_lanes`.
+    fn of(drained: &[Row], rows: &[Row]) -> Result<Self, Error> {
+        let left_alone = drained.first().map_or(Ok(0), |row| row.try_get("left_alone"))?;
+        let lanes = rows.first().map_or(Ok(0), |row| row.try_get("looked_at"))?;
+        let next_turn_us = rows.first().map_or(Ok(None), |row| row.try_get("next_turn_us"))?;
+        let first_call_at = drained.first().map_or(Ok(None), |row| row.try_get("first_call_at"))?;
+        let turn_at = rows.first().map_or(Ok(None), |row| row.try_get("turn_at"))?;
+        let more = rows.first().map_or(Ok(0), |row| row.try_get::<_, i64>("more"))?;
+        let more = usize::try_from(more).unwrap_or(0);
+        let taken = Taken::in_lanes(rows.first())?;
+        Ok(Self { taken, lanes, more, next_turn_us, left_alone, turn_at, first_call_at })
+    }
+
+    /// Advances `bounds` after this claim, which started at `from`.
+    pub(crate) fn record_in(&self, bounds: &mut Bounds, from: Since, took: Duration) {
+        for (bound, reached) in [(TURN, self.turn_at), (CALL, self.first_call_at)] {
+            bounds.record_scan(from, took, reached.map(|at| (bound, at - SLACK)));
+        }
+    }
 }
 
 /// The lane of a claimed job.
@@ -131,25 +157,32 @@ impl Store {
         &self,
         session: Uuid,
         subscriptions: &[i32],
+        most: (i64, i32),
+        from: (OffsetDateTime, OffsetDateTime),
+    ) -> Result<LaneClaim, Error> {
+        Ok(self.claim_lanes_after(None, session, subscriptions, most, from).await?.1)
+    }
+
+    /// Like [`Store::claim_lanes`], but runs a statement `first` in the same transaction and round
+    /// trip. Returns its rows too.
+    pub(super) async fn claim_lanes_after(
+        &self,
+        first: Option<(&Statement, &[Param<'_>])>,
+        session: Uuid,
+        subscriptions: &[i32],
         (most, depth): (i64, i32),
         (turn, call): (OffsetDateTime, OffsetDateTime),
-    ) -> Result<LaneClaim, Error> {
+    ) -> Result<(Vec<Row>, LaneClaim), Error> {
         let shift = self.clock.shift();
         let drain: &[Param<'_>] = &[&subscriptions, &shift, &call, &turn];
         let claim: &[Param<'_>] = &[&session, &subscriptions, &most, &shift, &turn, &depth];
-        let batch =
-            [(&self.statements.lanes_drain_calls, drain), (&self.statements.claim_lanes, claim)];
-        let answers = self.together(&batch).await?;
-        let [drained, rows] = answers.as_slice() else { return Ok(LaneClaim::default()) };
-        let left_alone = drained.first().map_or(Ok(0), |row| row.try_get("left_alone"))?;
-        let lanes = rows.first().map_or(Ok(0), |row| row.try_get("looked_at"))?;
-        let next_turn_us = rows.first().map_or(Ok(None), |row| row.try_get("next_turn_us"))?;
-        let first_call_at = drained.first().map_or(Ok(None), |row| row.try_get("first_call_at"))?;
-        let turn_at = rows.first().map_or(Ok(None), |row| row.try_get("turn_at"))?;
-        let more = rows.first().map_or(Ok(0), |row| row.try_get::<_, i64>("more"))?;
-        let more = usize::try_from(more).unwrap_or(0);
-        let taken = Taken::in_lanes(rows.first())?;
-        Ok(LaneClaim { taken, lanes, more, next_turn_us, left_alone, turn_at, first_call_at })
+        let mut batch = Vec::from_iter(first);
+        batch.push((&self.statements.lanes_drain_calls, drain));
+        batch.push((&self.statements.claim_lanes, claim));
+        let mut answers = self.together(&batch).await?;
+        let mut last = || answers.pop().unwrap_or_default();
+        let (claimed, drained, first) = (last(), last(), last());
+        Ok((first, LaneClaim::of(&drained, &claimed)?))
     }
 
     /// Frees the slots of jobs that are no longer running. Idempotent.

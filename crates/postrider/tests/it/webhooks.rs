@@ -6,6 +6,7 @@ mod deliveries;
 mod endpoints;
 mod expansion;
 mod fanout;
+mod handover;
 mod health;
 mod isolation;
 pub(crate) mod killed;

@@ -5,7 +5,7 @@
 //! only the common case and otherwise changes nothing. A batch follows immediately and picks up the
 //! remaining events. If the response is lost, the worker is told to return any started jobs.
 
-use super::{Relay, hand_over};
+use super::Relay;
 use crate::Error;
 use crate::store::{Param, Started, fanned_single};
 
@@ -38,7 +38,7 @@ impl Relay {
         };
         let is_all =
             started.as_ref().is_ok_and(|jobs| i64::try_from(jobs.len()) == Ok(fanned.jobs));
-        hand_over(offer, started);
+        offer.hand_over_read(started);
         if fanned.events == 0 {
             return Ok(false);
         }

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use super::{CLAIM_MAX, Queue, SCAN_AGAIN, Worker};
 use crate::Error;
 use crate::engine::prefetch::{ClaimStats, Depth, Prefetch};
-use crate::store::scan_bounds::{self, Bounds, CALL, TURN};
+use crate::store::scan_bounds::Bounds;
 use crate::store::{Claimed, LaneClaim};
 
 /// How long to let free slots accumulate after a claim that used them all. A small claim costs
@@ -163,10 +163,7 @@ impl Worker {
             }
         };
         self.answer_lost = lost_before;
-        for (bound, reached) in [(TURN, claimed.turn_at), (CALL, claimed.first_call_at)] {
-            let reached = reached.map(|at| (bound, at - scan_bounds::SLACK));
-            bounds.record_scan(from, sent_at.elapsed(), reached);
-        }
+        claimed.record_in(bounds, from, sent_at.elapsed());
         if claimed.lanes == 0 && !Bounds::was_full_scan(&from) {
             *next_scan = (*next_scan).min(bounds.until_full_scan().max(SCAN_AGAIN));
         }

@@ -36,8 +36,8 @@ impl Worker {
     /// After the drain, returns the jobs of a fan-out that was still in progress when it began.
     pub(super) async fn return_late_handover(&mut self) {
         self.wakes.handover.offer_ended().await;
-        if self.wakes.handover.answer_was_lost() {
-            self.answer_lost = true;
+        self.answer_lost |= self.wakes.handover.answer_was_lost();
+        if self.answer_lost {
             self.take_last_handed(false).await;
         }
     }
