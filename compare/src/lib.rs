@@ -55,6 +55,9 @@ pub trait System: Sized + Send + Sync + 'static {
     /// The application's connection, in the driver that the system uses.
     type Connection: Connection;
 
+    /// The role of the application's connections, if it is not the owner of the tables.
+    const ROLE: Option<&str> = None;
+
     /// Creates the system's tables.
     fn install(url: &str) -> impl Future<Output = Result<()>>;
 
@@ -106,7 +109,7 @@ pub async fn serve<S: System>() -> Result<()> {
         return S::install(&url).await;
     }
     let system = Arc::new(S::open(&url).await?);
-    let mut connection = S::Connection::open(&url).await?;
+    let mut connection = connect::<S>(&url).await?;
     let mut lines = BufReader::new(tokio::io::stdin()).lines();
     println!("0");
     while let Some(line) = lines.next_line().await? {
@@ -129,6 +132,15 @@ pub async fn serve<S: System>() -> Result<()> {
         println!("{answer}");
     }
     Ok(())
+}
+
+/// Opens a connection of the application.
+async fn connect<S: System>(url: &str) -> Result<S::Connection> {
+    let mut connection = S::Connection::open(url).await?;
+    if let Some(role) = S::ROLE {
+        connection.insert("select set_config('role', $1, false)", role).await?;
+    }
+    Ok(connection)
 }
 
 /// Commits a business row together with a job, or with a bare insert of the same payload.
@@ -158,7 +170,7 @@ async fn write<S: System>(
 ) -> Result<f64> {
     let mut opened = Vec::new();
     for _ in 0..connections {
-        opened.push(S::Connection::open(url).await?);
+        opened.push(connect::<S>(url).await?);
     }
     let start = Instant::now() + WARM_UP;
     let mut writers = JoinSet::new();

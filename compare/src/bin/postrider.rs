@@ -1,16 +1,24 @@
 //! Postrider with a queue limit of 1,000, and its defaults otherwise. With the argument `events` it
-//! records events for one subscription, and without it enqueues jobs.
+//! records events for one subscription, and without it enqueues jobs. The producer's role may only
+//! execute Postrider's functions.
 
 use anyhow::Result;
 use postrider::{
     Database, Delivery, Engine, EngineBuilder, EventType, HandlerError, Job, Kind, NewEvent,
     NewJob, Recorder, Subscription,
 };
-use postrider_compare::{FETCH, FETCHES, Order, System, handle, serve, spawn_worker};
+use postrider_compare::{Connection, FETCH, FETCHES, Order, System, handle, serve, spawn_worker};
 use sqlx::PgConnection;
 
 const TYPE: &str = "order.placed";
 const KIND: &str = "order.ship";
+/// Roles belong to the server, so the second installation finds the role of the first.
+const PRODUCER: &str = "
+    do $$ begin create role producer; exception when duplicate_object then end $$;
+    grant insert on orders, bare to producer;
+    grant usage on schema postrider to producer;
+    grant execute on function postrider.record, postrider.record_many to producer;
+    grant execute on function postrider.enqueue, postrider.enqueue_many to producer";
 
 struct Postrider {
     url: String,
@@ -46,9 +54,11 @@ fn job(order: &Order) -> Result<NewJob> {
 impl System for Postrider {
     type Connection = PgConnection;
 
+    const ROLE: Option<&str> = Some("producer");
+
     async fn install(url: &str) -> Result<()> {
         Self::open(url).await?.engine()?.migrate_on_start().start().await?.shutdown().await;
-        Ok(())
+        PgConnection::open(url).await?.run(PRODUCER).await
     }
 
     async fn open(url: &str) -> Result<Self> {
