@@ -173,6 +173,10 @@ impl Process {
         }
         let group = format!("-{}", self.0.id());
         let _ = Command::new("kill").args(["-KILL", "--", &group]).stderr(Stdio::null()).status();
+        // A killed `faketime` leaves these behind, and the next one with its process id would fail.
+        for name in ["faketime_shm", "sem.faketime_sem"] {
+            let _ = std::fs::remove_file(format!("/dev/shm/{name}_{}", self.0.id()));
+        }
         self.0.wait().unwrap();
     }
 }
