@@ -1,7 +1,7 @@
 //! A fresh database for one test.
 
 use crate::server::{TestServer, chain};
-use crate::{template, url};
+use crate::{sweeper, template, url};
 use tokio_postgres::{Client, NoTls};
 
 /// Returns a row if the server supports `create database … strategy`.
@@ -10,14 +10,15 @@ const HAS_STRATEGIES: &str = "select 1 where current_setting('server_version_num
 /// A fresh database for one test, on the server of [`TestServer::shared`].
 ///
 /// Dropping the value leaves the database in place, because `Drop` cannot await and a private
-/// server deletes its databases on exit. On a long-lived server, call [`Self::drop`]. Databases
-/// left by failed tests are named `t_` plus 16 hexadecimal digits, the first eight of which are the
-/// id of the creating process.
+/// server deletes its databases on exit. On a long-lived server, call [`Self::drop`] or
+/// [`Self::temporary`]. Databases left by failed tests are named `t_` plus 16 hexadecimal digits,
+/// the first eight of which are the id of the creating process.
 #[derive(Debug)]
 pub struct TestDatabase {
     /// The URL of the maintenance database.
     server_url: String,
     name: String,
+    is_temporary: bool,
 }
 
 impl TestDatabase {
@@ -86,7 +87,15 @@ impl TestDatabase {
             }
         }
         execute(&maintenance, &create).await;
-        Self { server_url, name }
+        Self { server_url, name, is_temporary: false }
+    }
+
+    /// Has the database dropped in the background once this value is dropped, unless the test
+    /// panics. That keeps a run of many tests small. The last few may outlive the process.
+    #[must_use]
+    pub fn temporary(mut self) -> Self {
+        self.is_temporary = true;
+        self
     }
 
     /// The URL of the database, with full privileges.
@@ -113,10 +122,21 @@ impl TestDatabase {
     /// # Panics
     ///
     /// When the server cannot be reached.
-    pub async fn drop(self) {
-        let maintenance = connect(&self.server_url).await;
-        let name = &self.name;
-        execute(&maintenance, &format!("drop database if exists {name} with (force)")).await;
+    pub async fn drop(mut self) {
+        self.is_temporary = false;
+        execute(&connect(&self.server_url).await, &self.drop_statement()).await;
+    }
+
+    fn drop_statement(&self) -> String {
+        format!("drop database if exists {} with (force)", self.name)
+    }
+}
+
+impl Drop for TestDatabase {
+    fn drop(&mut self) {
+        if self.is_temporary && !std::thread::panicking() {
+            sweeper::execute_later(self.server_url.clone(), self.drop_statement());
+        }
     }
 }
 

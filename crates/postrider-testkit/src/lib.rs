@@ -38,6 +38,7 @@ mod database;
 mod pooler;
 mod proxy;
 mod server;
+mod sweeper;
 mod template;
 mod url;
 mod wait;

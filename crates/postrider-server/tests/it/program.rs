@@ -65,14 +65,15 @@ impl Program {
             let mut client = Database::new(&url).unwrap().connect().await.unwrap();
             migrate::apply(&mut client, &Schema::default()).await.unwrap();
         })
-        .await;
+        .await
+        .temporary();
         let client = db.client().await;
         Self { db, client }
     }
 
     /// On an empty database.
     pub(crate) async fn empty() -> Self {
-        let db = TestDatabase::create().await;
+        let db = TestDatabase::create().await.temporary();
         let client = db.client().await;
         Self { db, client }
     }

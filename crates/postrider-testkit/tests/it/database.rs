@@ -1,8 +1,9 @@
 //! Databases for tests.
 
 use crate::text;
-use postrider_testkit::{TestDatabase, TestServer};
+use postrider_testkit::{TestDatabase, TestServer, wait_until};
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
 #[tokio::test]
 async fn each_test_gets_a_separate_database() {
@@ -73,4 +74,18 @@ async fn crashing_a_dedicated_server_does_not_affect_the_shared_one() {
     assert_ne!(own.url(), TestServer::shared().await);
     own.kill_hard().await;
     TestDatabase::create().await.client().await.batch_execute("select 1").await.unwrap();
+}
+
+#[tokio::test]
+async fn only_a_temporary_database_goes_with_its_value() {
+    let (kept, temporary) = tokio::join!(TestDatabase::create(), TestDatabase::create());
+    let (kept_url, name) = (kept.url(), temporary.name().to_owned());
+    let client = kept.client().await;
+    drop((kept, temporary.temporary()));
+    wait_until("the temporary database is gone", Duration::from_secs(120), async || {
+        let found = client.execute("select from pg_database where datname = $1", &[&name]).await;
+        (found.unwrap() == 0).then_some(()).ok_or("it is there".to_owned())
+    })
+    .await;
+    assert!(tokio_postgres::connect(&kept_url, tokio_postgres::NoTls).await.is_ok());
 }

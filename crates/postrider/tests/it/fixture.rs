@@ -27,7 +27,8 @@ impl Fixture {
             let mut client = database.connect().await.unwrap();
             migrate::apply(&mut client, &Schema::default()).await.unwrap();
         })
-        .await;
+        .await
+        .temporary();
         let client = db.client().await;
         Self { db, client, recorder: Recorder::default() }
     }
