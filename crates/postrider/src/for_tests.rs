@@ -8,7 +8,7 @@ use tokio_postgres::types::Type;
 use crate::connect::Settings;
 use crate::migrate::{self, Index, Migration};
 use crate::sql::Statements;
-use crate::{Database, Error, Schema};
+use crate::{Database, Error, Handle, Schema};
 
 /// Returns the name, text and parameter types of every engine statement for `schema`.
 #[must_use]
@@ -57,6 +57,12 @@ pub async fn migrate_index(
     let migration =
         Migration { version: migrate::version() + 1, name: "of_a_test", text: "", indexes };
     migrate::apply_migrations(client, schema, &[migration], migrate::PATIENCE, progress).await
+}
+
+/// Counts one of its leases as time in which `engine` reached the database, so that it may expire
+/// other sessions without waiting that long. Returns the length of the lease.
+pub fn advance_connected_time(engine: &Handle) -> Duration {
+    engine.advance_connected_time()
 }
 
 /// Applies the engine's session settings to a connection.

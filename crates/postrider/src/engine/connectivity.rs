@@ -48,6 +48,13 @@ impl Connectivity {
         *self.lock() = None;
     }
 
+    /// Counts `by` as time in which this process was connected, for tests.
+    pub(crate) fn advance(&self, by: Duration) {
+        if let Some(connected) = self.lock().as_mut() {
+            connected.since -= by;
+        }
+    }
+
     /// The period since the last interruption, or `None` during an interruption.
     pub(crate) fn connected(&self) -> Option<ConnectedPeriod> {
         *self.lock()

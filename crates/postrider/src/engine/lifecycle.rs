@@ -296,6 +296,13 @@ impl Handle {
         self.store.clock.advance(by);
         self.wakes.everything();
     }
+
+    /// Counts one lease as time in which the engine reached the database, and returns that time.
+    pub(crate) fn advance_connected_time(&self) -> Duration {
+        let lease = self.connectivity.lease();
+        self.connectivity.advance(lease);
+        lease
+    }
 }
 
 impl Observer {

@@ -1,5 +1,7 @@
 //! Only the database's clock counts. The processes run five minutes behind and ahead.
 
+use std::time::Duration;
+
 use postrider_testkit::wait_until;
 
 use crate::fixture::{Fixture, PATIENCE};
@@ -34,8 +36,8 @@ async fn skewed_by(offset: &str) {
     fixture.wait_count(waits, 1).await;
     // Its lease is neither over early nor minutes long, and the rescue of a process with the right
     // clock leaves it alone.
-    let keeper =
-        fixture.engine().lease(crate::support::HEIR).without_relay().start().await.unwrap();
+    let keeper = fixture.engine().lease(Duration::from_secs(2)).without_relay();
+    let keeper = keeper.start().await.unwrap();
     let renewed = "select count(*) from postrider.session where name = 'skewed'
         and ended_at is null and expires_at > started_at + interval '9 seconds'
         and expires_at between clock_timestamp() and clock_timestamp() + interval '6 seconds'";

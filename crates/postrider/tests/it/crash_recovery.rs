@@ -1,14 +1,15 @@
 //! No job stays running after a crash, even if the process name is reused immediately or its
 //! registry row is gone.
 
-use crate::killed::{Second, five_running};
+use crate::killed::five_running;
+use crate::process::Process;
 use crate::support::{Seen, eager};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_process_that_starts_again_under_the_same_name_gets_the_jobs_of_its_predecessor() {
     let (fixture, mut second) = five_running().await;
     second.kill();
-    let again = Second::start(&fixture);
+    let again = Process::start(&fixture, "never finishes");
     // Its handlers never end, so all five run under it once the lease of the dead one is over.
     let taken_over = "select count(*) from postrider.job j
         join postrider.lease l on l.token = j.lease_token

@@ -1,74 +1,18 @@
-//! Real processes that are killed or suspended mid-work. The test binary spawns itself.
+//! Real processes that are killed or suspended mid-work.
 
-use std::process::{Child, Command, Stdio};
-use std::time::Duration;
-
-use postrider::{Delivery, Subscription};
+use nix::sys::signal::Signal;
+use postrider::Subscription;
 use postrider_testkit::wait_until;
 
 use crate::fixture::{Fixture, PATIENCE};
-use crate::support::{HEIR, Seen, eager};
-
-/// Where the second process finds its database; unset in every other run.
-const URL: &str = "POSTRIDER_IT_URL";
-
-/// The second process: a relay and a worker whose handlers never end by themselves. In a run of the
-/// tests it has nothing to do and ends at once.
-#[tokio::test(flavor = "multi_thread")]
-async fn second_process() {
-    let Ok(url) = std::env::var(URL) else { return };
-    let database = postrider::Database::new(&url).unwrap().pool_size(8);
-    let endless = async |_: Delivery| std::future::pending::<()>().await;
-    let _engine = postrider::Engine::builder(database)
-        .name("second")
-        .lease(Duration::from_secs(3))
-        .poll_interval(Duration::from_millis(100))
-        .subscribe(eager("s", &["a.b"], 5), endless)
-        .start()
-        .await
-        .unwrap();
-    std::future::pending::<()>().await;
-}
-
-/// Ends the second process with its value, also when the test fails.
-pub(crate) struct Second(Child);
-
-impl Second {
-    pub(crate) fn start(fixture: &Fixture) -> Self {
-        let program = std::env::current_exe().unwrap();
-        let child = Command::new(program)
-            .args(["--exact", "killed::second_process"])
-            .env(URL, fixture.db.url())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .spawn()
-            .unwrap();
-        Self(child)
-    }
-
-    fn signal(&self, name: &str) {
-        let id = self.0.id().to_string();
-        assert!(Command::new("kill").args([name, &id]).status().unwrap().success());
-    }
-
-    pub(crate) fn kill(&mut self) {
-        self.0.kill().unwrap();
-        self.0.wait().unwrap();
-    }
-}
-
-impl Drop for Second {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
+use crate::process::Process;
+use crate::support::{Seen, eager};
 
 /// A type, five recorded events, and a second process that has all five jobs running.
-pub(crate) async fn five_running() -> (Fixture, Second) {
+pub(crate) async fn five_running() -> (Fixture, Process) {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
-    let second = Second::start(&fixture);
+    let second = Process::start(&fixture, "never finishes");
     let ready = "select count(*) from postrider.registration";
     fixture.wait_count(ready, 1).await;
     fixture.record_many("a.b", "x", 5).await;
@@ -81,39 +25,39 @@ async fn the_running_jobs_of_a_process_killed_with_sigkill_run_elsewhere() {
     let (fixture, mut second) = five_running().await;
     second.kill();
     let seen = Seen::default();
-    let engine = fixture
-        .engine()
-        .lease(HEIR)
-        .subscribe(eager("s", &["a.b"], 5), seen.handler())
-        .start()
-        .await
-        .unwrap();
+    let engine =
+        fixture.engine().subscribe(eager("s", &["a.b"], 5), seen.handler()).start().await.unwrap();
+    engine.maintain().await.unwrap();
+    let held = "select count(*) from postrider.job j
+        join postrider.lease l on l.token = j.lease_token
+        join postrider.session o on o.id = l.session_id and o.name = 'second'
+        where o.expires_at <= clock_timestamp() + interval '15 seconds'";
+    assert_eq!(fixture.count(held).await, 5, "it keeps its jobs for one lease, and no longer");
+    fixture.pass_a_lease(&engine).await;
     fixture.wait_finished().await;
     engine.shutdown().await;
     assert_eq!(seen.subjects("s"), ["x1", "x2", "x3", "x4", "x5"]);
-    assert!(seen.runs().iter().all(|run| run.attempt == 2));
-    let lost = "select count(*) from postrider.job_attempt
-                where outcome = 'lost'
-                  and error like 'attempt 1 of 5 died with its process (second)'";
-    assert_eq!(fixture.count(lost).await, 5);
+    assert!(seen.runs().iter().all(|run| run.attempt == 2), "the attempt that died counts");
+    let log = "select outcome || ': ' || error from postrider.job_attempt";
+    assert_eq!(
+        fixture.texts(log).await,
+        ["lost: attempt 1 of 5 died with its process (second)"; 5]
+    );
+    assert_eq!(fixture.count("select count(*) from postrider.lease").await, 0);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_process_that_was_stopped_past_its_lease_changes_nothing_when_it_wakes_up() {
     let (fixture, second) = five_running().await;
-    second.signal("-STOP");
+    second.signal(Signal::SIGSTOP);
     let seen = Seen::default();
-    let engine = fixture
-        .engine()
-        .lease(HEIR)
-        .subscribe(eager("s", &["a.b"], 5), seen.handler())
-        .start()
-        .await
-        .unwrap();
+    let engine =
+        fixture.engine().subscribe(eager("s", &["a.b"], 5), seen.handler()).start().await.unwrap();
+    fixture.pass_a_lease(&engine).await;
     fixture.wait_finished().await;
     let finished = "select string_agg(h::text, ' ' order by id) from postrider.job_history h";
     let before = fixture.texts(finished).await;
-    second.signal("-CONT");
+    second.signal(Signal::SIGCONT);
     // It finds its session ended, and opens another one.
     let again = "select count(*) from postrider.session where name = 'second' and ended_at is null";
     fixture.wait_count(again, 1).await;
@@ -138,7 +82,7 @@ async fn a_relay_process_killed_inside_a_fan_out_loses_nothing_and_doubles_nothi
         )
         .await;
     fixture.record_many("a.b", "x", 20).await;
-    let mut second = Second::start(&fixture);
+    let mut second = Process::start(&fixture, "never finishes");
     let inside = "select count(*) from pg_locks where locktype = 'advisory' and not granted
         and database = (select oid from pg_database where datname = current_database())";
     fixture.wait_count(inside, 1).await;

@@ -8,7 +8,7 @@ use postrider_testkit::wait_until;
 
 use crate::fixture::{Fixture, PATIENCE, event_type};
 use crate::gate::Gate;
-use crate::support::{HEIR, Seen, eager};
+use crate::support::Seen;
 
 /// Takes every running job away as the rescue does, under a token that nobody else has.
 pub(crate) async fn steal(fixture: &Fixture) {
@@ -116,42 +116,15 @@ async fn a_process_that_was_taken_for_dead_opens_a_new_session_and_goes_on() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_jobs_of_a_dead_process_run_elsewhere_and_the_lost_attempt_is_kept() {
-    let mut fixture = Fixture::new().await;
-    fixture.declare(&["a.b"]).await;
-    fixture.subscription("s", &["a.b"]).await;
-    let relay = fixture.engine().start().await.unwrap();
-    fixture.record("a.b", "x").await;
-    fixture.wait_count("select count(*) from postrider.job", 1).await;
-    relay.shutdown().await;
-    dead_process(&fixture, 1).await;
-    let seen = Seen::default();
-    let engine = fixture
-        .engine()
-        .lease(HEIR)
-        .subscribe(eager("s", &["a.b"], 5), seen.handler())
-        .start()
-        .await
-        .unwrap();
-    fixture.wait_finished().await;
-    engine.shutdown().await;
-    assert_eq!(seen.runs()[0].attempt, 2, "the attempt that died counts");
-    let log = "select outcome || ': ' || error from postrider.job_attempt";
-    let died = "attempt 1 of 5 died with its process (host:dead)";
-    assert_eq!(fixture.texts(log).await, [format!("lost: {died}")]);
-    let leases = "select count(*) from postrider.lease";
-    assert_eq!(fixture.count(leases).await, 0);
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_job_whose_process_died_in_its_last_attempt_is_discarded_with_that_reason() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     fixture.subscription("s", &["a.b"]).await;
-    let engine = fixture.engine().lease(HEIR).start().await.unwrap();
+    let engine = fixture.engine().start().await.unwrap();
     fixture.record("a.b", "x").await;
     fixture.wait_count("select count(*) from postrider.job", 1).await;
     dead_process(&fixture, 20).await;
+    fixture.pass_a_lease(&engine).await;
     fixture.wait_count("select count(*) from postrider.job", 0).await;
     engine.shutdown().await;
     let kept = "select state || ': ' || last_error from postrider.job_history";

@@ -1,13 +1,12 @@
 //! Business writes never wait for Postrider: its table operations yield to open transactions and do
 //! not block later ones.
 
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use postrider::admin::{BulkAction, JobSelection, Watch};
 use postrider::{Schema, for_tests};
-use postrider_testkit::wait_until;
+use tokio::sync::watch;
 use tokio_postgres::Client;
 
 use crate::fixture::{Fixture, PATIENCE};
@@ -16,33 +15,59 @@ use crate::maintenance::{DAY, keeper, today_of};
 /// A service that goes on writing, each time in a transaction of its own that may take five seconds
 /// on a busy machine: one that waits for an open transaction takes longer.
 struct Service {
-    writes: Arc<AtomicBool>,
-    task: tokio::task::JoinHandle<usize>,
+    /// How many writes went through.
+    writes: watch::Receiver<usize>,
+    task: tokio::task::JoinHandle<()>,
 }
 
 impl Service {
     async fn start(fixture: &Fixture, write: &'static str) -> Self {
         let client = fixture.db.client().await;
         client.batch_execute("set statement_timeout = '5s'").await.unwrap();
-        let writes = Arc::new(AtomicBool::new(true));
-        let goes_on = Arc::clone(&writes);
+        let (count, writes) = watch::channel(0);
         let task = tokio::spawn(async move {
-            let mut count = 0;
-            while goes_on.load(Ordering::Relaxed) {
+            let mut pace = tokio::time::interval(Duration::from_millis(5));
+            pace.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+            while !count.is_closed() {
                 client.batch_execute(write).await.unwrap();
-                count += 1;
-                tokio::time::sleep(Duration::from_millis(5)).await;
+                count.send_modify(|count| *count += 1);
+                pace.tick().await;
             }
-            count
         });
         Self { writes, task }
     }
 
+    /// Waits until several more writes have gone through.
+    async fn goes_on(&self) {
+        let mut writes = self.writes.clone();
+        let before = *writes.borrow();
+        let more = writes.wait_for(|count| *count > before + 3).await.map(|_| ());
+        more.expect("a write waited for an open transaction");
+    }
+
+    /// Commits `slow` once somebody has waited for it, and the service has written since.
+    async fn outlasts(&self, slow: &Client) {
+        // Postrider waits only for moments, so this looks without a pause for the network.
+        let blocks = format!(
+            "set local statement_timeout = {};
+             do $$ begin
+               while not exists (select from pg_locks where not granted
+                                   and pg_backend_pid() = any(pg_blocking_pids(pid))) loop
+                 perform pg_sleep(0.005);
+               end loop;
+             end $$",
+            PATIENCE.as_millis()
+        );
+        slow.batch_execute(&blocks).await.expect("somebody waits for the open transaction");
+        self.goes_on().await;
+        slow.batch_execute("commit").await.unwrap();
+    }
+
     /// Ends it; every write must have gone through.
     async fn stop(self) {
-        self.writes.store(false, Ordering::Relaxed);
-        let count = self.task.await.expect("a write waited for an open transaction");
-        assert!(count > 3, "only {count} writes");
+        self.goes_on().await;
+        drop(self.writes);
+        self.task.await.expect("a write waited for an open transaction");
     }
 }
 
@@ -83,11 +108,7 @@ async fn a_migration_waits_for_an_open_transaction_without_blocking_others_and_n
     assert!(refused.hint().unwrap().contains("postrider migrate"), "{refused:?}");
     assert!(told.lock().unwrap()[0].contains(&format!("waiting for process {pid}")), "{told:?}");
     let step = for_tests::migrate_text(&mut client, &schema, text, PATIENCE, |_: &str| ());
-    let ends = async {
-        tokio::time::sleep(Duration::from_millis(500)).await;
-        slow.batch_execute("commit").await.unwrap();
-    };
-    let (steps, ()) = tokio::join!(step, ends);
+    let (steps, ()) = tokio::join!(step, service.outlasts(&slow));
     assert_eq!(steps.unwrap().len(), 1);
     service.stop().await;
 }
@@ -118,15 +139,7 @@ async fn an_index_is_built_beside_writers_in_every_partition_and_an_invalid_one_
     let index = ["of_a_test", "job_history", "(tenant) where tenant <> ''"];
     let tell = |line: &str| told.lock().unwrap().push(line.to_owned());
     let building = for_tests::migrate_index(&mut client, &schema, index, tell);
-    let ends = async {
-        wait_until("it is told how long it takes", PATIENCE, async || {
-            (!told.lock().unwrap().is_empty()).then_some(()).ok_or("nothing was told".to_owned())
-        })
-        .await;
-        tokio::time::sleep(Duration::from_millis(500)).await;
-        slow.batch_execute("commit").await.unwrap();
-    };
-    let (steps, ()) = tokio::join!(building, ends);
+    let (steps, ()) = tokio::join!(building, service.outlasts(&slow));
     assert_eq!(steps.unwrap().len(), 1);
     service.stop().await;
     let told = told.into_inner().unwrap();
@@ -161,11 +174,7 @@ async fn watching_and_unwatching_a_table_does_not_block_its_writers() {
                 false => admin.unwatch("public.orders", "a.b").await,
             }
         };
-        let ends = async {
-            tokio::time::sleep(Duration::from_millis(500)).await;
-            slow.batch_execute("commit").await.unwrap();
-        };
-        let (changed, ()) = tokio::join!(change, ends);
+        let (changed, ()) = tokio::join!(change, service.outlasts(&slow));
         changed.unwrap();
         let triggers = "select count(*) from pg_trigger where tgrelid = 'public.orders'::regclass";
         assert_eq!(fixture.count(triggers).await > 0, is_watched);

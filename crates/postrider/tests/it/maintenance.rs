@@ -6,13 +6,12 @@ use postrider::Handle;
 use postrider_testkit::wait_until;
 
 use crate::fixture::{Fixture, PATIENCE};
-use crate::support::HEIR;
 
 pub const DAY: Duration = Duration::from_secs(86_400);
 
 /// An engine that fans nothing out and handles nothing: it only maintains.
 pub async fn keeper(fixture: &Fixture) -> Handle {
-    fixture.engine().lease(HEIR).without_relay().start().await.unwrap()
+    fixture.engine().without_relay().start().await.unwrap()
 }
 
 /// Maintains until the partition of today is gone from `table`.

@@ -155,6 +155,7 @@ async fn claim_and_settle_touch_as_much_at_the_end_as_at_the_beginning_and_after
 
 /// How many entries of an index were read so far, dead ones included.
 async fn walked(fixture: &Fixture, index: &str) -> i64 {
+    fixture.wait_for_statistics().await;
     let sql = format!(
         "select coalesce(sum(idx_tup_read), 0)::bigint from pg_stat_user_indexes
          where schemaname = 'postrider' and indexrelname = '{index}'"

@@ -46,11 +46,7 @@ async fn an_engine_works_through_a_burst_without_scanning_its_queues() {
     fixture.record_many("a.b", "burst", BURST).await;
     seen.wait_for(2 * (10 + usize::try_from(BURST).unwrap())).await;
     engine.shutdown().await;
-    // A server process reports its statistics when it exits.
-    let connections = "select count(*) from pg_stat_activity
-        where datname = current_database() and backend_type = 'client backend'
-          and pid <> pg_backend_pid()";
-    fixture.wait_count(connections, 0).await;
+    fixture.wait_for_statistics().await;
     let jobs = "select n_tup_del from pg_stat_user_tables where relname = 'job'";
     fixture.wait_count(jobs, 2 * (10 + i64::from(BURST))).await;
     // `owed` is left out, because a starting relay reads its pages on purpose.

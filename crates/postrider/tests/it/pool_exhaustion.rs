@@ -39,7 +39,6 @@ async fn slow_handlers_hold_no_connection_of_the_smallest_pool() {
     let builder = |size| {
         postrider::Engine::builder(fixture.database().pool_size(size))
             .poll_interval(Duration::from_millis(100))
-            .lease(Duration::from_secs(2))
             .declare(event_type("a.b"))
             .subscribe(eager("s", &["a.b"], 3), seen.then(gate.handler()))
     };
@@ -57,8 +56,8 @@ async fn slow_handlers_hold_no_connection_of_the_smallest_pool() {
     fixture.wait_count(&holds, 0).await;
     for n in 0..3 {
         record_and_ask(&mut fixture, &engine, &format!("meanwhile{n}")).await;
-        wait_renewed(&fixture).await;
     }
+    wait_renewed(&fixture).await;
     seen.wait_for(HANDLERS + 3).await;
     assert_eq!(gate.most(), HANDLERS + 3, "all of them still run");
     gate.open();

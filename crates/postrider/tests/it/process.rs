@@ -4,13 +4,15 @@ use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
+use nix::sys::signal::{Signal, killpg};
+use nix::unistd::Pid;
 use postrider::{
-    Backoff, Database, Delivery, Engine, LaneBy, Lanes, NewEvent, OnFailure, Outcome, Policy,
-    Recorder,
+    Backoff, Database, Delivery, Engine, EngineBuilder, LaneBy, Lanes, NewEvent, OnFailure,
+    Outcome, Policy, Recorder,
 };
 
 use crate::fixture::Fixture;
-use crate::support::eager;
+use crate::support::{eager, pass_a_lease};
 
 /// Which part a process plays; unset in a run of the tests.
 const PART: &str = "POSTRIDER_IT_PART";
@@ -26,6 +28,7 @@ async fn part() {
         "aborts" => aborts(database).await,
         "aborts in order" => aborts_in_order(database).await,
         "keeps to a rate" => keeps_to_a_rate(database).await,
+        "never finishes" => never_finishes(database).await,
         "relays" => relays(database, 200).await,
         "relays a few at a time" => relays(database, 10).await,
         "skewed" => skewed(database).await,
@@ -43,6 +46,24 @@ async fn part() {
     }
 }
 
+/// Runs an engine in place of the processes before it, whose leases run out at once.
+async fn take_over(database: &Database, engine: EngineBuilder) {
+    let client = database.connect().await.unwrap();
+    let engine = engine.start().await.unwrap();
+    pass_a_lease(&client, &engine).await;
+    std::future::pending::<()>().await;
+}
+
+/// A relay and a worker whose handlers never end by themselves.
+async fn never_finishes(database: Database) {
+    let endless = async |_: Delivery| std::future::pending::<()>().await;
+    let engine = Engine::builder(database.clone())
+        .name("second")
+        .poll_interval(Duration::from_millis(100))
+        .subscribe(eager("s", &["a.b"], 5), endless);
+    take_over(&database, engine).await;
+}
+
 /// A handler that ends the whole process for one event, beside one that does nothing.
 async fn aborts(database: Database) {
     let deadly = async |delivery: Delivery| {
@@ -50,15 +71,11 @@ async fn aborts(database: Database) {
             std::process::abort();
         }
     };
-    let _engine = Engine::builder(database)
-        .lease(Duration::from_secs(1))
+    let engine = Engine::builder(database.clone())
         .poll_interval(Duration::from_millis(100))
         .subscribe(eager("deadly", &["a.b"], 3), deadly)
-        .subscribe(eager("other", &["a.c"], 3), async |_: Delivery| ())
-        .start()
-        .await
-        .unwrap();
-    std::future::pending::<()>().await;
+        .subscribe(eager("other", &["a.c"], 3), async |_: Delivery| ());
+    take_over(&database, engine).await;
 }
 
 /// The same for a subscription in order.
@@ -68,14 +85,10 @@ async fn aborts_in_order(database: Database) {
             std::process::abort();
         }
     };
-    let _engine = Engine::builder(database)
-        .lease(Duration::from_secs(1))
+    let engine = Engine::builder(database.clone())
         .poll_interval(Duration::from_millis(100))
-        .subscribe(eager("s", &["a.b"], 2).in_order(OnFailure::Park), deadly)
-        .start()
-        .await
-        .unwrap();
-    std::future::pending::<()>().await;
+        .subscribe(eager("s", &["a.b"], 2).in_order(OnFailure::Park), deadly);
+    take_over(&database, engine).await;
 }
 
 /// A worker that may start two jobs within ten minutes.
@@ -92,15 +105,11 @@ async fn keeps_to_a_rate(database: Database) {
 
 /// A relay alone, with so many events in a batch.
 async fn relays(database: Database, batch: i32) {
-    let _engine = Engine::builder(database)
-        .lease(Duration::from_secs(1))
+    let engine = Engine::builder(database.clone())
         .poll_interval(Duration::from_millis(100))
         .relay_retry_wait(Duration::from_millis(10))
-        .relay_batch(batch)
-        .start()
-        .await
-        .unwrap();
-    std::future::pending::<()>().await;
+        .relay_batch(batch);
+    take_over(&database, engine).await;
 }
 
 /// A worker and relay whose clock is not the database's: one event fails, one is held.
@@ -165,14 +174,22 @@ impl Process {
         self.0.wait().unwrap()
     }
 
+    fn group(&self) -> Pid {
+        Pid::from_raw(self.0.id().cast_signed())
+    }
+
+    /// Sends it a signal.
+    pub(crate) fn signal(&self, signal: Signal) {
+        killpg(self.group(), signal).unwrap();
+    }
+
     /// Ends it by SIGKILL.
     pub(crate) fn kill(&mut self) {
         // A group that has been waited for may be somebody else's by now.
         if self.has_ended() {
             return;
         }
-        let group = format!("-{}", self.0.id());
-        let _ = Command::new("kill").args(["-KILL", "--", &group]).stderr(Stdio::null()).status();
+        let _ = killpg(self.group(), Signal::SIGKILL);
         // A killed `faketime` leaves these behind, and the next one with its process id would fail.
         for name in ["faketime_shm", "sem.faketime_sem"] {
             let _ = std::fs::remove_file(format!("/dev/shm/{name}_{}", self.0.id()));

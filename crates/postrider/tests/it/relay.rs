@@ -6,7 +6,8 @@ use postrider_testkit::wait_until;
 use crate::fixture::{Fixture, PATIENCE};
 use crate::process::Process;
 
-/// Waits until relays have looked at what is owed `looks` more times.
+/// Waits until relays have looked at what is owed about `looks` more times. PostgreSQL reports
+/// scans about a second late, so ask for several seconds' worth.
 pub(crate) async fn relays_scan(fixture: &Fixture, looks: i64) {
     let sql = "select coalesce(idx_scan, 0) + coalesce(seq_scan, 0) from pg_stat_user_tables
                where schemaname = 'postrider' and relname = 'owed'";

@@ -20,6 +20,7 @@ async fn jobs_of_dead_sessions_are_pending_again_discarded_or_cancelled_each_onc
     fixture.client.batch_execute(prepare).await.unwrap();
     let pending = fixture.count("select count(*) from postrider.job where state = 'pending'").await;
     let engine = keeper(&fixture).await;
+    fixture.pass_a_lease(&engine).await;
     wait_until("nothing runs under a dead session", PATIENCE, async || {
         engine.maintain().await.unwrap();
         let left = fixture.count("select count(*) from postrider.lease").await;

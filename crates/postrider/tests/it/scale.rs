@@ -10,6 +10,8 @@ use crate::support::{Seen, eager};
 
 const TYPES: usize = 10_000;
 const SUBSCRIPTIONS: usize = 1_000;
+/// The looks at owed events that the start of an engine, three events and the test itself take.
+const LOOKS_FOR_WORK: i64 = 40;
 
 /// How much memory this process has in use, in MiB.
 fn memory_mib() -> usize {
@@ -61,6 +63,7 @@ async fn ten_thousand_types_and_a_thousand_subscriptions_are_declared_fanned_out
 async fn a_writer_that_stays_open_is_waited_for_without_a_busy_loop_and_others_pass_it() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
+    let started = Instant::now();
     let engine = fixture
         .engine()
         .poll_interval(std::time::Duration::from_secs(1))
@@ -77,16 +80,13 @@ async fn a_writer_that_stays_open_is_waited_for_without_a_busy_loop_and_others_p
         fixture.wait_count(completed, n).await;
     }
     // Ten minutes are a hundred looks here: the relay has looked again, and not for the fun of it.
-    relays_scan(&fixture, 5).await;
-    let started = Instant::now();
-    let before = looks(&fixture).await;
     relays_scan(&fixture, 100).await;
-    let (looks, spent) = (looks(&fixture).await - before, started.elapsed());
     // It asks for the wake lock for 25 ms and waits for 50, with one scan each time: 13 a second,
-    // and 5 of its watermark. The slower the machine, the fewer.
-    #[expect(clippy::cast_precision_loss, reason = "small numbers")]
-    let each_second = looks as f64 / spent.as_secs_f64();
-    assert!(each_second < 25.0, "{looks} looks in {spent:?}");
+    // and 5 of its watermark. Counted from the start, a slow machine and late statistics can only
+    // lower the number.
+    let (looks, spent) = (looks(&fixture).await, started.elapsed());
+    let paced = i64::try_from(spent.as_millis() / 40).unwrap();
+    assert!(looks < LOOKS_FOR_WORK + paced, "{looks} looks in {spent:?}");
     open.commit().await.unwrap();
     fixture.wait_count(completed, 4).await;
     engine.shutdown().await;

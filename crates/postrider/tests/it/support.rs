@@ -4,14 +4,11 @@ use std::future::Future;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use postrider::{Delivery, Policy, Subscription};
+use postrider::{Delivery, Handle, Policy, Subscription, for_tests};
 use postrider_testkit::wait_until;
+use tokio_postgres::Client;
 
 use crate::fixture::{Fixture, PATIENCE};
-
-/// The lease of an engine that is to take the jobs of dead processes soon: it waits for as long as
-/// its own before it takes anybody for dead.
-pub(crate) const HEIR: Duration = Duration::from_secs(2);
 
 /// One run of a handler.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -108,6 +105,20 @@ impl Fixture {
         self.wait_count(sql, 0)
     }
 
+    /// Lets the leases of all engines but `heir`, which started last, run out.
+    pub(crate) async fn pass_a_lease(&self, heir: &Handle) {
+        pass_a_lease(&self.client, heir).await;
+    }
+
+    /// Waits until PostgreSQL's statistics count all that engines did. A server process reports
+    /// late, at the latest when it exits, so every engine must have stopped.
+    #[track_caller]
+    pub(crate) fn wait_for_statistics(&self) -> impl Future<Output = ()> {
+        let sql = "select count(*) from pg_stat_activity
+            where datname = current_database() and application_name like 'postrider%'";
+        self.wait_count(sql, 0)
+    }
+
     /// Records `count` events with subjects `{prefix}1` and so on, in one transaction.
     pub(crate) async fn record_many(&self, event_type: &str, prefix: &str, count: i32) {
         let sql = "select count(postrider.record($1, $2 || n)) from generate_series(1, $3) n";
@@ -133,6 +144,18 @@ impl Fixture {
             select id from new";
         self.client.query_one(sql, &[&name, &types]).await.unwrap().get(0)
     }
+}
+
+/// Moves the clock of leases forward by one lease of `heir`, the engine that started last. In that
+/// time `heir` stays connected and no other session is renewed, so its next rescue expires them.
+pub(crate) async fn pass_a_lease(client: &Client, heir: &Handle) {
+    let lease = for_tests::advance_connected_time(heir).as_secs_f64();
+    let earlier = "update postrider.session
+        set started_at = started_at - make_interval(secs => $1),
+          expires_at = expires_at - make_interval(secs => $1)
+        where ended_at is null
+          and id <> (select id from postrider.session order by started_at desc limit 1)";
+    client.execute(earlier, &[&lease]).await.unwrap();
 }
 
 /// A subscription with a policy that retries almost at once.

@@ -120,10 +120,7 @@ async fn nobody_walks_over_deleted_owed_rows_that_an_open_transaction_keeps_in_t
     fixture.wait_count(FANNED_OUT, 40).await;
     fixture.admin().await.overview().await.unwrap();
     engine.shutdown().await;
-    // Server processes tell what they read when they end, at the latest.
-    let others = "select count(*) from pg_stat_activity
-        where datname = current_database() and application_name like 'postrider%'";
-    fixture.wait_count(others, 0).await;
+    fixture.wait_for_statistics().await;
     let read = "select idx_tup_read from pg_stat_user_indexes where indexrelname = 'owed_pkey'";
     let read = fixture.count(read).await;
     // They are searched once or twice when a transaction has ended that was open at the start.

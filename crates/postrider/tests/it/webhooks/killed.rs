@@ -23,7 +23,6 @@ pub(crate) fn webhooks() -> Webhooks {
 /// The other process: sends webhooks until it is killed.
 pub(crate) async fn delivers(database: Database) {
     let _engine = Engine::builder(database)
-        .lease(Duration::from_secs(3))
         .poll_interval(Duration::from_millis(100))
         .webhooks(webhooks())
         .start()
@@ -52,6 +51,7 @@ async fn a_kill_between_request_and_settle_makes_one_more_request_with_the_same_
     process.kill();
     gate.open();
     let engine = stage.engine().await;
+    stage.fixture.pass_a_lease(&engine).await;
     stage.fixture.wait_finished().await;
     engine.shutdown().await;
     let [first, second] = receiver.seen().try_into().unwrap();
