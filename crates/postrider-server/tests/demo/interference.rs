@@ -1,7 +1,8 @@
 //! How the demo handles signals, other demos and schemas that it does not own.
 
-use std::process::Stdio;
 
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
 use postrider_testkit::{TestDatabase, wait_until};
 use tokio::process::{Child, Command};
 use tokio_postgres::Client;
@@ -29,8 +30,8 @@ async fn running(database: &TestDatabase, client: &Client) -> Child {
     child
 }
 
-async fn send(signal: &str, pid: &str) {
-    assert!(Command::new("kill").args([signal, pid]).status().await.unwrap().success());
+fn send(signal: Signal, pid: &str) -> nix::Result<()> {
+    kill(Pid::from_raw(pid.parse().unwrap()), signal)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -58,7 +59,7 @@ async fn a_second_demo_in_the_same_database_is_refused_and_an_interrupt_cleans_u
     let second = ended(&database, "--events 10").await;
     assert_eq!(second.code(), Some(2), "{second:#?}");
     assert!(second.errors.contains("another `postrider demo` is running"), "{second:#?}");
-    send("-INT", &first.id().unwrap().to_string()).await;
+    send(Signal::SIGINT, &first.id().unwrap().to_string()).unwrap();
     let first = end_of(first).await;
     assert_eq!(first.code(), Some(1), "{first:#?}");
     assert!(first.errors.contains("interrupted"), "{first:#?}");
@@ -101,8 +102,7 @@ async fn an_externally_killed_worker_is_reported_and_replaced() {
                 && let Some((pid, _)) = rest.split_once(')')
             {
                 // Repeating the kill is harmless: the process is already gone.
-                let _ =
-                    Command::new("kill").args(["-KILL", pid]).stderr(Stdio::null()).status().await;
+                let _ = send(Signal::SIGKILL, pid);
             }
         }
         (text, errors)
@@ -111,7 +111,7 @@ async fn an_externally_killed_worker_is_reported_and_replaced() {
     let (text, _errors) =
         tokio::time::timeout(TIMEOUT, reader).await.expect("it is replaced in time").unwrap();
     assert!(text.contains("ended unexpectedly (signal 9)"), "{text}");
-    send("-TERM", &child.id().unwrap().to_string()).await;
+    send(Signal::SIGTERM, &child.id().unwrap().to_string()).unwrap();
     child.wait().await.unwrap();
     assert_eq!(schemas(&client).await, 0);
     database.drop().await;

@@ -6,7 +6,6 @@ use reqwest::StatusCode;
 use serde_json::{Value, json};
 use tokio::process::Command;
 
-use crate::browser::goes_without;
 use crate::endpoints::declare;
 use crate::http::{Served, read_json};
 
@@ -54,10 +53,7 @@ async fn every_response_matches_the_openapi_document() {
     command.args(["--seed", "1", "--request-timeout", "30", "--suppress-health-check", "all"]);
     let output = command.output().await;
     std::fs::remove_dir_all(&place).unwrap();
-    let Ok(output) = output else {
-        goes_without("schemathesis (pip install schemathesis)");
-        return;
-    };
+    let output = output.expect("schemathesis starts; `cargo xtask setup` installs it");
     let said = [output.stdout, output.stderr].concat();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&said));
     // Without its token it would have seen refusals alone.

@@ -55,7 +55,7 @@ async fn showing_a_subscription_reports_its_concerns() {
 #[tokio::test]
 async fn discarded_jobs_are_found_from_the_overview_and_retried_by_selection_or_error() {
     let served = troubled(&[]).await;
-    let Some(browser) = Browser::start(&served.url).await else { return };
+    let browser = Browser::start(&served.url).await;
     browser.open("/subscriptions/mail").await;
     shows(&browser, "#state", "failing").await;
     shows(&browser, "#lag", "Discarded 6").await;
@@ -101,7 +101,7 @@ async fn discarded_jobs_are_found_from_the_overview_and_retried_by_selection_or_
 #[tokio::test]
 async fn a_failing_endpoint_is_tried_from_the_overview_and_brought_back_by_a_test() {
     let served = Served::start().await;
-    let Some(browser) = Browser::start(&served.url).await else { return };
+    let browser = Browser::start(&served.url).await;
     let (_receiver, url) = receiver(&served, &["--answer", "500", "--times", "6"]).await;
     declare(&served).await;
     let new = json!({ "url": url, "types": ["**"] });

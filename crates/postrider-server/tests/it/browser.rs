@@ -1,8 +1,5 @@
 //! Headless Chromium, driven through chromedriver with the few WebDriver commands that the tests
-//! need. A library would add thirty crates.
-//!
-//! Without a browser these tests pass with a notice, but fail under `cargo xtask ci`.
-//! `cargo xtask setup` installs both programs.
+//! need. `cargo xtask test --full` installs both programs.
 
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -31,13 +28,6 @@ pub(crate) struct Browser {
     _driver: Child,
 }
 
-/// Says what a test goes without. Where none may, as in `cargo xtask ci`, it fails.
-pub(crate) fn goes_without(what: &str) {
-    let may_not = std::env::var_os("POSTRIDER_TEST_ALL").is_some_and(|set| !set.is_empty());
-    assert!(!may_not, "missing: {what}");
-    eprintln!("not run: {what}");
-}
-
 /// What keeps the browser from calling home, and from a sandbox that root cannot have.
 fn arguments() -> Vec<&'static str> {
     let mut arguments = vec![
@@ -61,18 +51,14 @@ fn arguments() -> Vec<&'static str> {
 }
 
 impl Browser {
-    /// Starts one, or says that there is none.
-    pub(crate) async fn start(url: &str) -> Option<Self> {
-        let driver = Command::new("chromedriver")
+    pub(crate) async fn start(url: &str) -> Self {
+        let mut driver = Command::new("chromedriver")
             .arg("--port=0")
             .stdout(Stdio::piped())
             .stderr(Stdio::null())
             .kill_on_drop(true)
-            .spawn();
-        let Ok(mut driver) = driver else {
-            goes_without("chromedriver (apt-get install chromium-driver)");
-            return None;
-        };
+            .spawn()
+            .expect("chromedriver starts; `cargo xtask setup` installs it");
         let mut lines = BufReader::new(driver.stdout.take().unwrap()).lines();
         let port = loop {
             let line = lines.next_line().await.unwrap().expect("chromedriver says its port");
@@ -87,7 +73,7 @@ impl Browser {
         let options = json!({ "goog:chromeOptions": { "args": arguments() } });
         let opened = browser.tell("", json!({ "capabilities": { "alwaysMatch": options } })).await;
         browser.session = format!("{}/{}", browser.session, opened["sessionId"].as_str().unwrap());
-        Some(browser)
+        browser
     }
 
     /// Gives a command and returns the value of its answer, or what went wrong.
@@ -223,8 +209,7 @@ impl Browser {
     /// it checks contrast alone, since nothing else changes.
     pub(crate) async fn barriers_in_view(&self, label: &str) -> Vec<String> {
         if self.run("return !window.axe").await == true {
-            let Some(axe) = axe() else { return Vec::new() };
-            self.run(&axe).await;
+            self.run(&axe()).await;
         }
         let mut barriers = Vec::new();
         let contrast = "runOnly: ['color-contrast']";
@@ -249,12 +234,8 @@ impl Browser {
 }
 
 /// The text of axe-core, as `cargo xtask setup` installs it.
-fn axe() -> Option<String> {
+fn axe() -> String {
     let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..");
     let path = root.join("target/ci-tools/node_modules/axe-core/axe.min.js");
-    let text = std::fs::read_to_string(path).ok();
-    if text.is_none() {
-        goes_without("axe-core (npm install --prefix target/ci-tools axe-core)");
-    }
-    text
+    std::fs::read_to_string(path).expect("axe-core is there; `cargo xtask setup` installs it")
 }

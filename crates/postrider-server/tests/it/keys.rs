@@ -39,7 +39,7 @@ async fn keys_are_paused_listed_released_and_limited() {
 #[tokio::test]
 async fn held_keys_go_on_by_hand_with_the_delivery_that_failed_or_without_it() {
     let served = Served::start().await;
-    let Some(browser) = Browser::start(&served.url).await else { return };
+    let browser = Browser::start(&served.url).await;
     let program = &served.program;
     program.ok(&["types", "declare", "order.placed"]).await;
     let create = ["subscriptions", "create", "ledger", "--type", "order.*", "--in-order", "park"];

@@ -169,7 +169,7 @@ const ALL: &[(&str, &str, &str, &str, &str)] = &[
 async fn every_button_does_what_it_says() {
     let served = Served::start().await;
     served.program.client.batch_execute(FILL).await.unwrap();
-    let Some(browser) = Browser::start(&served.url).await else { return };
+    let browser = Browser::start(&served.url).await;
     for (path, button, says, happened) in BUTTONS {
         browser.open(path).await;
         browser.press(button).await;
@@ -201,7 +201,7 @@ async fn every_button_does_what_it_says() {
 #[tokio::test]
 async fn people_sign_in_with_a_token_and_out_again() {
     let served = Served::start().await;
-    let Some(browser) = Browser::start(&served.url).await else { return };
+    let browser = Browser::start(&served.url).await;
     let token = served.token("alice", "viewer").await;
     let sessions = "select count(*) from postrider.web_session";
     browser.open("/jobs").await;
@@ -223,7 +223,7 @@ async fn people_sign_in_with_a_token_and_out_again() {
 async fn a_page_follows_what_happens_and_can_be_used_with_the_keyboard_alone() {
     let served = Served::start().await;
     served.program.client.batch_execute(FILL).await.unwrap();
-    let Some(browser) = Browser::start(&served.url).await else { return };
+    let browser = Browser::start(&served.url).await;
     browser.open("/events").await;
     served.program.ok(&["record", "order.placed", "order:live"]).await;
     wait_until("the new event is on the page", PATIENCE, async || {
@@ -253,7 +253,7 @@ async fn a_page_follows_what_happens_and_can_be_used_with_the_keyboard_alone() {
 /// Checks accessibility and width on a desktop, a tablet and a phone. A page is loaded once.
 async fn check_pages(paths: impl Iterator<Item = &'static str>) {
     let served = Served::start().await;
-    let Some(browser) = Browser::start(&served.url).await else { return };
+    let browser = Browser::start(&served.url).await;
     served.program.client.batch_execute(FILL).await.unwrap();
     let mut found = Vec::new();
     for path in paths {
@@ -289,7 +289,7 @@ async fn all_other_pages_are_accessible_and_fit_every_screen() {
 #[tokio::test]
 async fn empty_pages_are_accessible_and_payloads_are_escaped() {
     let served = Served::start().await;
-    let Some(browser) = Browser::start(&served.url).await else { return };
+    let browser = Browser::start(&served.url).await;
     let mut found = Vec::new();
     for path in ["/", "/events", "/jobs", "/periodic", "/subscriptions", "/keys"] {
         found.extend(browser.barriers(path).await);

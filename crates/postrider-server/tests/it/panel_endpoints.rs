@@ -9,7 +9,7 @@ use crate::http::{Served, read_json};
 #[tokio::test]
 async fn an_endpoint_is_made_changed_tested_disabled_and_deleted_by_hand() {
     let served = Served::start().await;
-    let Some(browser) = Browser::start(&served.url).await else { return };
+    let browser = Browser::start(&served.url).await;
     let (receiver, url) = receiver(&served, &[]).await;
     declare(&served).await;
     let count = async |sql: &str| served.program.count(sql).await;
@@ -61,7 +61,7 @@ async fn an_endpoint_is_made_changed_tested_disabled_and_deleted_by_hand() {
 #[tokio::test]
 async fn a_failed_delivery_is_found_from_its_event_and_sent_again_by_hand() {
     let served = Served::start().await;
-    let Some(browser) = Browser::start(&served.url).await else { return };
+    let browser = Browser::start(&served.url).await;
     // Fails once, with a body that must stay text.
     let (_receiver, url) = receiver(&served, &["--answer", "404", "--times", "1"]).await;
     declare(&served).await;

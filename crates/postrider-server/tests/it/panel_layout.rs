@@ -59,7 +59,7 @@ fn kind_of(path: &str) -> String {
 async fn long_texts_fit_every_page_at_every_width() {
     let long = "unbreakable".repeat(9);
     let served = Served::serve(Program::migrated().await, &["--portal-name", &long]).await;
-    let Some(browser) = Browser::start(&served.url).await else { return };
+    let browser = Browser::start(&served.url).await;
     fill(&served, &long).await;
     let mut pending = PAGES.map(|path| path.replace("mail", &format!("mail{long}"))).to_vec();
     pending.extend(["/events/5".to_owned(), format!("/jobs/{long}"), link(&served, &long).await]);

@@ -214,7 +214,7 @@ async fn the_portal_has_the_operators_name_and_colour_and_only_its_site_may_fram
 #[tokio::test]
 async fn a_tenant_makes_an_endpoint_and_repeats_a_delivery_by_hand() {
     let served = Served::start().await;
-    let Some(browser) = Browser::start(&served.url).await else { return };
+    let browser = Browser::start(&served.url).await;
     declare(&served).await;
     let (_receiver, url) = receiver(&served, &[]).await;
     let base = link(&served, "acme").await;

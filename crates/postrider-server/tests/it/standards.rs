@@ -7,7 +7,6 @@ use serde_json::{Map, Value, json};
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 
-use crate::browser::goes_without;
 use crate::http::Served;
 use crate::program::{Program, ended};
 
@@ -17,9 +16,7 @@ const TOOLS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/ci-tools"
 /// Pipes a document into a validator, which must accept it.
 async fn validate(interpreter: &str, arguments: &[&str], document: &str) {
     let tools = Path::new(TOOLS);
-    if !tools.join("node_modules/@asyncapi/parser").is_dir() {
-        return goes_without("the validators (cargo xtask setup)");
-    }
+    assert!(tools.join("node_modules/@asyncapi/parser").is_dir(), "run `cargo xtask setup`");
     let installed = tools.join("bin").join(interpreter);
     let mut child = Command::new(if installed.is_file() { installed } else { interpreter.into() })
         .args(arguments)

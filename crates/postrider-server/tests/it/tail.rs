@@ -1,6 +1,7 @@
 //! `postrider tail`.
 
-use nix::sys::signal::Signal;
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
 use postrider_testkit::wait_until;
 
 use crate::program::{PATIENCE, Program};
@@ -181,8 +182,8 @@ async fn killing_tail_kills_running_commands_but_not_the_children_of_finished_on
     tail.exit_code().await;
     wait_until_gone(line.trim_start_matches("pid ")).await;
     let left = left.trim_start_matches("left ");
-    let ended = std::process::Command::new("kill").arg(left).status().unwrap();
-    assert!(ended.success(), "what the first command left in the background is its own affair");
+    let ended = kill(Pid::from_raw(left.parse().unwrap()), Signal::SIGTERM);
+    assert!(ended.is_ok(), "what the first command left in the background is its own affair");
 }
 
 #[tokio::test]

@@ -32,7 +32,7 @@ async fn two_orders(arguments: &[&str]) -> (Served, String, String) {
 #[tokio::test]
 async fn the_event_page_shows_what_became_of_an_event_and_why() {
     let (served, url, delivery) = two_orders(&[]).await;
-    let Some(browser) = Browser::start(&served.url).await else { return };
+    let browser = Browser::start(&served.url).await;
     let shows = async |css: &str, words: &str| {
         let text = browser.text(css).await;
         assert!(text.contains(words), "no {words:?} in {css}: {text}");

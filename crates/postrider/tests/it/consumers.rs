@@ -98,32 +98,30 @@ async fn install(program: impl AsRef<std::ffi::OsStr>, arguments: &[&str]) {
     assert!(output.status.success(), "{arguments:?}: {said}");
 }
 
-async fn is_there(program: &str) -> bool {
-    Command::new(program).arg("--version").output().await.is_ok()
+/// The command of the consumer in Rust.
+fn rust_command() -> (PathBuf, Vec<String>) {
+    let part = ["--exact", "consumers::rust_part", "--nocapture"].map(str::to_owned);
+    (std::env::current_exe().unwrap(), part.to_vec())
 }
 
-/// The command of each consumer whose language is there, with its libraries beside the build.
-async fn commands() -> Vec<(PathBuf, Vec<String>)> {
-    let part = ["--exact", "consumers::rust_part", "--nocapture"].map(str::to_owned);
-    let mut commands = vec![(std::env::current_exe().unwrap(), part.to_vec())];
+/// The command of the consumer in Python.
+fn python_command() -> (PathBuf, Vec<String>) {
+    (PYTHON.into(), vec![format!("{EXAMPLES}/python/consumer.py")])
+}
+
+/// The command of the consumer in Node, with its libraries beside the build.
+async fn node_command() -> (PathBuf, Vec<String>) {
     let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("consumers");
     let at = |path: &str| place.join(path).to_str().unwrap().to_owned();
-    commands.push((PYTHON.into(), vec![format!("{EXAMPLES}/python/consumer.py")]));
-    if is_there("npm").await {
-        // Compile the client into a project of its own, which shares the client's driver.
-        let (source, client) =
-            (format!("{CLIENTS}/node"), at("node/node_modules/postrider-client"));
-        let _ = std::fs::remove_dir_all(at("node"));
-        let output = format!("{client}/dist");
-        install("npm", &["run", "--prefix", &source, "prepack", "--", "--outDir", &output]).await;
-        std::fs::copy(format!("{source}/package.json"), format!("{client}/package.json")).unwrap();
-        symlink(format!("{source}/node_modules/pg"), at("node/node_modules/pg")).unwrap();
-        std::fs::copy(format!("{EXAMPLES}/node/consumer.mjs"), at("node/consumer.mjs")).unwrap();
-        commands.push(("node".into(), vec![at("node/consumer.mjs")]));
-    } else {
-        eprintln!("npm is missing: the consumer for Node was not run");
-    }
-    commands
+    // Compile the client into a project of its own, which shares the client's driver.
+    let (source, client) = (format!("{CLIENTS}/node"), at("node/node_modules/postrider-client"));
+    let _ = std::fs::remove_dir_all(at("node"));
+    let output = format!("{client}/dist");
+    install("npm", &["run", "--prefix", &source, "prepack", "--", "--outDir", &output]).await;
+    std::fs::copy(format!("{source}/package.json"), format!("{client}/package.json")).unwrap();
+    symlink(format!("{source}/node_modules/pg"), at("node/node_modules/pg")).unwrap();
+    std::fs::copy(format!("{EXAMPLES}/node/consumer.mjs"), at("node/consumer.mjs")).unwrap();
+    ("node".into(), vec![at("node/consumer.mjs")])
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -136,8 +134,7 @@ async fn the_payment_service_of_the_examples_pays_once_for_an_event_that_comes_t
         .spawn()
         .unwrap();
     let mut said = BufReader::new(service.stdout.take().unwrap()).lines();
-    let consumer = vec![format!("{EXAMPLES}/python/consumer.py")];
-    let mut stage = Stage::set((PYTHON.into(), consumer)).await;
+    let mut stage = Stage::set(python_command()).await;
     let listening = said.next_line().await.unwrap().unwrap();
     stage.payments.url = listening.rsplit(' ').next().unwrap().to_owned();
     for words in [": paid", ": asked 2 times, paid once"] {
@@ -234,20 +231,29 @@ impl Stage {
     }
 }
 
+async fn killed_at_any_step_it_pays_once_and_enters_once(command: (PathBuf, Vec<String>)) {
+    let mut stage = Stage::set(command).await;
+    for (step, entries) in STEPS.into_iter().zip([0, 0, 0, 1]) {
+        stage.kill_while(step).await;
+        let found = stage.fixture.count("select count(*) from ledger").await;
+        assert_eq!(found, entries, "{:?}, killed while {step}", stage.command);
+    }
+    // Acknowledged at last; and delivered again, as if that had been lost.
+    for _ in 0..2 {
+        assert!(stage.deliver().await.wait().await.unwrap().success(), "{:?}", stage.command);
+    }
+    assert_eq!(stage.payments.asked(), [6], "one payment, asked for under one key");
+    assert_eq!(stage.fixture.texts("select amount::text from ledger").await, ["12"]);
+}
+
 #[tokio::test(flavor = "multi_thread")]
-async fn a_consumer_killed_at_any_step_pays_once_and_enters_once_in_every_language() {
-    for command in commands().await {
-        let mut stage = Stage::set(command).await;
-        for (step, entries) in STEPS.into_iter().zip([0, 0, 0, 1]) {
-            stage.kill_while(step).await;
-            let found = stage.fixture.count("select count(*) from ledger").await;
-            assert_eq!(found, entries, "{:?}, killed while {step}", stage.command);
-        }
-        // Acknowledged at last; and delivered again, as if that had been lost.
-        for _ in 0..2 {
-            assert!(stage.deliver().await.wait().await.unwrap().success(), "{:?}", stage.command);
-        }
-        assert_eq!(stage.payments.asked(), [6], "one payment, asked for under one key");
-        assert_eq!(stage.fixture.texts("select amount::text from ledger").await, ["12"]);
+async fn a_consumer_killed_at_any_step_pays_once_and_enters_once() {
+    killed_at_any_step_it_pays_once_and_enters_once(rust_command()).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn consumers_in_python_and_node_killed_at_any_step_pay_once_and_enter_once() {
+    for command in [python_command(), node_command().await] {
+        killed_at_any_step_it_pays_once_and_enters_once(command).await;
     }
 }

@@ -9,16 +9,12 @@ use tokio::process::Command;
 
 use super::operations::{server_with_roles, url_of};
 use super::{ROOT, Shell, blocks, page};
-use crate::browser::goes_without;
 use crate::program::{PATIENCE, Running, end};
 
-/// Validates the manifests and returns the pod's specification, if the validator is installed.
-async fn pod() -> Option<Value> {
+/// Validates the manifests and returns the pod's specification.
+async fn pod() -> Value {
     let tools = Path::new(ROOT).join("target/ci-tools/bin");
-    if !tools.join("kubernetes-validate").is_file() {
-        goes_without("kubernetes-validate (cargo xtask setup)");
-        return None;
-    }
+    assert!(tools.join("kubernetes-validate").is_file(), "run `cargo xtask setup`");
     let mut python = Command::new(tools.join("python3"));
     python.args(["crates/postrider-server/tests/validators/manifests.py", "deploy/kubernetes"]);
     python.current_dir(ROOT);
@@ -31,7 +27,7 @@ async fn pod() -> Option<Value> {
     }
     let port = &template["spec"]["containers"][0]["ports"][0];
     assert_eq!(service["ports"][0]["targetPort"], port["name"]);
-    Some(template["spec"].clone())
+    template["spec"].clone()
 }
 
 /// Returns a container's environment and command. `calls` are the page's arguments to `kubectl`.
@@ -59,7 +55,7 @@ fn container(container: &Value, calls: &str) -> (Shell, String) {
 
 #[tokio::test]
 async fn the_pod_starts_with_least_privileges_and_outlives_its_database() {
-    let Some(pod) = pod().await else { return };
+    let pod = pod().await;
     let mut server = server_with_roles().await;
     let [script] = blocks(&page("docs/kubernetes.md"), "sh");
     let operator = Shell::new()

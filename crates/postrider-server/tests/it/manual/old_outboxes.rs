@@ -53,7 +53,7 @@ async fn debezium_s_table_reaches_its_topic_with_the_same_keys_ids_and_values() 
     use postrider_embedded::{BrokerKind, PrivateBroker};
 
     let (served, text) = (crate::http::Served::start().await, page("docs/migrating/debezium.md"));
-    let Some(shell) = super::old_queues::shell(&served) else { return };
+    let shell = super::old_queues::shell(&served);
     let ([table, position, drop_slot], [adopt, resume, finish]) =
         (blocks(&text, "sql"), blocks(&text, "sh"));
     let broker = PrivateBroker::start(BrokerKind::Kafka).await.unwrap();

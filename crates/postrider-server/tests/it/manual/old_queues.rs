@@ -6,7 +6,6 @@ use std::path::Path;
 use nix::sys::signal::Signal;
 
 use super::{Shell, blocks, page};
-use crate::browser::goes_without;
 use crate::http::Served;
 use crate::program::{Program, Running};
 
@@ -19,13 +18,10 @@ const INSTALL_NODE_CLIENT: &str = "node clients/node/node_modules/typescript/bin
     cp clients/node/package.json node_modules/postrider-client";
 
 /// Returns a shell that has our client packages and those of the other systems.
-pub(super) fn shell(served: &Served) -> Option<Shell> {
+pub(super) fn shell(served: &Served) -> Shell {
     let root = Path::new("../..").canonicalize().unwrap();
     let tools = root.join("target/ci-tools");
-    if !tools.join("node_modules/pg-boss").is_dir() {
-        goes_without("the packages of other queues (cargo xtask setup)");
-        return None;
-    }
+    assert!(tools.join("node_modules/pg-boss").is_dir(), "run `cargo xtask setup`");
     let shell = Shell::on(&served.program.db.url());
     let modules = shell.directory.join("node_modules");
     std::fs::create_dir(&modules).unwrap();
@@ -36,14 +32,14 @@ pub(super) fn shell(served: &Served) -> Option<Shell> {
     let (_, path) = shell.variables.iter().find(|(name, _)| name == "PATH").unwrap();
     let path = format!("{0}/bin:{0}/node_modules/.bin:{path}", tools.display());
     let shell = shell.with("PATH", &path).with("PYTHONPATH", ".:clients/python/src");
-    Some(shell.with("PYTHONUNBUFFERED", "1").with("POSTRIDER_URL", &served.url))
+    shell.with("PYTHONUNBUFFERED", "1").with("POSTRIDER_URL", &served.url)
 }
 
 /// Follows a guide whose programs are `files`: the old producer, the new worker and the new
 /// producer, after any others. `install` prepares what the guide takes for granted.
 async fn follow(text: &str, files: &[(&str, String)], install: &str, old_worker: &str) {
     let served = Served::start().await;
-    let Some(shell) = shell(&served) else { return };
+    let shell = shell(&served);
     for (name, code) in files {
         let path = shell.directory.join(name);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();

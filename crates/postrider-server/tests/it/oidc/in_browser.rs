@@ -30,7 +30,7 @@ async fn a_person_is_refused_then_signs_in_reaches_the_page_asked_for_and_signs_
     let logout = format!("{}/logout", provider.issuer);
     let more = ["--oidc-name", "Example ID", "--oidc-sign-out-address", &logout];
     let served = serve(&provider, &more).await;
-    let Some(browser) = Browser::start(&served.url).await else { return };
+    let browser = Browser::start(&served.url).await;
     browser.open("/jobs?state=discarded").await;
     assert_eq!(browser.text("h1").await, "Sign in");
     examine(&browser, "sign-in").await;
