@@ -1,7 +1,7 @@
 //! Development tasks, run as `cargo xtask TASK`.
 
 mod build;
-mod ci;
+mod check;
 mod clients;
 mod compare;
 mod deploy;
@@ -28,12 +28,14 @@ Development tasks.
 Usage: cargo xtask TASK
 
 Tasks:
-  test [-- ARGUMENTS]  run the tests against private services; takes `cargo test` arguments.
-                       Installs missing tools first; `test --anyway` continues if that fails
+  test [-- ARGUMENTS]  the basic tests, which need only Rust and PostgreSQL; takes the arguments
+                       of `cargo test`
+  test --full          all tests: also browsers, brokers, other languages, old programs, torture
+                       and long runs. Installs their tools; `--anyway` continues if that fails
   setup                install the tools that tests and checks need
   tidy                 check the project rules that no other tool covers
   quick                formatting, tidy, lints and unit tests; under a minute after a small change
-  ci                   everything that must pass before a change is merged
+  check                all lints and checks; .ci/run adds both tiers of tests
   mutants [NAMES]      break statements on purpose, and check that tests or torture runs notice
   compare [OPTIONS]    measure Postrider beside other PostgreSQL job queues; see --help
   package [PARTS]      build the portable program and its packages in target/dist; see --help
@@ -44,8 +46,8 @@ Tasks:
 
 Examples:
   cargo xtask test
-  cargo xtask test -- -p postrider retry
-  cargo xtask test -- -p postrider retry -- --nocapture";
+  cargo xtask test -- retry -- --nocapture
+  cargo xtask test --full -- -p postrider-sinks kafka";
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> ExitCode {
@@ -54,7 +56,7 @@ async fn main() -> ExitCode {
         Some((task, rest)) => (task.as_str(), rest),
         None => ("help", &[][..]),
     };
-    if ["test", "ci", "mutants"].contains(&task) {
+    if ["test", "mutants"].contains(&task) {
         memory::use_for_temp_files();
     }
     // All tasks run in the root of the repository.
@@ -65,11 +67,11 @@ async fn main() -> ExitCode {
         return fail(&error.into());
     }
     let result = match (task, rest) {
-        ("test", rest) => test::run(rest, Vec::new()).await,
+        ("test", rest) => test::run(rest).await,
         ("setup", []) => setup::run(Purpose::Everything, false).await,
         ("tidy", []) => tidy::run().await,
         ("quick", []) => quick::run().await,
-        ("ci", []) => ci::run().await,
+        ("check", []) => check::run().await,
         ("mutants", rest) => mutants::run(rest).await,
         ("compare", rest) => compare::run(rest).await,
         ("package", rest) => package::build(rest).await,
@@ -80,7 +82,7 @@ async fn main() -> ExitCode {
             println!("{HELP}");
             return ExitCode::SUCCESS;
         }
-        ("setup" | "tidy" | "quick" | "ci", [argument, ..]) => {
+        ("setup" | "tidy" | "quick" | "check", [argument, ..]) => {
             Err(anyhow::anyhow!("`cargo xtask {task}` takes no arguments, but got {argument:?}"))
         }
         (other, _) => Err(anyhow::anyhow!("unknown task {other:?}\n\n{HELP}")),

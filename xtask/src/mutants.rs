@@ -87,7 +87,7 @@ async fn judge_all(mutants: &[Mutant], services: &Services, scratch: &Path) -> a
     Ok(())
 }
 
-/// Builds the tests as `cargo xtask test` does, and returns the program of [`PACKAGE`]'s.
+/// Builds the tests as `cargo xtask test --full` does, and returns the program of [`PACKAGE`]'s.
 async fn build_tests() -> anyhow::Result<PathBuf> {
     let mut build = build::cargo(["build", "--workspace", "--all-features", "--locked"]);
     build.args(["--test=it", "--message-format=json-render-diagnostics"]);
@@ -108,7 +108,7 @@ fn tests_of(
     filters: impl IntoIterator<Item = impl AsRef<OsStr>>,
     services: &Services,
 ) -> Command {
-    let mut tests = command(program, &["--test-threads=4", "--color=never"]);
+    let mut tests = command(program, &["--include-ignored", "--test-threads=4", "--color=never"]);
     tests.args(filters).current_dir(PACKAGE);
     tests.envs(services.environment()).env("POSTRIDER_IT_WORLDS", "mutant");
     tests

@@ -2,12 +2,14 @@
 //!
 //! A tool that cannot be installed is reported with the command that installs it, never skipped.
 
+mod download;
 mod install;
 mod projects;
 mod requirements;
 
 use crate::process::announce;
 use anyhow::bail;
+use postrider_embedded::{FindError, find_binaries};
 pub(crate) use projects::NODE_CLIENT;
 pub(crate) use requirements::PYTHON;
 use requirements::{
@@ -17,8 +19,10 @@ use requirements::{
 /// What a run is going to do.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Purpose<'a> {
-    /// The tests of these packages, or all tests when none is named.
-    Tests(&'a [String]),
+    /// The basic tier of tests.
+    BasicTier,
+    /// The full tier of tests, of these packages or of all when none is named.
+    FullTier(&'a [String]),
     /// All tests and all checks.
     Everything,
     /// Building the packages.
@@ -32,13 +36,14 @@ pub(crate) enum Purpose<'a> {
 impl Purpose<'_> {
     fn needs(self, need: &Requirement) -> bool {
         match (self, &need.scope) {
+            (Self::BasicTier, _) => need.name == "PostgreSQL",
             (Self::Packaging, Scope::Packaging) => true,
             (Self::Packaging, _) => FOR_PACKAGING.contains(&need.name),
             (Self::InstallTests, _) => FOR_INSTALL_TESTS.contains(&need.name),
             (Self::Comparison, _) => FOR_COMPARISON.contains(&need.name),
-            (_, Scope::Packaging) | (Self::Tests(_), Scope::Checks) => false,
-            (Self::Everything, _) | (Self::Tests(_), Scope::Tests) => true,
-            (Self::Tests(named), Scope::Packages(packages)) => may_select(named, packages),
+            (_, Scope::Packaging) | (Self::FullTier(_), Scope::Checks) => false,
+            (Self::Everything, _) | (Self::FullTier(_), Scope::FullTier) => true,
+            (Self::FullTier(named), Scope::Packages(packages)) => may_select(named, packages),
         }
     }
 
@@ -56,6 +61,23 @@ pub(crate) fn is_glob(name: &str) -> bool {
 /// selects all packages, and a glob is assumed to match.
 pub(crate) fn may_select(named: &[String], packages: &[&str]) -> bool {
     named.is_empty() || named.iter().any(|name| is_glob(name) || packages.contains(&name.as_str()))
+}
+
+/// Sets up PostgreSQL if there is none: as a system package where that is possible, and otherwise
+/// as a download.
+///
+/// # Errors
+///
+/// If that fails, or if the directory that the user named is unusable.
+pub(crate) async fn postgresql() -> anyhow::Result<()> {
+    match find_binaries() {
+        Ok(_) => Ok(()),
+        Err(FindError::NotFound { .. }) if install::is_possible() => {
+            run(Purpose::BasicTier, false).await
+        }
+        Err(FindError::NotFound { .. }) => download::and_start_again().await,
+        Err(error) => Err(error.into()),
+    }
 }
 
 /// Installs the tools missing for `purpose`. With `anyway`, installs the other tools even if the
@@ -109,18 +131,24 @@ mod tests {
     }
 
     #[test]
+    fn the_basic_tier_requires_only_postgresql() {
+        let needs = REQUIREMENTS.iter().filter(|need| Purpose::BasicTier.needs(need));
+        assert_eq!(needs.map(|need| need.name).collect::<Vec<_>>(), ["PostgreSQL"]);
+    }
+
+    #[test]
     fn tests_of_one_package_require_only_its_tools() {
         let core = ["postrider-core".to_owned()];
-        assert!(needed(Purpose::Tests(&core), "PostgreSQL"));
-        assert!(!needed(Purpose::Tests(&core), "Chromium"));
-        assert!(needed(Purpose::Tests(&["postrider-server".to_owned()]), "Chromium"));
-        assert!(needed(Purpose::Tests(&["postrider-*".to_owned()]), "Chromium"));
+        assert!(needed(Purpose::FullTier(&core), "PostgreSQL"));
+        assert!(!needed(Purpose::FullTier(&core), "Chromium"));
+        assert!(needed(Purpose::FullTier(&["postrider-server".to_owned()]), "Chromium"));
+        assert!(needed(Purpose::FullTier(&["postrider-*".to_owned()]), "Chromium"));
     }
 
     #[test]
     fn tests_do_not_require_the_tools_of_other_checks() {
-        assert!(needed(Purpose::Tests(&[]), "Chromium"));
-        assert!(!needed(Purpose::Tests(&[]), "cargo-deny"));
+        assert!(needed(Purpose::FullTier(&[]), "Chromium"));
+        assert!(!needed(Purpose::FullTier(&[]), "cargo-deny"));
         assert!(needed(Purpose::Everything, "cargo-deny"));
     }
 }

@@ -18,6 +18,11 @@ const UBUNTU_NAMES: [(&str, &str); 2] =
 /// The install command. Recommended packages are large and not needed.
 const APT_GET: [&str; 4] = ["apt-get", "install", "--yes", "--no-install-recommends"];
 
+/// Returns whether this process can install system packages.
+pub(super) fn is_possible() -> bool {
+    has("apt-get") && nix::unistd::geteuid().is_root()
+}
+
 /// Installs the missing system packages.
 ///
 /// # Errors
@@ -26,11 +31,10 @@ const APT_GET: [&str; 4] = ["apt-get", "install", "--yes", "--no-install-recomme
 /// contains the command to run.
 pub(super) async fn packages(missing: &[&Requirement]) -> anyhow::Result<()> {
     let has_apt = has("apt-get");
-    let is_root = nix::unistd::geteuid().is_root();
     let is_ubuntu = std::fs::read_to_string("/etc/os-release")
         .is_ok_and(|release| release.lines().any(|line| line == "ID=ubuntu"));
     let names = names(missing, has_apt, is_ubuntu);
-    if !(has_apt && is_root) {
+    if !is_possible() {
         let instructions = instructions(&names, has_apt, has("brew"), has("sudo"));
         bail!(
             "install these packages and run this again; the rest is automatic:\n\n{instructions}\n"

@@ -21,6 +21,11 @@ const WITHOUT_VALUE: [&str; 6] = [
 /// The packages with tests that need a broker.
 const WITH_BROKERS: [&str; 2] = ["postrider-server", "postrider-sinks"];
 
+/// The packages whose features include Kafka, which needs more than Rust to build.
+const WITH_KAFKA: [&str; 3] = ["postrider-cli", "postrider-server", "postrider-sinks"];
+/// The package whose tests run old programs.
+pub(super) const RELEASED: &str = "postrider-released";
+
 /// The parsed arguments.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Selection {
@@ -91,6 +96,23 @@ impl Selection {
         may_select(&self.packages, &WITH_BROKERS)
     }
 
+    /// Returns the arguments for `cargo test` in the basic tier.
+    pub(super) fn for_basic(&self) -> Vec<&str> {
+        let mut arguments = vec!["--no-fail-fast"];
+        if self.packages.is_empty() {
+            arguments.extend(["--workspace", "--exclude", RELEASED]);
+        } else if !may_select(&self.packages, &WITH_KAFKA) {
+            // Without the program, nothing turns on the features that tests require.
+            arguments.push("--all-features");
+        }
+        if !self.is_special {
+            arguments.push("--tests");
+        }
+        let given = self.for_cargo.iter().map(String::as_str).chain(["--"]);
+        arguments.extend(given.chain(self.for_programs.iter().map(String::as_str)));
+        arguments
+    }
+
     /// Returns the arguments for cargo-nextest.
     pub(super) fn for_nextest(&self) -> Vec<&str> {
         let scope = self.packages.is_empty().then_some("--workspace");
@@ -134,6 +156,14 @@ mod tests {
         assert_eq!(selected(&[]).for_nextest(), ["--workspace", "--"]);
         assert_eq!(selected(&["--", "retry"]).for_nextest(), ["--workspace", "retry", "--"]);
         assert_eq!(doc(&["retry"]).unwrap(), "--workspace -- retry");
+    }
+
+    #[test]
+    fn the_basic_tier_builds_neither_kafka_nor_old_programs() {
+        let basic = |arguments| selected(arguments).for_basic()[1..].join(" ");
+        assert_eq!(basic(&["x"]), "--workspace --exclude postrider-released --tests x --");
+        assert_eq!(basic(&["-p", "postrider"]), "--all-features --tests -p postrider --");
+        assert_eq!(basic(&["-p", "postrider-cli", "--lib"]), "-p postrider-cli --lib --");
     }
 
     #[test]

@@ -1,11 +1,10 @@
-//! `cargo xtask ci`: everything that must pass before a change is merged.
+//! `cargo xtask check`: everything but the tests that must pass before a change is merged.
 //!
-//! All checks run even after a failure. The cheapest run first and the tests last, so the test
-//! result is the last thing printed.
+//! All checks run even after a failure, the cheapest first.
 
 use crate::process::{Failed, announce, cargo, run as run_command, run_quietly};
 use crate::setup::{self, Purpose};
-use crate::{build, clients, compare, deploy, documentation, features, package, test, tidy};
+use crate::{build, clients, compare, deploy, documentation, features, package, tidy};
 use anyhow::ensure;
 use std::collections::BTreeSet;
 use std::process::Stdio;
@@ -39,7 +38,11 @@ pub(crate) async fn run() -> anyhow::Result<()> {
         tokio::join!(documentation::run(artifacts), features::run(artifacts));
     check(&mut failures, async { documented }).await?;
     check(&mut failures, async { chosen }).await?;
-    test::run(&[], failures).await
+    announce(if failures.is_empty() { "all checks passed" } else { "these checks failed" });
+    for failure in &failures {
+        eprintln!("{failure:#}");
+    }
+    failures.first().map_or(Ok(()), |first| Err(Failed::reported(first)))
 }
 
 /// Waits for a check, and keeps its failure for the end.
