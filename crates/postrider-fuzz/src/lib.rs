@@ -1,7 +1,7 @@
 //! A mutation fuzzer that runs inside ordinary unit tests.
 //!
 //! Unlike libFuzzer it reaches private parsers, needs no second build of the workspace, and runs
-//! the same targets in the test suite and in long runs. `docs/proof.md` shows how to start those.
+//! the same targets in the test suite and in long runs; see `docs/contributing/finding-faults.md`.
 
 mod coverage;
 mod mutate;

@@ -4,6 +4,7 @@
 //! For fast handlers, a claim therefore takes a few jobs per key, all of which appear as running to
 //! other processes. Each job starts only after its predecessor's completion has committed, so no
 //! job can be repeated after a later job began. A rescue counts an attempt only for the first job.
+//! Without prefetching, an ordered drain is about a third slower.
 //!
 //! Any result other than a fast success returns the remaining jobs unstarted, so no job waits
 //! behind more than one slow handler. If the job that ended the sequence also returns to pending,

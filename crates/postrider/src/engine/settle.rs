@@ -3,6 +3,7 @@
 //! An outcome is written only under the token of its claim; a stale outcome is logged and dropped.
 //! A failed write is retried until it succeeds or the session ends, however long an outage lasts.
 //! An outcome that the database rejects is deferred so that it blocks no others.
+//! Like a claim, a write never waits for a fuller batch, because waiting does not raise the rate.
 //!
 //! A handler that fails during a database outage uses up no attempt. A prefetched job starts only
 //! after its predecessor is settled.

@@ -2,6 +2,18 @@
 //!
 //! A fan-out is atomic. A batch takes the routing lock in share mode before its statement's
 //! snapshot.
+//!
+//! Three statements are needed for correctness: `fanout_batch_special` handles every kind of
+//! subscription, `fanout_one` retries a failed event, and `fanout_behind` releases the events that
+//! waited behind it. The others exist for speed:
+//!
+//! * `fanout_batch` raises the relay's rate by about a quarter where no subscription is special.
+//! * `fanout_single` cuts the idle latency by about a third.
+//! * `fanout_start_special` cuts it by about a seventh beside special subscriptions, which is close
+//!   to the noise of the benchmark.
+//!
+//! A plain batch leaves its jobs to the workers' claims. Starting them would make a transaction of
+//! a few events 5 % faster, but double the 99th percentile of the latency under load.
 
 use std::collections::HashMap;
 

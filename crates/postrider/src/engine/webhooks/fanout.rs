@@ -3,7 +3,8 @@
 //! A single subscription, `webhook.fanout`, represents all endpoints, so their number costs the
 //! relay nothing. This loop expands that subscription's jobs and completes them in the same
 //! statement, without a claim, so each endpoint gets each event once. A pass creates at most 10,000
-//! deliveries; an event with more endpoints continues in later passes.
+//! deliveries; an event with more endpoints continues in later passes. A single stage would save
+//! a tenth, but customers' filters would then run in the relay, under the routing lock.
 //!
 //! The first pass after a wake-up also claims deliveries for the local worker, in the same
 //! transaction. A delivery then takes two commits: this one and its settle. The claim is the usual
