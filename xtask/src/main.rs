@@ -13,6 +13,7 @@ mod mutants;
 mod package;
 mod process;
 mod quick;
+mod released;
 mod services;
 mod setup;
 mod test;
@@ -36,6 +37,7 @@ Tasks:
   tidy                 check the project rules that no other tool covers
   quick                formatting, tidy, lints and unit tests; under a minute after a small change
   check                all lints and checks; .ci/run adds both tiers of tests
+  released             prepare the released programs and sources for the compatibility tests
   mutants [NAMES]      break statements on purpose, and check that tests or torture runs notice
   compare [OPTIONS]    measure Postrider beside other PostgreSQL job queues; see --help
   package [PARTS]      build the portable program and its packages in target/dist; see --help
@@ -72,6 +74,7 @@ async fn main() -> ExitCode {
         ("tidy", []) => tidy::run().await,
         ("quick", []) => quick::run().await,
         ("check", []) => check::run().await,
+        ("released", []) => released::prepare().await,
         ("mutants", rest) => mutants::run(rest).await,
         ("compare", rest) => compare::run(rest).await,
         ("package", rest) => package::build(rest).await,
@@ -82,7 +85,7 @@ async fn main() -> ExitCode {
             println!("{HELP}");
             return ExitCode::SUCCESS;
         }
-        ("setup" | "tidy" | "quick" | "check", [argument, ..]) => {
+        ("setup" | "tidy" | "quick" | "check" | "released", [argument, ..]) => {
             Err(anyhow::anyhow!("`cargo xtask {task}` takes no arguments, but got {argument:?}"))
         }
         (other, _) => Err(anyhow::anyhow!("unknown task {other:?}\n\n{HELP}")),
