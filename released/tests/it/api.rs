@@ -1,11 +1,12 @@
-//! The HTTP API and metrics still accept a released client's requests and return the fields it
-//! reads.
+//! The HTTP API, the MCP tools and the metrics still accept a released client's requests and return
+//! the fields it reads.
 
 use serde_json::{Value, json};
 
 use crate::contract::Contract;
 use crate::http::Server;
-use crate::release::{RELEASES, Restored};
+use crate::programs::Program;
+use crate::release::{RELEASES, Restored, since};
 
 /// How deep to follow schemas, which may be recursive.
 const DEPTH_MAX: usize = 8;
@@ -109,6 +110,26 @@ impl<'a> Document<'a> {
     }
 }
 
+/// Collects the MCP tools that `role` is offered, with their arguments.
+async fn tools(program: &Program, role: &str) -> Contract {
+    let client = json!({ "name": "test", "version": "1" });
+    let hello =
+        json!({ "protocolVersion": "2025-06-18", "capabilities": {}, "clientInfo": client });
+    let messages = [
+        json!({ "jsonrpc": "2.0", "id": 1, "method": "initialize", "params": hello }),
+        json!({ "jsonrpc": "2.0", "method": "notifications/initialized" }),
+        json!({ "jsonrpc": "2.0", "id": 2, "method": "tools/list" }),
+    ];
+    let input = messages.map(|message| format!("{message}\n")).concat();
+    let answers = program.feed(&["mcp", "--role", role], input.as_bytes()).await.code(0).out;
+    let listed: Value = serde_json::from_str(answers.lines().last().unwrap()).unwrap();
+    let mut read = Document { schemas: &Value::Null, contract: Contract::default() };
+    for tool in listed["result"]["tools"].as_array().unwrap() {
+        read.schema(tool["name"].as_str().unwrap(), &tool["inputSchema"], Sender::Client, 0);
+    }
+    read.contract
+}
+
 /// Collects the metric families with their types, and the labels of their samples.
 fn metrics(text: &str) -> Contract {
     let mut contract = Contract::default();
@@ -163,8 +184,10 @@ async fn the_http_api_and_metrics_of_a_release_are_preserved() {
         let fetch = async |program| {
             let server = Server::start(&program).await;
             let mut document = server.json("/v1/openapi.json", &token, None).await;
-            // Version 26 documented the body of a pull here, which the route never accepted.
-            document["paths"]["/v1/tokens"]["post"]["requestBody"].take();
+            if release.schema == 26 {
+                // It documented the body of a pull here, which the route never accepted.
+                document["paths"]["/v1/tokens"]["post"]["requestBody"].take();
+            }
             let (status, text) = server.request("/metrics", &token, None).await;
             assert_eq!(status, 200, "{text}");
             server.running.stop().await;
@@ -174,5 +197,17 @@ async fn the_http_api_and_metrics_of_a_release_are_preserved() {
             (fetch(released).await, fetch(restored.program()).await);
         api_then.assert_kept_by(&api_now, "POST /v1/events application/json .subject");
         metrics_then.assert_kept_by(&metrics_now, "postrider_alerts");
+    }
+}
+
+#[tokio::test]
+async fn every_role_keeps_its_mcp_tools_and_their_arguments() {
+    for release in since(43) {
+        let restored = Restored::migrated(release).await;
+        let Some(released) = restored.released_program() else { return };
+        for role in ["viewer", "operator"] {
+            let now = tools(&restored.program(), role).await;
+            tools(&released, role).await.assert_kept_by(&now, "show_job .id");
+        }
     }
 }

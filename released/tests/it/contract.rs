@@ -5,6 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde::Deserialize as _;
+use serde_json::Value;
+
 /// The facts about each item, such as a flag or a field.
 type Facts = BTreeMap<String, BTreeSet<String>>;
 
@@ -16,6 +19,18 @@ pub(crate) struct Contract {
 }
 
 impl Contract {
+    /// Reads `{"provides": [[ITEM, FACT], …], "requires": […]}`.
+    pub(crate) fn from_json(document: &Value) -> Self {
+        let facts = |name: &str| {
+            let mut facts = Facts::new();
+            for (item, fact) in Vec::<(String, String)>::deserialize(&document[name]).unwrap() {
+                facts.entry(item).or_default().insert(fact);
+            }
+            facts
+        };
+        Self { provides: facts("provides"), requires: facts("requires") }
+    }
+
     /// Adds a guarantee.
     pub(crate) fn provides(&mut self, item: impl Into<String>, fact: impl Into<String>) {
         self.provides.entry(item.into()).or_default().insert(fact.into());

@@ -8,7 +8,8 @@ use serde_json::Value;
 use tokio::process::Command;
 use tokio_postgres::Client;
 
-use crate::programs::{Program, Running, TIMEOUT, run_to_end, skip};
+use crate::programs::{Program, Running, TIMEOUT, run_to_end};
+use crate::recorded::Recorded;
 use crate::release::RELEASES;
 
 const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../examples/custom-sink");
@@ -23,24 +24,12 @@ const UNTOUCHED_JOBS: &str = "select count(*)::text from postrider.job j
 /// Compiles the example with only the dependencies of its own manifest. Cargo would build them all
 /// again, so this reuses the libraries that `cargo xtask` recorded when it compiled this test.
 async fn compile_example(directory: &Path) -> Option<PathBuf> {
-    let recorded = std::env::current_exe().unwrap().with_extension("args");
-    let Ok(recorded) = std::fs::read_to_string(recorded) else {
-        skip("the custom sink example, which needs `cargo xtask test`");
-        return None;
-    };
+    let recorded = Recorded::of_this_test()?;
     let manifest = std::fs::read_to_string(format!("{EXAMPLE}/Cargo.toml")).unwrap();
-    let is_dependency = |library: &str| {
-        let name = library.split('=').next().unwrap().replace('_', "-");
-        manifest.contains(&format!("\n{name} = "))
-    };
+    let is_dependency = |name: &str| manifest.contains(&format!("\n{} = ", name.replace('_', "-")));
     let program = directory.join("custom-sink");
-    let mut rustc = Command::new("rustc");
-    rustc.args(["--edition=2024", "-Dwarnings", "-Cstrip=debuginfo", "-o"]).arg(&program);
-    for (option, value) in recorded.lines().zip(recorded.lines().skip(1)) {
-        if option == "-L" || (option == "--extern" && is_dependency(value)) {
-            rustc.args([option, value]);
-        }
-    }
+    let mut rustc = recorded.rustc(is_dependency);
+    rustc.args(["-Dwarnings", "-Cstrip=debuginfo", "-o"]).arg(&program);
     rustc.arg(format!("{EXAMPLE}/src/main.rs"));
     run_to_end(rustc).await.code(0);
     Some(program)
@@ -125,11 +114,18 @@ async fn only_the_program_with_a_custom_sink_delivers_its_jobs() {
     running.stop().await;
     current.run(&["doctor"]).await.prints("No such file or directory");
 
-    // A released program can replace the sink, although it cannot clear the custom name.
+    // A released program can replace the sink, even one that cannot clear the custom name.
     let plan = directory.join("plan.toml");
     std::fs::write(&plan, "[subscriptions.archive]\nglobs = ['order.**']\nsink = 'pull'").unwrap();
-    programs.last().unwrap().ok(&["apply", plan.to_str().unwrap()]).await;
-    current.ok(&["subscriptions", "list", "--json"]).await.prints("\"pull\"");
+    let sink = async || {
+        current.ok(&["subscriptions", "show", "archive", "--json"]).await.json()["sink"].take()
+    };
+    for program in &programs {
+        start_example(&example, &file, &current).await.stop().await;
+        assert_eq!(sink().await, "file");
+        program.ok(&["apply", plan.to_str().unwrap()]).await;
+        assert_eq!(sink().await, "pull");
+    }
     std::fs::remove_dir_all(directory).unwrap();
 }
 

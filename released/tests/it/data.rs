@@ -11,7 +11,17 @@ use serde_json::{Value, json};
 
 use crate::http::Server;
 use crate::receiver::Receiver;
-use crate::release::{MASTER_KEY, RELEASES, Restored};
+use crate::release::{MASTER_KEY, RELEASES, Release, Restored};
+
+/// The subjects of the orders that were fanned out before the dump, without the last.
+const ORDERS: [&str; 5] = ["order:1", "order:2", "order:3", "order:big", "order:own"];
+
+/// Returns the subjects that a subscription still gets: [`ORDERS`] and `more` unless they were
+/// erased, and then the owed ones.
+fn pending(release: Release, more: &[&'static str]) -> Vec<&'static str> {
+    let all = [&ORDERS, more, release.owed].concat().into_iter();
+    all.filter(|subject| !release.erased.contains(subject)).collect()
+}
 
 /// Returns the subjects of `events`, in order.
 fn subjects(events: &[Value]) -> Vec<&str> {
@@ -23,22 +33,15 @@ async fn owed_events_and_a_dead_workers_jobs_are_delivered_after_the_upgrade() {
     for release in RELEASES {
         let restored = Restored::migrated(release).await;
         let tail = restored.program().start(&["tail", "--subscription", "mail"]);
-        let mut events = tail.wait_for_documents(9).await;
+        let expected = pending(release, &["note:ü", "order:bytes"]);
+        let mut events = tail.wait_for_documents(expected.len()).await;
         events.sort_by_key(|event| event["seq"].as_i64());
-        let [one, two, three, big, own, note, bytes, owed_1, owed_2] = subjects(&events)[..] else {
-            panic!("{events:?}")
-        };
-        assert_eq!(
-            [one, two, three, big, own],
-            ["order:1", "order:2", "order:3", "order:big", "order:own"]
-        );
-        assert_eq!([note, bytes, owed_1, owed_2], ["note:ü", "order:bytes", "owed:1", "owed:2"]);
-        assert_eq!(events[4]["id"], "7b0c2b9e-5d1a-4c58-9d0e-3f3a4c1d2e3f");
-        assert_eq!(events[5]["data"], json!({ "text": "Grüße, 世界 🎉" }));
-        assert_eq!(
-            (&events[6]["body"], &events[6]["content_type"]),
-            (&json!("00ff"), &json!("image/png"))
-        );
+        assert_eq!(subjects(&events), expected);
+        let of = |subject: &str| events.iter().find(|event| event["subject"] == subject).unwrap();
+        assert_eq!(of("order:own")["id"], "7b0c2b9e-5d1a-4c58-9d0e-3f3a4c1d2e3f");
+        assert_eq!(of("note:ü")["data"], json!({ "text": "Grüße, 世界 🎉" }));
+        let bytes = of("order:bytes");
+        assert_eq!((&bytes["body"], &bytes["content_type"]), (&json!("00ff"), &json!("image/png")));
         // A parser would round it.
         let big =
             r#""data":{"amount": 123456789012345678901234567890.123},"headers":{"trace":"abc"}"#;
@@ -56,18 +59,16 @@ async fn owed_events_and_a_dead_workers_jobs_are_delivered_after_the_upgrade() {
 async fn events_are_still_delivered_after_a_hundred_days_of_downtime() {
     for release in RELEASES {
         let restored = Restored::migrated_after(release, 100).await;
-        let engine = Engine::builder(Database::new(&restored.db.url()).unwrap()).start();
-        let engine = engine.await.unwrap();
-        engine.maintain().await.unwrap();
-        engine.shutdown().await;
+        restored.let_events_expire().await;
+        restored.maintain().await;
         let old_days = "select relname::text from pg_class where relname like 'event_2%'
             and relname < to_char(now() - interval '9 days', '\"event_\"YYYYMMDD')";
         assert!(restored.texts(old_days).await.is_empty(), "expired partitions are dropped");
         let tail = restored.program().start(&["tail", "--subscription", "mail"]);
-        let events = tail.wait_for_documents(9).await;
+        let expected = BTreeSet::from_iter(pending(release, &["note:ü", "order:bytes"]));
+        let events = tail.wait_for_documents(expected.len()).await;
         tail.stop().await;
-        let subjects: BTreeSet<_> = subjects(&events).into_iter().collect();
-        assert_eq!(subjects.len(), 9, "{events:?}");
+        assert_eq!(BTreeSet::from_iter(subjects(&events)), expected);
     }
 }
 
@@ -77,13 +78,11 @@ async fn subscriptions_keep_their_backlog_filters_and_lanes() {
         let restored = Restored::migrated(release).await;
         let program = restored.program();
         program.ok(&["subscriptions", "resume", "slow"]).await;
-        let orders = ["order:1", "order:2", "order:3", "order:big", "order:own", "order:bytes"];
-        let owed = ["owed:1", "owed:2"];
         for (name, expected) in [
-            ("slow", [&orders[..], &owed].concat()),
+            ("slow", pending(release, &["order:bytes"])),
             ("odd", vec!["order:big"]),
             ("fair", vec!["stock:1", "stock:2", "stock:1"]),
-            ("applied", owed.to_vec()),
+            ("applied", release.owed.to_vec()),
         ] {
             let tail = program.start(&["tail", "--subscription", name]);
             let mut events = tail.wait_for_documents(expected.len()).await;
@@ -127,23 +126,25 @@ async fn webhooks_keep_their_encrypted_secrets_and_headers() {
         program.ok(&["endpoints", "update", "2", "--url", &failing.url]).await;
         program.ok(&["endpoints", "update", "3", "--url", &good.url]).await;
         let serve = program.serve().await;
-        for request in good.wait_for(2).await {
+        let owed = release.owed.len();
+        for request in good.wait_for(owed).await {
             request.verify(&release.secret("endpoint1"));
             request.verify(&release.secret("rotated1"));
             assert_eq!(request.headers["authorization"], "Bearer of-the-receiver");
             assert_eq!(request.json()["type"], "order.placed");
         }
-        for request in failing.wait_for(8).await {
+        for request in failing.wait_for(pending(release, &["order:bytes"]).len()).await {
             request.verify(&release.secret("endpoint2"));
         }
         // A disabled endpoint receives only manual deliveries.
         program.ok(&["endpoints", "test", "3"]).await;
-        let test = good.wait_for(3).await.remove(2);
+        let test = good.wait_for(owed + 1).await.remove(owed);
         test.verify(&release.secret("endpoint3"));
         serve.stop().await;
         let second_attempts = "select endpoint.id::text from postrider.job_history job
             join postrider.endpoint on endpoint.id::text = job.key where job.attempt = 2";
-        assert_eq!(restored.texts(second_attempts).await, ["2"; 5], "retries go on");
+        let retried = vec!["2"; ORDERS.len() - release.erased.len()];
+        assert_eq!(restored.texts(second_attempts).await, retried, "retries go on");
     }
 }
 

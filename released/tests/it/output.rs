@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use crate::contract::Contract;
 use crate::programs::{Program, run_to_end};
+use crate::receiver::Receiver;
 use crate::release::{RELEASES, Restored};
 
 /// Read-only commands that work on the data of every release.
@@ -34,6 +35,22 @@ const READ_COMMANDS: [&[&str]; 26] = [
     &["endpoints", "show", "1"],
     &["deliveries", "list", "2"],
     &["watch", "list"],
+];
+
+/// Read-only commands that came with schema 43.
+const READ_COMMANDS_43: [&[&str]; 12] = [
+    &["retention", "list"],
+    &["backpressure", "list"],
+    &["replays", "list"],
+    &["replays", "show", "1"],
+    &["replay", "--subscription", "mail", "--since", "beginning", "--dry-run"],
+    &["erase", "--subject", "order:2", "--dry-run"],
+    &["adopt", "list"],
+    &["adopt", "outbox", "outbox"],
+    &["jobs", "errors"],
+    &["jobs", "counts"],
+    &["subscriptions", "show", "ledger"],
+    &["deliveries", "show", "25"],
 ];
 
 /// Commands and their expected exit codes, run in this order on the data of every release.
@@ -71,6 +88,23 @@ const CALLS: [(&[&str], i32); 31] = [
     (&["doctor"], 1),
 ];
 
+/// Calls that came with schema 43, run after the others.
+const CALLS_43: [(&[&str], i32); 13] = [
+    (&["migrate", "--plan"], 0),
+    (&["migrate", "--print", "--from", "26"], 0),
+    (&["retention", "set", "order.*", "0d"], 2),
+    (&["retention", "delete", "no.such"], 1),
+    (&["backpressure", "set", "--tenant", "exit-codes", "--backlog-max", "1"], 0),
+    (&["record", "order.placed", "order:10", "--tenant", "exit-codes"], 4),
+    (&["backpressure", "remove", "--tenant", "no-such"], 1),
+    (&["replay", "--subscription", "slow", "--since", "beginning"], 1),
+    (&["replays", "show", "4711"], 1),
+    (&["erase", "--subject", "order:2", "--check"], 1),
+    (&["erase"], 2),
+    (&["adopt", "undo", "stock"], 1),
+    (&["check"], 1),
+];
+
 /// Adds a document's fields and their types to the contract.
 fn fields(item: &str, value: &Value, contract: &mut Contract) {
     contract.provides(item, "exists");
@@ -100,7 +134,8 @@ async fn json_output_keeps_its_released_fields() {
         let Some(released) = restored.released_program() else { return };
         let inspect = async |program: Program| {
             let mut contract = Contract::default();
-            for words in READ_COMMANDS {
+            let newer = READ_COMMANDS_43.into_iter().filter(|_| release.schema >= 43);
+            for words in READ_COMMANDS.into_iter().chain(newer) {
                 let document = program.ok(&[words, &["--json"]].concat()).await.json();
                 fields(&words.join(" "), &document, &mut contract);
             }
@@ -145,7 +180,8 @@ async fn valid_and_invalid_commands_keep_their_exit_codes() {
         let restored = [Restored::migrated(release).await, Restored::migrated(release).await];
         let call_all = async |program: Option<Program>| {
             let mut wrong = Vec::new();
-            for (words, code) in CALLS {
+            let newer = CALLS_43.into_iter().filter(|_| release.schema >= 43);
+            for (words, code) in CALLS.into_iter().chain(newer) {
                 let Some(program) = &program else { break };
                 let outcome = program.run(words).await;
                 if outcome.code != code {
@@ -168,7 +204,12 @@ async fn valid_and_invalid_commands_keep_their_exit_codes() {
 async fn a_configuration_file_of_a_release_is_read_with_every_setting() {
     for release in RELEASES {
         let restored = Restored::migrated(release).await;
-        let file = release.file("postrider.toml");
+        // The doctor asks the identity provider, so a local server stands in for it.
+        let provider = Receiver::start().await;
+        let text = std::fs::read_to_string(release.file("postrider.toml")).unwrap();
+        let text = text.replace("https://accounts.example.com", provider.url.trim_end_matches('/'));
+        let file = std::env::temp_dir().join(format!("{}.toml", restored.db.name()));
+        std::fs::write(&file, &text).unwrap();
         let mut doctor = restored.program().command(&["doctor", "--json"]);
         doctor.args(["--config".as_ref(), file.as_os_str()]);
         // Environment variables would override the file.
@@ -176,11 +217,11 @@ async fn a_configuration_file_of_a_release_is_read_with_every_setting() {
             doctor.env_remove(variable);
         }
         let output = run_to_end(doctor).await.json();
+        std::fs::remove_file(file).unwrap();
         let source = |name: &str| {
             let settings = output["settings"].as_array().unwrap().iter();
             settings.filter(|one| one["key"] == name).map(|one| &one["source"]).next()
         };
-        let text = std::fs::read_to_string(&file).unwrap();
         for (name, _) in text.lines().filter_map(|line| line.split_once(" = ")) {
             assert_eq!(source(name), Some(&Value::from("file")), "{name}");
         }

@@ -1,12 +1,11 @@
 //! Runs the released and current binaries, to completion or in the background.
 //!
-//! Failures panic with the binary's output. On platforms where the released binary cannot run,
-//! tests that need it pass with a notice, but fail under `cargo xtask ci`.
+//! Failures panic with the binary's output. Where a released binary is not prepared, tests that
+//! need it pass with a notice, but fail under `cargo xtask`.
 
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
@@ -73,13 +72,9 @@ impl Program {
         self.path.with_file_name(name)
     }
 
-    /// Returns a release's binary, or prints a notice and returns `None` if it cannot run here.
+    /// Returns a release's binary, or prints a notice and returns `None` if it is not prepared.
     pub(crate) fn released(release: Release, url: &str) -> Option<Self> {
-        if !cfg!(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")) {
-            skip("the released program, which is for Linux on x86-64 with glibc");
-            return None;
-        }
-        Some(Self { path: unpacked(release), url: url.to_owned() })
+        Some(Self { path: release.prepared("postrider")?, url: url.to_owned() })
     }
 
     /// Builds a command that runs the binary with `arguments` in the test environment.
@@ -153,48 +148,11 @@ impl Program {
     }
 }
 
-/// Reports a skipped test, or panics if skipping is not allowed, as in `cargo xtask ci`.
+/// Reports a skipped test, or panics if skipping is not allowed, as under `cargo xtask`.
 pub(crate) fn skip(what: &str) {
     let is_required = std::env::var_os("POSTRIDER_TEST_ALL").is_some_and(|set| !set.is_empty());
     assert!(!is_required, "missing: {what}");
     eprintln!("not run: {what}");
-}
-
-/// Unpacks the released binary once for all tests. It gets its final name only when complete.
-fn unpacked(release: Release) -> PathBuf {
-    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    let _guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
-    let directory =
-        Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("released-{}", release.schema));
-    let program = directory.join("postrider");
-    if program.is_file() {
-        return program;
-    }
-    std::fs::create_dir_all(&directory).unwrap();
-    let packed = release.file("postrider.xz");
-    // Another test process may be unpacking it too.
-    let unfinished = directory.join(format!("unfinished-{}", std::process::id()));
-    let by_xz = std::process::Command::new("xz")
-        .args(["--decompress", "--stdout"])
-        .arg(&packed)
-        .stdout(std::fs::File::create(&unfinished).unwrap())
-        .status();
-    if !by_xz.is_ok_and(|status| status.success()) {
-        let script = "import lzma, shutil, sys\n\
-             shutil.copyfileobj(lzma.open(sys.argv[1]), open(sys.argv[2], 'wb'))";
-        let by_python = std::process::Command::new("python3")
-            .args(["-c", script])
-            .args([&packed, &unfinished])
-            .status();
-        assert!(
-            by_python.is_ok_and(|status| status.success()),
-            "neither `xz` nor `python3` unpacks {}: install one",
-            packed.display()
-        );
-    }
-    std::fs::set_permissions(&unfinished, std::fs::Permissions::from_mode(0o755)).unwrap();
-    std::fs::rename(&unfinished, &program).unwrap();
-    program
 }
 
 /// Runs a command to completion.

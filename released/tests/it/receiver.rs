@@ -82,7 +82,8 @@ async fn serve(stream: TcpStream, kept: Arc<Mutex<Vec<Request>>>) -> std::io::Re
             let Some((name, value)) = line.trim_end().split_once(": ") else { break };
             headers.insert(name.to_lowercase(), value.to_owned());
         }
-        let mut body = vec![0; headers["content-length"].parse().unwrap()];
+        let length = headers.get("content-length").map_or(0, |length| length.parse().unwrap());
+        let mut body = vec![0; length];
         stream.read_exact(&mut body).await?;
         kept.lock().unwrap().push(Request { headers, body });
         stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n").await?;

@@ -4,14 +4,15 @@
 //! differently each day. Dates are shifted by whole days, because partitions are daily.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
+use postrider::{Database, Engine};
 use postrider_testkit::TestDatabase;
 use time::macros::datetime;
 use time::{Date, Duration, Month, OffsetDateTime};
 use tokio_postgres::Client;
 
-use crate::programs::Program;
+use crate::programs::{Program, skip};
 
 /// The key that encrypts the secrets in every dump.
 pub(crate) const MASTER_KEY: &str = "MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDE=";
@@ -23,16 +24,52 @@ pub(crate) struct Release {
     pub(crate) schema: i32,
     /// When the dump was taken.
     dumped_at: OffsetDateTime,
+    /// The subjects of the events that are owed in the dump, in order.
+    pub(crate) owed: &'static [&'static str],
+    /// The subjects that were erased, whose jobs were cancelled.
+    pub(crate) erased: &'static [&'static str],
 }
 
-/// All releases. The data and rollback tests run for each.
-pub(crate) const RELEASES: [Release; 1] =
-    [Release { schema: 26, dumped_at: datetime!(2026-12-21 13:40:31 UTC) }];
+/// All releases, oldest first.
+pub(crate) const RELEASES: [Release; 2] = [
+    Release {
+        schema: 26,
+        dumped_at: datetime!(2026-12-21 13:40:31 UTC),
+        owed: &["owed:1", "owed:2"],
+        erased: &[],
+    },
+    Release {
+        schema: 43,
+        dumped_at: datetime!(2026-12-26 19:49:43 UTC),
+        // The last is a row of the adopted outbox, whose subject is its type.
+        owed: &["owed:1", "owed:2", "order.placed"],
+        erased: &["order:3"],
+    },
+];
+
+/// The root of the repository.
+pub(crate) const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+
+/// Returns the release with this schema and all later ones, for testing what it introduced.
+pub(crate) fn since(schema: i32) -> impl Iterator<Item = Release> {
+    RELEASES.into_iter().filter(move |release| release.schema >= schema)
+}
 
 impl Release {
     /// Returns the path of a file in the release's folder.
     pub(crate) fn file(self, name: &str) -> PathBuf {
         Path::new(env!("CARGO_MANIFEST_DIR")).join(self.schema.to_string()).join(name)
+    }
+
+    /// Returns a part that `cargo xtask released` prepared, or prints a notice and returns `None`.
+    pub(crate) fn prepared(self, part: &str) -> Option<PathBuf> {
+        let commit = std::fs::read_to_string(self.file("commit")).unwrap();
+        let path = Path::new(ROOT).join("target/released").join(&commit[..7]).join(part);
+        if !path.exists() {
+            skip(&format!("{}, which `cargo xtask released` prepares", path.display()));
+            return None;
+        }
+        Some(path)
     }
 
     /// Reads a secret from the README, which lists those shown once when the dump was created.
@@ -55,7 +92,7 @@ impl Restored {
     /// Restores the dump without migrating it.
     pub(crate) async fn untouched(release: Release) -> Self {
         let dump = Dump::read(release, 0);
-        let key = format!("released {}, moved by {}", release.schema, dump.days);
+        let key = format!("released {}", dump.sql);
         let restore = async |url: String| dump.restore(&url).await;
         let db = TestDatabase::create_from_template(&key, restore).await;
         let client = db.client().await;
@@ -71,7 +108,7 @@ impl Restored {
     pub(crate) async fn migrated_after(release: Release, days: i64) -> Self {
         let dump = Dump::read(release, days);
         let now = postrider::migrate::print(&postrider::Schema::default());
-        let key = format!("released {}, moved by {}, now {now}", release.schema, dump.days);
+        let key = format!("released {}, now {now}", dump.sql);
         let db = TestDatabase::create_from_template(&key, async |url: String| {
             dump.restore(&url).await;
             Program::current(&url).ok(&["migrate"]).await;
@@ -86,9 +123,25 @@ impl Restored {
         Program::current(&self.db.url())
     }
 
-    /// Returns the released binary, if it can run on this platform.
+    /// Returns the released binary, if it is prepared.
     pub(crate) fn released_program(&self) -> Option<Program> {
         Program::released(self.release, &self.db.url())
+    }
+
+    /// Cancels the replay and deletes the retention rule of the dump, which keep old events.
+    pub(crate) async fn let_events_expire(&self) {
+        if self.release.schema >= 43 {
+            self.program().ok(&["replays", "cancel", "1"]).await;
+            self.program().ok(&["retention", "delete", "payment.*"]).await;
+        }
+    }
+
+    /// Runs today's maintenance once.
+    pub(crate) async fn maintain(&self) {
+        let engine = Engine::builder(Database::new(&self.db.url()).unwrap()).start();
+        let engine = engine.await.unwrap();
+        engine.maintain().await.unwrap();
+        engine.shutdown().await;
     }
 
     /// Runs a query and returns the first column as strings.
@@ -102,20 +155,12 @@ impl Restored {
 /// A dump as SQL, with its dates shifted to the present.
 struct Dump {
     sql: String,
-    /// The shift, in days.
-    days: i64,
 }
 
 impl Dump {
     /// Reads the dump as if it had been taken `days` days and some hours ago.
     fn read(release: Release, days: i64) -> Self {
-        let restore = Command::new(postgres_binary("pg_restore"))
-            .args(["--no-owner", "--file=-"])
-            .arg(release.file("database.dump"))
-            .output()
-            .unwrap();
-        assert!(restore.status.success(), "{restore:?}");
-        let sql = String::from_utf8(restore.stdout).unwrap();
+        let sql = std::fs::read_to_string(release.file("database.sql")).unwrap();
         // At least an hour ago, so that retries scheduled within minutes are due.
         let age = OffsetDateTime::now_utc() - Duration::HOUR - release.dumped_at;
         // After a rotation both secrets sign for a day, which may have passed by now.
@@ -123,7 +168,7 @@ impl Dump {
             "update postrider.endpoint_secret set expires_at = now() + interval '1 week'
             where expires_at is not null;";
         let days = age.whole_seconds().div_euclid(86_400) - days;
-        Self { sql: shifted(&sql, days) + both_sign, days }
+        Self { sql: shifted(&sql, days) + both_sign }
     }
 
     /// Restores the dump into an empty database.

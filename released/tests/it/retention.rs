@@ -1,4 +1,4 @@
-//! A released binary, which knows no retention rules, still keeps what they say to keep.
+//! A released binary keeps what the retention rules say to keep, even if it predates them.
 
 use postrider_testkit::wait_until;
 
@@ -20,6 +20,7 @@ async fn a_released_binary_deletes_only_what_the_rules_let_expire() {
     for release in RELEASES {
         let restored = Restored::migrated(release).await;
         let Some(released) = restored.released_program() else { return };
+        restored.let_events_expire().await;
         restored.program().ok(&["retention", "set", "kept", "90d"]).await;
         restored.texts(PARTITION).await;
         restored.texts(EVENTS).await;

@@ -45,7 +45,7 @@ async fn record(program: &Program, prefix: &str) {
 
 /// Records from both binaries concurrently, and asserts that each event is handled and sent once.
 /// One of them may have done it all, so `first` then stops, and `second` must deliver its events.
-async fn share_the_work(first: Node, second: Node, receiver: &Receiver) {
+async fn share_the_work(first: Node, second: Node, receiver: &Receiver, owed: usize) {
     tokio::join!(record(&first.program, "first"), record(&second.program, "second"));
     let ours = |subject: &str| subject.starts_with("first:") || subject.starts_with("second:");
     let printed = |node: &Node| -> Vec<String> {
@@ -60,17 +60,21 @@ async fn share_the_work(first: Node, second: Node, receiver: &Receiver) {
     })
     .await;
     assert_eq!(handled.len(), 2 * EVENTS, "an event was handled twice: {handled:?}");
-    // Plus the two events that were still owed in the dump.
-    let sent = receiver.wait_for(2 * EVENTS + 2).await;
+    // Plus the events that were still owed in the dump.
+    let sent = receiver.wait_for(2 * EVENTS + owed).await;
     let ids: BTreeSet<_> = sent.iter().map(|request| &request.headers["webhook-id"]).collect();
-    assert_eq!((ids.len(), sent.len()), (2 * EVENTS + 2, 2 * EVENTS + 2), "duplicate webhook");
+    assert_eq!(
+        (ids.len(), sent.len()),
+        (2 * EVENTS + owed, 2 * EVENTS + owed),
+        "duplicate webhook"
+    );
     for node in [&first, &second] {
         node.own.wait_for(&format!("first:{}", EVENTS - 1)).await;
         node.own.wait_for(&format!("second:{}", EVENTS - 1)).await;
     }
     record(&first.stop().await, "alone").await;
     second.tail.wait_for(&format!("alone:{}", EVENTS - 1)).await;
-    receiver.wait_for(3 * EVENTS + 2).await;
+    receiver.wait_for(3 * EVENTS + owed).await;
     second.stop().await;
 }
 
@@ -83,7 +87,7 @@ async fn a_released_binary_starts_on_the_current_schema_and_shares_the_work() {
         released.ok(&["endpoints", "update", "1", "--url", &receiver.url, "--at-once", "10"]).await;
         let current = Node::start(restored.program(), "current").await;
         let released = Node::start(released, "released").await;
-        share_the_work(current, released, &receiver).await;
+        share_the_work(current, released, &receiver, release.owed.len()).await;
     }
 }
 
@@ -97,6 +101,6 @@ async fn a_released_binary_keeps_running_while_the_current_one_migrates_and_star
         let released = Node::start(released, "released").await;
         restored.program().ok(&["migrate"]).await;
         let current = Node::start(restored.program(), "current").await;
-        share_the_work(released, current, &receiver).await;
+        share_the_work(released, current, &receiver, release.owed.len()).await;
     }
 }

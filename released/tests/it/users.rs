@@ -13,7 +13,7 @@ use crate::receiver::Receiver;
 use crate::release::{RELEASES, Release, postgres_binary};
 
 /// Creates an empty instance, migrated by the current library.
-async fn instance() -> TestDatabase {
+pub(crate) async fn instance() -> TestDatabase {
     let key = format!("postrider {}", migrate::print(&Schema::default()));
     TestDatabase::create_from_template(&key, async |url: String| {
         let mut client = Database::new(&url).unwrap().connect().await.unwrap();
@@ -23,8 +23,7 @@ async fn instance() -> TestDatabase {
 }
 
 /// Runs a user program and asserts that it succeeds with the output recorded for the release.
-async fn assert_same_output(release: Release, name: &str, program: &Program, mut command: Command) {
-    program.set_environment(&mut command);
+pub(crate) async fn assert_same_output(release: Release, name: &str, command: Command) {
     let outcome = run_to_end(command).await.code(0);
     let expected = std::fs::read_to_string(release.file(&format!("{name}.out"))).unwrap();
     assert_eq!(outcome.out, expected, "{outcome:?}");
@@ -48,7 +47,8 @@ async fn a_shell_script_of_a_release_still_works() {
         with_both(release, async |program| {
             let mut command = Command::new("sh");
             command.arg(release.file("shop.sh"));
-            assert_same_output(release, "shop", &program, command).await;
+            program.set_environment(&mut command);
+            assert_same_output(release, "shop", command).await;
         })
         .await;
     }
@@ -65,7 +65,8 @@ async fn a_client_of_the_http_api_of_a_release_still_works() {
             command.arg(release.file("client.py"));
             command.env("SHOP_TOKEN", created.json()["token"].as_str().unwrap());
             command.env("SHOP_URL", format!("http://{}", server.address));
-            assert_same_output(release, "client", &program, command).await;
+            program.set_environment(&mut command);
+            assert_same_output(release, "client", command).await;
             server.running.stop().await;
         })
         .await;
@@ -82,7 +83,8 @@ async fn sql_of_a_release_still_works() {
         let mut command = Command::new(postgres_binary("psql"));
         command.args(["--no-psqlrc", "--dbname", &db.url(), "--file"]);
         command.arg(release.file("reports.sql"));
-        assert_same_output(release, "reports", &program, command).await;
+        program.set_environment(&mut command);
+        assert_same_output(release, "reports", command).await;
     }
 }
 
@@ -95,7 +97,8 @@ async fn a_rust_service_of_a_release_compiles_and_still_works() {
         let service = program.sibling(&format!("released-service-{}", release.schema));
         let mut command = Command::new(service);
         command.env("PARTNER", &partner.url).env("PARTNER_SECRET", release.secret("endpoint1"));
-        assert_same_output(release, "service", &program, command).await;
+        program.set_environment(&mut command);
+        assert_same_output(release, "service", command).await;
         let webhook = partner.wait_for(1).await.remove(0);
         webhook.verify(&release.secret("endpoint1"));
         assert_eq!(webhook.headers["authorization"], "Bearer of-the-partner");

@@ -1,0 +1,74 @@
+"""Prints the public items of the importable Python package as JSON, for `Contract::from_json`."""
+
+import dis
+import inspect
+import json
+import re
+import sys
+import types
+import typing
+from collections.abc import Callable
+
+import postrider_client
+
+Parameter = inspect.Parameter
+provides: list[tuple[str, str]] = []
+requires: list[tuple[str, str]] = []
+
+
+def alternatives(annotation: object) -> list[str]:
+    """Names the members of a union or literal, without the private modules that define them."""
+    if typing.get_origin(annotation) in (typing.Union, types.UnionType, typing.Literal):
+        return [name for part in typing.get_args(annotation) for name in alternatives(part)]
+    if isinstance(annotation, str | typing.ForwardRef):
+        text = str(getattr(annotation, "__forward_arg__", annotation))
+        return [name.strip("()\n ") for name in text.split("|")]
+    return [re.sub(r"postrider_client\._\w+\.", "", inspect.formatannotation(annotation))]
+
+
+def function(item: str, value: Callable[..., object]) -> None:
+    provides.append((item, "is async" if inspect.iscoroutinefunction(value) else "is a function"))
+    signature = inspect.signature(value)
+    for position, (name, parameter) in enumerate(signature.parameters.items()):
+        if parameter.kind <= Parameter.POSITIONAL_OR_KEYWORD:
+            provides.append((item, f"takes {name} as argument {position}"))
+        if parameter.kind in (Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY):
+            provides.append((item, f"takes {name} by name"))
+            if parameter.default is Parameter.empty:
+                requires.append((item, f"needs {name}"))
+            elif not callable(parameter.default):
+                provides.append((item, f"has {name}={parameter.default!r}"))
+        provides.extend((item, f"takes {name}: {of}") for of in alternatives(parameter.annotation))
+    requires.extend((item, f"may return {of}") for of in alternatives(signature.return_annotation))
+
+
+def members(item: str, value: type) -> None:
+    provides.extend((item, f"is {base.__name__}") for base in value.__mro__ if is_public(base))
+    requires.extend((item, f"needs {key}") for key in getattr(value, "__required_keys__", []))
+    if issubclass(value, tuple):
+        provides.append((item, f"unpacks to {list(inspect.get_annotations(value))}"))
+    # Users write typed dictionaries, and read the fields of other classes.
+    fields = provides if typing.is_typeddict(value) else requires
+    for base in value.__mro__:
+        for name, annotation in inspect.get_annotations(base).items():
+            provides.append((f"{item}.{name}", "exists"))
+            fields.extend((f"{item}.{name}", f"may be {of}") for of in alternatives(annotation))
+    for name, member in inspect.getmembers(value):
+        if inspect.isfunction(member) and (name == "__init__" or not name.startswith("_")):
+            function(f"{item}.{name}", member)
+        elif not name.startswith("_"):
+            provides.append((f"{item}.{name}", "exists"))
+        if inspect.isfunction(member) and name == "__init__":
+            steps = dis.get_instructions(member)
+            stored = [step.argval for step in steps if step.opname == "STORE_ATTR"]
+            provides.extend((f"{item}.{name}", "exists") for name in stored if name[0] != "_")
+
+
+def is_public(base: type) -> bool:
+    return base.__module__ == "builtins" or base.__name__ in postrider_client.__all__
+
+
+for exported in postrider_client.__all__:
+    found = getattr(postrider_client, exported)
+    (members if inspect.isclass(found) else function)(exported, found)
+json.dump({"provides": provides, "requires": requires}, sys.stdout)
