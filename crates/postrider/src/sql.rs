@@ -21,8 +21,6 @@ pub(crate) struct Statement {
 }
 
 impl Statement {
-    // Called once for each statement, so inlining would only add size.
-    #[inline(never)]
     fn new(
         name: &'static str,
         template: &'static str,

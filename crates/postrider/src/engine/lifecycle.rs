@@ -158,8 +158,6 @@ pub(crate) async fn start(parts: Parts) -> Result<Handle, Error> {
 }
 
 /// Starts the maintenance tasks that every engine runs.
-// Inlining compiles these rarely busy tasks with the caller's settings, and saves 150 kB.
-#[inline]
 fn start_maintenance(
     store: &Store,
     connectivity: &Arc<Connectivity>,
