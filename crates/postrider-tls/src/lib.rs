@@ -1,11 +1,15 @@
-//! The certificates that Postrider trusts when it connects to receivers, brokers and collectors.
+//! The certificates that Postrider trusts when it connects to a server.
 //!
 //! Three sources are combined: Mozilla's built-in roots, the [`SystemStore`], and user-supplied
-//! certificates. A missing system store is not an error.
+//! certificates. A missing system store is not an error. Connections to PostgreSQL use the same
+//! verifier with the rules of [`libpq`].
 
 mod file;
+pub mod libpq;
 mod system;
 mod verifier;
+mod web;
+mod x509;
 
 use std::sync::Arc;
 
@@ -13,26 +17,26 @@ pub use file::{CertificateFileError, read_certificates};
 pub use rustls::ClientConfig;
 pub use rustls::pki_types::CertificateDer;
 pub use system::SystemStore;
-use verifier::Verifier;
+use verifier::{Rules, Verifier};
 
 /// Builds a TLS 1.2 and 1.3 configuration that trusts Mozilla's roots, the system's store and
 /// `additional`. Each additional certificate is an authority or a server's own certificate.
 #[must_use]
 pub fn client_config(additional: Vec<CertificateDer<'static>>) -> ClientConfig {
-    config_with(Verifier::new(additional))
+    config_with(web::Trust::new(additional))
 }
 
 /// Builds a configuration that trusts only `trusted`, not Mozilla's roots or the system's store.
 #[must_use]
 pub fn exclusive_client_config(trusted: Vec<CertificateDer<'static>>) -> ClientConfig {
-    config_with(Verifier::exclusive(trusted))
+    config_with(web::Trust::exclusive(trusted))
 }
 
-fn config_with(verifier: Verifier) -> ClientConfig {
+fn config_with(trust: web::Trust) -> ClientConfig {
     ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
         .with_safe_default_protocol_versions()
         .expect("ring has cipher suites for TLS 1.2 and 1.3")
         .dangerous()
-        .with_custom_certificate_verifier(Arc::new(verifier))
+        .with_custom_certificate_verifier(Arc::new(Verifier::new(Rules::Web(trust))))
         .with_no_client_auth()
 }

@@ -10,7 +10,10 @@ use serde_json::Value;
 /// depend on all others.
 const ALLOWED: [(&str, &[&str]); 16] = [
     ("postrider-core", &[]),
-    ("postrider", &["postrider-core", "postrider-http-client", "postrider-webhook"]),
+    (
+        "postrider",
+        &["postrider-core", "postrider-http-client", "postrider-tls", "postrider-webhook"],
+    ),
     ("postrider-sinks", &["postrider-core", "postrider-tls"]),
     ("postrider-tls", &["postrider-core"]),
     ("postrider-webhook", &[]),

@@ -3,12 +3,7 @@
 //! Invariants: `verify-full` checks the certificate and the host name, `verify-ca` the certificate
 //! alone, and so does `require` when there is a root certificate. Other modes only encrypt.
 
-mod chain;
 mod files;
-mod names;
-mod revocation;
-mod verifier;
-mod x509;
 
 use std::error::Error as _;
 use std::sync::Arc;
@@ -18,7 +13,6 @@ use rustls::version::{TLS12, TLS13};
 use rustls::{AlertDescription, CertificateError, ClientConfig, RootCertStore};
 pub(super) use tokio_postgres_rustls::MakeRustlsConnect as Connector;
 
-use self::verifier::Verifier;
 use super::parameters::Parameters;
 use crate::Error;
 
@@ -35,10 +29,10 @@ pub(super) fn connector(
     if parameters.text("ssl_min_protocol_version") != Some("TLSv1.3") {
         versions.push(&TLS12);
     }
-    let verifier = Verifier {
-        trust: files::trust(parameters)?,
-        checks_name: parameters.ssl_mode() == "verify-full",
-        algorithms: provider.signature_verification_algorithms,
+    let verifier = match files::trust(parameters)? {
+        Some(trust) if parameters.ssl_mode() == "verify-full" => trust.verify_full(),
+        Some(trust) => trust.verify_ca(),
+        None => postrider_tls::libpq::encrypt_only(),
     };
     let builder = ClientConfig::builder_with_provider(provider)
         .with_protocol_versions(&versions)
@@ -47,7 +41,7 @@ pub(super) fn connector(
             parameters.invalid("ssl_min_protocol_version", "is above the maximum", hint)
         })?
         .dangerous()
-        .with_custom_certificate_verifier(Arc::new(verifier));
+        .with_custom_certificate_verifier(verifier);
     let identity = if with_certificate { files::identity(parameters)? } else { None };
     let mut config = match identity {
         Some(key) => builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(key))),

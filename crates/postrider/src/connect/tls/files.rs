@@ -6,13 +6,11 @@ use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
 use postrider_core::input::decode_pem;
+use postrider_tls::libpq::{self, Trust};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
 
-use super::revocation::RevocationList;
-use super::verifier::Trust;
-use super::x509::Certificate;
 use crate::Error;
 use crate::connect::environment::{read_file, read_private_file};
 use crate::connect::parameters::Parameters;
@@ -41,9 +39,15 @@ impl File<'_> {
 pub(super) fn trust(parameters: &Parameters) -> Result<Option<Trust>, Error> {
     let root = parameters.file("sslrootcert", ".postgresql/root.crt");
     let mut trust = match (parameters.ssl_mode(), root) {
-        _ if parameters.text("sslrootcert") == Some("system") => system_roots(parameters)?,
+        _ if parameters.text("sslrootcert") == Some("system") => {
+            Trust::system().ok_or_else(|| {
+                let problem = "names the system's authorities, but none were found";
+                let hint = "install ca-certificates, or check SSL_CERT_FILE and SSL_CERT_DIR";
+                parameters.invalid("sslrootcert", problem, hint)
+            })?
+        }
         (_, Some(path)) if parameters.requires_tls() => {
-            let (file, mut trust) = (File("sslrootcert", &path), Trust::empty());
+            let (file, mut trust) = (File("sslrootcert", &path), Trust::default());
             for certificate in file.read_pem("certificate")? {
                 trust.add(certificate).map_err(|error| file.error(error))?;
             }
@@ -63,24 +67,11 @@ pub(super) fn trust(parameters: &Parameters) -> Result<Option<Trust>, Error> {
             return Ok(None);
         }
     };
-    trust.revocations = revocation_lists(parameters)?;
+    add_revocation_lists(parameters, &mut trust)?;
     Ok(Some(trust))
 }
 
-fn system_roots(parameters: &Parameters) -> Result<Trust, Error> {
-    let (mut trust, mut count) = (Trust::empty(), 0);
-    for certificate in rustls_native_certs::load_native_certs().certs {
-        count += usize::from(trust.add(certificate).is_ok());
-    }
-    if count == 0 {
-        let problem = "names the system's authorities, but none were found";
-        let hint = "install ca-certificates, or check SSL_CERT_FILE and SSL_CERT_DIR";
-        return Err(parameters.invalid("sslrootcert", problem, hint));
-    }
-    Ok(trust)
-}
-
-fn revocation_lists(parameters: &Parameters) -> Result<Vec<RevocationList>, Error> {
+fn add_revocation_lists(parameters: &Parameters, trust: &mut Trust) -> Result<(), Error> {
     let paths: Vec<PathBuf> = match parameters.text("sslcrldir") {
         None => parameters.file("sslcrl", ".postgresql/root.crl").into_iter().collect(),
         Some(directory) => {
@@ -88,14 +79,13 @@ fn revocation_lists(parameters: &Parameters) -> Result<Vec<RevocationList>, Erro
             hashed_lists(Path::new(directory))?.into_iter().chain(named).collect()
         }
     };
-    let mut lists = Vec::new();
     for path in &paths {
         let file = File("sslcrl", path);
         for der in file.read_pem::<CertificateRevocationListDer<'_>>("revocation list")? {
-            lists.push(RevocationList::parse(&der).map_err(|error| file.error(error))?);
+            trust.add_revocation_list(&der).map_err(|error| file.error(error))?;
         }
     }
-    Ok(lists)
+    Ok(())
 }
 
 /// The files that `openssl rehash` names `HASH.r0`, `HASH.r1` and so on.
@@ -133,7 +123,7 @@ pub(super) fn identity(parameters: &Parameters) -> Result<Option<CertifiedKey>, 
 fn read_identity(parameters: &Parameters, path: &Path) -> Result<CertifiedKey, Error> {
     let file = File("sslcert", path);
     let chain: Vec<CertificateDer<'static>> = file.read_pem("certificate")?;
-    let certificate = Certificate::parse(&chain[0]).map_err(|error| file.error(error))?;
+    let certified = libpq::public_key(&chain[0]).map_err(|error| file.error(error))?;
     let path = parameters.file("sslkey", ".postgresql/postgresql.key").ok_or_else(|| {
         let hint = "set sslkey; if the file is the server's authority, as in Prisma's URLs, name \
                     it in sslrootcert instead";
@@ -152,7 +142,7 @@ fn read_identity(parameters: &Parameters, path: &Path) -> Result<CertifiedKey, E
         .and_then(|key| rustls::crypto::ring::sign::any_supported_type(&key).ok())
         .ok_or_else(|| file.error("it contains no RSA, P-256, P-384 or Ed25519 private key"))?;
     // rustls has this check too, but it rejects version 1 certificates.
-    if key.public_key().is_some_and(|public| *public != *certificate.public_key) {
+    if key.public_key().is_some_and(|public| *public != *certified) {
         let hint = "name the key that the certificate was issued for";
         return Err(parameters.invalid("sslkey", "does not match the client certificate", hint));
     }

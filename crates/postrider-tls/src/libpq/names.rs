@@ -1,4 +1,4 @@
-//! Matches a host against a certificate by libpq's rules.
+//! Matches a host against a certificate by libpq's rules. webpki never reads the common name.
 //!
 //! The common name counts unless the certificate has an alternative name of the host's kind: a DNS
 //! name for a host name, an IP address for an address.
@@ -7,11 +7,10 @@ use std::net::IpAddr;
 
 use rustls::CertificateError;
 use rustls::pki_types::ServerName;
-use x509_cert::der::oid::db::rfc4519::COMMON_NAME;
 use x509_cert::ext::pkix::SubjectAltName;
 use x509_cert::ext::pkix::name::GeneralName;
 
-use super::x509::Certificate;
+use crate::x509::Certificate;
 
 pub(super) fn check(leaf: &Certificate, host: &ServerName<'_>) -> Result<(), CertificateError> {
     let is_address = matches!(host, ServerName::IpAddress(_));
@@ -30,9 +29,8 @@ pub(super) fn check(leaf: &Certificate, host: &ServerName<'_>) -> Result<(), Cer
             _ => {}
         }
     }
-    let mut attributes = leaf.fields.subject.0.iter().flat_map(|set| set.0.iter());
-    if uses_common_name && let Some(name) = attributes.find(|entry| entry.oid == COMMON_NAME) {
-        names.push(String::from_utf8_lossy(name.value.value()).into_owned());
+    if uses_common_name && let Some(name) = leaf.common_names().next() {
+        names.push(String::from_utf8_lossy(name).into_owned());
     }
     if names.iter().any(|name| matches(name, &host.to_str())) {
         return Ok(());

@@ -1,4 +1,7 @@
-//! Certificate revocation lists, including version 1, which `openssl ca` writes and rustls rejects.
+//! Certificate revocation lists.
+//!
+//! webpki cannot take this over. It rejects version 1, which `openssl ca` writes, and never asks
+//! whether a trusted certificate was revoked.
 //!
 //! Invariant: as in libpq, once there is a list, every authority of the chain needs a current one.
 
@@ -12,7 +15,7 @@ use x509_cert::ext::pkix::KeyUsages;
 use x509_cert::name::Name;
 use x509_cert::time::Time;
 
-use super::x509::{Algorithms, Certificate, Signed};
+use crate::x509::{Algorithms, Certificate, Signed};
 
 #[derive(Debug)]
 pub(super) struct RevocationList {

@@ -1,30 +1,33 @@
-//! Certificates of any X.509 version. `x509-cert` parses them and `ring` verifies signatures.
+//! Certificates of any X.509 version. `x509-cert` parses them and webpki verifies signatures.
 //!
 //! Invariant: an extension that is malformed or repeated permits nothing.
 
 use rustls::CertificateError;
-use rustls::pki_types::{SignatureVerificationAlgorithm, UnixTime};
+use rustls::pki_types::{
+    CertificateDer, SignatureVerificationAlgorithm, SubjectPublicKeyInfoDer, UnixTime,
+};
+use webpki::RawPublicKeyEntity;
 use x509_cert::der::asn1::{AnyRef, BitStringRef};
-use x509_cert::der::oid::AssociatedOid as _;
-use x509_cert::der::oid::db::rfc5280::ID_KP_SERVER_AUTH;
-use x509_cert::der::{self, Decode as _, Encode as _, Reader as _};
+use x509_cert::der::oid::AssociatedOid;
+use x509_cert::der::oid::db::{rfc4519::COMMON_NAME, rfc5280::ID_KP_SERVER_AUTH};
+use x509_cert::der::{self, Decode as _, Encode as _};
 use x509_cert::ext::pkix::{
     BasicConstraints, ExtendedKeyUsage, KeyUsage, KeyUsages, NameConstraints, SubjectAltName,
 };
 use x509_cert::{TbsCertificate, Version};
 
-pub(super) type Algorithms = &'static [&'static dyn SignatureVerificationAlgorithm];
+pub(crate) type Algorithms = &'static [&'static dyn SignatureVerificationAlgorithm];
 
 /// The envelope of a certificate or a revocation list.
 #[derive(Debug, PartialEq)]
-pub(super) struct Signed {
-    pub(super) content: Vec<u8>,
+pub(crate) struct Signed {
+    pub(crate) content: Vec<u8>,
     algorithm: Vec<u8>,
     signature: Vec<u8>,
 }
 
 impl Signed {
-    pub(super) fn parse(der: &[u8]) -> der::Result<Self> {
+    pub(crate) fn parse(der: &[u8]) -> der::Result<Self> {
         AnyRef::from_der(der)?.sequence(|reader| {
             Ok(Self {
                 content: AnyRef::decode(reader)?.to_der()?,
@@ -34,57 +37,71 @@ impl Signed {
         })
     }
 
-    pub(super) fn is_signed_by(&self, issuer: &Certificate, algorithms: Algorithms) -> bool {
-        algorithms.iter().any(|algorithm| {
-            *algorithm.signature_alg_id() == *self.algorithm
-                && issuer.verifies(*algorithm, &self.content, &self.signature)
+    pub(crate) fn is_signed_by(&self, issuer: &Certificate, algorithms: Algorithms) -> bool {
+        RawPublicKeyEntity::try_from(&issuer.public_key).is_ok_and(|key| {
+            algorithms.iter().any(|algorithm| {
+                *algorithm.signature_alg_id() == *self.algorithm
+                    && key.verify_signature(*algorithm, &self.content, &self.signature).is_ok()
+            })
         })
     }
 }
 
 #[derive(Debug, PartialEq)]
-pub(super) struct Certificate {
-    pub(super) signed: Signed,
-    pub(super) fields: TbsCertificate,
-    /// The `SubjectPublicKeyInfo` in DER.
-    pub(super) public_key: Vec<u8>,
+pub(crate) struct Certificate {
+    pub(crate) der: CertificateDer<'static>,
+    pub(crate) signed: Signed,
+    pub(crate) fields: TbsCertificate,
+    pub(crate) public_key: SubjectPublicKeyInfoDer<'static>,
 }
 
 impl Certificate {
-    pub(super) fn parse(der: &[u8]) -> der::Result<Self> {
+    pub(crate) fn parse(der: &[u8]) -> der::Result<Self> {
         let signed = Signed::parse(der)?;
         let fields = TbsCertificate::from_der(&signed.content)?;
-        Ok(Self { public_key: fields.subject_public_key_info.to_der()?, signed, fields })
+        let public_key = fields.subject_public_key_info.to_der()?.into();
+        Ok(Self { der: der.to_vec().into(), signed, fields, public_key })
     }
 
-    /// Whether the certificate's key made the signature.
-    pub(super) fn verifies(
-        &self,
-        algorithm: &dyn SignatureVerificationAlgorithm,
-        message: &[u8],
-        signature: &[u8],
-    ) -> bool {
-        let parts = AnyRef::from_der(&self.public_key).and_then(|info| {
-            info.sequence(|reader| Ok((AnyRef::decode(reader)?, reader.decode()?)))
+    /// Parses a certificate during a handshake.
+    pub(crate) fn read(der: &CertificateDer<'_>) -> Result<Self, CertificateError> {
+        Self::parse(der).or(Err(CertificateError::BadEncoding))
+    }
+
+    /// Returns the same certificate as version 3 without extensions, which webpki can read. The
+    /// signature is still that of the original.
+    pub(crate) fn plain_copy(&self) -> Result<Self, CertificateError> {
+        let copy = x509_cert::Certificate::from_der(&self.der).and_then(|mut copy| {
+            let fields = &mut copy.tbs_certificate;
+            (fields.version, fields.extensions) = (Version::V3, None);
+            (fields.issuer_unique_id, fields.subject_unique_id) = (None, None);
+            Self::parse(&copy.to_der()?)
         });
-        parts.is_ok_and(|(key_type, key): (_, BitStringRef<'_>)| {
-            *algorithm.public_key_alg_id() == *key_type.value()
-                && algorithm.verify_signature(key.raw_bytes(), message, signature).is_ok()
-        })
+        copy.or(Err(CertificateError::BadEncoding))
     }
 
-    pub(super) fn is_self_issued(&self) -> bool {
+    /// Whether the extension is present, even if malformed.
+    pub(crate) fn has<E: AssociatedOid>(&self) -> bool {
+        self.fields.extensions.iter().flatten().any(|extension| extension.extn_id == E::OID)
+    }
+
+    pub(crate) fn common_names(&self) -> impl Iterator<Item = &[u8]> {
+        let attributes = self.fields.subject.0.iter().flat_map(|set| set.0.iter());
+        attributes.filter(|entry| entry.oid == COMMON_NAME).map(|entry| entry.value.value())
+    }
+
+    pub(crate) fn is_self_issued(&self) -> bool {
         self.fields.subject == self.fields.issuer
     }
 
     /// Whether OpenSSL accepts this kind of server certificate and the rules of the web do not.
-    pub(super) fn is_outside_web_profile(&self) -> bool {
+    pub(crate) fn is_outside_web_profile(&self) -> bool {
         self.fields.version == Version::V1 || self.is_self_issued() || self.may_issue(0, false)
     }
 
     /// Whether this is an authority that may have `depth` further authorities below it. A root is
     /// trusted explicitly, so it need not declare itself an authority.
-    pub(super) fn may_issue(&self, depth: usize, is_root: bool) -> bool {
+    pub(crate) fn may_issue(&self, depth: usize, is_root: bool) -> bool {
         let is_authority = match self.fields.get::<BasicConstraints>() {
             Ok(Some((_, limits))) => {
                 limits.ca && limits.path_len_constraint.is_none_or(|most| depth <= most.into())
@@ -95,21 +112,17 @@ impl Certificate {
         is_authority && self.allows(KeyUsages::KeyCertSign)
     }
 
-    pub(super) fn allows(&self, usage: KeyUsages) -> bool {
+    pub(crate) fn allows(&self, usage: KeyUsages) -> bool {
         let usages = self.fields.get::<KeyUsage>();
         usages.is_ok_and(|usages| usages.is_none_or(|(_, usages)| usages.0.contains(usage)))
     }
 
-    pub(super) fn allows_servers(&self) -> bool {
+    pub(crate) fn allows_servers(&self) -> bool {
         let usages = self.fields.get::<ExtendedKeyUsage>();
         usages.is_ok_and(|usages| usages.is_none_or(|(_, ids)| ids.0.contains(&ID_KP_SERVER_AUTH)))
     }
 
-    pub(super) fn constrains_names(&self) -> bool {
-        self.fields.filter::<NameConstraints>().next().is_some()
-    }
-
-    pub(super) fn check_dates(&self, now: UnixTime) -> Result<(), CertificateError> {
+    pub(crate) fn check_dates(&self, now: UnixTime) -> Result<(), CertificateError> {
         let validity = &self.fields.validity;
         if now.as_secs() < validity.not_before.to_unix_duration().as_secs() {
             return Err(CertificateError::NotValidYet);
@@ -121,7 +134,7 @@ impl Certificate {
     }
 
     /// Checks the dates, the purpose and the critical extensions of a member of a server's chain.
-    pub(super) fn check(&self, now: UnixTime) -> Result<(), CertificateError> {
+    pub(crate) fn check(&self, now: UnixTime) -> Result<(), CertificateError> {
         self.check_dates(now)?;
         if !self.allows_servers() {
             return Err(CertificateError::InvalidPurpose);
