@@ -3,12 +3,17 @@
 //! The provider is needed only while someone signs in, so the server starts and tokens work without
 //! it. Invariants: only the browser that began a sign-in can finish it, on any server; nobody gets
 //! a session without a mapped group; the provider's tokens are neither stored nor logged.
+//!
+//! `oauth2` runs the flow and `jsonwebtoken` verifies the ID token. `openidconnect` would do both,
+//! but it refuses a token or a discovery document over the type of a field that a sign-in never
+//! reads, and providers send such fields.
 
 mod attempt;
 mod cache;
 mod check;
 mod claims;
 mod failure;
+mod flow;
 mod id_token;
 mod provider;
 mod routes;

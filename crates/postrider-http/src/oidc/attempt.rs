@@ -59,10 +59,6 @@ impl Attempt {
     pub(super) fn verifier(&self, keys: &Keys) -> String {
         hex(&keys.oidc_hash("verifier", &self.0))
     }
-
-    pub(super) fn challenge(&self, keys: &Keys) -> String {
-        URL_SAFE_NO_PAD.encode(Sha256::digest(self.verifier(keys)))
-    }
 }
 
 /// A browser's attempts, newest first.
@@ -116,6 +112,18 @@ mod tests {
         assert_eq!(find(&attempt.0, NOW + 601), None);
         assert_eq!(find(&attempt.0.replacen("18", "19", 1), 1_900_000_000), None);
         assert_eq!(find(&Attempt::new("/jobs?state=pending", NOW).0, NOW), None);
+    }
+
+    /// A server must be able to finish what a server of an earlier release began.
+    #[test]
+    fn the_secrets_of_a_cookie_never_change() {
+        let state = "e8ef5c956dda12fa9f3f55c7412f9cccd3089e44bb8e6d7986cad32e906f72eb";
+        let nonce = "c4f755b8d3e646ff122272cef51bc3f65ee092c0a57f1a3762cff57a5f35f881";
+        let verifier = "ff9a465cf08919f75ba76224270fff71245a98e661f176581ff56304a7b22dda";
+        let mut attempts = Attempts::read(Some("1800000000.ab.L2pvYnM"), NOW);
+        let attempt = attempts.take(&keys(), state).unwrap();
+        assert_eq!([attempt.nonce(&keys()), attempt.verifier(&keys())], [nonce, verifier]);
+        assert_eq!(attempt.next(), "/jobs");
     }
 
     #[test]

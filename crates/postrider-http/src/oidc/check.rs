@@ -36,7 +36,7 @@ impl Oidc {
             return Err(Failure::Misconfigured(cause));
         }
         let keys = self.0.keys(&metadata, None).await?.count();
-        match self.0.redeem(&metadata, "postrider-doctor", &hashing::secret()).await {
+        match self.0.redeem(&metadata, "postrider-doctor".to_owned(), hashing::secret()).await {
             Ok(_) | Err(Failure::Code(_)) => {}
             Err(failure) => return Err(failure),
         }

@@ -2,7 +2,7 @@
 //!
 //! Anyone can begin a sign-in, so a page names no address and no network error. The log does.
 
-use std::fmt::Display;
+use std::fmt::{self, Display};
 
 use axum::http::StatusCode;
 
@@ -54,6 +54,14 @@ impl Failure {
         }
     }
 }
+
+impl Display for Failure {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.cause())
+    }
+}
+
+impl std::error::Error for Failure {}
 
 impl From<Failure> for Problem {
     fn from(failure: Failure) -> Self {

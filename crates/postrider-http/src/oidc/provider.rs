@@ -1,4 +1,4 @@
-//! The requests to the identity provider: discovery, keys, the code exchange and userinfo.
+//! The requests to the identity provider: discovery, keys and userinfo, and the client for all.
 //!
 //! Invariants: every endpoint uses TLS, unless the provider is on this machine; requests are
 //! limited in time, size and number; redirects are not followed.
@@ -6,12 +6,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use postrider_http_client::{
-    Answer, Client, FailureKind, Guard, HeaderMap, HeaderValue, Method, Target,
-};
+use axum::http::header::{ACCEPT, AUTHORIZATION, USER_AGENT};
+use oauth2::HttpRequest;
+use postrider_http_client::{Answer, Client, FailureKind, Guard, HeaderValue, Target};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -19,7 +16,8 @@ use tokio::sync::Semaphore;
 
 use super::cache::Cache;
 use super::claims::Claims;
-use super::failure::{Failure, oauth_error, quote};
+use super::failure::{Failure, quote};
+use super::flow::Tokens;
 use super::id_token::{Expected, KeySet};
 use super::settings::is_secure;
 use super::{OidcError, OidcSettings};
@@ -31,6 +29,8 @@ const BODY_BYTES_MAX: usize = 512 * 1024;
 /// The most requests at a time.
 const REQUESTS_MAX: usize = 16;
 
+pub(super) const UNEXPECTED_JSON: &str = "JSON that lacks the expected fields";
+
 pub(super) struct Provider {
     pub(super) settings: OidcSettings,
     client: Client,
@@ -39,15 +39,15 @@ pub(super) struct Provider {
     keys: Cache<KeySet>,
 }
 
-/// The discovery document.
+/// The discovery document. Only these fields are read, so no other can prevent a sign-in.
 #[derive(Deserialize)]
 pub(super) struct Metadata {
     pub(super) issuer: String,
     pub(super) authorization_endpoint: String,
-    token_endpoint: String,
+    pub(super) token_endpoint: String,
     jwks_uri: String,
     userinfo_endpoint: Option<String>,
-    token_endpoint_auth_methods_supported: Option<Vec<String>>,
+    pub(super) token_endpoint_auth_methods_supported: Option<Vec<String>>,
     pub(super) id_token_signing_alg_values_supported: Option<Vec<String>>,
     pub(super) code_challenge_methods_supported: Option<Vec<String>>,
     pub(super) authorization_response_iss_parameter_supported: Option<bool>,
@@ -56,13 +56,6 @@ pub(super) struct Metadata {
 #[derive(Deserialize)]
 struct Jwks {
     keys: Vec<Value>,
-}
-
-/// The response of the token endpoint.
-#[derive(Deserialize)]
-pub(super) struct Tokens {
-    id_token: Option<String>,
-    access_token: Option<String>,
 }
 
 impl Provider {
@@ -125,58 +118,6 @@ impl Provider {
         self.keys.get(outdated, Box::pin(fetch)).await
     }
 
-    /// Exchanges an authorization code for tokens.
-    pub(super) async fn redeem(
-        &self,
-        metadata: &Metadata,
-        code: &str,
-        verifier: &str,
-    ) -> Result<Tokens, Failure> {
-        let (form, authorization) = self.token_request(metadata, code, verifier);
-        let url = &metadata.token_endpoint;
-        let answer = self.send(url, authorization, Some(form)).await?;
-        let body: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
-        let Some(code) = body["error"].as_str().filter(|_| !is_outage(answer.status)) else {
-            return parse(url, &answer);
-        };
-        let mut description = body["error_description"].as_str().map(str::to_owned);
-        if let Some(secret) = &self.settings.client_secret {
-            description = description.map(|text| text.replace(&secret.0, "(secret)"));
-        }
-        let error = oauth_error(code, description.as_deref());
-        if answer.status == 401 || matches!(code, "invalid_client" | "unauthorized_client") {
-            return Err(Failure::Client(error));
-        }
-        Err(Failure::Code(error))
-    }
-
-    /// Builds the form and the `Authorization` header of a code exchange.
-    fn token_request(
-        &self,
-        metadata: &Metadata,
-        code: &str,
-        verifier: &str,
-    ) -> (String, Option<String>) {
-        let OidcSettings { client_id, client_secret, .. } = &self.settings;
-        let mut form = form_urlencoded::Serializer::new(String::new());
-        form.append_pair("grant_type", "authorization_code").append_pair("code", code);
-        form.append_pair("redirect_uri", &self.settings.redirect_uri());
-        form.append_pair("code_verifier", verifier);
-        let methods = metadata.token_endpoint_auth_methods_supported.iter().flatten();
-        let offers = |method: &str| methods.clone().any(|offered| offered == method);
-        if let Some(secret) = client_secret {
-            if offers("client_secret_basic") || !offers("client_secret_post") {
-                let encode = |text: &str| -> String {
-                    form_urlencoded::byte_serialize(text.as_bytes()).collect()
-                };
-                let login = STANDARD.encode(format!("{}:{}", encode(client_id), encode(&secret.0)));
-                return (form.finish(), Some(format!("Basic {login}")));
-            }
-            form.append_pair("client_secret", &secret.0);
-        }
-        (form.append_pair("client_id", client_id).finish(), None)
-    }
-
     /// Validates the ID token, and adds the userinfo response if the token leaves something open.
     pub(super) async fn claims(
         &self,
@@ -200,7 +141,7 @@ impl Provider {
         if let (Some(url), Some(token)) = (&metadata.userinfo_endpoint, &tokens.access_token)
             && (is_needed || claims.readable_name().is_none())
         {
-            match self.get::<Value>(url, Some(format!("Bearer {token}"))).await {
+            match self.get::<Value>(url, Some(token.secret())).await {
                 Ok(userinfo) if userinfo["sub"] == claims.subject() => claims.userinfo = userinfo,
                 Ok(_) => return Err(Failure::invalid("the userinfo is about another person")),
                 Err(failure) if is_needed => return Err(failure),
@@ -223,33 +164,27 @@ impl Provider {
     async fn get<T: DeserializeOwned>(
         &self,
         url: &str,
-        authorization: Option<String>,
+        access_token: Option<&str>,
     ) -> Result<T, Failure> {
-        parse(url, &self.send(url, authorization, None).await?)
+        let mut request = HttpRequest::default();
+        if let Some(token) = access_token {
+            let malformed = |_| Failure::invalid("the access token is malformed");
+            let value = format!("Bearer {token}").try_into().map_err(malformed)?;
+            request.headers_mut().insert(AUTHORIZATION, value);
+        }
+        parse(url, &self.send(url, request).await?)
     }
 
-    async fn send(
-        &self,
-        url: &str,
-        authorization: Option<String>,
-        form: Option<String>,
-    ) -> Result<Answer, Failure> {
-        let (target, mut headers) = (self.target(url)?, HeaderMap::new());
+    /// Sends the method, the headers and the body of `request` to `url`.
+    pub(super) async fn send(&self, url: &str, request: HttpRequest) -> Result<Answer, Failure> {
+        let (target, (head, body)) = (self.target(url)?, request.into_parts());
+        let (method, mut headers) = (head.method, head.headers);
         headers.insert(ACCEPT, HeaderValue::from_static("application/json"));
         headers.insert(USER_AGENT, HeaderValue::from_static("Postrider"));
-        if let Some(value) = authorization {
-            let malformed = |_| Failure::invalid("the access token is malformed");
-            headers.insert(AUTHORIZATION, value.try_into().map_err(malformed)?);
-        }
-        let method = if form.is_some() { Method::POST } else { Method::GET };
-        if form.is_some() {
-            let kind = HeaderValue::from_static("application/x-www-form-urlencoded");
-            headers.insert(CONTENT_TYPE, kind);
-        }
         // The semaphore is never closed.
         let _permit = self.requests.acquire().await;
-        let body = form.unwrap_or_default().into();
-        let sent = Box::pin(self.client.send(&target, method, headers, body, DEADLINE)).await;
+        let sent =
+            Box::pin(self.client.send(&target, method, headers, body.into(), DEADLINE)).await;
         sent.map_err(|failure| {
             let cause = format!("{url}: {failure}");
             match (failure.kind(), cause.split_once("; the receiver")) {
@@ -264,19 +199,19 @@ impl Provider {
     }
 }
 
-fn is_outage(status: u16) -> bool {
+pub(super) fn is_outage(status: u16) -> bool {
     status >= 500 || status == 429
 }
 
 /// Reads a successful JSON response. Errors never quote it, since it may contain tokens.
-fn parse<T: DeserializeOwned>(url: &str, answer: &Answer) -> Result<T, Failure> {
+pub(super) fn parse<T: DeserializeOwned>(url: &str, answer: &Answer) -> Result<T, Failure> {
     let problem = match (answer.status, serde_json::from_slice(&answer.body)) {
         (status, _) if is_outage(status) => {
             return Err(Failure::Unreachable(format!("{url} responded with status {status}")));
         }
         (200, _) if answer.is_cut => format!("more than {BODY_BYTES_MAX} bytes"),
         (200, Ok(parsed)) => return Ok(parsed),
-        (200, Err(error)) if error.is_data() => "JSON that lacks the expected fields".to_owned(),
+        (200, Err(error)) if error.is_data() => UNEXPECTED_JSON.to_owned(),
         (200, Err(_)) => "something other than JSON".to_owned(),
         (status @ 300..400, _) => format!("a redirect (status {status}), which is not followed"),
         (status, _) => format!("status {status}"),

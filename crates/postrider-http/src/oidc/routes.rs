@@ -39,25 +39,13 @@ async fn start(
     request: Parts,
 ) -> Result<Response, Problem> {
     let (oidc, next) = (configured(&web)?, local_path(&next));
-    let metadata = oidc.0.metadata().await;
-    let metadata = metadata.map_err(|failure| Problem::from(failure).of_sign_in(&next))?;
     let now = get_current_timestamp();
-    let (attempt, keys, settings) = (Attempt::new(&next, now), web.keys(), oidc.settings());
-    let query = form_urlencoded::Serializer::new(String::new())
-        .append_pair("response_type", "code")
-        .append_pair("client_id", &settings.client_id)
-        .append_pair("redirect_uri", &settings.redirect_uri())
-        .append_pair("scope", &settings.scope())
-        .append_pair("state", &attempt.state(keys))
-        .append_pair("nonce", &attempt.nonce(keys))
-        .append_pair("code_challenge", &attempt.challenge(keys))
-        .append_pair("code_challenge_method", "S256")
-        .finish();
-    let endpoint = &metadata.authorization_endpoint;
-    let separator = if endpoint.contains('?') { '&' } else { '?' };
+    let attempt = Attempt::new(&next, now);
+    let url = oidc.0.authorization_url(&attempt, web.keys()).await;
+    let url = url.map_err(|failure| Problem::from(failure).of_sign_in(&next))?;
     let mut attempts = Attempts::read(Cookie::Attempts.get(&request), now);
     attempts.add(attempt);
-    Ok(redirect(&format!("{endpoint}{separator}{query}"), &store(&oidc, &request, &attempts)))
+    Ok(redirect(&url, &store(&oidc, &request, &attempts)))
 }
 
 /// Builds the `Set-Cookie` values that keep `attempts`.
@@ -121,7 +109,7 @@ async fn authenticate(
         return Err(Failure::invalid("it does not name the expected issuer"));
     }
     let code = returned.code.ok_or_else(|| Failure::invalid("it contains no code"))?;
-    let tokens = provider.redeem(&metadata, &code, &attempt.verifier(keys)).await?;
+    let tokens = provider.redeem(&metadata, code, attempt.verifier(keys)).await?;
     let claims = provider.claims(&metadata, &tokens, &attempt.nonce(keys)).await?;
     Ok((metadata.issuer.clone(), claims))
 }

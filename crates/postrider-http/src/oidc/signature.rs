@@ -1,4 +1,5 @@
-//! Verifies signatures for `jsonwebtoken` with `ring`.
+//! Verifies signatures for `jsonwebtoken` with `ring`, which TLS uses already, and which accepts
+//! RSA keys of 2,048 to 8,192 bits. The `rsa` crate accepts short keys and none above 4,096 bits.
 //!
 //! Invariant: only asymmetric algorithms are implemented, so a public key or the client secret can
 //! never serve as an HMAC key.
@@ -83,5 +84,28 @@ impl signature::Verifier<Vec<u8>> for Verifier {
 impl JwtVerifier for Verifier {
     fn algorithm(&self) -> Algorithm {
         self.algorithm
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::Value;
+
+    use super::*;
+
+    #[test]
+    fn an_rsa_key_needs_2048_bits_and_may_have_more_than_4096() {
+        install();
+        // From `printf message | openssl dgst -sha256 -sign KEY`: `ring` cannot sign with all.
+        let signed: Value = serde_json::from_str(include_str!("rsa_signatures.json")).unwrap();
+        for (bits, is_accepted) in [("1024", false), ("2048", true), ("4608", true)] {
+            let field = |name: &str| signed[bits][name].as_str().unwrap();
+            let key = DecodingKey::from_rsa_components(field("modulus"), "AQAB").unwrap();
+            let verifies = |message: &[u8]| {
+                jsonwebtoken::crypto::verify(field("signature"), message, &key, Algorithm::RS256)
+            };
+            assert_eq!(verifies(b"message").unwrap(), is_accepted, "{bits}");
+            assert!(!verifies(b"another").unwrap(), "{bits}");
+        }
     }
 }

@@ -3,6 +3,7 @@
 mod in_browser;
 mod keys;
 mod provider;
+mod quirks;
 mod refusals;
 mod sessions;
 mod settings;

@@ -16,7 +16,7 @@ const UNKNOWN: &str = "began in another browser";
 const UNSIGNED: &str = "keys signed the ID token";
 
 /// Replaces a query parameter, or removes it if `value` is empty.
-fn with(url: &Url, name: &str, value: &str) -> Url {
+pub(super) fn with(url: &Url, name: &str, value: &str) -> Url {
     let others = url.query_pairs().into_owned().filter(|(other, _)| other != name);
     let pairs = others.chain([(name.to_owned(), value.to_owned())]);
     let mut changed = url.clone();
