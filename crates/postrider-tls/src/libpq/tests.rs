@@ -19,7 +19,7 @@ const LAST_AUTHORITY: Change = |params| params.is_ca = IsCa::Ca(BasicConstraints
 const NO_AUTHORITY: Change = |params| params.is_ca = IsCa::ExplicitNoCa;
 const SIGNS_LISTS_ONLY: Change = |params| params.key_usages = vec![KeyUsagePurpose::CrlSign];
 const UNKNOWN_EXTENSION: Change = |params| {
-    let mut extension = CustomExtension::from_oid_content(&[1, 2, 3], vec![5, 0]);
+    let mut extension = CustomExtension::from_oid_content(&[1, 3, 6, 1, 3, 1], vec![5, 0]);
     extension.set_criticality(true);
     params.custom_extensions.push(extension);
 };
@@ -78,10 +78,14 @@ fn an_unusual_certificate_needs_the_signature_of_its_issuer_over_its_own_content
 
 #[test]
 fn every_member_of_an_unusual_chain_must_be_fit_for_its_place() {
+    let unfit_server: Change = |params| {
+        NO_AUTHORITY(params);
+        SIGNS_LISTS_ONLY(params);
+    };
     let cases = [
         ([UNCHANGED, LAST_AUTHORITY, UNCHANGED], "Ok"),
         ([UNCHANGED, UNCHANGED, EXPIRED], "Expired"),
-        ([UNCHANGED, UNCHANGED, SIGNS_LISTS_ONLY], "InvalidPurpose"),
+        ([UNCHANGED, UNCHANGED, unfit_server], "InvalidPurpose"),
         ([UNCHANGED, UNCHANGED, UNKNOWN_EXTENSION], "UnhandledCriticalExtension"),
         ([LAST_AUTHORITY, UNCHANGED, UNCHANGED], "UnknownIssuer"),
     ];
