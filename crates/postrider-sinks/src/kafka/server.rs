@@ -7,6 +7,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use postrider_core::{Invalid, Settings};
 use postrider_tls::SystemStore;
 use rdkafka::ClientConfig;
+use webpki_root_certs::TLS_SERVER_ROOT_CERTS;
 
 use super::{PASSWORD, TIMEOUT_MS};
 use crate::broker_url::BrokerUrl;
@@ -88,14 +89,21 @@ pub(crate) fn connection_config(settings: &Settings) -> Result<ClientConfig, Inv
             .set("sasl.password", password);
     }
     let ca_file = CaFile::of(settings, uses_tls)?;
-    let named = ca_file.read()?;
-    if !named.is_empty() {
-        // This option replaces the system store, so the store must be included explicitly.
-        let system = if ca_file.is_exclusive { &[][..] } else { &SystemStore::get().certificates };
-        let trusted = named.iter().chain(system);
-        config.set("ssl.ca.pem", trusted.map(|der| pem(der)).collect::<String>());
+    if uses_tls {
+        config.set("ssl.ca.pem", trusted(&ca_file)?);
     }
     Ok(config)
+}
+
+/// Returns every trusted certificate as PEM. The client's own default would be the directory that
+/// OpenSSL was compiled with, which for the packages exists on no system.
+fn trusted(ca_file: &CaFile) -> Result<String, Invalid> {
+    let named = ca_file.read()?;
+    let (public, system) = match ca_file.is_exclusive {
+        true => (&[][..], &[][..]),
+        false => (TLS_SERVER_ROOT_CERTS, &SystemStore::get().certificates[..]),
+    };
+    Ok(named.iter().chain(public).chain(system).map(|der| pem(der)).collect())
 }
 
 fn parse(url: &str) -> Result<BrokerUrl, Invalid> {
@@ -139,6 +147,16 @@ mod tests {
         let config = config_for("kafka://a").expect("valid");
         assert_eq!(config.get("security.protocol"), Some("plaintext"));
         assert_eq!(config.get("sasl.password"), None);
+    }
+
+    #[test]
+    fn tls_trusts_the_built_in_roots_and_the_system_store_without_a_ca_file() {
+        let config = config_for("kafkas://a").expect("valid");
+        let trusted = config.get("ssl.ca.pem").expect("certificates");
+        let expected = TLS_SERVER_ROOT_CERTS.len() + SystemStore::get().certificates.len();
+        assert_eq!(trusted.matches("BEGIN CERTIFICATE").count(), expected);
+        config.create_native_config().expect("the client accepts them");
+        assert_eq!(config_for("kafka://a").expect("valid").get("ssl.ca.pem"), None);
     }
 
     #[test]
