@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use postrider::SinkType;
+use postrider::{Error, SinkKind, SinkType};
 use postrider_embedded::{BrokerKind, PrivateBroker};
 use postrider_sinks::trial::{self, Trial};
 use uuid::Uuid;
@@ -34,12 +34,10 @@ pub(crate) fn parse(word: &str) -> Result<BrokerKind, String> {
 impl Broker {
     /// Connects to the broker at `url`, or starts a private one.
     pub(crate) async fn find(kind: BrokerKind, url: Option<&str>) -> Result<Self, String> {
-        let mut sinks = postrider_sinks::all().into_iter();
-        let Some(sink) = sinks.find(|sink| sink.kind.as_str() == kind.name()) else {
-            let (name, build) = (kind.name(), "cargo run --release --features");
-            return Err(format!(
-                "this program was built without `{name}`; try {build} {name} -- …"
-            ));
+        let wanted = kind.name().parse::<SinkKind>().map_err(|error| error.to_string())?;
+        let Some(sink) = postrider_sinks::all().into_iter().find(|sink| sink.kind == wanted) else {
+            let error = Error::missing_sink(wanted);
+            return Err(format!("{error}; {}", error.hint().unwrap_or_default()));
         };
         let (url, private) = match url {
             Some(url) => (url.to_owned(), None),

@@ -54,10 +54,18 @@ fn find_sink<'a>(caller: &'a As<Operator>, name: &str) -> Result<Sink<'a>, Probl
         Some(sink) => Sink { kind: sink.kind, summary: sink.summary, settings: &sink.settings },
         None if name == "handler" => plain(SinkKind::Handler, "Your program handles the jobs."),
         None if name == "pull" => plain(SinkKind::Pull, "Clients fetch the jobs over HTTP."),
-        None => return Err(Problem::not_found(format!("this build has no sink `{name}`"))),
+        None => return Err(no_such_sink(name)),
     };
     caller.check_sink(sink.kind)?;
     Ok(sink)
+}
+
+fn no_such_sink(name: &str) -> Problem {
+    let problem = Problem::not_found(format!("this build has no sink `{name}`"));
+    match name.parse().ok().map(Error::missing_sink).as_ref().and_then(Error::hint) {
+        Some(hint) => problem.hint(hint),
+        None => problem,
+    }
 }
 
 fn form(entered: Entered) -> SettingsForm {

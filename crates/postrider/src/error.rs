@@ -5,7 +5,11 @@
 use std::error::Error as StdError;
 use std::fmt;
 
-use postrider_core::Invalid;
+use postrider_core::{Invalid, SinkKind};
+
+/// The sinks of `postrider-sinks` that a build can omit. The Cargo feature of each has its name.
+const OPTIONAL_SINKS: [&str; 8] =
+    ["kafka", "mqtt", "nats", "pubsub", "rabbitmq", "redis", "sns", "sqs"];
 
 /// The category of an error. [`ErrorKind::blame`] says whose fault it is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -114,6 +118,22 @@ impl Error {
             sqlstate: None,
             source: None,
         }))
+    }
+
+    /// Creates the error for a sink that this program lacks. If it is one of Postrider's own, the
+    /// hint says where to get it.
+    #[must_use]
+    pub fn missing_sink(kind: SinkKind) -> Self {
+        let name = kind.as_str();
+        let message = format!("this program was built without the sink `{name}`");
+        let error = Self::new(ErrorKind::Configuration, message).with_field("sink");
+        if !OPTIONAL_SINKS.contains(&name) {
+            return error;
+        }
+        error.with_hint(format!(
+            "install a package, which has every sink: `postrider-server` for pip or npm, the \
+             Debian package, the archive or the image; or build with `--features {name}`"
+        ))
     }
 
     /// Adds advice on how to fix the error.

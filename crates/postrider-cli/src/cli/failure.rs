@@ -8,7 +8,7 @@ use std::io::{self, Write as _};
 use std::process::ExitCode;
 
 use postrider::text::lines_for_terminal;
-use postrider::{Blame, Error, ErrorKind, Schema, SinkKind};
+use postrider::{Blame, Error, ErrorKind, Schema};
 
 /// Exit code for a failed operation or a negative result.
 pub(super) const FAILED: u8 = 1;
@@ -58,15 +58,6 @@ impl Failure {
     pub(super) fn hint(mut self, hint: impl Display) -> Self {
         self.hints.push(hint.to_string());
         self
-    }
-
-    /// Adds the Cargo feature as a hint, if the message names one of the `omitted` sinks.
-    pub(super) fn with_feature_hint(self, omitted: &[SinkKind]) -> Self {
-        let mut omitted = omitted.iter().map(|sink| sink.as_str());
-        match omitted.find(|name| self.message.contains(&format!("`{name}`"))) {
-            Some(name) => self.hint(format_args!("build it from source with `--features {name}`")),
-            None => self,
-        }
     }
 
     /// Replaces the exit code, unless it tells scripts to try again later.
@@ -181,9 +172,7 @@ impl From<Error> for Failure {
         let is_rejected = matches!(error.sqlstate(), Some("28000" | "28P01" | "3D000"));
         let setting = (is_rejected || code == UNREACHABLE).then_some("database_url");
         let hints = hint.into_iter().collect();
-        let failure = Self { message, hints, code, needs_migration, setting };
-        let lacks_sink = error.kind() == ErrorKind::Configuration && error.field() == Some("sink");
-        if lacks_sink { failure.with_feature_hint(&postrider_sinks::omitted()) } else { failure }
+        Self { message, hints, code, needs_migration, setting }
     }
 }
 
@@ -199,16 +188,21 @@ impl From<io::Error> for Failure {
 
 #[cfg(test)]
 mod tests {
+    use postrider::SinkKind;
+
     use super::*;
 
     #[test]
-    fn a_sink_that_the_build_lacks_gets_its_feature_as_a_hint() {
-        let omitted = [SinkKind::Kafka, SinkKind::custom("sqs").unwrap()];
-        let hints = |sink: &str| {
-            let message = format!("this program was built without the sink `{sink}`");
-            Failure::usage(message).with_feature_hint(&omitted).hints
-        };
-        assert_eq!(hints("sqs"), ["build it from source with `--features sqs`"]);
-        assert!(hints("file").is_empty());
+    fn a_sink_that_the_build_lacks_gets_the_packages_and_its_feature_as_a_hint() {
+        let built = postrider_sinks::all().into_iter().map(|sink| sink.kind);
+        for kind in built.chain(postrider_sinks::omitted()).filter(|kind| *kind != SinkKind::Sql) {
+            let failure = Failure::from(Error::missing_sink(kind));
+            let (name, hints) = (kind.as_str(), failure.hints.join("\n"));
+            assert!(hints.contains("`postrider-server` for pip or npm"), "{name}: {hints}");
+            assert!(hints.ends_with(&format!("`--features {name}`")), "{name}: {hints}");
+            assert_eq!(failure.code, USAGE);
+        }
+        let custom = Error::missing_sink(SinkKind::custom("file").unwrap());
+        assert!(Failure::from(custom).hints.is_empty());
     }
 }

@@ -10,7 +10,7 @@ use std::process::ExitCode;
 
 use postrider::admin::Admin;
 use postrider::webhook::Webhooks;
-use postrider::{Database, Engine, EngineBuilder, Handle};
+use postrider::{Database, Engine, EngineBuilder, Error, Handle, Schema};
 use postrider_http::{Listen, Server, Site, Web};
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
@@ -267,7 +267,25 @@ async fn start_engine(
         builder = builder.migrate_on_start();
     }
     builder = postrider_sinks::all().into_iter().fold(builder, EngineBuilder::sink);
-    Ok(args.with_session_mode(builder)?.webhooks(webhooks.clone()).start().await?)
+    let engine = args.with_session_mode(builder)?.webhooks(webhooks.clone()).start().await?;
+    tokio::spawn(warn_of_omitted_sinks(context.database()?, context.schema.clone()));
+    Ok(engine)
+}
+
+/// Logs each subscription whose sink this build omits. The engine reports a failing database.
+async fn warn_of_omitted_sinks(database: Database, schema: Schema) {
+    let omitted = postrider_sinks::omitted();
+    if omitted.is_empty() {
+        return;
+    }
+    let Ok(admin) = Admin::connect(&database, &schema).await else { return };
+    let Ok(subscriptions) = admin.subscriptions_at_a_glance().await else { return };
+    let declared = subscriptions.into_iter().map(|info| info.declared);
+    for declared in declared.filter(|declared| omitted.contains(&declared.sink)) {
+        let error = Error::missing_sink(declared.sink);
+        let (subscription, hint) = (declared.name, error.hint());
+        tracing::warn!(target: LOG, subscription, hint, "{error}; jobs wait for another process");
+    }
 }
 
 /// Starts an engine and the HTTP server.

@@ -128,11 +128,8 @@ impl Admin {
         if matches!(kind, SinkKind::Handler | SinkKind::Pull) {
             return Ok(None);
         }
-        let Some(known) = self.sinks.iter().find(|known| known.kind == kind) else {
-            let message = format!("this program was built without the sink `{}`", kind.as_str());
-            return Err(Error::new(ErrorKind::Configuration, message).with_field("sink"));
-        };
-        Ok(Some(known.open(&subscription.settings)?))
+        let known = self.sinks.iter().find(|known| known.kind == kind);
+        Ok(Some(known.ok_or_else(|| Error::missing_sink(kind))?.open(&subscription.settings)?))
     }
 
     /// Declares subscriptions atomically: creates missing ones and updates changed ones, unless a

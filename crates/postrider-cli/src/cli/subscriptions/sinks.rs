@@ -4,7 +4,7 @@
 
 use std::process::ExitCode;
 
-use postrider::{SettingKind, SinkKind, SinkType};
+use postrider::{Error, SettingKind, SinkKind, SinkType};
 use serde::Serialize;
 
 use crate::cli::context::Context;
@@ -65,8 +65,7 @@ pub(super) fn list(args: &SinksArgs, context: &Context) -> Result<ExitCode, Fail
     let sinks: Vec<Sink> = all.iter().filter(selected).map(describe).collect();
     if let (Some(selected), true) = (args.sink, sinks.is_empty()) {
         let known: Vec<&str> = all.iter().map(|sink| sink.kind.as_str()).collect();
-        let message = format!("this program was built without the `{}` sink", selected.as_str());
-        let failure = Failure::usage(message).with_feature_hint(&postrider_sinks::omitted());
+        let failure = Failure::from(Error::missing_sink(selected));
         return Err(failure.hint(format!("available sinks: {}", known.join(", "))));
     }
     context.output.print(&sinks, |sinks| {
