@@ -66,11 +66,21 @@ const RELEASED: &str = "postrider-released";
 const NODE_IS_SUPPORTED: &str = "process.exit(process.features.require_module ? 0 : 1)";
 
 /// The requirements of other scopes that `cargo xtask package` shares.
-pub(super) const FOR_PACKAGING: [&str; 4] =
-    ["Python with venv", "Node.js with npm", "Python client tools", "Node client tools"];
+pub(super) const FOR_PACKAGING: [&str; 5] =
+    ["Python with venv", "Node.js with npm", "Python client tools", "Node client tools", "make"];
 /// The requirements of `cargo xtask test-install`.
-pub(super) const FOR_INSTALL_TESTS: [&str; 5] =
-    ["PostgreSQL", "Python with venv", "pip", "Node.js with npm", "Git"];
+pub(super) const FOR_INSTALL_TESTS: [&str; 10] = [
+    "PostgreSQL",
+    "Python with venv",
+    "pip",
+    "Node.js with npm",
+    "Git",
+    "OpenSSL",
+    "tansu",
+    "confluent-kafka",
+    "moto",
+    "Flask-CORS",
+];
 /// The requirements of `cargo xtask compare`.
 pub(super) const FOR_COMPARISON: [&str; 3] = ["PostgreSQL", "Python with venv", "Node.js with npm"];
 
@@ -407,6 +417,14 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
         scope: Packaging,
         is_installed: || Path::new(TOOLS).join("bin/pip").is_file(),
         source: PyPi { package: "pip>=22.3", programs: &[] },
+    },
+    Requirement {
+        name: "Perl",
+        purpose: "builds the OpenSSL in the program",
+        scope: Packaging,
+        // A minimal system has Perl without these modules.
+        is_installed: || runs("perl", &["-MFindBin", "-MIPC::Cmd", "-e1"]),
+        source: System { apt: "perl", brew: "" },
     },
     Requirement {
         name: "Zig",
