@@ -1,9 +1,10 @@
-# The server as an image: docker build -f deploy/Dockerfile -t postrider .
+# The server, with every sink, as an image: docker build -f deploy/Dockerfile -t postrider .
 # After `cargo xtask package`, add `--build-context program=target/portable` to use the packages'
 # program instead of compiling it again.
 FROM rust:1.95-slim-bookworm AS build
 WORKDIR /src
 COPY . .
+# The task installs what it needs besides Rust: Python, Zig, and make and Perl for the Kafka client.
 RUN --mount=type=cache,target=/usr/local/cargo/registry \
     --mount=type=cache,target=/src/target \
     cargo xtask package program && cp -R target/portable /portable

@@ -1,6 +1,7 @@
-"""Describes the crates in the program: their licence notices and a CycloneDX SBOM."""
+"""Describes the crates and C libraries in the program: licence notices and a CycloneDX SBOM."""
 
 import json
+import os
 import re
 import tomllib
 import uuid
@@ -9,7 +10,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from urllib.parse import quote
 
-from project import PACKAGE, ROOT, TARGET, require, run
+import bundled
+from bundled import Library
+from project import PORTABLE_CFG, ROOT, SELECTION, TARGET, require, run
 
 NOTICE = re.compile(r"(licen[cs]e|copying|copyright|notice|unlicense)(?!.*\.rs$)", re.IGNORECASE)
 
@@ -30,11 +33,11 @@ class Crate:
         return f"pkg:cargo/{self.name}@{quote(self.version)}"
 
 
-def resolve() -> list[Crate]:
-    """Returns the program's crate, followed by all its dependencies."""
+def resolve() -> tuple[list[Crate], list[Library]]:
+    """Returns the program's crate followed by all its dependencies, and the C libraries."""
     # `cargo metadata` alone would include crates that only the features of tests enable.
     options = ["--locked", "--edges=normal", "--prefix=depth", "--color=never"]
-    tree = run("cargo", "tree", *options, f"--package={PACKAGE}", f"--target={TARGET}")
+    tree = run("cargo", "tree", *options, *SELECTION, f"--target={TARGET}")
     known = workspace_crates_and_dependencies()
     used: dict[str, Crate] = {}
     parents: list[Crate] = []
@@ -47,13 +50,15 @@ def resolve() -> list[Crate]:
             parents[-1].depends_on.add(crate.purl)
         parents.append(crate)
     program, *others = used.values()
-    return [program, *sorted(others, key=lambda crate: crate.purl)]
+    libraries = bundled.libraries({crate.name: crate.directory for crate in known.values()})
+    return [program, *sorted(others, key=lambda crate: crate.purl)], libraries
 
 
 def workspace_crates_and_dependencies() -> dict[tuple[str, str], Crate]:
     locked = tomllib.loads((ROOT / "Cargo.lock").read_text())["package"]
     checksums = {(entry["name"], entry["version"]): entry.get("checksum") for entry in locked}
-    options = ["--locked", "--format-version=1", f"--filter-platform={TARGET}"]
+    options = ["--locked", "--all-features", "--format-version=1", f"--filter-platform={TARGET}"]
+    environment = os.environ | {"CARGO_ENCODED_RUSTFLAGS": PORTABLE_CFG}
     return {
         (package["name"], package["version"]): Crate(
             name=package["name"],
@@ -64,12 +69,12 @@ def workspace_crates_and_dependencies() -> dict[tuple[str, str], Crate]:
             directory=Path(package["manifest_path"]).parent,
             checksum=checksums[package["name"], package["version"]],
         )
-        for package in json.loads(run("cargo", "metadata", *options))["packages"]
+        for package in json.loads(run("cargo", "metadata", *options, env=environment))["packages"]
     }
 
 
-def notices(crates: list[Crate]) -> str:
-    """Returns each distinct licence text once, below the crates that it applies to."""
+def notices(crates: list[Crate], libraries: list[Library]) -> str:
+    """Returns each distinct licence text once, below the names of what it applies to."""
     users: dict[str, list[str]] = defaultdict(list)
     for crate in crates:
         if crate.checksum is None:
@@ -81,22 +86,32 @@ def notices(crates: list[Crate]) -> str:
         standard = f"By {authors}. Has no licence file; the standard text of its licence applies."
         for text in sorted(texts) or [standard]:
             users[text].append(f"{crate.name} {crate.version} ({crate.license})")
-    heading = "Postrider contains the Rust standard library (MIT OR Apache-2.0) and these crates."
+    for library in libraries:
+        title = f"{library.name} {library.version}".strip()
+        text = library.notice.read_text(errors="replace").strip()
+        users[text].append(f"{title} ({library.license}), in {library.part_of}")
+    heading = "Postrider contains the Rust standard library (MIT OR Apache-2.0) and the following."
     sections = ["\n".join(["=" * 80, *names, "", text]) for text, names in users.items()]
     return "\n\n".join([heading, *sections]) + "\n"
 
 
-def sbom(crates: list[Crate], program_sha256: str) -> str:
+def sbom(crates: list[Crate], libraries: list[Library], program_sha256: str) -> str:
     program, *others = crates
+    components = [component(crate, "library", crate.checksum) for crate in others]
+    graph = [(crate.name, crate.purl, crate.depends_on) for crate in crates]
+    graph += [(library.name, library.purl, set()) for library in libraries]
+    inside: dict[str, set[str]] = defaultdict(set)
+    for library in libraries:
+        inside[library.part_of].add(library.purl)
     document = {
         "bomFormat": "CycloneDX",
         "specVersion": "1.5",
         "serialNumber": uuid.uuid5(uuid.NAMESPACE_URL, f"{program.purl}#{program_sha256}").urn,
         "version": 1,
         "metadata": {"component": component(program, "application", program_sha256)},
-        "components": [component(crate, "library", crate.checksum) for crate in others],
+        "components": components + [library_component(library) for library in libraries],
         "dependencies": [
-            {"ref": crate.purl, "dependsOn": sorted(crate.depends_on)} for crate in crates
+            {"ref": purl, "dependsOn": sorted(used | inside[name])} for name, purl, used in graph
         ],
     }
     return json.dumps(document, indent=2) + "\n"
@@ -112,3 +127,18 @@ def component(crate: Crate, kind: str, checksum: str | None) -> dict[str, object
         "licenses": [{"expression": crate.license}],
         "hashes": [{"alg": "SHA-256", "content": checksum}] if checksum else [],
     }
+
+
+def library_component(library: Library) -> dict[str, object]:
+    described: dict[str, object] = {
+        "type": "library",
+        "bom-ref": library.purl,
+        "purl": library.purl,
+        "name": library.name,
+        "licenses": [{"expression": library.license}],
+    }
+    if library.version:
+        described["version"] = library.version
+    if library.product:
+        described["cpe"] = f"cpe:2.3:a:{library.product}:{library.version}:*:*:*:*:*:*:*"
+    return described

@@ -51,7 +51,7 @@ def stage_program(prebuilt: Path | None) -> None:
     announce("the program")
     is_supported = sys.platform == "linux" and MACHINE in formats.DEBIAN_ARCHITECTURES
     require(is_supported, "the program can only be packaged on Linux, on x86_64 or aarch64")
-    crates = dependencies.resolve()
+    crates, libraries = dependencies.resolve()
     if prebuilt is None:
         prebuilt = program.build()
         program.check(prebuilt)
@@ -64,8 +64,8 @@ def stage_program(prebuilt: Path | None) -> None:
     licenses.mkdir()
     for name in LICENSE_FILES:
         shutil.copy(ROOT / name, licenses)
-    (licenses / "LICENSE-THIRD-PARTY").write_text(dependencies.notices(crates))
-    sbom = dependencies.sbom(crates, sha256(formats.PROGRAM))
+    (licenses / "LICENSE-THIRD-PARTY").write_text(dependencies.notices(crates, libraries))
+    sbom = dependencies.sbom(crates, libraries, sha256(formats.PROGRAM))
     (DIST / f"postrider-{VERSION}-{MACHINE}-linux.cdx.json").write_text(sbom)
     glibc = f"glibc 2.{program.glibc_minor(formats.PROGRAM)} or later"
     print(f"{formats.PROGRAM.relative_to(ROOT)}: {len(content) / 1e6:.1f} MB, needs {glibc}")

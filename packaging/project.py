@@ -26,6 +26,10 @@ LICENSE_FILES = ("LICENSE-APACHE", "LICENSE-MIT")
 # The program's name in every registry. `postrider` is our library on crates.io, and an unrelated
 # project on PyPI.
 PACKAGE = "postrider-server"
+# What Cargo builds for the packages: the program with every sink.
+SELECTION = (f"--package={PACKAGE}", "--all-features")
+# The compiler flag that puts OpenSSL into the program; see the manifest of postrider-sinks.
+PORTABLE_CFG = "--cfg=postrider_portable"
 
 MACHINE = platform.machine()
 TARGET = f"{MACHINE}-unknown-linux-gnu"

@@ -34,11 +34,11 @@ jobs:
           # Cargo cannot install from a shallow clone.
           fetch-depth: 0
           persist-credentials: false
-      - name: Install Rust and PostgreSQL
+      - name: Install Rust, PostgreSQL and the tools for the Kafka client
         run: |
           rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
           sudo apt-get update
-          sudo apt-get install --yes --no-install-recommends postgresql python3-venv
+          sudo apt-get install --yes --no-install-recommends make openssl perl postgresql python3-venv
       - name: Compare the tag with the version
         if: github.event_name == 'push'
         run: |
@@ -53,6 +53,7 @@ jobs:
         run: |
           docker build --file deploy/Dockerfile --build-context program=target/portable --tag postrider .
           docker run --rm postrider --version
+          for sink in kafka pubsub sns sqs; do docker run --rm postrider subscriptions sinks "$sink"; done
           docker save --output image.tar postrider
       - uses: actions/upload-artifact@v5
         with:

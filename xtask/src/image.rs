@@ -102,6 +102,14 @@ impl Stage {
         let error = String::from_utf8_lossy(&output.stderr);
         ensure!(error.contains("does not offer TLS"), "with sslrootcert=system: {error}");
 
+        announce("the program has the sinks that the default build omits");
+        for sink in ["kafka", "pubsub", "sns", "sqs"] {
+            let mut list = command("chroot", &["--userspec", &self.user, IMAGE, "postrider"]);
+            list.args(["subscriptions", "sinks", sink]).stdout(Stdio::null());
+            list.env_clear().env("PATH", PATH);
+            run_command(list).await?;
+        }
+
         announce("the server starts with an OTLP endpoint, and stops on SIGTERM");
         let collector = std::net::TcpListener::bind("127.0.0.1:0")?;
         let endpoint = format!("http://{}", collector.local_addr()?);

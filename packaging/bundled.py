@@ -1,0 +1,82 @@
+"""The C libraries of the Kafka sink, which Cargo compiles into the program without listing them."""
+
+import re
+from dataclasses import dataclass
+from pathlib import Path
+
+from project import require
+
+# What librdkafka has copied from others, by the suffix of its licence file.
+COPIED = {
+    "cjson": ("cJSON", "MIT"),
+    "crc32c": ("crc32c", "Zlib"),
+    "fnv1a": ("FNV-1a", "LicenseRef-public-domain"),
+    "hdrhistogram": ("HdrHistogram", "MIT"),
+    "lz4": ("LZ4", "BSD-2-Clause"),
+    "murmur2": ("MurmurHash2", "LicenseRef-public-domain"),
+    "nanopb": ("nanopb", "Zlib"),
+    "opentelemetry": ("opentelemetry-proto", "Apache-2.0"),
+    "pycrc": ("pycrc", "MIT"),
+    "queue": ("queue.h", "BSD-3-Clause"),
+    "snappy": ("snappy-c", "BSD-3-Clause"),
+    "tinycthread": ("TinyCThread", "Zlib"),
+}
+# These are compiled only for systems without glibc.
+UNUSED = {"regexp", "wingetopt"}
+# Where a copy states its version: a header, and the pattern of the version's parts.
+VERSIONS = {
+    "cjson": ("cJSON.h", r"#define CJSON_VERSION_(?:MAJOR|MINOR|PATCH) +(\d+)"),
+    "lz4": ("lz4.h", r"#define LZ4_VERSION_(?:MAJOR|MINOR|RELEASE) +(\d+)"),
+    "nanopb": ("nanopb/pb.h", r'#define NANOPB_VERSION "nanopb-(.+)"'),
+}
+
+
+@dataclass
+class Library:
+    name: str
+    # Empty for copied code that states none.
+    version: str
+    license: str
+    notice: Path
+    # The name of the crate or library that brings it in.
+    part_of: str
+    # Its name in the databases of vulnerabilities, as VENDOR:PRODUCT.
+    product: str = ""
+
+    @property
+    def purl(self) -> str:
+        return f"pkg:generic/{self.name.lower()}@{self.version}".removesuffix("@")
+
+
+def libraries(sources: dict[str, Path]) -> list[Library]:
+    """Describes the libraries, given the directory of each crate."""
+    for crate in ("openssl-src", "rdkafka-sys"):
+        require(crate in sources, f"the program no longer uses {crate}: update {__file__}")
+    openssl, kafka = sources["openssl-src"] / "openssl", sources["rdkafka-sys"] / "librdkafka"
+    known = {f"LICENSE.{suffix}" for suffix in COPIED.keys() | UNUSED}
+    changed = known ^ {path.name for path in kafka.glob("LICENSE.*")}
+    require(not changed, f"librdkafka added or removed {sorted(changed)}: update {__file__}")
+    openssl_version = version(openssl / "VERSION.dat", r"(?m)^(?:MAJOR|MINOR|PATCH)=(\d+)")
+    kafka_version = version(kafka / "vcpkg.json", r'(?m)^\s*"version": "(.+)"')
+    found = [
+        Library(
+            name="OpenSSL",
+            version=openssl_version,
+            license="Apache-2.0",
+            notice=openssl / "LICENSE.txt",
+            part_of="openssl-sys",
+            product="openssl:openssl",
+        ),
+        Library("librdkafka", kafka_version, "BSD-2-Clause", kafka / "LICENSE", "rdkafka-sys"),
+    ]
+    stated = {key: version(kafka / "src" / name, parts) for key, (name, parts) in VERSIONS.items()}
+    return found + [
+        Library(name, stated.get(suffix, ""), terms, kafka / f"LICENSE.{suffix}", "librdkafka")
+        for suffix, (name, terms) in COPIED.items()
+    ]
+
+
+def version(path: Path, pattern: str) -> str:
+    parts = re.findall(pattern, path.read_text())
+    require(parts, f"{path} no longer states a version: update {__file__}")
+    return ".".join(parts)
