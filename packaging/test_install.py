@@ -11,6 +11,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import test_binaries
+import test_sinks
 import test_sources
 from project import TaskError, announce, select
 from sandbox import Sandbox
@@ -24,14 +25,19 @@ BINARIES: Tests = {
     "wheel": test_binaries.wheel,
     "npm": test_binaries.npm,
 }
+SINKS: Tests = {
+    "kafka": test_sinks.kafka,
+    "kafka-tls": test_sinks.kafka_tls,
+    "aws": test_sinks.aws,
+}
 SOURCES: Tests = {
     "git": test_sources.git,
     "readme": test_sources.readme,
     "crates": test_sources.crates,
     "verify": test_sources.verify,
 }
-GROUPS = {"binaries": BINARIES, "sources": SOURCES}
-TESTS = BINARIES | SOURCES
+GROUPS = {"binaries": BINARIES, "sinks": SINKS, "sources": SOURCES}
+TESTS = BINARIES | SINKS | SOURCES
 
 
 def passes(name: str) -> bool:
