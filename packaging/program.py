@@ -24,16 +24,17 @@ def build() -> Path:
     cargo_home = Path(os.environ.get("CARGO_HOME") or Path.home() / ".cargo")
     target = ROOT / (os.environ.get("CARGO_TARGET_DIR") or "target")
     zigbuild = Path(sys.executable).with_name("cargo-zigbuild")
-    zig_options = f"-- -target {MACHINE}-linux-gnu.2.{GLIBC_MINOR} -fno-sanitize=all"
+    compiler = f"{zigbuild} zig cc -- -target {MACHINE}-linux-gnu.2.{GLIBC_MINOR} -fno-sanitize=all"
     environment = os.environ | {
         "CARGO_ZIGBUILD_PYTHON_PATH": sys.executable,
         # Keeps the builder's home directory out of panic messages. It also overrides personal
         # flags such as `target-cpu=native`, which would make the program unportable.
         "CARGO_ENCODED_RUSTFLAGS": f"{PORTABLE_CFG}\x1f--remap-path-prefix={cargo_home}=cargo",
         # librdkafka's `configure` ignores the compilers that cargo-zigbuild sets for the target.
-        "CC": f"{zigbuild} zig cc {zig_options}",
-        "CXX": f"{zigbuild} zig c++ {zig_options}",
-        # Hides this machine's libraries from it.
+        "CC": compiler,
+        # It only probes for C++, and `zig c++` would compile its standard library to answer.
+        "CXX": compiler,
+        # Hides this machine's libraries from `configure`.
         "PKG_CONFIG_LIBDIR": os.devnull,
         "PKG_CONFIG_PATH": "",
     }
