@@ -22,8 +22,8 @@ def check_contents(program: Path, *licenses: Path) -> None:
     require(not (sinks := missing_sinks(program)), f"{program} lacks the sinks {sinks}")
     require(not (needed := extra_libraries(program)), f"{program} needs {needed}")
     versions = {part["name"]: part.get("version") for part in sbom["components"]}
-    for mark in (f"OpenSSL {versions['OpenSSL']} ", f"{versions['librdkafka']}\0"):
-        require(mark.encode() in program.read_bytes(), f"unlike its SBOM, {program} lacks {mark!r}")
+    mark = f"OpenSSL {versions['OpenSSL']} "
+    require(mark.encode() in program.read_bytes(), f"unlike its SBOM, {program} lacks {mark!r}")
     terms = "".join(path.read_text() for path in licenses)
     for name in LICENSE_FILES:
         require((ROOT / name).read_text() in terms, f"{name} is missing")

@@ -102,7 +102,7 @@ def kafka_tls(box: Sandbox) -> None:
             subscribe(box, name, "kafka", url=url, topic=name, **settings)
         check_delivery(box, dict.fromkeys(cases, broker))
 
-        wrong = url.replace(PASSWORD, "wrong")
+        wrong = url.replace(PASSWORD, "mistyped")
         subscribe(box, "wrong-password", "kafka", url=wrong, topic="ca-file", **cases["ca-file"])
         check_refusal(box, "wrong-password", "wrong user or password")
         del box.env["SSL_CERT_DIR"]
