@@ -1,4 +1,4 @@
-//! `postrider tail`: a subscription's events as NDJSON, or a command run for each event or job.
+//! `postrider tail`: a subscription's events or a kind's jobs as NDJSON, or a command run for each.
 //!
 //! An event counts as handled only once its line is flushed or its command exits with 0. A signal
 //! or a closed pipe causes a graceful shutdown, and unhandled events go to the next `tail`.
@@ -13,8 +13,8 @@ mod print;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use postrider::admin::{Admin, Since};
-use postrider::{Engine, Glob, Kind, SinkKind, Source, Subscription};
+use postrider::admin::{Admin, Since, SubscriptionInfo};
+use postrider::{Engine, EngineBuilder, Glob, Kind, SinkKind, Source, Subscription};
 use postrider_http::Listen;
 
 use super::context::{self, Context};
@@ -39,7 +39,8 @@ stored as the reason. Commands never outlive `tail`, even if it is killed.
 
 With --kind, the command gets an enqueued or periodic job instead: JSON with id,
 kind, arguments, attempt, tenant, key and tick_at, and POSTRIDER_JOB_ID,
-POSTRIDER_JOB_KIND and POSTRIDER_JOB_ATTEMPT.
+POSTRIDER_JOB_KIND and POSTRIDER_JOB_ATTEMPT. --subscription also takes a job
+kind; without --exec, each job is then printed and counts as done.
 
 Examples:
   postrider tail --subscription debug --type '**'
@@ -59,7 +60,7 @@ pub(super) fn kill_commands() {
 // Scripts pass `--listen off`, so the flag stays. The variable and the file are meant for `serve`.
 #[command(mut_arg("listen", |listen| listen.hide(true).env(None)))]
 pub(super) struct Args {
-    /// The subscription to follow. It is created if it does not exist.
+    /// The subscription or job kind to follow. A subscription is created if it does not exist.
     #[arg(long, short, value_name = "NAME", group = "source")]
     subscription: Option<String>,
     /// The declared job kind whose jobs --exec runs.
@@ -110,21 +111,10 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     builder = args.engine.with_session_mode(builder)?;
     let printer = Arc::new(print::Printer::new());
     let database = context.config.development.url().cloned();
-    builder = match args.exec.map(|text| Arc::new(exec::Script { text, database })) {
-        Some(script) if args.kind.is_some() => {
-            let kind = Kind::named(name).map_err(Failure::usage)?;
-            let kind = kind.policy(subscription.policy).version(subscription.version);
-            builder.handle(kind, move |job| exec::for_job(Arc::clone(&script), job))
-        }
-        Some(script) => builder
-            .subscribe(subscription, move |event| exec::for_event(Arc::clone(&script), event)),
-        None => {
-            let printer = Arc::clone(&printer);
-            builder.subscribe(subscription, move |delivery| {
-                let printer = Arc::clone(&printer);
-                async move { printer.print(&delivery).await }
-            })
-        }
+    let script = args.exec.map(|text| Arc::new(exec::Script { text, database }));
+    builder = match subscription.source {
+        Source::Enqueue => handle_jobs(builder, subscription, script, Arc::clone(&printer))?,
+        _ => handle_events(builder, subscription, script, Arc::clone(&printer)),
     };
     let handle = builder.start().await?;
     eprintln!("following `{name}`; stop with Ctrl-C");
@@ -139,6 +129,49 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         Some(error) => Err(error.into()),
         None => Ok(ExitCode::SUCCESS),
     }
+}
+
+/// Runs the script for each event, or prints the event if there is no script.
+fn handle_events(
+    builder: EngineBuilder,
+    subscription: Subscription,
+    script: Option<Arc<exec::Script>>,
+    printer: Arc<print::Printer>,
+) -> EngineBuilder {
+    builder.subscribe(subscription, move |delivery| {
+        let (script, printer) = (script.clone(), Arc::clone(&printer));
+        async move {
+            match script {
+                Some(script) => exec::for_event(&script, &delivery).await,
+                None => printer.print(&print::Line::of(&delivery)).await,
+            }
+        }
+    })
+}
+
+/// Runs the script for each job of a kind, or prints the job if there is no script.
+fn handle_jobs(
+    builder: EngineBuilder,
+    declared: Subscription,
+    script: Option<Arc<exec::Script>>,
+    printer: Arc<print::Printer>,
+) -> Result<EngineBuilder, Failure> {
+    let name = declared.name.as_str();
+    if script.is_none() {
+        eprintln!(
+            "`{name}` is a job kind: without --exec, a job counts as done once it is printed"
+        );
+    }
+    let kind = Kind::named(name).map_err(Failure::usage)?;
+    Ok(builder.handle(kind.policy(declared.policy).version(declared.version), move |job| {
+        let (script, printer) = (script.clone(), Arc::clone(&printer));
+        async move {
+            match script {
+                Some(script) => exec::for_job(&script, &job).await,
+                None => printer.print(&print::JobLine::of(&job)).await,
+            }
+        }
+    }))
 }
 
 /// Rejects an empty command, which would mark every event as handled.
@@ -159,6 +192,12 @@ async fn kind(name: &str, admin: &Admin) -> Result<Subscription, Failure> {
         return Err(Failure::operation(format!("`{name}` is a subscription, not a job kind"))
             .hint(format!("pass --subscription {name} instead of --kind")));
     }
+    runnable_kind(info)
+}
+
+/// Returns the declaration of a job kind, unless pull clients run its jobs.
+fn runnable_kind(info: SubscriptionInfo) -> Result<Subscription, Failure> {
+    let name = &info.declared.name;
     if info.declared.sink != SinkKind::Handler {
         return Err(Failure::operation(format!("the jobs of `{name}` go to pull clients"))
             .hint("to run them here, declare the kind again with --sink handler"));
@@ -169,7 +208,7 @@ async fn kind(name: &str, admin: &Admin) -> Result<Subscription, Failure> {
     Ok(info.declared)
 }
 
-/// Returns the named subscription, creating it if necessary.
+/// Returns the named subscription or job kind, creating a subscription if necessary.
 async fn subscription(
     name: &str,
     types: &[Glob],
@@ -189,11 +228,16 @@ async fn subscription(
         eprintln!("created `{name}`: {}", start_notice(from));
         return Ok(created.declared);
     };
-    let declared = info.declared;
-    if declared.source == Source::Enqueue {
-        return Err(Failure::operation(format!("`{name}` is a job kind, not a subscription"))
-            .hint(format!("to run its jobs: postrider tail --kind {name} --exec COMMAND")));
+    if info.declared.source == Source::Enqueue {
+        if !globs.is_empty() || from.is_some() {
+            return Err(Failure::operation(format!("`{name}` is a job kind, which has no events"))
+                .hint(
+                    "omit --type and --from to run its jobs, or use a different --subscription",
+                ));
+        }
+        return runnable_kind(info);
     }
+    let declared = info.declared;
     if declared.sink != SinkKind::Handler {
         let sink = declared.sink.as_str();
         return Err(Failure::operation(format!("`{name}` delivers to {sink}, not to a handler"))

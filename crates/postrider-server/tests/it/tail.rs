@@ -206,6 +206,23 @@ async fn a_job_reaches_the_command_and_the_exit_code_decides_its_outcome() {
 }
 
 #[tokio::test]
+async fn a_kind_given_as_the_subscription_has_its_jobs_run_or_printed() {
+    let program = Program::migrated().await;
+    program.ok(&["jobs", "declare", "report", "--max-attempts", "7"]).await;
+    let exec = ["--exec", "echo $POSTRIDER_JOB_KIND $(cat)"];
+    for (id, flags, prefix) in [(1, &exec[..], "report "), (2, &[], "")] {
+        program.ok(&["jobs", "enqueue", "report", "--arguments", "[1.0]"]).await;
+        let mut tail = program.start(&[&["tail", "--subscription", "report"], flags].concat());
+        let job = format!(r#"{prefix}{{"id":{id},"kind":"report","arguments":[1.0],"attempt":1,"#);
+        assert!(tail.wait_for(&job).await.starts_with(&job));
+        program.wait_for_count("the job is done", COMPLETED, id).await;
+        tail.signal(Signal::SIGTERM);
+        assert_eq!(tail.exit_code().await, 0);
+    }
+    program.ok(&["jobs", "declare", "report", "--max-attempts", "7"]).await.says("unchanged");
+}
+
+#[tokio::test]
 async fn jobs_are_left_alone_unless_their_kind_is_named_and_meant_for_handlers() {
     let program = with_types().await;
     program.ok(&["subscriptions", "create", "mail", "--type", "**"]).await;
@@ -214,7 +231,9 @@ async fn jobs_are_left_alone_unless_their_kind_is_named_and_meant_for_handlers()
         program.ok(&["jobs", "enqueue", kind]).await;
     }
     for (flags, code, problem) in [
-        ("-s report --exec cat", 1, "tail --kind report"),
+        ("-s report --exec cat --type order.*", 1, "omit --type and --from"),
+        ("-s report --exec cat --from beginning", 1, "omit --type and --from"),
+        ("-s pulled --exec cat", 1, "pull clients"),
         ("--kind report", 2, "--exec"),
         ("--kind pulled --exec cat", 1, "pull clients"),
         ("--kind mail --exec cat", 1, "--subscription mail"),

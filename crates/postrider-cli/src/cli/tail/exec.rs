@@ -6,19 +6,17 @@
 
 use std::os::unix::process::ExitStatusExt as _;
 use std::process::{ExitStatus, Stdio};
-use std::sync::Arc;
 use std::time::Duration;
 
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use postrider::{Delivery, Job, Outcome};
-use serde::Serialize;
 use serde_json::value::RawValue;
-use time::OffsetDateTime;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::{Child, ChildStderr, Command};
 
 use super::guard;
+use super::print::{JobLine, Line};
 use crate::database_url::DatabaseUrl;
 
 /// The exit code for permanently invalid input: EX_DATAERR in sysexits.h.
@@ -38,19 +36,6 @@ pub(super) struct Script {
     pub(super) database: Option<DatabaseUrl>,
 }
 
-/// A job as the command reads it. Pull clients get the same fields.
-#[derive(Serialize)]
-struct JobLine<'a> {
-    id: i64,
-    kind: &'a str,
-    arguments: &'a RawValue,
-    attempt: i32,
-    tenant: &'a str,
-    key: Option<&'a str>,
-    #[serde(with = "time::serde::rfc3339::option")]
-    tick_at: Option<OffsetDateTime>,
-}
-
 /// The command's standard input and additional environment variables.
 struct Input {
     line: serde_json::Result<Vec<u8>>,
@@ -58,7 +43,7 @@ struct Input {
 }
 
 /// Runs the command for one delivery.
-pub(super) async fn for_event(script: Arc<Script>, delivery: Delivery) -> Outcome {
+pub(super) async fn for_event(script: &Script, delivery: &Delivery) -> Outcome {
     let event = &delivery.event;
     let mut variables = vec![
         ("POSTRIDER_EVENT_ID", event.id.to_string()),
@@ -67,27 +52,19 @@ pub(super) async fn for_event(script: Arc<Script>, delivery: Delivery) -> Outcom
         ("POSTRIDER_EVENT_ATTEMPT", delivery.attempt.to_string()),
     ];
     variables.extend(delivery.replay_id().map(|id| ("POSTRIDER_EVENT_REPLAY_ID", id.to_string())));
-    let line = serde_json::to_vec(&super::print::Line::of(&delivery));
-    run(&script, Input { line, variables }).await
+    let line = serde_json::to_vec(&Line::of(delivery));
+    run(script, Input { line, variables }).await
 }
 
 /// Runs the command for one enqueued job.
-pub(super) async fn for_job(script: Arc<Script>, job: Job<Box<RawValue>>) -> Outcome {
-    let line = serde_json::to_vec(&JobLine {
-        id: job.id(),
-        kind: &job.kind,
-        arguments: &job.arguments,
-        attempt: job.attempt,
-        tenant: &job.tenant,
-        key: job.key.as_deref(),
-        tick_at: job.tick_at,
-    });
+pub(super) async fn for_job(script: &Script, job: &Job<Box<RawValue>>) -> Outcome {
+    let line = serde_json::to_vec(&JobLine::of(job));
     let variables = vec![
         ("POSTRIDER_JOB_ID", job.id().to_string()),
         ("POSTRIDER_JOB_KIND", job.kind.to_string()),
         ("POSTRIDER_JOB_ATTEMPT", job.attempt.to_string()),
     ];
-    run(&script, Input { line, variables }).await
+    run(script, Input { line, variables }).await
 }
 
 async fn run(script: &Script, input: Input) -> Outcome {

@@ -1,4 +1,4 @@
-//! Prints events as NDJSON, each line flushed before its event counts as handled.
+//! Prints events and jobs as NDJSON. Each counts as handled only once its line is flushed.
 //!
 //! Lines never interleave. If a write fails, the first error is stored, the job is snoozed without
 //! using an attempt, and [`Printer::failed`] completes.
@@ -8,8 +8,10 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use postrider::text::json_for_terminal;
-use postrider::{Delivery, Event, Outcome};
+use postrider::{Delivery, Event, Job, Outcome};
 use serde::Serialize;
+use serde_json::value::RawValue;
+use time::OffsetDateTime;
 use tokio::io::{AsyncWriteExt as _, Stdout};
 use tokio::sync::Notify;
 
@@ -37,6 +39,33 @@ impl<'a> Line<'a> {
     }
 }
 
+/// A job as `tail` prints it or the command reads it. Pull clients get the same fields.
+#[derive(Serialize)]
+pub(super) struct JobLine<'a> {
+    id: i64,
+    kind: &'a str,
+    arguments: &'a RawValue,
+    attempt: i32,
+    tenant: &'a str,
+    key: Option<&'a str>,
+    #[serde(with = "time::serde::rfc3339::option")]
+    tick_at: Option<OffsetDateTime>,
+}
+
+impl<'a> JobLine<'a> {
+    pub(super) fn of(job: &'a Job<Box<RawValue>>) -> Self {
+        Self {
+            id: job.id(),
+            kind: &job.kind,
+            arguments: &job.arguments,
+            attempt: job.attempt,
+            tenant: &job.tenant,
+            key: job.key.as_deref(),
+            tick_at: job.tick_at,
+        }
+    }
+}
+
 /// Standard output and its first error.
 #[derive(Debug)]
 pub(super) struct Printer {
@@ -54,9 +83,9 @@ impl Printer {
         }
     }
 
-    /// Prints one event.
-    pub(super) async fn print(&self, delivery: &Delivery) -> Outcome {
-        let mut line = match serde_json::to_string(&Line::of(delivery)) {
+    /// Prints one event or job.
+    pub(super) async fn print(&self, line: &(impl Serialize + Sync)) -> Outcome {
+        let mut line = match serde_json::to_string(line) {
             Ok(line) => json_for_terminal(&line),
             Err(error) => return Outcome::Discard(format!("cannot be written as JSON: {error}")),
         };
