@@ -71,11 +71,9 @@ pub(super) struct DeclareArgs {
     /// A one-sentence description. If omitted, the existing description is kept.
     #[arg(long, value_name = "TEXT", value_parser = NonEmptyStringValueParser::new())]
     description: Option<String>,
-    /// Declare the types from the [types."…"] sections of a plan file instead.
-    #[arg(long, value_name = "FILE")]
-    #[arg(conflicts_with_all = [
-        "types", "external", "internal", "description", "json_schema", "check", "version",
-    ])]
+    /// Declare the types from the [types."…"] sections of a plan file instead. The file alone
+    /// describes them, so the other flags have no effect.
+    #[arg(long, value_name = "FILE", conflicts_with = "types")]
     file: Option<PathBuf>,
     /// A file with the payload's JSON Schema. If omitted, the existing schema is kept.
     #[arg(long, value_name = "FILE")]
@@ -94,12 +92,31 @@ pub(super) struct DeclareArgs {
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     match command {
         Command::Declare(args) => match &args.file {
-            Some(file) => plan::apply_types(file, context).await,
+            Some(file) => {
+                warn_of_ignored_flags(&args, file);
+                plan::apply_types(file, context).await
+            }
             None => declare(args, context).await,
         },
         Command::List => list(context).await,
         Command::Show { name } => show(&name, context).await,
         Command::Export(args) => export::run(&args, context).await,
+    }
+}
+
+/// Scripts pass these flags with `--file`. Applying them would change what those scripts declare,
+/// and `--external` would expose internal types.
+fn warn_of_ignored_flags(args: &DeclareArgs, file: &Path) {
+    let flags = [
+        ("--external", args.external),
+        ("--internal", args.internal),
+        ("--description", args.description.is_some()),
+        ("--json-schema", args.json_schema.is_some()),
+        ("--version", args.version != 1),
+    ];
+    for (flag, _) in flags.into_iter().filter(|(_, is_given)| *is_given) {
+        let file = file.display();
+        eprintln!("warning: {flag} has no effect with --file; set it for each type in {file}");
     }
 }
 

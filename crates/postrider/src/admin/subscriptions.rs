@@ -16,12 +16,21 @@ use crate::model::subscription::{Lag, SubscriptionInfo};
 use crate::store::{Store, StoredSubscription, StoredType};
 use crate::{Error, ErrorKind, Invalid, Source, Subscription};
 
+/// The sink setting that names a file of certificates. `ca_file_only` depends on it.
+const CA_FILE: &str = "ca_file";
 /// The timeout for a sink's health check.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 /// The cap on counting a subscription's waiting jobs, since each costs a lookup.
 const LAG_COUNT_MAX: i64 = 1_000;
 /// The lower cap used for summaries and pages.
 const SUMMARY_COUNT_MAX: i64 = 100;
+
+/// Returns whether `ca_file` is a path that cannot be opened here. That is no fault: the machine
+/// that declares a subscription, such as a deploy job, need not be one that sends its events.
+fn has_ca_file_elsewhere(subscription: &Subscription) -> bool {
+    let path = subscription.settings.text(CA_FILE).trim();
+    !path.contains("-----BEGIN") && std::fs::File::open(path).is_err()
+}
 
 impl Admin {
     /// Creates a subscription. It gets the events that are owed when this commits, and all later
@@ -114,7 +123,17 @@ impl Admin {
 
     /// Rejects unknown sink types and invalid settings.
     async fn check_settings(&self, subscription: &Subscription) -> Result<(), Error> {
-        let sink = self.open_sink(subscription)?;
+        let sink = match self.open_sink(subscription) {
+            Err(error) if error.field() == Some(CA_FILE) && has_ca_file_elsewhere(subscription) => {
+                let rest =
+                    subscription.settings.iter().filter(|(key, _)| !key.starts_with(CA_FILE));
+                let rest = Subscription { settings: rest.collect(), ..subscription.clone() };
+                let (sink, name) = (self.open_sink(&rest)?, &subscription.name);
+                tracing::warn!("{error}; `{name}` needs it on every machine that sends its events");
+                sink
+            }
+            opened => opened?,
+        };
         if let Some(function) = sink.as_ref().and_then(|sink| sink.function()) {
             self.store.find_function(&function.name).await?;
         }
