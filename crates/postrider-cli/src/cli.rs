@@ -11,7 +11,6 @@ mod completions;
 mod config;
 mod context;
 mod deliveries;
-#[cfg(feature = "demo")]
 mod demo;
 mod doctor;
 mod endpoints;
@@ -83,15 +82,9 @@ Exit codes: 0 success, 1 a negative result or a failed operation (including an
 invalid NDJSON line), 2 invalid usage, configuration or command-line input, 3
 database unreachable, 4 event refused by a backlog limit.";
 
-/// Returns the end of the help, without the demo if this build lacks it.
-fn after_help() -> String {
-    let applies = |line: &&str| cfg!(feature = "demo") || !line.contains("postrider demo");
-    AFTER_HELP.split_inclusive('\n').filter(applies).collect()
-}
-
 /// Transactional outbox, event bus and delivery engine on PostgreSQL.
 #[derive(Debug, Parser)]
-#[command(name = "postrider", version, after_help = after_help())]
+#[command(name = "postrider", version, after_help = AFTER_HELP)]
 #[command(max_term_width = 100)]
 struct Cli {
     #[command(flatten)]
@@ -103,7 +96,6 @@ struct Cli {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Run a demo shop that records events, kills a worker and loses nothing.
-    #[cfg(feature = "demo")]
     Demo(demo::Args),
     /// Run a development server on a private PostgreSQL; data persists between runs.
     Up(up::Args),
@@ -189,7 +181,6 @@ enum Command {
     Completions(completions::Args),
     /// Benchmark against hand-written SQL on the same server and report ratios. Uses a private
     /// server unless a database is given.
-    #[cfg(feature = "demo")]
     Bench(postrider_demo::bench::Args),
     /// Look for bugs with random load and faults, on private servers.
     #[cfg(feature = "torture")]
@@ -214,7 +205,6 @@ pub fn main(pages: Pages) -> ExitCode {
         Err(failure) => return failure.report(),
     };
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    #[cfg(feature = "demo")]
     if matches!(cli.command, Command::Demo(_) | Command::Bench(_))
         && let Some(Err(error)) = cli.global.url().map(postrider::Database::new)
     {
@@ -223,10 +213,8 @@ pub fn main(pages: Pages) -> ExitCode {
     let has_database_flag = matches.value_source("database_url") == Some(ValueSource::CommandLine);
     // These commands create their own runtime or need none.
     let command = match cli.command {
-        #[cfg(feature = "demo")]
         Command::Demo(args) => return demo::run(args),
         Command::Completions(args) => return completions::run(&args),
-        #[cfg(feature = "demo")]
         Command::Bench(args) => return demo::bench(&args, &cli.global, pages),
         #[cfg(feature = "torture")]
         Command::Torture(args) => return torture(&args, &cli.global, has_database_flag),
@@ -325,7 +313,6 @@ fn reparse_serve_args(config: &Config) -> Result<(context::Global, serve::Args),
 
 async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     match command {
-        #[cfg(feature = "demo")]
         Command::Demo(_) | Command::Bench(_) => Ok(ExitCode::SUCCESS),
         #[cfg(feature = "torture")]
         Command::Torture(_) => Ok(ExitCode::SUCCESS),
@@ -382,7 +369,7 @@ mod tests {
     fn every_command_has_an_example_in_its_help() {
         fn check(command: &clap::Command) {
             let is_group = command.has_subcommands();
-            let help = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+            let help = command.get_AFTER_HELP.map(ToString::to_string).unwrap_or_default();
             // The demo has its own help format.
             if !is_group && !["demo", "help"].contains(&command.get_name()) {
                 assert!(help.contains("postrider "), "{} has no example", command.get_name());

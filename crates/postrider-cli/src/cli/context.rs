@@ -64,7 +64,6 @@ pub(super) struct Global {
 
 impl Global {
     /// Returns the database URL, if one was given.
-    #[cfg(feature = "demo")]
     pub(super) fn url(&self) -> Option<&str> {
         self.database_url.as_deref().filter(|url| !url.trim().is_empty())
     }
