@@ -174,6 +174,12 @@ impl EndpointContext {
     }
 }
 
+/// Returns the tenant's description and the operator's, which is empty in the portal.
+fn descriptions(endpoint: &Endpoint) -> impl Iterator<Item = &str> {
+    let of_tenant = endpoint.tenant_description().filter(|text| *text != endpoint.description);
+    of_tenant.into_iter().chain([&*endpoint.description]).filter(|text| !text.is_empty())
+}
+
 /// Returns an endpoint's label, or else the beginning of its URL.
 fn name(endpoint: &Endpoint) -> String {
     display::truncate(endpoint.label().unwrap_or(&endpoint.url), 60)
@@ -259,9 +265,7 @@ fn list(ctx: &EndpointContext, params: &Params, found: &Page<Endpoint>) -> Marku
                 @if let Some(label) = endpoint.label() {
                     span .sub { (display::truncate(label, 80)) }
                 }
-                @if !endpoint.description.is_empty() {
-                    span .sub { (display::truncate(&endpoint.description, 80)) }
-                }
+                @for text in descriptions(endpoint) { span .sub { (display::truncate(text, 80)) } }
             },
             html! { span {
                 (state(endpoint.state.as_str()))

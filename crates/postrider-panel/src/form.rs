@@ -28,6 +28,8 @@ pub(super) struct SettingsForm {
     /// The stored settings; empty for a new object.
     pub(super) current: Values,
     pub(super) entered: Entered,
+    /// The key of a field whose input has another name in this form, and that name.
+    pub(super) renamed: Option<(&'static str, &'static str)>,
     is_edit: bool,
     error: Option<String>,
 }
@@ -43,7 +45,7 @@ impl SettingsForm {
         let is_offered = |field: &&Field| !(field.flag.is_empty() || is_edit && field.is_fixed);
         let fields = description.fields().filter(is_offered).collect();
         let current = current.unwrap_or_else(|| Values::new(description));
-        Self { fields, current, entered, is_edit, error: None }
+        Self { fields, current, entered, renamed: None, is_edit, error: None }
     }
 
     /// Returns the values that the user changed. An emptied field gets its default.
@@ -51,7 +53,7 @@ impl SettingsForm {
         let mut changes = Values::new(self.current.description());
         for field in &self.fields {
             let (kind, initial) = (field.kind, self.initial(field));
-            let items = kind.split(self.entered.get(name(field)).unwrap_or(&initial));
+            let items = kind.split(self.entered.get(self.name(field)).unwrap_or(&initial));
             let is_removed = kind == FieldKind::Headers && self.entered.contains_key(NO_HEADERS);
             if items != kind.split(&initial) || is_removed {
                 let value = (!items.is_empty()).then(|| kind.parse(&items)).transpose();
@@ -98,6 +100,14 @@ impl SettingsForm {
         }
     }
 
+    /// Returns the name of a field's input.
+    fn name(&self, field: &Field) -> &'static str {
+        match self.renamed {
+            Some((key, name)) if key == field.key => name,
+            _ => field.alias.unwrap_or(field.key),
+        }
+    }
+
     /// Returns the text that a field starts with.
     fn initial(&self, field: &Field) -> String {
         let items = field.kind.format(self.current.get(field.key));
@@ -109,7 +119,7 @@ impl SettingsForm {
     }
 
     fn input(&self, field: &Field) -> Markup {
-        let (name, kind) = (name(field), field.kind);
+        let (name, kind) = (self.name(field), field.kind);
         let is_secret = matches!(kind, FieldKind::Headers | FieldKind::Secret);
         let entered = self.entered.get(name).filter(|_| !is_secret).cloned();
         let text = entered.unwrap_or_else(|| self.initial(field));
@@ -156,11 +166,6 @@ impl SettingsForm {
             } }
         } }
     }
-}
-
-/// Returns the name of a field's input.
-fn name(field: &Field) -> &'static str {
-    field.alias.unwrap_or(field.key)
 }
 
 /// Returns the default that an empty input stands for, or else an example.

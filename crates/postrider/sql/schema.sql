@@ -605,6 +605,7 @@ CREATE TABLE endpoint (
   is_given_up boolean NOT NULL DEFAULT false,
   allowed_per_minute integer,
   label text,
+  tenant_description text,
   CONSTRAINT endpoint_pkey PRIMARY KEY (id),
   CONSTRAINT a_rate_is_whole CHECK ((rate_jobs IS NULL) = (rate_per_ms IS NULL)),
   CONSTRAINT allowed_rate_is_sane CHECK (allowed_per_minute >= 1 AND allowed_per_minute <= 1000000),
@@ -618,6 +619,7 @@ CREATE TABLE endpoint (
   CONSTRAINT running_is_bounded CHECK (running_max >= 1 AND running_max <= 1000),
   CONSTRAINT subjects_are_few CHECK (cardinality(subjects) >= 1 AND cardinality(subjects) <= 100),
   CONSTRAINT subjects_have_patterns CHECK (NOT cardinality(subjects) IS DISTINCT FROM cardinality(subject_patterns)),
+  CONSTRAINT tenant_description_fits CHECK (octet_length(tenant_description) <= 1024) NOT VALID,
   CONSTRAINT url_fits CHECK (octet_length(url) >= 1 AND octet_length(url) <= 4096),
   CONSTRAINT warned_is_known CHECK (warned_percent = ANY (ARRAY[0, 50, 90]))
 );

@@ -112,6 +112,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
         }],
         ..migration!(43, "job_next", "0043_job_next")
     },
+    migration!(44, "tenant_description", "0044_tenant_description"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released

@@ -2,6 +2,7 @@
 //!
 //! The structs here only give a schema its name and summary; [`describe`] adds the properties.
 
+use postrider::SinkKind;
 use postrider::fields::{
     ENDPOINT, ENDPOINT_UPDATE, Field, FieldKind, KIND, PERIODIC, SUBSCRIPTION,
 };
@@ -45,6 +46,12 @@ pub(super) fn describe(schemas: &mut Value) {
         }
     }
     schemas["NewKind"]["properties"]["policy"] = reference("Policy");
+    // Generated clients get their constants only from a plain enum. A field adds the other names.
+    schemas["SinkKind"] = json!({
+        "type": "string",
+        "enum": SinkKind::ALL,
+        "description": "The sinks with a fixed name. Others, such as `sqs`, are plain strings.",
+    });
     // These schemas also describe responses, in which null never stands for a default.
     for field in SUBSCRIPTION.fields() {
         let name = ["Subscription", "Policy", "Lanes"][field.key.matches('.').count()];
@@ -106,7 +113,7 @@ fn of_kind(kind: FieldKind) -> Value {
         FieldKind::Rate => reference("LaneRate"),
         FieldKind::Backoff => reference("Backoff"),
         FieldKind::Json => json!({ "type": "object" }),
-        FieldKind::Sink => reference("SinkKind"),
+        FieldKind::Sink => json!({ "anyOf": [reference("SinkKind"), string] }),
         FieldKind::SinkSettings => reference("Settings"),
     }
 }

@@ -44,7 +44,7 @@ pub(super) async fn page<U: EndpointUser>(
             span #state data-live { (state(endpoint.state.as_str())) }
             @if ctx.may_act() { (actions(&ctx, &endpoint)) }
         }
-        @if !endpoint.description.is_empty() { p .lead { (endpoint.description) } }
+        @for text in super::descriptions(&endpoint) { p .lead { (text) } }
         section #trouble data-live { (warning) }
         (types)
         section { (log::view(&ctx, id, &params, &deliveries)) }

@@ -54,6 +54,10 @@ async fn load(
     };
     let mut form = SettingsForm::new(&ENDPOINT, current, entered);
     form.fields.retain(|field| ctx.access(field) == Access::Write);
+    if !ctx.sees_tenants() {
+        // A tenant knows only one description: its own.
+        form.renamed = Some(("tenant_description", "description"));
+    }
     Ok(form)
 }
 

@@ -180,7 +180,8 @@ async fn what_a_file_changes_is_changed_in_place() {
     let told = told.says("~ periodic report.nightly").says("~ endpoints billing");
     told.says("~ watches public.orders order.placed");
     assert_eq!(program.count(ids).await, before);
-    program.client.batch_execute("update postrider.endpoint set label = 'Mine'").await.unwrap();
+    let by_tenant = "update postrider.endpoint set label = 'Mine', tenant_description = 'Mine'";
+    program.client.batch_execute(by_tenant).await.unwrap();
     run(&program, "first-token", &["plan", file.path(), "--check"]).await.code(0);
     // The watch that was replaced is still the file's.
     let bare = Written::new(&program, &changed[..changed.find("[[watches]]").unwrap()]);

@@ -232,19 +232,28 @@ async fn a_tenant_neither_sees_nor_sets_the_operators_settings() {
         pages += &page(&served, &format!("{base}{path}")).await;
     }
     assert!(!pages.contains("Ask Eve"), "{pages}");
+    // The portal's input `description` holds the tenant's text, not the operator's.
+    let in_portal = |key| match key {
+        "description" => None,
+        "tenant_description" => Some("description"),
+        key => Some(key),
+    };
     for field in ENDPOINT.fields() {
-        let has_input = pages.contains(&format!("name=\"{}\"", field.key));
+        let has_input =
+            in_portal(field.key).is_some_and(|name| pages.contains(&format!("name=\"{name}\"")));
         assert_eq!(has_input, field.portal == Access::Write, "{}", field.key);
         assert_eq!(fact(&pages, field).is_none(), field.portal == Access::Hidden, "{}", field.key);
     }
     let keys = ["description", "filter", "permanent_statuses", "running_max", "rate"];
-    let before = endpoint(&served, 1).await;
+    let mut before = endpoint(&served, 1).await;
     submit(&served, &format!("{base}/1/edit"), keys.map(|key| (key.to_owned(), "")).into()).await;
+    assert!(before["tenant_description"].take().is_string());
     assert_eq!(endpoint(&served, 1).await, before);
     let all = ENDPOINTS.examples("").into_iter().map(|(field, text)| (field.key.to_owned(), text));
     submit(&served, &format!("{base}/new"), all.collect()).await;
     let own = endpoint(&served, 2).await;
     assert_eq!(own["label"], before["label"]);
+    assert_eq!(own["tenant_description"], before["description"]);
     for key in keys.into_iter().chain(["public_key"]) {
         assert_ne!(own[key], before[key], "{key}");
     }

@@ -43,6 +43,11 @@ const OF_ENDPOINT: &[Field] = &[
         .flag("--label TEXT")
         .portal(Write)
         .example("Production"),
+    Field::new("tenant_description", "About", Text(1024))
+        .help("What the endpoint is for, shown in the portal.")
+        .flag("--tenant-description TEXT")
+        .portal(Write)
+        .example("Sends orders to the warehouse"),
     Field::new("description", "Description", Text(1024))
         .help("A note for operators. The tenant never sees it.")
         .flag("--description TEXT")

@@ -68,6 +68,12 @@ impl Endpoint {
         self.other_settings.get("label")?.as_str()
     }
 
+    /// Returns the text about the endpoint that the tenant can see and set in the portal.
+    #[must_use]
+    pub fn tenant_description(&self) -> Option<&str> {
+        self.other_settings.get("tenant_description")?.as_str()
+    }
+
     /// Formats the receiver's own rate limit if it is the stricter one, and is empty otherwise.
     #[doc(hidden)]
     #[must_use]

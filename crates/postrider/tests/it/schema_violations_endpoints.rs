@@ -38,6 +38,11 @@ pub(crate) const OF_ENDPOINTS: &[(&str, &str, &str)] = &[
         "update postrider.endpoint set headers_sealed = '', header_names = '{a}'",
     ),
     ("endpoint", "label_fits", "update postrider.endpoint set label = repeat('a', 256)"),
+    (
+        "endpoint",
+        "tenant_description_fits",
+        "update postrider.endpoint set tenant_description = repeat('a', 1025)",
+    ),
     ("endpoint", "running_is_bounded", "update postrider.endpoint set running_max = 0"),
     ("endpoint", "a_rate_is_whole", "update postrider.endpoint set rate_jobs = 1"),
     ("endpoint", "allowed_rate_is_sane", "update postrider.endpoint set allowed_per_minute = 0"),

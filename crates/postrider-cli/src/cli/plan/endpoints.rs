@@ -90,9 +90,11 @@ async fn compared<'a>(
         let given = read(entry.clone(), now.is_none()).map_err(reject)?;
         let mut desired = endpoints.checked(given).map_err(|error| reject(error.to_string()))?;
         if let Some((_, stored)) = &now {
-            // The label is the tenant's, unless the file sets it.
-            if !entry.contains_key("label") {
-                desired.set("label", stored.get("label").clone());
+            // These texts are the tenant's, unless the file sets them.
+            for key in ["label", "tenant_description"] {
+                if !entry.contains_key(key) {
+                    desired.set(key, stored.get(key).clone());
+                }
             }
             let changes = desired.clone().changed_from(stored);
             if let Some(field) = ENDPOINT.fields().find(|f| f.is_fixed && changes.has(f.key)) {

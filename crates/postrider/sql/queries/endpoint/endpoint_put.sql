@@ -3,10 +3,10 @@
 -- Index: endpoint_pkey.
 insert into {schema}.endpoint as n (id, tenant, headers_sealed, consented_at, created_at,
   url, description, globs, subjects, subject_patterns, filter, format, header_names, headers_key_id,
-  permanent_statuses, running_max, rate_jobs, rate_per_ms, allowed_per_minute, label)
+  permanent_statuses, running_max, rate_jobs, rate_per_ms, allowed_per_minute, label, tenant_description)
 select id, tenant, $2, case when $3 then clock.now end, clock.now,
   url, description, globs, subjects, subject_patterns, filter, format, header_names, headers_key_id,
-  permanent_statuses, running_max, rate_jobs, rate_per_ms, allowed_per_minute, label
+  permanent_statuses, running_max, rate_jobs, rate_per_ms, allowed_per_minute, label, tenant_description
 from jsonb_populate_record(null::{schema}.endpoint, $1),
   (select now() + $4 * interval '1 microsecond' as now) clock
 on conflict (id) do update
@@ -16,6 +16,7 @@ set url = excluded.url, description = excluded.description, globs = excluded.glo
   headers_sealed = $2, permanent_statuses = excluded.permanent_statuses, running_max = excluded.running_max,
   rate_jobs = excluded.rate_jobs, rate_per_ms = excluded.rate_per_ms,
   allowed_per_minute = excluded.allowed_per_minute, label = excluded.label,
+  tenant_description = excluded.tenant_description,
   consented_at = case when n.url = excluded.url then coalesce(n.consented_at, excluded.consented_at)
     else excluded.consented_at end
 returning n.id

@@ -18,7 +18,7 @@ with line as (
   union all
   select greatest(c.conrelid, c.contypid), 10000 + strpos('pufc', c.contype::text),
     format('CONSTRAINT %I %s', c.conname, pg_get_constraintdef(c.oid, true))
-  from pg_constraint c where c.connamespace = 'postrider'::regnamespace and c.contype <> 'n'
+  from pg_constraint c where c.connamespace = 'postrider'::regnamespace and c.contype not in ('n', 't')
 ), definition as (
   select 1 as part, t.oid, format('CREATE TYPE %I AS ENUM (%s);', t.typname, (
     select string_agg(quote_literal(e.enumlabel), ', ' order by e.enumsortorder)
