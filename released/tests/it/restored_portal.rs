@@ -1,0 +1,175 @@
+//! What tenants wrote in the portal of a release stays in their portal, and no note of the operator
+//! gets there: whichever releases the database went through, and whichever still run beside it.
+
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+
+use crate::http::Server;
+use crate::programs::Program;
+use crate::release::{RELEASES, Release, Restored};
+
+/// The last release whose portal showed and wrote an endpoint's `description`.
+const SHARED_UNTIL: i32 = 26;
+/// Nothing is sent there, since no event of the tenant is recorded.
+const URL: &str = "https://receiver.invalid/hook";
+
+/// A tenant in the portal of one program, and that program's operator.
+struct Portal {
+    program: Program,
+    server: Server,
+    path: String,
+}
+
+impl Portal {
+    async fn open(program: Program) -> Self {
+        let server = Server::start(&program).await;
+        let link = program.ok(&["endpoints", "portal", "writer"]).await.out;
+        let path = link[link.find("/portal/").unwrap()..].lines().next().unwrap().to_owned();
+        Self { program, server, path }
+    }
+
+    /// Submits the endpoint form with one text, which must be form-encoded already.
+    async fn submit(&self, page: &str, input: &str, text: &str) {
+        let (address, path) = (&self.server.address, &self.path);
+        let body = format!("url={URL}&types=order.placed&{input}={text}");
+        let request = format!(
+            "POST {path}{page} HTTP/1.1\r\nhost: {address}\r\nconnection: close\r\n\
+             content-type: application/x-www-form-urlencoded\r\ncontent-length: {}\r\n\r\n{body}",
+            body.len()
+        );
+        let mut stream = TcpStream::connect(address).await.unwrap();
+        stream.write_all(request.as_bytes()).await.unwrap();
+        let mut response = String::new();
+        stream.read_to_string(&mut response).await.unwrap();
+        assert!(matches!(response.split(' ').nth(1), Some("200" | "303")), "{response}");
+    }
+
+    async fn tenant_creates(&self, input: &str, text: &str) -> String {
+        self.submit("/new", input, text).await;
+        let list = self.program.ok(&["endpoints", "list", "--json"]).await.json();
+        list["items"][0]["id"].to_string()
+    }
+
+    async fn tenant_writes(&self, id: &str, text: &str) {
+        self.submit(&format!("/{id}/edit"), "description", text).await;
+    }
+
+    async fn operator_creates(&self, note: &str) -> String {
+        let create = ["endpoints", "create", URL, "--type", "order.placed", "--tenant", "writer"];
+        let create = [&create[..], &["--description", note, "--json"]].concat();
+        self.program.ok(&create).await.json()["id"].to_string()
+    }
+
+    async fn operator_sets(&self, id: &str, flag: &str, value: &str) {
+        self.program.ok(&["endpoints", "update", id, flag, value]).await;
+    }
+
+    /// Asserts that an endpoint's page and form show `text`, and that no page shows a note.
+    async fn shows(&self, id: &str, text: &str) {
+        for page in [String::new(), format!("/{id}"), format!("/{id}/edit")] {
+            let (status, html) =
+                self.server.request(&format!("{}{page}", self.path), "", None).await;
+            assert_eq!(status, 200, "{html}");
+            assert!(!html.contains("PRIVATE"), "{html}");
+            // The list shortens texts.
+            let text = if page.is_empty() { &text[..text.len().min(40)] } else { text };
+            assert!(html.contains(text), "no {text:?} in {html}");
+        }
+    }
+}
+
+fn sharing() -> impl Iterator<Item = Release> {
+    RELEASES.into_iter().filter(|release| release.schema <= SHARED_UNTIL)
+}
+
+async fn migrated(restored: &Restored) -> Portal {
+    restored.program().ok(&["migrate"]).await;
+    Portal::open(restored.program()).await
+}
+
+#[tokio::test]
+async fn what_a_tenant_submitted_to_a_release_shows_after_the_upgrade_and_can_be_submitted_again() {
+    for release in RELEASES {
+        let restored = Restored::untouched(release).await;
+        let Some(released) = restored.released_program() else { return };
+        let then = Portal::open(released).await;
+        let (input, length) = match release.schema <= SHARED_UNTIL {
+            true => ("description", 1024),
+            false => ("label", 255),
+        };
+        let text = "a".repeat(length);
+        let id = then.tenant_creates(input, &text).await;
+        let now = migrated(&restored).await;
+        now.shows(&id, &text).await;
+        let text = "b".repeat(length);
+        let id = now.tenant_creates(input, &text).await;
+        now.shows(&id, &text).await;
+        // Neither the operator's note nor an edit by the release removes it.
+        now.operator_sets(&id, "--description", "PRIVATE").await;
+        then.operator_sets(&id, "--at-once", "2").await;
+        now.shows(&id, &text).await;
+    }
+}
+
+#[tokio::test]
+async fn the_migration_copies_only_descriptions_that_are_certainly_the_tenants() {
+    // Straight to the current schema, or by way of a later release.
+    for (first, second) in sharing().flat_map(|first| RELEASES.map(|second| (first, second))) {
+        let restored = Restored::untouched(first).await;
+        let Some(released) = restored.released_program() else { return };
+        let old = Portal::open(released).await;
+        let edited = old.tenant_creates("description", "draft").await;
+        old.tenant_writes(&edited, "edited-by-tenant").await;
+        let noted = old.tenant_creates("description", "draft").await;
+        old.operator_sets(&noted, "--description", "PRIVATE-1").await;
+        old.tenant_writes(&noted, "PRIVATE-1").await;
+        old.tenant_writes(&old.operator_creates("PRIVATE-2").await, "PRIVATE-2").await;
+
+        let between = Program::released(second, &restored.db.url()).unwrap();
+        between.ok(&["migrate"]).await;
+        let late = old.tenant_creates("description", "written-during-the-deploy").await;
+        if second.schema > SHARED_UNTIL {
+            let between = Portal::open(between).await;
+            between.submit(&format!("/{edited}/edit"), "label", "labelled-since").await;
+            // A library writes without an audit entry.
+            let id = between.tenant_creates("label", "own").await;
+            let note =
+                format!("update postrider.endpoint set description = 'PRIVATE-3' where id = {id}");
+            restored.client.batch_execute(&note).await.unwrap();
+            between.submit(&format!("/{id}/edit"), "label", "renamed").await;
+        }
+
+        let now = migrated(&restored).await;
+        now.shows(&edited, "edited-by-tenant").await;
+        now.shows(&late, "written-during-the-deploy").await;
+        // Operators and their scripts keep every description.
+        let shown = now.program.ok(&["endpoints", "show", &edited, "--json"]).await.json();
+        assert_eq!(shown["description"], "edited-by-tenant");
+    }
+}
+
+#[tokio::test]
+async fn a_release_that_still_serves_the_portal_passes_on_only_what_tenants_write() {
+    for release in sharing() {
+        let restored = Restored::migrated(release).await;
+        let Some(released) = restored.released_program() else { return };
+        let (old, now) = (Portal::open(released).await, Portal::open(restored.program()).await);
+        let id = old.tenant_creates("description", "first").await;
+        now.shows(&id, "first").await;
+        old.tenant_writes(&id, "first-and-second").await;
+        now.shows(&id, "first-and-second").await;
+        // The old form sends the note back as it was, as a browser changes it, or with an addition.
+        for text in ["+PRIVATE%0Anote", "PRIVATEnote", "PRIVATEnote+and+mine"] {
+            old.operator_sets(&id, "--description", " PRIVATE\nnote").await;
+            old.tenant_writes(&id, text).await;
+            now.shows(&id, "first-and-second").await;
+        }
+        let of_operator = old.operator_creates("PRIVATE").await;
+        now.shows(&of_operator, "").await;
+        old.tenant_writes(&of_operator, "replaced").await;
+        now.shows(&of_operator, "replaced").await;
+        old.tenant_writes(&of_operator, "").await;
+        let shown = now.program.ok(&["endpoints", "show", &of_operator, "--json"]).await.json();
+        assert!(shown["tenant_description"].is_null(), "{shown}");
+    }
+}
