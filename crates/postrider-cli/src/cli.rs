@@ -369,7 +369,7 @@ mod tests {
     fn every_command_has_an_example_in_its_help() {
         fn check(command: &clap::Command) {
             let is_group = command.has_subcommands();
-            let help = command.get_AFTER_HELP.map(ToString::to_string).unwrap_or_default();
+            let help = command.get_after_help().map(ToString::to_string).unwrap_or_default();
             // The demo has its own help format.
             if !is_group && !["demo", "help"].contains(&command.get_name()) {
                 assert!(help.contains("postrider "), "{} has no example", command.get_name());
