@@ -39,6 +39,8 @@ impl SystemStore {
                 "some system certificates cannot be read; check SSL_CERT_FILE and SSL_CERT_DIR"
             );
         }
+        // The loader does not parse them, and Kafka's client gives up at the first damaged one.
+        loaded.certs.retain(|der| webpki::anchor_from_trusted_cert(der).is_ok());
         Self { certificates: loaded.certs, has_errors }
     }
 }

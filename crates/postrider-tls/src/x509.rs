@@ -10,7 +10,7 @@ use webpki::RawPublicKeyEntity;
 use x509_cert::der::asn1::{AnyRef, BitStringRef};
 use x509_cert::der::oid::AssociatedOid;
 use x509_cert::der::oid::db::{rfc4519::COMMON_NAME, rfc5280::ID_KP_SERVER_AUTH};
-use x509_cert::der::{self, Decode as _, Encode as _};
+use x509_cert::der::{self, Decode as _, Encode as _, Tagged as _};
 use x509_cert::ext::pkix::{
     BasicConstraints, ExtendedKeyUsage, KeyUsage, KeyUsages, NameConstraints, SubjectAltName,
 };
@@ -71,13 +71,20 @@ impl Certificate {
     /// Returns the same certificate as version 3 without extensions, which webpki can read. The
     /// signature is still that of the original.
     pub(crate) fn plain_copy(&self) -> Result<Self, CertificateError> {
-        let copy = x509_cert::Certificate::from_der(&self.der).and_then(|mut copy| {
-            let fields = &mut copy.tbs_certificate;
-            (fields.version, fields.extensions) = (Version::V3, None);
-            (fields.issuer_unique_id, fields.subject_unique_id) = (None, None);
-            Self::parse(&copy.to_der()?)
-        });
-        copy.or(Err(CertificateError::BadEncoding))
+        const VERSION_3: &[u8] = &[0xa0, 3, 2, 1, 2];
+        // The fields are copied as bytes. Decoding would sort the parts of a name, and webpki
+        // compares names byte by byte.
+        let copy = || {
+            let mut fields = Vec::<AnyRef<'_>>::from_der(&self.signed.content)?;
+            // That leaves out the version, the unique ids and the extensions.
+            fields.retain(|field| !field.tag().is_context_specific());
+            fields.insert(0, AnyRef::from_der(VERSION_3)?);
+            let content = fields.to_der()?;
+            let mut envelope = Vec::<AnyRef<'_>>::from_der(&self.der)?;
+            envelope[0] = AnyRef::from_der(&content)?;
+            Self::parse(&envelope.to_der()?)
+        };
+        copy().or(Err(CertificateError::BadEncoding))
     }
 
     /// Whether the extension is present, even if malformed.

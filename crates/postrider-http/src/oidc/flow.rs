@@ -107,7 +107,7 @@ impl Provider {
         let answer = self.send(url, request).await?;
         let body: serde_json::Value = serde_json::from_slice(&answer.body).unwrap_or_default();
         let Some(code) = body["error"].as_str().filter(|_| !is_outage(answer.status)) else {
-            parse::<serde_json::Value>(url, &answer)?;
+            parse::<Tokens>(url, &answer)?;
             return Ok(HttpResponse::new(answer.body));
         };
         let mut description = body["error_description"].as_str().map(str::to_owned);

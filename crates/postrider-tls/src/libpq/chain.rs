@@ -11,7 +11,7 @@ use rustls::CertificateError;
 use rustls::pki_types::{
     AlgorithmIdentifier, InvalidSignature, SignatureVerificationAlgorithm, UnixTime,
 };
-use webpki::{EndEntityCert, KeyUsage};
+use webpki::{EndEntityCert, KeyUsage, VerifiedPath};
 use x509_cert::ext::pkix::KeyUsages;
 
 use crate::x509::{Algorithms, Certificate};
@@ -74,17 +74,25 @@ fn by_webpki<'a>(
     let sent: Vec<_> = intermediates.iter().map(|sent| sent.der.clone()).collect();
     let start = EndEntityCert::try_from(&copy.der).ok()?;
     let usage = KeyUsage::server_auth();
-    let path = start.verify_for_usage(&algorithms, &anchors, &sent, now, usage, None, None).ok()?;
+    let root_of = |path: &VerifiedPath<'_>| {
+        let depth = path.intermediate_certificates().count();
+        let mut all = roots.iter().zip(&anchors);
+        let found =
+            all.find(|(root, anchor)| *anchor == path.anchor() && root.may_issue(depth, true));
+        found.map(|(root, _)| *root)
+    };
+    // If a root permits no chain of this length, webpki goes on to look for another.
+    let fits = |path: &VerifiedPath<'_>| {
+        root_of(path).map(|_| ()).ok_or(webpki::Error::PathLenConstraintViolated)
+    };
+    let path = start.verify_for_usage(&algorithms, &anchors, &sent, now, usage, None, Some(&fits));
+    let path = path.ok()?;
 
     let mut chain = vec![leaf];
     for used in path.intermediate_certificates() {
         chain.push(intermediates.iter().find(|sent| sent.der == used.der())?);
     }
-    let (root, _) = roots
-        .into_iter()
-        .zip(&anchors)
-        .find(|(root, anchor)| *anchor == path.anchor() && root.may_issue(chain.len() - 1, true))?;
-    chain.push(root);
+    chain.push(root_of(&path)?);
     Some(chain)
 }
 
