@@ -149,6 +149,23 @@ async fn the_migration_copies_only_descriptions_that_are_certainly_the_tenants()
 }
 
 #[tokio::test]
+async fn a_note_without_an_audit_entry_stays_private_after_the_routing_history_was_trimmed() {
+    for release in RELEASES.into_iter().filter(|release| release.schema == 43) {
+        let restored = Restored::untouched(release).await;
+        let Some(released) = restored.released_program() else { return };
+        let id = Portal::open(released).await.tenant_creates("label", "own").await;
+        let note_and_trim = format!(
+            "update postrider.endpoint set description = 'PRIVATE' where id = {id};
+             select nextval('postrider.routing_history_id_seq');
+             delete from postrider.routing_history;
+             update postrider.routing set history_since = now()"
+        );
+        restored.client.batch_execute(&note_and_trim).await.unwrap();
+        migrated(&restored).await.shows(&id, "own").await;
+    }
+}
+
+#[tokio::test]
 async fn a_release_that_still_serves_the_portal_passes_on_only_what_tenants_write() {
     for release in sharing() {
         let restored = Restored::migrated(release).await;

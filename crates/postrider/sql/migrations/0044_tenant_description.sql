@@ -7,13 +7,16 @@ alter table {schema}.endpoint add column tenant_description text,
 -- The text is the tenant's if the endpoint was created in the portal and edited nowhere else. A
 -- library may edit without an audit entry, and since the routing history began, the portal has
 -- hidden descriptions. So a later endpoint counts only if its row is still as the portal wrote it.
--- A restore in one transaction gives all rows one `xmin`, which then proves nothing.
+-- Trimming that history moves its start, which then proves nothing.
+-- A restore in one transaction gives all rows one `xmin`, which proves nothing either.
 update {schema}.endpoint n set tenant_description = n.description
 where n.description <> ''
   and exists (
     select from {schema}.audit a
     where a.target = 'endpoint/' || n.id and a.action = 'endpoint.create' and a.via = 'portal'
       and (a.at < (select r.history_since from {schema}.routing r)
+          and (exists (select from {schema}.routing_history h where h.id = 1)
+            or not (select s.is_called from {schema}.routing_history_id_seq s))
         or a.xmin = n.xmin and n.xmin <> (select m.xmin from {schema}.migration m where m.version = 1)))
   and not exists (
     select from {schema}.audit a
