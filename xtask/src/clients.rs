@@ -3,7 +3,11 @@
 use crate::process::{command, run as run_command};
 use crate::setup::{NODE_CLIENT, PYTHON};
 
-const PYTHON_EXAMPLES: &str = "examples/python/consumer.py examples/python/worker.py";
+/// The programs that use the Python package or compare it with a release.
+const PYTHON_PROGRAMS: [&str; 2] = [
+    "examples/python/consumer.py examples/python/worker.py",
+    "released/interface.py released/43/client.py released/43/worker.py",
+];
 
 /// Runs the checks.
 ///
@@ -23,10 +27,13 @@ async fn lint_python() -> anyhow::Result<()> {
         "ruff check --no-cache --config=clients/python/pyproject.toml",
         "mypy --strict --python-version=3.11 --cache-dir=target/mypy",
     ] {
-        let mut python = command(PYTHON, &["-m"]);
-        python.args(check.split(' ')).args(["clients/python/src", "clients/python/tests"]);
-        python.args(PYTHON_EXAMPLES.split(' '));
-        run_command(python).await?;
+        // One group at a time, because mypy refuses two modules with the same name.
+        for programs in PYTHON_PROGRAMS {
+            let mut python = command(PYTHON, &["-m"]);
+            python.args(check.split(' ')).args(["clients/python/src", "clients/python/tests"]);
+            python.args(programs.split(' '));
+            run_command(python).await?;
+        }
     }
     Ok(())
 }

@@ -9,11 +9,10 @@
 mod report;
 mod selection;
 
-use crate::build;
 use crate::process::{self, Failed, announce, run as run_command, run_and_read};
 use crate::services::{self, Services};
 use crate::setup::{self, Purpose};
-use crate::tidy;
+use crate::{build, released, tidy};
 use anyhow::ensure;
 use report::Report;
 use selection::{RELEASED, Selection};
@@ -103,10 +102,13 @@ async fn prepare_full(selection: &Selection, is_anyway: bool) -> anyhow::Result<
         ensure!(is_anyway, "{error:#}\nTo continue anyway, add {ANYWAY} after {FULL}.");
         announce(&format!("{error:#}\nTests that need it fail."));
     }
-    // Those tests run the `postrider` binary, but do not build it.
-    if !selection.packages.is_empty() && setup::may_select(&selection.packages, &[RELEASED]) {
-        let server = ["build", "--package=postrider-server", "--all-features"];
-        run_command(build::cargo(server)).await?;
+    if setup::may_select(&selection.packages, &[RELEASED]) {
+        released::prepare().await?;
+        // Those tests run the `postrider` binary, but do not build it.
+        if !selection.packages.is_empty() {
+            let server = ["build", "--package=postrider-server", "--all-features"];
+            run_command(build::cargo(server)).await?;
+        }
     }
     if !selection.is_doc_only() {
         let mut build = build::cargo(["nextest", "run", "--no-run", "--all-features"]);
@@ -128,6 +130,8 @@ async fn test_full(
         let nextest = ["nextest", "run", "--run-ignored=all", "--no-tests=pass", "--all-features"];
         let mut tests = build::cargo(nextest);
         tests.args(selection.for_nextest()).envs(services.environment());
+        // Outside this task, a test of a release passes with a notice if that is not prepared.
+        tests.env("POSTRIDER_TEST_ALL", "yes");
         result = run_command(tests).await;
         report.add_junit(&std::fs::read_to_string(JUNIT).unwrap_or_default());
     }
