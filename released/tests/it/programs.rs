@@ -62,7 +62,7 @@ impl Program {
     pub(crate) fn current(url: &str) -> Self {
         let tests = std::env::current_exe().unwrap();
         let path = tests.parent().and_then(Path::parent).unwrap().join("postrider");
-        let how = "run `cargo xtask test`, or `cargo build -p postrider-server` before the tests";
+        let how = "run `cargo xtask test --full`, or `cargo build -p postrider-server` first";
         assert!(path.is_file(), "{} is missing: {how}", path.display());
         Self { path, url: url.to_owned() }
     }

@@ -1,6 +1,5 @@
 //! How the demo handles signals, other demos and schemas that it does not own.
 
-
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use postrider_testkit::{TestDatabase, wait_until};

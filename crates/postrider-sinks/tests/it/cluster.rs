@@ -35,7 +35,7 @@ impl Cluster {
             let mut command = Command::new("nats-server");
             command.arg("-c").arg(node_dir.join("server.conf"));
             let child = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn();
-            (child.expect("nats-server is installed; `cargo xtask test` says how to get it"), port)
+            (child.expect("nats-server is installed; `cargo xtask setup` does that"), port)
         };
         let nodes = routes.iter().enumerate().map(node).collect();
         Self { nodes, directory }

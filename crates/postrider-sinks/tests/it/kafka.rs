@@ -38,7 +38,7 @@ impl OwnBroker {
         command.args(["--listener-url", &format!("tcp://127.0.0.1:{port}")]);
         command.args(["--advertised-listener-url", &format!("tcp://{advertised}")]);
         let child = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn();
-        Self(child.expect("tansu is installed; `cargo xtask test` says how to get it"))
+        Self(child.expect("tansu is installed; `cargo xtask setup` does that"))
     }
 }
 

@@ -1,6 +1,6 @@
 //! Tests the sinks against real brokers: a shared conformance suite plus broker-specific cases.
 //!
-//! `cargo xtask test` starts the brokers. A test whose broker is missing fails with an explanation.
+//! `cargo xtask test --full` starts the brokers. A test whose broker is missing says so and fails.
 
 #![expect(clippy::unwrap_used, reason = "test helpers fail the test by panicking")]
 

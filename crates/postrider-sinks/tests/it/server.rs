@@ -89,9 +89,7 @@ fn run(build: BuildCommand, directory: &Path, port: u16) -> Child {
     command.current_dir(directory).process_group(0);
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     let child = command.spawn();
-    child.unwrap_or_else(|error| {
-        panic!("{command:?}: {error}; `cargo xtask test` says how to get it")
-    })
+    child.unwrap_or_else(|error| panic!("{command:?}: {error}; `cargo xtask setup` installs it"))
 }
 
 /// Configures NATS with a message size limit of 64 KiB.

@@ -9,12 +9,12 @@ use postrider_core::{
 /// The timeout for waits, generous enough for a busy machine.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(180);
 
-/// Reads a broker's URL from a variable set by `cargo xtask test`.
+/// Reads a broker's URL from a variable set by `cargo xtask test --full`.
 pub(crate) fn broker_url(variable: &str) -> String {
     match std::env::var(variable) {
         Ok(url) if !url.is_empty() => url,
         _ => panic!(
-            "{variable} is not set; run the tests with `cargo xtask test`, which starts the broker \
+            "{variable} is not set; run `cargo xtask test --full`, which starts the broker \
              or explains how to install it"
         ),
     }
