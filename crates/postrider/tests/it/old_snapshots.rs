@@ -140,11 +140,17 @@ async fn claim_and_settle_touch_as_much_at_the_end_as_at_the_beginning_and_after
     let worker = ByHand::new(&fixture, subscription).await;
     let client = fixture.db.client().await;
     let first_entries = worker.entries(&client).await;
-    let (first_claim, first_settle, mut since) = worker.round(&client, "epoch").await;
-    let (mut last_claim, mut last_settle) = (0, 0);
-    for _ in 1..80 {
-        (last_claim, last_settle, since) = worker.round(&client, &since).await;
+    let (mut claims, mut settles, mut since) = (Vec::new(), Vec::new(), "epoch".to_owned());
+    for _ in 0..80 {
+        let (claim, settle, next) = worker.round(&client, &since).await;
+        claims.push(claim);
+        settles.push(settle);
+        since = next;
     }
+    // Much DDL in any database makes a server process read its catalog again, and those buffers
+    // count for the statement that is running. So the cheapest of several rounds stands for them.
+    let ends = |all: &[i64]| [&all[..3], &all[74..]].map(|some| *some.iter().min().unwrap());
+    let ([first_claim, last_claim], [first_settle, last_settle]) = (ends(&claims), ends(&settles));
     assert!(last_claim < first_claim * 2, "a claim: {first_claim} buffers, then {last_claim}");
     assert!(last_settle < first_settle * 2, "a settle: {first_settle}, then {last_settle}");
     let_go(&fixture, holder, &["job", "lease"]).await;
@@ -164,6 +170,7 @@ async fn walked(fixture: &Fixture, index: &str) -> i64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn the_engine_does_not_walk_over_what_it_finished_again_and_again() {
     let (fixture, _) = with_jobs(6_000).await;
     let holder = held_snapshot(&fixture).await;
@@ -200,6 +207,7 @@ async fn the_relay_does_not_walk_over_what_it_fanned_out_again_and_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn claims_in_lanes_do_not_walk_over_lanes_that_have_moved_on_again_and_again() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
