@@ -91,6 +91,7 @@ async fn the_database_resolves_the_ambiguous_commits_of_a_history() {
 
 /// On a server of its own, because a new slot waits for the transactions of all other tests.
 #[tokio::test]
+#[ignore = "full tier: needs PgBouncer"]
 async fn the_wal_shows_a_loss_among_legal_work_and_no_slot_is_left_behind() {
     let server = TestServer::own().await;
     let db = TestDatabase::create_on(&server.url()).await;

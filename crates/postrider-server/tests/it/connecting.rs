@@ -100,6 +100,7 @@ impl Fixture {
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes long"]
 async fn variables_password_files_and_services_work_as_in_psql() {
     let fixture = Fixture::start().await;
     let line = r"localhost:*:postgres:app:Geheim @\:/\\%41";
@@ -135,6 +136,7 @@ async fn variables_password_files_and_services_work_as_in_psql() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs OpenSSL"]
 async fn server_certificates_are_judged_as_psql_judges_them() {
     let (mut fixture, mut served) = (Fixture::with_certificates().await, "");
     for (certificate, text, error) in [
@@ -179,6 +181,7 @@ async fn server_certificates_are_judged_as_psql_judges_them() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs OpenSSL"]
 async fn client_certificates_default_files_and_optional_tls_work_as_in_psql() {
     let mut fixture = Fixture::with_certificates().await;
     fixture.serve("v1", "ssl_max_protocol_version='TLSv1.2'").await;
@@ -220,6 +223,7 @@ async fn client_certificates_default_files_and_optional_tls_work_as_in_psql() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs OpenSSL"]
 async fn a_default_client_certificate_for_another_server_is_omitted_and_tls_stays() {
     let mut fixture = Fixture::with_certificates().await;
     fixture.serve("v1", "").await;

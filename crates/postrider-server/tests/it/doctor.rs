@@ -186,6 +186,7 @@ async fn a_late_process_beside_a_live_one_is_a_warning_and_then_a_problem() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs faketime"]
 async fn a_wrong_clock_is_a_warning_with_its_direction() {
     let program = Program::migrated().await;
     for (offset, words) in [("+5m", "ahead of the server"), ("-5m", "behind the server")] {
@@ -309,6 +310,7 @@ async fn a_vacuum_blocker_is_named_with_the_way_to_end_it() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes long"]
 async fn the_faults_of_a_whole_server_are_found() {
     let server = TestServer::own().await;
     let (client, connection) =
@@ -411,6 +413,7 @@ impl Pooler {
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs PgBouncer"]
 async fn a_pooler_is_named_by_its_mode_with_what_that_means() {
     let program = Program::migrated().await;
     for (mode, level, words, wake_up) in [

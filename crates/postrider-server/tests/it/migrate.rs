@@ -42,6 +42,7 @@ async fn catalog(client: &Client, schema: &str) -> BTreeSet<String> {
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes long"]
 async fn printed_sql_gives_the_same_catalog_as_running_it() {
     let (printed, applied) = (Program::empty().await, Program::empty().await);
     let text = end(command(&["migrate", "--print"])).await.code(0).out;

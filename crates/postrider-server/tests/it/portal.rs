@@ -212,6 +212,7 @@ async fn the_portal_has_the_operators_name_and_colour_and_only_its_site_may_fram
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs Chromium"]
 async fn a_tenant_makes_an_endpoint_and_repeats_a_delivery_by_hand() {
     let served = Served::start().await;
     let browser = Browser::start(&served.url).await;

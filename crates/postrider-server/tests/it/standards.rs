@@ -34,6 +34,7 @@ async fn validate(interpreter: &str, arguments: &[&str], document: &str) {
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs other languages"]
 async fn the_openapi_document_and_the_metrics_are_valid() {
     let served = Served::serve(Program::migrated().await, &["--base-path", "/ops"]).await;
     let text = async |path| served.get(path, "").await.text().await.unwrap();
@@ -46,6 +47,7 @@ async fn the_openapi_document_and_the_metrics_are_valid() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs other languages"]
 async fn the_asyncapi_export_is_valid_and_accepts_the_same_data_as_the_database() {
     let cases: Map<String, Value> =
         serde_json::from_str(include_str!("../validators/schemas.json")).unwrap();

@@ -61,6 +61,7 @@ async fn report_of(command: &mut Command, code: i32) -> Value {
 }
 
 #[tokio::test]
+#[ignore = "full tier: runs torture"]
 async fn the_saved_plans_run_without_findings_and_leave_nothing_behind() {
     let plans = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/torture");
     for plan in plans.read_dir().unwrap() {
@@ -74,6 +75,7 @@ async fn the_saved_plans_run_without_findings_and_leave_nothing_behind() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: runs torture"]
 async fn a_program_that_loses_events_is_found_and_its_plan_is_kept() {
     let scratch = Scratch::new();
     let broken = scratch.0.join("broken");
@@ -89,6 +91,7 @@ async fn a_program_that_loses_events_is_found_and_its_plan_is_kept() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: runs torture"]
 async fn ctrl_c_during_a_freeze_leaves_no_process_or_file() {
     let scratch = Scratch::new();
     let mut command =

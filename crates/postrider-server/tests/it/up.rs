@@ -62,6 +62,7 @@ async fn stop(mut up: Running) {
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes long"]
 async fn data_key_and_addresses_survive_restarts_and_a_temporarily_taken_port() {
     let project = Project::new();
     let (up, first) = project.up("--listen 127.0.0.1:0").await;
@@ -95,6 +96,7 @@ async fn data_key_and_addresses_survive_restarts_and_a_temporarily_taken_port() 
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes long"]
 async fn its_settings_apply_only_to_its_own_database() {
     let (project, other) = (Project::new(), Program::migrated().await);
     let (up, ready) = project.up("--listen 127.0.0.1:0 --schema shop").await;

@@ -11,6 +11,7 @@ async fn connect(url: &str) -> Client {
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs PgBouncer"]
 async fn two_connections_share_one_server_process_and_break_at_a_restart() {
     let database = TestDatabase::create().await;
     let mut pooler = Pooler::start(&database.url(), 1, 0).await;

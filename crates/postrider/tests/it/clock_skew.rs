@@ -54,16 +54,19 @@ async fn skewed_by(offset: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs faketime"]
 async fn an_engine_five_minutes_behind_keeps_to_the_clock_of_the_database() {
     skewed_by("-5m").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs faketime"]
 async fn an_engine_five_minutes_ahead_keeps_to_the_clock_of_the_database() {
     skewed_by("+5m").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs faketime"]
 async fn an_application_with_a_wrong_clock_records_with_the_time_of_the_database() {
     for offset in ["-5m", "+5m"] {
         let fixture = Fixture::new().await;
@@ -86,6 +89,7 @@ async fn an_application_with_a_wrong_clock_records_with_the_time_of_the_database
 
 #[cfg(feature = "webhook")]
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs faketime"]
 async fn a_sender_with_a_wrong_clock_honours_retry_after() {
     use crate::webhooks::receiver::{Receiver, with_headers};
     for offset in ["-5m", "+5m"] {

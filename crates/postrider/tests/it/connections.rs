@@ -25,6 +25,7 @@ async fn all_find(url: &str, expected: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs PgBouncer"]
 async fn a_pooler_is_detected_despite_concurrent_probes() {
     let fixture = Fixture::new().await;
     for server_connections in [1, 2, 8] {
@@ -35,6 +36,7 @@ async fn a_pooler_is_detected_despite_concurrent_probes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs PgBouncer"]
 async fn engines_that_start_together_behind_a_pooler_all_run() {
     let fixture = Fixture::new().await;
     let pooler = Pooler::start(&fixture.db.url(), 2, 0).await;

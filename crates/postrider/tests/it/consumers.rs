@@ -125,6 +125,7 @@ async fn node_command() -> (PathBuf, Vec<String>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs other languages"]
 async fn the_payment_service_of_the_examples_pays_once_for_an_event_that_comes_twice() {
     let mut service = Command::new(PYTHON)
         .arg(format!("{EXAMPLES}/python/payments.py"))
@@ -252,6 +253,7 @@ async fn a_consumer_killed_at_any_step_pays_once_and_enters_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs other languages"]
 async fn consumers_in_python_and_node_killed_at_any_step_pay_once_and_enter_once() {
     for command in [python_command(), node_command().await] {
         killed_at_any_step_it_pays_once_and_enters_once(command).await;

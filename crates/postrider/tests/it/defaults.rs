@@ -120,6 +120,7 @@ async fn everything_works_under(defaults: &[&str], url: &str, fixture: &mut Fixt
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn database_defaults_do_not_matter_on_a_direct_connection() {
     for defaults in DEFAULTS {
         let mut fixture = Fixture::new().await;
@@ -132,6 +133,7 @@ async fn database_defaults_do_not_matter_on_a_direct_connection() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs PgBouncer"]
 async fn no_default_of_the_database_matters_through_a_pooler() {
     for defaults in DEFAULTS {
         let mut fixture = Fixture::new().await;
@@ -144,6 +146,7 @@ async fn no_default_of_the_database_matters_through_a_pooler() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs PgBouncer"]
 async fn an_engine_behind_a_pooler_goes_on_when_read_only_becomes_a_default() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
@@ -171,6 +174,7 @@ async fn an_engine_behind_a_pooler_goes_on_when_read_only_becomes_a_default() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs PgBouncer"]
 async fn claims_stay_durable_when_asynchronous_commit_becomes_a_default() {
     for is_pooled in [false, true] {
         let mut fixture = Fixture::new().await;

@@ -14,6 +14,7 @@ use crate::support::{Seen, eager};
 const LIMIT: Duration = Duration::from_secs(1);
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn every_loop_abandons_a_half_open_connection_and_loses_nothing() {
     let mut fixture = Fixture::new().await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;
@@ -114,6 +115,7 @@ async fn a_statement_without_a_response_is_cancelled_on_the_server() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn after_a_failover_the_server_that_takes_writes_is_found() {
     let (old, new) = (TestServer::own().await, TestServer::own().await);
     let (mut before, after) = (Fixture::on(&old).await, Fixture::on(&new).await);

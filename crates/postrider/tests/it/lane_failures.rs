@@ -98,6 +98,7 @@ async fn a_rolled_back_unique_job_takes_no_slot_in_its_lane() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs faketime"]
 async fn a_rate_limit_follows_the_database_clock() {
     for offset in ["-5m", "+5m"] {
         let fixture = Fixture::new().await;

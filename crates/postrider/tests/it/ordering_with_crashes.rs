@@ -76,6 +76,7 @@ const RECORD: &str = "
     end $$;";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn each_key_is_handled_in_order_whoever_is_killed_meanwhile() {
     let events: usize = std::env::var(EVENTS).map_or(600, |count| count.parse().unwrap());
     let (keys, writers) = (i32::try_from((events / 10).min(KEYS_MAX)).unwrap(), 4);

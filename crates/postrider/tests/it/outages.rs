@@ -237,6 +237,7 @@ async fn after_an_outage_every_process_gets_one_lease_period_before_it_is_declar
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn the_lease_is_renewed_despite_an_exhausted_pool_or_a_dead_connection() {
     let fixture = Fixture::new().await;
     let (dying, living) =

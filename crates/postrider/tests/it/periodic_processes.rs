@@ -24,6 +24,7 @@ pub(crate) async fn ticks(database: Database) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs faketime"]
 async fn four_processes_with_clocks_apart_and_one_killed_enqueue_each_tick_once() {
     let fixture = Fixture::new().await;
     let shifts = ["+0s", "+3s", "-7h", "+400d"];

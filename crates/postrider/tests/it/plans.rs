@@ -481,6 +481,7 @@ pub(crate) async fn check(client: &Client, filled: bool) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn on_filled_tables_every_hot_statement_uses_its_indexes() {
     let fixture = Fixture::new().await;
     fixture.client.batch_execute(FILL).await.unwrap();
@@ -515,6 +516,7 @@ const SCANS: &str = "
     where schemaname = 'postrider' and (seq_scan > 0 or idx_scan > 0)";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn the_functions_find_what_they_look_up_by_an_index() {
     let fixture = Fixture::new().await;
     for filled in [false, true] {

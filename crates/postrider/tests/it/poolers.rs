@@ -77,16 +77,19 @@ async fn everything_through_the_pooler(prepared_statements: u16) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs PgBouncer"]
 async fn everything_works_through_a_pooler_that_keeps_no_prepared_statements() {
     everything_through_the_pooler(0).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs PgBouncer"]
 async fn everything_works_through_a_pooler_that_keeps_prepared_statements_if_it_can() {
     everything_through_the_pooler(100).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs PgBouncer"]
 async fn an_engine_with_a_direct_connection_beside_the_pooler_is_woken() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
@@ -114,6 +117,7 @@ async fn an_engine_with_a_direct_connection_beside_the_pooler_is_woken() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs PgBouncer"]
 async fn an_engine_behind_an_undeclared_pooler_polls_and_leaks_no_lock() {
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;

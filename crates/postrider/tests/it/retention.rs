@@ -159,6 +159,7 @@ async fn a_retention_that_was_changed_holds_at_the_next_round() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn several_processes_that_maintain_at_once_do_not_disturb_each_other() {
     let fixture = one_of_each().await;
     let mut engines = Vec::new();

@@ -126,6 +126,7 @@ async fn an_event_whose_count_of_fan_outs_cannot_grow_holds_up_no_relay() {
 const SNOOZES_VARIABLE: &str = "POSTRIDER_IT_SNOOZES";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn thousands_of_snoozes_use_no_attempt_and_overflow_nothing() {
     let times: i64 = std::env::var(SNOOZES_VARIABLE).map_or(3_000, |times| times.parse().unwrap());
     let mut fixture = Fixture::new().await;

@@ -21,6 +21,7 @@ fn memory_mib() -> usize {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn ten_thousand_types_and_a_thousand_subscriptions_are_declared_fanned_out_and_listed() {
     let mut fixture = Fixture::new().await;
     let seen = Seen::default();

@@ -74,6 +74,7 @@ async fn engine(fixture: &Fixture, url: &str, seen: &Seen, gate: &Gate, inside: 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn a_slow_database_does_not_make_a_healthy_process_lose_its_lease() {
     let fixture = Fixture::new().await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;

@@ -65,21 +65,25 @@ async fn only_the_holder_of_a_lease_settles() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes long"]
 async fn the_jobs_of_a_lost_session_run_again() {
     check("rescue").await;
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes long"]
 async fn the_jobs_of_a_key_start_in_sequence() {
     check("order").await;
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes long"]
 async fn a_unique_job_is_enqueued_once() {
     check("unique").await;
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes long"]
 async fn retention_keeps_needed_events() {
     check("retention").await;
 }

@@ -55,16 +55,19 @@ async fn follow_readme(client: &str, language: &str, create: &str, activate: &st
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs other languages"]
 async fn the_python_package_passes_its_tests() {
     passes(&format!(r#"{PYTHON} -m pytest --exitfirst "$ROOT/clients/python""#)).await;
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs other languages"]
 async fn the_node_package_passes_its_tests() {
     passes(r#"npm test --prefix "$ROOT/clients/node""#).await;
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs other languages"]
 async fn the_wheel_runs_its_readme_in_an_empty_project() {
     // Sharing the tools' pip is several seconds faster than installing another.
     let activate =
@@ -73,6 +76,7 @@ async fn the_wheel_runs_its_readme_in_an_empty_project() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs other languages"]
 async fn the_npm_package_runs_its_readme_in_an_empty_project() {
     follow_readme("node", "js", "echo {} >package.json", "").await;
 }

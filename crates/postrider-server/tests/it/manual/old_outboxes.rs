@@ -49,6 +49,7 @@ async fn a_hand_written_outbox_moves_over_with_its_ids_and_order() {
 
 #[cfg(feature = "kafka")]
 #[tokio::test]
+#[ignore = "full tier: needs a broker"]
 async fn debezium_s_table_reaches_its_topic_with_the_same_keys_ids_and_values() {
     use postrider_embedded::{BrokerKind, PrivateBroker};
 

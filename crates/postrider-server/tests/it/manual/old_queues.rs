@@ -73,6 +73,7 @@ async fn follow(text: &str, files: &[(&str, String)], install: &str, old_worker:
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs other languages"]
 async fn jobs_move_over_from_pg_boss() {
     let text = page("docs/migrating/pg-boss.md");
     let [old, worker, new] = blocks(&text, "js");
@@ -81,6 +82,7 @@ async fn jobs_move_over_from_pg_boss() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs other languages"]
 async fn jobs_move_over_from_graphile_worker() {
     let text = page("docs/migrating/graphile-worker.md");
     let [task, old, worker, new] = blocks(&text, "js");
@@ -90,6 +92,7 @@ async fn jobs_move_over_from_graphile_worker() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs other languages"]
 async fn jobs_move_over_from_procrastinate() {
     let text = page("docs/migrating/procrastinate.md");
     let [old, worker, new] = blocks(&text, "python");

@@ -120,7 +120,8 @@ fn the_readme_lists_every_page_and_no_link_is_broken() {
     let unlisted = pages.iter().filter(|path| !readme.contains(path.as_str()));
     let mut problems: Vec<_> = unlisted.map(|path| format!("README.md lacks {path}")).collect();
     let published = ["clients/python/README.md", "clients/node/README.md"];
-    for path in pages.iter().map(String::as_str).chain(["README.md"]).chain(published) {
+    let others = ["README.md", "CONTRIBUTING.md", "ARCHITECTURE.md", "CHANGELOG.md"];
+    for path in pages.iter().map(String::as_str).chain(others).chain(published) {
         let (mut text, file) = (page(path), Path::new(ROOT).join(path));
         if published.contains(&path) {
             assert!(!text.contains("](../"), "{path}: a registry cannot resolve relative links");

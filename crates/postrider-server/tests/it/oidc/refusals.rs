@@ -58,6 +58,7 @@ async fn an_id_token_with_a_wrong_or_missing_claim_signs_nobody_in() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: needs OpenSSL"]
 async fn only_a_published_asymmetric_key_can_sign() {
     let (provider, served) = start(&[]).await;
     let mut visitor = Visitor::of(&served);

@@ -103,6 +103,7 @@ async fn invalid_settings_stop_the_server_before_it_connects_to_anything() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes long"]
 async fn the_doctor_tries_the_provider_and_the_client_and_hides_the_secret() {
     let (provider, program) = (Provider::start().await, Program::migrated().await);
     let more = format!("oidc_admin_groups = 'owners'\noidc_client_secret = '{SECRET}'");

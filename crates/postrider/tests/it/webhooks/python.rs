@@ -69,6 +69,7 @@ fn free_port() -> u16 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs other languages"]
 async fn the_official_library_for_python_verifies_every_delivery_and_refuses_another_secret() {
     let mut stage = Stage::new().await;
     let [port, other_port] = [free_port(), free_port()];
@@ -101,6 +102,7 @@ async fn the_official_library_for_python_verifies_every_delivery_and_refuses_ano
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: needs other languages"]
 async fn a_receiver_that_was_killed_gets_everything_once_it_is_back() {
     let mut stage = Stage::new().await;
     let port = free_port();
