@@ -3,6 +3,7 @@
 //! Formatting, tidy, lints and unit tests, which need no services. Stops at the first failure.
 
 use crate::process::{self, run as run_command};
+use crate::setup::{self, Purpose};
 use crate::{build, tidy};
 
 /// The targets that contain unit tests.
@@ -14,6 +15,7 @@ const TARGETS: [&str; 2] = ["--lib", "--bins"];
 ///
 /// The error of the first check that fails.
 pub(crate) async fn run() -> anyhow::Result<()> {
+    setup::run(Purpose::Quick, false).await?;
     run_command(process::cargo(["fmt", "--all", "--check"])).await?;
     tidy::run().await?;
     build::run(&["test", "--no-run"], &TARGETS).await?.without_warnings()?;

@@ -13,7 +13,8 @@ use postrider_embedded::{FindError, find_binaries};
 pub(crate) use projects::NODE_CLIENT;
 pub(crate) use requirements::PYTHON;
 use requirements::{
-    FOR_COMPARISON, FOR_INSTALL_TESTS, FOR_PACKAGING, REQUIREMENTS, Requirement, Scope, Source,
+    FOR_COMPARISON, FOR_INSTALL_TESTS, FOR_PACKAGING, FOR_QUICK, REQUIREMENTS, Requirement, Scope,
+    Source,
 };
 
 /// What a run is going to do.
@@ -23,6 +24,8 @@ pub(crate) enum Purpose<'a> {
     BasicTier,
     /// The full tier of tests, of these packages or of all when none is named.
     FullTier(&'a [String]),
+    /// The lints and unit tests.
+    Quick,
     /// All tests and all checks.
     Everything,
     /// Building the packages.
@@ -37,6 +40,7 @@ impl Purpose<'_> {
     fn needs(self, need: &Requirement) -> bool {
         match (self, &need.scope) {
             (Self::BasicTier, _) => need.name == "PostgreSQL",
+            (Self::Quick, _) => FOR_QUICK.contains(&need.name),
             (Self::Packaging, Scope::Packaging) => true,
             (Self::Packaging, _) => FOR_PACKAGING.contains(&need.name),
             (Self::InstallTests, _) => FOR_INSTALL_TESTS.contains(&need.name),
@@ -127,6 +131,7 @@ mod tests {
         assert!(!needed(Purpose::Packaging, "PostgreSQL"));
         assert!(FOR_PACKAGING.iter().all(|name| needed(Purpose::Packaging, name)));
         assert!(FOR_INSTALL_TESTS.iter().all(|name| needed(Purpose::InstallTests, name)));
+        assert!(FOR_QUICK.iter().all(|name| needed(Purpose::Quick, name)));
         assert!(FOR_COMPARISON.iter().all(|name| needed(Purpose::Comparison, name)));
     }
 

@@ -81,6 +81,19 @@ pub(super) const FOR_INSTALL_TESTS: [&str; 10] = [
     "moto",
     "Flask-CORS",
 ];
+/// The requirements of `cargo xtask quick`, which builds all features.
+pub(super) const FOR_QUICK: [&str; 10] = [
+    "PostgreSQL",
+    "Python with venv",
+    "cargo-nextest",
+    "make",
+    "C++",
+    "pkg-config",
+    "OpenSSL headers",
+    "Git",
+    "rustfmt",
+    "Clippy",
+];
 /// The requirements of `cargo xtask compare`.
 pub(super) const FOR_COMPARISON: [&str; 3] = ["PostgreSQL", "Python with venv", "Node.js with npm"];
 
