@@ -1,5 +1,5 @@
-//! Prints the directory of PostgreSQL's programs. With the feature `download`, fetches them first if
-//! none are installed.
+//! Prints the directory of PostgreSQL's programs. With the feature `download`, fetches them first
+//! if none are installed.
 
 use std::process::ExitCode;
 

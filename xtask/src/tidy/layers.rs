@@ -19,7 +19,8 @@ const LAYERS: &[&[&str]] = &[
     &["migrate"],
     &["store"],
     &["admin"],
-    &["engine", "for_tests"],
+    &["engine"],
+    &["for_tests"],
 ];
 
 pub(super) fn check(files: &[File]) -> Vec<Problem> {

@@ -1,7 +1,9 @@
-//! Rules for Rust files: module docs, size limits, no debug prints and no ignored tests.
+//! Rules for Rust files: module docs, size limits, no debug prints and no tests that never run.
 
 use super::lexer::Source;
 use super::{File, Problem};
+
+const IGNORED: &str = "a test is ignored: fix it, or give the reason \"full tier: WHY\"";
 
 /// The longest line, in columns. rustfmt wraps code, but neither comments nor strings.
 const MAX_COLUMNS: usize = 100;
@@ -26,12 +28,12 @@ pub(super) fn check(file: &File, source: &Source) -> Vec<Problem> {
             problems.push(file.problem(number, message));
         }
     }
-    for (number, line) in (1..).zip(source.code.lines()) {
+    for (number, (line, written)) in (1..).zip(source.code.lines().zip(file.text.lines())) {
         if line.contains(concat!("dbg", "!")) {
             problems.push(file.problem(number, "a debugging print was left in"));
         }
-        if line.contains(concat!("#[ign", "ore")) {
-            problems.push(file.problem(number, "a test is ignored: fix or delete it"));
+        if line.contains(concat!("#[ign", "ore")) && !written.contains("\"full tier: ") {
+            problems.push(file.problem(number, IGNORED));
         }
     }
     problems.extend(file_size(file));
@@ -137,12 +139,13 @@ mod tests {
     }
 
     #[test]
-    fn an_ignored_test_fails() {
+    fn an_ignored_test_fails_unless_it_is_in_the_full_tier() {
         for attribute in ["ignore]", "ignore = \"slow\"]"] {
             let bad = format!("//! Docs.\n#[{attribute}\nfn f() {{}}\n");
-            let expected = ["2: a test is ignored: fix or delete it"];
-            assert_eq!(problems("a.rs", &bad), expected);
+            assert_eq!(problems("a.rs", &bad), [format!("2: {IGNORED}")]);
         }
+        let full = format!("//! Docs.\n#[{}]\nfn f() {{}}\n", "ignore = \"full tier: slow\"");
+        assert!(problems("a.rs", &full).is_empty());
     }
 
     #[test]
