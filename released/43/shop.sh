@@ -65,8 +65,8 @@ sort "$work/mailed"
 echo "sent by replay $(cat "$work/replay")"
 
 # The application still writes to its own outbox table.
-sql "create table outbox (id bigserial primary key, event_type text, aggregate text, payload jsonb,
-       sent_at timestamptz);
+sql "create table public.outbox (id bigserial primary key, event_type text, aggregate text,
+       payload jsonb, sent_at timestamptz);
      insert into outbox (event_type, aggregate, payload) values ('order.placed', 'order:3', '{}')"
 field unsent adopt outbox outbox --subject '{aggregate}' --unsent 'sent_at is null' | grep -o '[0-9]*$'
 postrider adopt outbox outbox --subject '{aggregate}' --apply >/dev/null
