@@ -1,7 +1,7 @@
 //! The HTTP client.
 //!
-//! It sends a request at most once, follows no redirects, uses no proxy, and always returns by the
-//! deadline.
+//! It follows no redirects, uses no proxy, and always returns by the deadline. It sends a request a
+//! second time only if a kept connection broke before any response.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -10,27 +10,31 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, Request, header};
-use http_body_util::Full;
 use hyper_rustls::HttpsConnector;
 use hyper_util::client::legacy;
-use hyper_util::client::legacy::connect::capture_connection;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
 use rustls::pki_types::CertificateDer;
+use tokio::time::{Instant, timeout_at};
 
 use crate::connect::Connector;
+use crate::connection::{Exchange, ObservedBody, Opener};
 use crate::{
     Answer, CertificateFileError, Failure, FailureKind, Guard, KEPT_BYTES_MAX, Resolve,
     SystemResolver, Target,
 };
 
 /// How long an idle connection is kept. Common servers close theirs after five seconds, and a
-/// request that races with the close is lost.
+/// request that races with the close must be sent again.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 /// Keep-alive is disabled once this many connections are open, so that many hosts cannot exhaust
 /// the file descriptors. There is no lower limit per host, since one host may serve many endpoints.
 const KEEP_ALIVE_MAX: usize = 256;
 /// The maximum size of a response's status line and headers, in bytes.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
+/// Longer deadlines are shortened to this, so that adding one to the time cannot overflow.
+const DEADLINE_MAX: Duration = Duration::from_secs(365 * 24 * 60 * 60);
+
+type Pool = legacy::Client<Opener, ObservedBody>;
 
 /// Sends requests to user-supplied URLs. Cheap to clone; clones share their connections.
 ///
@@ -50,7 +54,9 @@ const HEAD_BYTES_MAX: usize = 64 * 1024;
 /// ```
 #[derive(Clone)]
 pub struct Client {
-    inner: legacy::Client<HttpsConnector<Connector>, Full<Bytes>>,
+    pool: Pool,
+    /// Keeps no connection, so each request opens a new one.
+    unpooled: Pool,
     guard: Arc<Guard>,
     open: Arc<AtomicUsize>,
     body_bytes_max: usize,
@@ -89,16 +95,23 @@ impl Client {
     #[must_use]
     pub fn with(guard: Guard, resolver: Arc<dyn Resolve>, trusted: &[Vec<u8>]) -> Self {
         let (guard, open) = (Arc::new(guard), Arc::new(AtomicUsize::new(0)));
-        let connector = Connector { guard: Arc::clone(&guard), resolver, open: Arc::clone(&open) };
+        let connector = Connector { guard: Arc::clone(&guard), resolver };
         let trusted = trusted.iter().cloned().map(CertificateDer::from).collect();
         let connector = HttpsConnector::from((connector, postrider_tls::client_config(trusted)));
-        let inner = legacy::Client::builder(TokioExecutor::new())
-            .pool_timer(TokioTimer::new())
-            .pool_idle_timeout(IDLE_TIMEOUT)
-            .pool_max_idle_per_host(KEEP_ALIVE_MAX)
-            .http1_max_buf_size(HEAD_BYTES_MAX)
-            .build(connector);
-        Self { inner, guard, open, body_bytes_max: KEPT_BYTES_MAX }
+        let opener = Opener { connector, open: Arc::clone(&open) };
+        let keeping = |connections| {
+            legacy::Client::builder(TokioExecutor::new())
+                .pool_timer(TokioTimer::new())
+                .pool_idle_timeout(IDLE_TIMEOUT)
+                .pool_max_idle_per_host(connections)
+                .http1_max_buf_size(HEAD_BYTES_MAX)
+                .http1_allow_spaces_after_header_name_in_responses(true)
+                .http1_allow_obsolete_multiline_headers_in_responses(true)
+                .http1_ignore_invalid_headers_in_responses(true)
+                .build(opener.clone())
+        };
+        let (pool, unpooled) = (keeping(KEEP_ALIVE_MAX), keeping(0));
+        Self { pool, unpooled, guard, open, body_bytes_max: KEPT_BYTES_MAX }
     }
 
     /// Reads up to `bytes` of each response body, instead of [`KEPT_BYTES_MAX`].
@@ -116,8 +129,12 @@ impl Client {
 
     /// Sends one request and reads the response. `deadline` covers the whole exchange.
     ///
+    /// A response counts from its status line on. If the rest is invalid, short or late, the answer
+    /// has what could be read, and [`Answer::is_cut`] is set. If the receiver turns out to have
+    /// closed a kept connection, the request is sent once more on a new one.
+    ///
     /// # Errors
-    /// [`Failure`] if no complete response arrives. An HTTP error status is not a failure.
+    /// [`Failure`] if no status arrives. An HTTP error status is not a failure.
     pub async fn send(
         &self,
         target: &Target,
@@ -126,29 +143,35 @@ impl Client {
         body: Bytes,
         deadline: Duration,
     ) -> Result<Answer, Failure> {
-        let mut request = Request::new(Full::new(body));
+        let mut request = Request::new(body);
         *request.method_mut() = method;
         *request.uri_mut() = target.uri.clone();
         *request.headers_mut() = headers;
         if self.open.load(Ordering::Relaxed) >= KEEP_ALIVE_MAX {
             request.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
         }
-        let captured = capture_connection(&mut request);
-        let call = async {
-            let response = self.inner.request(request).await.map_err(|error| {
+        let (mut pool, mut again) = (&self.pool, Some(request.clone()));
+        let end = Instant::now() + deadline.min(DEADLINE_MAX);
+        loop {
+            let (exchange, observed) = Exchange::begin(request);
+            let failure = match timeout_at(end, pool.request(observed)).await {
+                Ok(Ok(response)) => {
+                    return Ok(Answer::read(response, self.body_bytes_max, end).await);
+                }
                 // If the connection broke while it was being established, the handshake failed.
-                let failure = Failure::of(&error);
-                if error.is_connect() { failure.during_handshake() } else { failure }
-            })?;
-            let (parts, body) = response.into_parts();
-            Answer::read(parts, body, self.body_bytes_max).await
-        };
-        tokio::time::timeout(deadline, call).await.unwrap_or_else(|_| {
-            let (kind, missing) = match captured.connection_metadata().is_some() {
-                true => (FailureKind::TimedOut, "complete response"),
-                false => (FailureKind::Unreachable, "connection"),
+                Ok(Err(error)) if error.is_connect() => {
+                    return Err(Failure::of(&error).during_handshake());
+                }
+                Ok(Err(error)) => Failure::of(&error),
+                Err(_) => Failure::timed_out(exchange.is_connected(), deadline),
             };
-            Err(Failure::new(kind, format!("no {missing} within {} ms", deadline.as_millis())))
-        })
+            if let Some(status) = exchange.status() {
+                return Ok(Answer::of_status(status));
+            }
+            let was_closed = failure.kind() == FailureKind::Broken
+                && exchange.is_unanswered_on_kept_connection();
+            request = again.take().filter(|_| was_closed).ok_or(failure)?;
+            pool = &self.unpooled;
+        }
     }
 }

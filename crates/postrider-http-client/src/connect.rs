@@ -9,13 +9,10 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use http::Uri;
-use hyper::rt::{Read, ReadBufCursor, Write};
-use hyper_util::client::legacy::connect::{Connected, Connection};
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
 use tower_service::Service;
@@ -55,12 +52,10 @@ impl Resolve for SystemResolver {
 pub(crate) struct Connector {
     pub(crate) guard: Arc<Guard>,
     pub(crate) resolver: Arc<dyn Resolve>,
-    /// How many connections are open.
-    pub(crate) open: Arc<AtomicUsize>,
 }
 
 impl Connector {
-    async fn connect(self, uri: Uri) -> Result<CountedStream, Failure> {
+    async fn connect(self, uri: Uri) -> Result<TokioIo<TcpStream>, Failure> {
         let host = uri.host().unwrap_or_default();
         let port = match (uri.port_u16(), uri.scheme_str()) {
             (Some(port), _) => port,
@@ -78,8 +73,7 @@ impl Connector {
         let stream = dial(&addresses, port).await?;
         // Requests are small and should be sent immediately, so disable Nagle's algorithm.
         let _ = stream.set_nodelay(true);
-        self.open.fetch_add(1, Ordering::Relaxed);
-        Ok(CountedStream { stream: TokioIo::new(stream), open: self.open })
+        Ok(TokioIo::new(stream))
     }
 
     async fn resolve(&self, host: &str) -> Result<Vec<IpAddr>, Failure> {
@@ -107,9 +101,9 @@ async fn dial(addresses: &[IpAddr], port: u16) -> Result<TcpStream, Failure> {
 }
 
 impl Service<Uri> for Connector {
-    type Response = CountedStream;
+    type Response = TokioIo<TcpStream>;
     type Error = Failure;
-    type Future = Pin<Box<dyn Future<Output = Result<CountedStream, Failure>> + Send>>;
+    type Future = Pin<Box<dyn Future<Output = Result<Self::Response, Failure>> + Send>>;
 
     fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Failure>> {
         Poll::Ready(Ok(()))
@@ -117,63 +111,5 @@ impl Service<Uri> for Connector {
 
     fn call(&mut self, uri: Uri) -> Self::Future {
         Box::pin(self.clone().connect(uri))
-    }
-}
-
-/// A connection that is counted while it is open.
-pub(crate) struct CountedStream {
-    stream: TokioIo<TcpStream>,
-    open: Arc<AtomicUsize>,
-}
-
-impl Drop for CountedStream {
-    fn drop(&mut self) {
-        self.open.fetch_sub(1, Ordering::Relaxed);
-    }
-}
-
-impl Connection for CountedStream {
-    fn connected(&self) -> Connected {
-        Connected::new()
-    }
-}
-
-impl Read for CountedStream {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        buffer: ReadBufCursor<'_>,
-    ) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_read(context, buffer)
-    }
-}
-
-impl Write for CountedStream {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write(context, bytes)
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_flush(context)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_shutdown(context)
-    }
-
-    fn is_write_vectored(&self) -> bool {
-        self.stream.is_write_vectored()
-    }
-
-    fn poll_write_vectored(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        slices: &[io::IoSlice<'_>],
-    ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write_vectored(context, slices)
     }
 }

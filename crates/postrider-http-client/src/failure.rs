@@ -4,6 +4,9 @@
 
 use std::error::Error as StdError;
 use std::fmt;
+use std::time::Duration;
+
+use rustls::AlertDescription::{HandshakeFailure, InsufficientSecurity, ProtocolVersion};
 
 use crate::Refused;
 
@@ -12,6 +15,9 @@ pub(crate) const BLOCKED: &str = "the URL points to an address that is not allow
 
 const UNTRUSTED_ADVICE: &str = "; the receiver must send its whole certificate chain, and a \
     private authority must be in the sender's --webhook-ca-file";
+
+const CIPHER_ADVICE: &str = "; the server may share no cipher with Postrider, which needs TLS 1.3, \
+    or TLS 1.2 with ECDHE and AES-GCM or ChaCha20";
 
 /// The reason a request failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -24,13 +30,13 @@ pub enum FailureKind {
     Unreachable,
     /// The certificate is not valid for the name, or TLS failed otherwise.
     Tls,
-    /// No complete response arrived before the deadline.
+    /// No status line arrived before the deadline.
     TimedOut,
     /// The connection broke, or the response was not valid HTTP.
     Broken,
 }
 
-/// A request that got no complete response.
+/// A request that got no response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure {
     kind: FailureKind,
@@ -40,6 +46,15 @@ pub struct Failure {
 impl Failure {
     pub(crate) fn new(kind: FailureKind, text: impl Into<String>) -> Self {
         Self { kind, text: text.into() }
+    }
+
+    /// Creates the failure for a deadline that has passed.
+    pub(crate) fn timed_out(is_connected: bool, deadline: Duration) -> Self {
+        let (kind, missing) = match is_connected {
+            true => (FailureKind::TimedOut, "complete response"),
+            false => (FailureKind::Unreachable, "connection"),
+        };
+        Self::new(kind, format!("no {missing} within {} ms", deadline.as_millis()))
     }
 
     /// The reason for the failure.
@@ -52,7 +67,9 @@ impl Failure {
     pub(crate) fn during_handshake(self) -> Self {
         match self.kind {
             FailureKind::Broken => {
-                Self::new(FailureKind::Tls, "TLS failed: the handshake was interrupted")
+                // Servers on Windows close the connection instead of sending an alert.
+                let text = format!("TLS failed: the handshake was interrupted{CIPHER_ADVICE}");
+                Self::new(FailureKind::Tls, text)
             }
             _ => self,
         }
@@ -67,8 +84,16 @@ impl Failure {
                 return failure.clone();
             }
             if let Some(tls) = tls_error(error) {
-                let is_untrusted = *tls == rustls::CertificateError::UnknownIssuer.into();
-                let advice = if is_untrusted { UNTRUSTED_ADVICE } else { "" };
+                let advice = match tls {
+                    rustls::Error::InvalidCertificate(rustls::CertificateError::UnknownIssuer) => {
+                        UNTRUSTED_ADVICE
+                    }
+                    rustls::Error::PeerIncompatible(_)
+                    | rustls::Error::AlertReceived(
+                        HandshakeFailure | InsufficientSecurity | ProtocolVersion,
+                    ) => CIPHER_ADVICE,
+                    _ => "",
+                };
                 return Self::new(FailureKind::Tls, format!("TLS failed: {tls}{advice}"));
             }
             last = error;

@@ -15,6 +15,7 @@
 mod address;
 mod client;
 mod connect;
+mod connection;
 mod failure;
 mod guard;
 mod response;

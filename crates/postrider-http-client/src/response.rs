@@ -1,16 +1,14 @@
 //! Reads a response, up to a size limit.
 //!
-//! The body is limited both before and after decompression. A body that is interrupted before
-//! the limit is a [`Failure`].
+//! The body is limited both before and after decompression. One that is interrupted or late is
+//! returned as far as it came, because its status still holds.
 
 use std::io::Read;
 
-use http::response::Parts;
-use http::{HeaderMap, header};
+use http::{HeaderMap, Response, header};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
-
-use crate::Failure;
+use tokio::time::{Instant, timeout_at};
 
 /// The maximum number of bytes read from a response body, unless the client sets another limit.
 pub const KEPT_BYTES_MAX: usize = 16 * 1024;
@@ -24,33 +22,37 @@ pub struct Answer {
     pub headers: HeaderMap,
     /// The start of the body, decompressed if it was gzipped.
     pub body: Vec<u8>,
-    /// Whether the body was truncated.
+    /// Whether the body is incomplete: it was too long, interrupted, late or unreadable.
     pub is_cut: bool,
 }
 
 impl Answer {
-    /// Reads the body up to the limit and leaves the rest unread.
-    pub(crate) async fn read(
-        parts: Parts,
-        mut incoming: Incoming,
-        limit: usize,
-    ) -> Result<Self, Failure> {
-        let (mut body, mut is_cut) = (Vec::new(), false);
-        while let Some(frame) = incoming.frame().await {
-            let frame = frame.map_err(|error| Failure::of(&error))?;
+    /// Creates the answer for a response of which only the status line could be read.
+    pub(crate) fn of_status(status: u16) -> Self {
+        Self { status, headers: HeaderMap::new(), body: Vec::new(), is_cut: true }
+    }
+
+    /// Reads the body up to the limit or until `end`, and leaves the rest unread.
+    pub(crate) async fn read(response: Response<Incoming>, limit: usize, end: Instant) -> Self {
+        let ((parts, mut incoming), mut body) = (response.into_parts(), Vec::new());
+        let mut is_cut = loop {
+            let frame = match timeout_at(end, incoming.frame()).await {
+                Ok(Some(Ok(frame))) => frame,
+                Ok(None) => break false,
+                Ok(Some(Err(_))) | Err(_) => break true,
+            };
             let Some(data) = frame.data_ref() else { continue };
             let remaining = limit - body.len();
             body.extend_from_slice(&data[..data.len().min(remaining)]);
             if data.len() > remaining {
-                is_cut = true;
-                break;
+                break true;
             }
-        }
+        };
         let encoding = parts.headers.get(header::CONTENT_ENCODING);
         if encoding.is_some_and(|encoding| encoding.as_bytes().eq_ignore_ascii_case(b"gzip")) {
             (body, is_cut) = decompress(&body, is_cut, limit);
         }
-        Ok(Self { status: parts.status.as_u16(), headers: parts.headers, body, is_cut })
+        Self { status: parts.status.as_u16(), headers: parts.headers, body, is_cut }
     }
 }
 

@@ -4,6 +4,7 @@
 #![expect(unreachable_pub, reason = "a test binary exports nothing")]
 
 mod dns;
+mod kept_connections;
 mod receiver;
 mod responses;
 mod tls;

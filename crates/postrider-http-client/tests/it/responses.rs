@@ -75,23 +75,42 @@ async fn a_gzipped_response_is_decompressed_up_to_the_limit() {
 }
 
 #[tokio::test]
-async fn invalid_or_incomplete_http_is_reported_as_broken() {
+async fn a_response_without_a_status_is_reported_as_broken() {
     // The SETTINGS and GOAWAY frames of an HTTP/2 server.
     let goaway = b"\0\0\0\x04\0\0\0\0\0\0\0\x08\x07\0\0\0\0\0\0\0\0\0\0\0\x01".to_vec();
-    let endless_head = format!("HTTP/1.1 200 OK\r\nx: {}", "y".repeat(200_000)).into_bytes();
     for bytes in [
         b"".to_vec(),
         b"\0\xff\xfegarbage\r\n\r\n".to_vec(),
-        b"HTTP/1.1 200 OK\r\ncontent-le".to_vec(),
-        b"HTTP/1.1 200 OK\r\ncontent-length: 100\r\n\r\nonly this".to_vec(),
+        b"HTTP/1.1 200 O".to_vec(),
+        b"HTTP/1.1 100 Continue\r\n\r\n".to_vec(),
         b"HTTP/1.1 999999 OK\r\n\r\n".to_vec(),
-        b"HTTP/1.1 200 OK\r\ncontent-length: -1\r\n\r\n".to_vec(),
         goaway,
-        endless_head,
     ] {
         let shown = String::from_utf8_lossy(&bytes[..bytes.len().min(60)]).into_owned();
         let failure = receive(bytes).await.expect_err(&shown);
         assert_eq!(failure.kind(), FailureKind::Broken, "{shown}: {failure}");
+    }
+}
+
+#[tokio::test]
+async fn a_status_counts_however_untidy_the_rest_is() {
+    for (rest, body, is_cut) in [
+        ("", "", true),
+        ("content-le", "", true),
+        ("content-length: 100\r\n\r\nonly this", "only this", true),
+        ("content-length: -1\r\n\r\n", "", true),
+        ("content-length: 1\r\ncontent-length: 2\r\n\r\nok", "", true),
+        ("transfer-encoding: chunked\r\n\r\n2\r\nok\r\nnot a chunk", "ok", true),
+        ("no colon\r\na b: c\r\nd : e\r\nf: g\r\n h\r\ncontent-length: 2\r\n\r\nok", "ok", false),
+        (&format!("{}\r\n", "set-cookie: a\r\n".repeat(200)), "", true),
+        (&format!("x: {}", "y".repeat(200_000)), "", true),
+    ] {
+        for status in [200, 500] {
+            let response = format!("HTTP/1.1 {status} So\r\n{rest}");
+            let got = receive(response).await.unwrap_or_else(|error| panic!("{rest:.60}: {error}"));
+            let found = (got.status, got.body.as_slice(), got.is_cut);
+            assert_eq!(found, (status, body.as_bytes(), is_cut), "{rest:.60}");
+        }
     }
 }
 
@@ -141,13 +160,19 @@ async fn a_closed_port_is_unreachable() {
 
 #[tokio::test]
 async fn the_deadline_covers_the_whole_response() {
-    for partial in [
-        "HTTP/1.1 200 O",
-        "HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\nhalf",
-        "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n4\r\nhalf\r\n",
-    ] {
+    let stall = async |partial| {
         let receiver = Receiver::silent_after(partial).await;
-        let failure = call(&receiver, Duration::from_millis(100)).await.unwrap_err();
-        assert_eq!(failure.kind(), FailureKind::TimedOut, "{partial:?}: {failure}");
+        call(&receiver, Duration::from_secs(2)).await.map(|got| (got.status, got.body, got.is_cut))
+    };
+    let (line, head, sized, chunked) = tokio::join!(
+        stall("HTTP/1.1 200 O"),
+        stall("HTTP/1.1 200 OK\r\ncontent-le"),
+        stall("HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\nhalf"),
+        stall("HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n4\r\nhalf\r\n"),
+    );
+    assert_eq!(line.unwrap_err().kind(), FailureKind::TimedOut);
+    assert_eq!(head, Ok((200, Vec::new(), true)));
+    for got in [sized, chunked] {
+        assert_eq!(got, Ok((200, b"half".to_vec(), true)));
     }
 }

@@ -42,7 +42,8 @@ async fn server(name: &str) -> (u16, Vec<u8>) {
         while let Ok((stream, _)) = listener.accept().await {
             let Ok(mut stream) = acceptor.accept(stream).await else { continue };
             let _ = stream.read(&mut [0; 4096]).await;
-            let _ = stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n").await;
+            let _ = stream.write_all(b"HTTP/1.0 200 OK\r\n\r\nthanks").await;
+            // Dropping the stream closes it without `close_notify`.
         }
     });
     (port, certificate.to_vec())
@@ -74,5 +75,22 @@ async fn https_to_a_plain_http_server_is_a_tls_failure() {
         let receiver = crate::receiver::Receiver::responding(response).await;
         let failure = call("hooks.example", receiver.port, &[]).await.unwrap_err();
         assert_eq!(failure.kind(), FailureKind::Tls, "{response:?}: {failure}");
+    }
+}
+
+#[tokio::test]
+async fn a_body_may_end_with_a_connection_that_is_just_closed() {
+    let (port, certificate) = server("hooks.example").await;
+    let got = call("hooks.example", port, &[certificate]).await.unwrap();
+    assert_eq!((got.status, got.body.as_slice(), got.is_cut), (200, &b"thanks"[..], false));
+}
+
+#[tokio::test]
+async fn a_refused_handshake_names_the_ciphers_that_are_needed() {
+    // The alerts `handshake_failure` and `protocol_version`.
+    for alert in [40, 70] {
+        let receiver = crate::receiver::Receiver::responding([21, 3, 3, 0, 2, 2, alert]).await;
+        let failure = call("hooks.example", receiver.port, &[]).await.unwrap_err().to_string();
+        assert!(failure.contains("fatal alert") && failure.contains("ECDHE"), "{failure}");
     }
 }

@@ -185,6 +185,10 @@ impl Provider {
         let _permit = self.requests.acquire().await;
         let sent =
             Box::pin(self.client.send(&target, method, headers, body.into(), DEADLINE)).await;
+        // Unlike a webhook's receiver, the provider is asked for what its body says.
+        if sent.as_ref().is_ok_and(|answer| answer.is_cut && answer.body.len() < BODY_BYTES_MAX) {
+            return Err(Failure::Unreachable(format!("{url}: the response is incomplete")));
+        }
         sent.map_err(|failure| {
             let cause = format!("{url}: {failure}");
             match (failure.kind(), cause.split_once("; the receiver")) {

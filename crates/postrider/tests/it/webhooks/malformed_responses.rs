@@ -9,17 +9,15 @@ use super::{Stage, webhooks};
 
 /// What a receiver sends, after which it is silent; nothing closes the connection. Then what the
 /// log says, or nothing when the webhook counts as delivered.
-const ANSWERS: [(&[u8], &str); 9] = [
+const ANSWERS: [(&[u8], &str); 10] = [
     (b"", "incomplete HTTP"),
     (b"\0\xff\xfegarbage\r\n\r\n", "incomplete HTTP"),
     (b"HTTP/1.1 999999 OK\r\n\r\n", "incomplete HTTP"),
     // An HTTP/2 server that goes away.
     (b"\0\0\0\x04\0\0\0\0\0\0\0\x08\x07\0\0\0\0\0\0\0\0\0\0\0\x01", "incomplete HTTP"),
-    (b"HTTP/1.1 200 OK\r\ncontent-le", "no complete response within 400 ms"),
-    (
-        b"HTTP/1.1 200 OK\r\ncontent-length: 100\r\n\r\nonly this",
-        "no complete response within 400 ms",
-    ),
+    (b"HTTP/1.1 200 O", "no complete response within 2000 ms"),
+    (b"HTTP/1.1 200 OK\r\ncontent-le", ""),
+    (b"HTTP/1.1 200 OK\r\ncontent-length: 100\r\n\r\nonly this", ""),
     (b"HTTP/1.1 200 OK\r\ncontent-encoding: gzip\r\ncontent-length: 3\r\n\r\nno!", ""),
     (b"HTTP/1.1 204 No Content\r\n\r\nHTTP/1.1 500 Oh\r\n\r\n", ""),
     (b"HTTP/1.1 500 Oh\r\ncontent-length: 2\r\n\r\n\xff\0", "the receiver returned 500"),
@@ -27,7 +25,7 @@ const ANSWERS: [(&[u8], &str); 9] = [
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_malformed_response_ends_its_attempt_and_is_logged() {
-    let mut stage = Stage::with(webhooks().deadline(Duration::from_millis(400))).await;
+    let mut stage = Stage::with(webhooks().deadline(Duration::from_secs(2))).await;
     let mut endpoints = Vec::new();
     for (bytes, error) in ANSWERS {
         let receiver = Receiver::with(move |_, _| async move { bytes.to_vec() }).await;
