@@ -68,6 +68,10 @@ fn details(concern: &Concern) -> (&'static str, String) {
         ConcernKind::RefusedEvents | ConcernKind::UnmeasuredBacklog => {
             ("View subscriptions", "/subscriptions".to_owned())
         }
+        ConcernKind::BrokenWatch => {
+            let event_type = concern.details.get("watch").and_then(|name| name.as_str());
+            ("View events", address("/events", &[("type", event_type.unwrap_or_default())]))
+        }
         ConcernKind::UnfinishedErasure | ConcernKind::StalledAdoption => {
             ("View audit log", "/audit".to_owned())
         }

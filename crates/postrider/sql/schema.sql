@@ -421,6 +421,7 @@ CREATE TABLE watch (
   watched_at timestamptz NOT NULL DEFAULT clock_timestamp(),
   bound text[],
   named_only boolean NOT NULL DEFAULT false,
+  all_columns boolean,
   CONSTRAINT watch_pkey PRIMARY KEY (id),
   CONSTRAINT a_table_is_watched_once_for_a_type UNIQUE (schema_name, table_name, type) DEFERRABLE,
   CONSTRAINT columns_are_some CHECK (cardinality(columns) >= 1 AND cardinality(columns) <= 1600),
@@ -739,6 +740,7 @@ CREATE TABLE adoption (
   adopted_at timestamptz NOT NULL,
   finished_at timestamptz,
   continued_at timestamptz NOT NULL DEFAULT now(),
+  known_as text[],
   CONSTRAINT adoption_pkey PRIMARY KEY (id),
   CONSTRAINT phase_is_known CHECK (phase = ANY (ARRAY['copying'::text, 'draining'::text, 'forwarding'::text]))
 );

@@ -124,7 +124,7 @@ pub use crate::model::trail::{
     EventOutcome, EventTrail, Explanation, NoJobReason, Recipient, TrailJob,
 };
 pub use crate::model::waiting::{WaitReason, Waiting};
-pub use crate::model::watch::{Include, Watch, WatchInfo, WatchState};
+pub use crate::model::watch::{Include, Watch, WatchInfo, WatchReport, WatchState};
 use crate::store::Store;
 use crate::{Database, Error, MasterKeys, Schema, migrate};
 

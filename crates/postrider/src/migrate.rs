@@ -113,6 +113,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
         ..migration!(43, "job_next", "0043_job_next")
     },
     migration!(44, "tenant_description", "0044_tenant_description"),
+    migration!(45, "capture", "0045_capture"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released
@@ -146,9 +147,11 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/retention.sql"),
     include_str!("../sql/functions/erase_rows.sql"),
     include_str!("../sql/functions/erase.sql"),
+    include_str!("../sql/functions/capture.sql"),
     include_str!("../sql/functions/watch_expressions.sql"),
     include_str!("../sql/functions/watch_body.sql"),
     include_str!("../sql/functions/watch.sql"),
+    include_str!("../sql/functions/watch_state.sql"),
     include_str!("../sql/functions/adopt_mapping.sql"),
     include_str!("../sql/functions/adopt_decode.sql"),
     include_str!("../sql/functions/adopt_forward.sql"),
@@ -164,11 +167,11 @@ const GRANTS: &str = concat!(
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 26;
+const FUNCTIONS_REVISION: i32 = 27;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xce73_a67d_7f4d_0e13;
+const FUNCTIONS_HASH: u64 = 0xd399_9a79_1f87_94d9;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -12,6 +12,7 @@ pub(crate) mod audit;
 pub(crate) mod awaited;
 pub(crate) mod backpressure;
 pub(crate) mod bulk;
+pub(crate) mod capture;
 pub(crate) mod count;
 #[cfg(feature = "webhook")]
 pub(crate) mod delivery;

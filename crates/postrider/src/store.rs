@@ -80,6 +80,7 @@ use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{GenericClient as _, Row};
 
 use connection::ConnectionPool;
+pub(crate) use alert_causes::CONCERNS_MAX;
 pub(crate) use connection::{Connection, PooledConnection, PooledTransaction};
 #[cfg(feature = "webhook")]
 pub(crate) use delivery::Redelivery;

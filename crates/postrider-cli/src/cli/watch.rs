@@ -5,7 +5,7 @@
 
 use std::process::ExitCode;
 
-use postrider::admin::{Include, Watch, WatchInfo};
+use postrider::admin::{Include, Watch, WatchInfo, WatchReport};
 use serde::Serialize;
 
 use super::context::Context;
@@ -27,7 +27,7 @@ const LIST_HELP: &str = "\
 STATE is one of: active; renamed (events still use a column's old name);
 nullable (a subject, key or tenant column now allows null); partial, disabled or
 lost (changes are not recorded); gone (the table was dropped).
-To fix renamed, partial, disabled and lost: postrider rewatch TABLE
+For the reason and the fix, run: postrider doctor
 
 Example:
   postrider watch list --json | jq '.[] | select(.state != \"active\")'";
@@ -35,9 +35,10 @@ Example:
 const UNWATCH_HELP: &str = "Example:\n  postrider unwatch orders order.changed";
 
 const REWATCH_HELP: &str = "\
-Recreates the table's triggers with the current column names. Use --change for a
-statement that the triggers would block: it runs after they are dropped and
-before they are recreated, all in one transaction.
+Recreates the table's triggers with the current column names. If the table has
+replaced a watched one, the watches move to it. Use --change for a statement
+that the triggers would block: it runs after they are dropped and before they
+are recreated, all in one transaction.
 
 Examples:
   postrider rewatch orders
@@ -59,8 +60,8 @@ pub(super) struct WatchArgs {
     /// The subject of the events, such as 'order:{id}'.
     #[arg(required = true)]
     subject: Option<String>,
-    /// The columns to watch, separated by commas; by default, all current columns. The primary key
-    /// is always watched.
+    /// The columns to watch, separated by commas; by default all, including those that are added
+    /// later. The primary key is always watched.
     #[arg(long, value_delimiter = ',')]
     columns: Option<Vec<String>>,
     /// The column values to include in events. A delete always includes the old values.
@@ -169,25 +170,27 @@ fn done(context: &Context, table: &str, result: &'static str) -> Result<ExitCode
 }
 
 async fn list(context: &Context) -> Result<ExitCode, Failure> {
-    let watches = context.admin().await?.watches().await?;
+    let watches = context.admin().await?.watch_reports().await?;
     context.output.print(&watches, |watches| {
         let head = ["TABLE", "TYPE", "SUBJECT", "STATE", "INCLUDE", "SINCE", "COLUMNS"];
         let mut table = Table::new(context.output, &head);
-        watches.iter().for_each(|info| table.row(row(info)));
+        watches.iter().for_each(|report| table.row(row(report)));
         table.render("no watched tables yet; see: postrider watch --help")
     })?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn row(info: &WatchInfo) -> [String; 7] {
-    let Watch { table, event_type, subject, columns, include, .. } = &info.declared;
+fn row(report: &WatchReport) -> [String; 7] {
+    let WatchInfo { declared, state, watched_at, .. } = &report.info;
+    let Watch { table, event_type, subject, columns, include, .. } = declared;
+    let columns = columns.as_deref().unwrap_or_default().join(", ");
     [
         table.clone(),
         event_type.clone(),
         subject.clone(),
-        info.state.as_str().to_owned(),
+        state.as_str().to_owned(),
         include.as_str().to_owned(),
-        time(info.watched_at),
-        columns.as_deref().unwrap_or_default().join(", "),
+        time(*watched_at),
+        if report.all_columns == Some(true) { format!("all: {columns}") } else { columns },
     ]
 }

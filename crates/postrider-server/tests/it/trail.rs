@@ -71,8 +71,10 @@ async fn the_event_page_shows_what_became_of_an_event_and_why() {
     browser.press("Save").await;
     shows("#unmatched", "No external type matches ordr.*").await;
 
-    let delete = "update postrider.subscription set deleted_at = now() where source = 'enqueue'";
-    served.program.client.execute(delete, &[]).await.unwrap();
+    // As programs could before schema 45.
+    let delete = "alter table postrider.subscription disable trigger keep_reserved;
+        update postrider.subscription set deleted_at = now() where source = 'enqueue'";
+    served.program.client.batch_execute(delete).await.unwrap();
     browser.open(&format!("/endpoints/1/deliveries/{delivery}")).await;
     browser.press("Send again").await;
     shows(".said", "kind of this delivery was deleted").await;

@@ -15,18 +15,36 @@ create or replace function {schema}.adopt_function(adoption_id integer) returns 
 create or replace function {schema}.adopt_trigger(adoption_id integer) returns text
   language sql stable as $$
   select coalesce(
-    (select g.tgname::text from pg_trigger g where g.tgfoid = to_regprocedure({schema}.adopt_function($1)) limit 1),
+    (select g.tgname::text from {schema}.triggers_of({schema}.adopt_function($1)) g limit 1),
     format('postrider_adoption_%s_%s', $1, left(encode(sha256(convert_to({schema_literal}, 'UTF8')), 'hex'), 8)))
 $$;
 
--- Returns an adoption's table, or null if it was dropped, and whether all its inserts are forwarded.
+-- Returns the table that has an adoption's trigger, or null.
+create or replace function {schema}.adopt_carrier(adoption_id integer) returns regclass
+  language sql stable as $$
+  select min(g.tgrelid)::regclass from {schema}.triggers_of({schema}.adopt_function($1)) g where g.tgparentid = 0
+$$;
+
+-- Returns an adoption's table, or null if it was dropped, and whether its trigger fires. The adoption
+-- follows a rename, unless a table that is not adopted takes the name.
 create or replace function {schema}.adopt_table(a {schema}.adoption, out relation regclass, out is_active boolean)
   language sql stable security definer set search_path = pg_catalog, pg_temp as $$
-  select coalesce(min(g.tgrelid) filter (where g.tgparentid = 0), (
-      select c.oid from pg_class c join pg_namespace n on n.oid = c.relnamespace
-      where n.nspname = a.schema_name and c.relname = a.table_name))::regclass,
-    coalesce(bool_and(g.tgenabled in ('O', 'A')), false)
-  from pg_trigger g where g.tgfoid = to_regprocedure({schema}.adopt_function(a.id))
+  select coalesce(s.successor, carrier, {schema}.relation_named(a.schema_name, a.table_name)),
+    s.successor is null and coalesce((
+      select bool_and(g.tgenabled in ('O', 'A')) from {schema}.triggers_of({schema}.adopt_function(a.id)) g), false)
+  from {schema}.adopt_carrier(a.id) carrier
+  left join lateral {schema}.successor_of(carrier, a.schema_name, a.table_name) s(successor)
+    on not exists (select from {schema}.adoption k where {schema}.adopt_carrier(k.id) = s.successor)
+$$;
+
+-- Returns why some insert into an adoption's table would not be forwarded; see `trigger_fault`.
+create or replace function {schema}.adopt_fault(a {schema}.adoption, out fault text, out detail text)
+  language sql stable security definer set search_path = pg_catalog, pg_temp as $$
+  select case when carrier <> t.relation then 'replaced' else f.fault end,
+    case when carrier <> t.relation then carrier::text else f.detail end
+  from {schema}.adopt_table(a) t, {schema}.adopt_carrier(a.id) carrier,
+    {schema}.trigger_fault(t.relation, {schema}.adopt_function(a.id), 4) f
+  where t.relation is not null
 $$;
 
 -- Returns the statement that creates the trigger function. It runs with the rights of Postrider's
@@ -99,7 +117,10 @@ $$;
 -- Returns the statements that install an adoption, in order.
 create or replace function {schema}.adopt_statements(a {schema}.adoption, relation regclass) returns text[]
   language sql stable as $$
-  select array[{schema}.adopt_function_sql(a, relation),
+  -- This takes the trigger off a table that was replaced.
+  select array(select format('drop function %s cascade', {schema}.adopt_function(a.id))
+      where {schema}.adopt_carrier(a.id) <> relation)
+    || array[{schema}.adopt_function_sql(a, relation),
       format('revoke all on function %s from public', {schema}.adopt_function(a.id)),
       format('alter function %s owner to %s', {schema}.adopt_function(a.id), c.relowner::regrole),
       {schema}.adopt_trigger_sql(a, relation)]
@@ -134,6 +155,10 @@ begin
   end;
   select k.* into a from {schema}.adoption k, {schema}.adopt_table(k) t where t.relation = $1;
   if not found then
+    perform {schema}.refuse('PR002', 'table',
+        format('table: %s still has the trigger from the adoption of %I.%I', relation, k.schema_name, k.table_name),
+        format('Adopt %I.%I again, or undo its adoption.', k.schema_name, k.table_name))
+      from {schema}.adoption k where {schema}.adopt_carrier(k.id) = $1;
     select coalesce(pg_sequence_last_value('{schema_in_literal}.adoption_id_seq'), 0) + 1, n.nspname,
         class.relname, 0, clock_timestamp() into a.id, a.schema_name, a.table_name, a.taken_over, a.adopted_at
       from pg_namespace n where n.oid = class.relnamespace;
@@ -171,25 +196,32 @@ begin
   end if;
   execute format($query$
     with seen as materialized (
-      select distinct e.type, e.problem, e.problem like 'type: %% is not declared' as is_undeclared
+      select distinct e.type, e.tenant, e.problem, e.problem like 'type: %% is not declared' as is_undeclared
       from ((%2$s limit 10000) union all (%3$s limit 1000)) u, %1$s.adopt_decode('', u.fields, now()) e)
-    select array(select type from seen where is_undeclared order by 1 limit 200),
-      array(select t.type from %1$s.event_type t
-        where t.type in (select type from seen) and not %1$s.adopt_is_routed(t.type) order by 1 limit 200),
+    select array(select distinct type from seen where is_undeclared order by 1 limit 200),
+      array(select t.type from %1$s.event_type t join seen s on s.type = t.type
+        group by 1 having not bool_or(%1$s.adopt_is_routed(t.type, s.tenant)) order by 1 limit 200),
       array(select distinct problem from seen where not is_undeclared order by 1 limit 5)
     $query$, {schema_literal}, unsent_rows, {schema}.adopt_rows_sql(relation, a.mapping, 'true'))
     into undeclared, unrouted, problems;
 end
 $$;
 
--- Returns whether a subscription or an endpoint wants a type.
-create or replace function {schema}.adopt_is_routed(type text) returns boolean
+-- Returns whether a subscription or an enabled endpoint wants a type from a tenant, or from any.
+create or replace function {schema}.adopt_is_routed(type text, tenant text) returns boolean
   language sql stable as $$
   select exists (
     select from {schema}.route r join {schema}.subscription s on s.id = r.subscription_id
-    where r.type = $1 and s.deleted_at is null and (s.name <> 'webhook.fanout' or exists (
-      select from {schema}.endpoint_type t join {schema}.endpoint_glob g on g.glob = t.glob where t.type = $1)))
+    where r.type = $1 and s.deleted_at is null and coalesce(s.tenant = $2, true)
+      and (s.name <> 'webhook.fanout' or exists (
+        select from {schema}.endpoint_type t join {schema}.endpoint_glob g on g.glob = t.glob
+        join {schema}.endpoint n on n.id = g.endpoint_id and n.disabled_at is null
+        where t.type = $1 and ($2 is null or g.tenant = $2))))
 $$;
+
+-- For older programs.
+create or replace function {schema}.adopt_is_routed(type text) returns boolean
+  language sql stable as $$ select {schema}.adopt_is_routed($1, null) $$;
 
 -- Installs the trigger, or replaces the mapping of an adopted table. Returns the adoption's id.
 create or replace function {schema}.adopt_begin(relation regclass, given jsonb) returns integer
@@ -288,7 +320,7 @@ create or replace function {schema}.adopt_stalled(at timestamptz, count_max bigi
       where r.adoption_id = a.id and r.problem is not null order by r.id limit $2 + 1) r) aside(events),
     lateral (select count(*) from (select from {schema}.adoption_row r
       where r.adoption_id = a.id and r.problem is null order by r.is_new, r.id limit $2 + 1) r) waiting(events),
-    lateral (select case when t.relation is not null and not t.is_active then 'trigger'
+    lateral (select case when ({schema}.adopt_fault(a)).fault is not null then 'trigger'
       when aside.events > 0 then 'set_aside'
       when (waiting.events > 0 or t.is_active and a.phase <> 'forwarding')
         and a.continued_at < $1 - interval '5 minutes' then 'interrupted' end) s(stall)

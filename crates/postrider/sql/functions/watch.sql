@@ -118,8 +118,8 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
       format('%s_watch_%s', case when octet_length(s.nspname::text) <= 30 then s.nspname::text
         else left(s.nspname::text, 5) || '_'
           || left(encode(sha256(convert_to(s.nspname::text, 'UTF8')), 'hex'), 8) end, w.id) as trigger,
-      w.columns || {schema}.watch_key(relation) as watched,
-      case when w.named_only then (select ' of ' || string_agg(distinct format('%I', n), ', ')
+      case when w.all_columns then '{}' else w.columns || {schema}.watch_key(relation) end as compared,
+      case when w.named_only and w.all_columns is not true then (select ' of ' || string_agg(distinct format('%I', n), ', ')
         from unnest(w.columns || {schema}.watch_key(relation)) n) else '' end as named
     from pg_namespace s
     -- Use the owner of Postrider's tables; another role may own the schema.
@@ -130,20 +130,23 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
       format('after %s on %s for each %s execute function %s', t.event, tree.id::regclass, t.scope, function) as action
     from names cross join tree cross join lateral (values
       (1, 'rows', 'insert or delete', 'row'),
-      (2, 'update', 'update' || named, format('row when (%s%s)', {schema}.watch_differs(watched),
-        -- Never true: it binds the columns that only a template reads.
+      (2, 'update', 'update' || named, format('row when (%s%s)',
+        case when w.all_columns then 'pg_catalog.record_image_ne(old.*, new.*)'
+          else {schema}.watch_differs(compared) end,
+        -- Never true: it binds the columns that the comparison does not name.
         (select string_agg(format(' or num_nulls(new.%I) < 0', b), '') from unnest(w.bound) b
-         where b <> all (watched)))),
+         where b <> all (compared)))),
       (3, 'truncate', 'truncate', 'statement')
     ) t(place, name, event, scope)
     where tree.id = relation or t.name <> 'truncate'
   ), installed as (
-    select g.tgrelid as id, g.tgname::text collate "default" as name from names join pg_trigger g
-      on g.tgfoid = to_regprocedure(function) and g.tgparentid = 0
+    select g.tgrelid as id, g.tgname::text collate "default" as name from names, {schema}.triggers_of(function) g
+    where g.tgparentid = 0
   ), change as (
     select bool_and(t.place is not null and i.id is not null) and exists (
         select from {schema}.watch k where k.id = w.id
-          and (k.columns, k.bound, k.named_only) = (w.columns, w.bound, w.named_only)) as is_in_place
+          and (k.columns, k.bound, k.named_only, k.all_columns is true)
+            = (w.columns, w.bound, w.named_only, w.all_columns is true)) as is_in_place
     from wanted t full join installed i on i.id = t.id and i.name = t.name collate "default"
   ), statements as (
     select array[
@@ -169,8 +172,7 @@ create or replace function {schema}.watch_find(relation regclass, name text, typ
   select w.id from {schema}.watch w left join lateral {schema}.watch_table(w.id) t(id) on true
   where w.type = $3 and case when t.id is not null then t.id = relation when relation is null
     then parse_ident(name) in (array[w.schema_name, w.table_name], array[w.table_name])
-    else exists (select from pg_class c join pg_namespace n on n.oid = c.relnamespace
-      where c.oid = relation and n.nspname = w.schema_name and c.relname = w.table_name) end
+    else relation = {schema}.relation_named(w.schema_name, w.table_name) end
   order by t.id is null limit 1
 $$;
 
@@ -191,10 +193,9 @@ begin
     perform {schema}.refuse('PR002', 'include',
       format('include: %s is not one of none, new, old, both', coalesce(to_json($5)::text, 'null')));
   end if;
-  if $4 is null then
-    select array_agg(a.attname::text order by a.attnum) into columns from pg_attribute a
-      -- Triggers cannot see virtual generated columns.
-      where a.attrelid = relation and a.attnum > 0 and not a.attisdropped and a.attgenerated <> 'v';
+  w.all_columns := $4 is null;
+  if w.all_columns then
+    columns := {schema}.watch_all_columns(relation);
   elsif cardinality($4) = 0 then
     perform {schema}.refuse('PR002', 'columns', 'columns: the list is empty',
       'Omit it to watch all columns.');
@@ -234,16 +235,18 @@ begin
   foreach statement in array {schema}.watch_statements(w, relation) loop
     execute statement;
   end loop;
-  -- Find renamed tables by their triggers and update their names, which may have been reused.
+  -- Find renamed tables by their triggers and update their names, which may have been reused. A watch
+  -- whose table was replaced keeps the name, and with it its fault, until that table is watched too.
   update {schema}.watch k set schema_name = n.nspname, table_name = c.relname
     from {schema}.watch o cross join lateral {schema}.watch_table(o.id) t(id)
     join pg_class c on c.oid = t.id join pg_namespace n on n.oid = c.relnamespace
-    where o.id = k.id and (k.schema_name, k.table_name) <> (n.nspname::text, c.relname::text);
+    where o.id = k.id and (k.schema_name, k.table_name) <> (n.nspname::text, c.relname::text)
+      and ({schema}.watch_successor(o) is null or (o.type, {schema}.watch_successor(o)) = (w.type, relation));
   -- Update the row in place, because a plan file may own it.
   insert into {schema}.watch as k overriding system value select w.* on conflict (id) do update
     set schema_name = w.schema_name, table_name = w.table_name, type = w.type, subject = w.subject,
       key = w.key, tenant = w.tenant, columns = w.columns, include = w.include,
-      named_only = w.named_only, watched_at = w.watched_at, bound = w.bound;
+      named_only = w.named_only, all_columns = w.all_columns, watched_at = w.watched_at, bound = w.bound;
 end
 $$;
 
@@ -337,14 +340,16 @@ begin
 end
 $$;
 
--- Deletes a table's watch for a type, even if the table was dropped, and returns whether it
--- existed. The table name is resolved with the caller's search_path.
+-- Deletes a table's watch for a type, even if the table was dropped or replaced, and returns
+-- whether it existed. The table name is resolved with the caller's search_path.
 create or replace function {schema}.unwatch(relation text, type text) returns boolean
   language sql as $$
-  select coalesce({schema}.watch_end({schema}.watch_find(to_regclass($1), $1, $2)), false)
+  select coalesce({schema}.watch_end(coalesce({schema}.watch_find(to_regclass($1), $1, $2), (
+    select w.id from {schema}.watch w where w.type = $2 and {schema}.watch_successor(w) = to_regclass($1)))), false)
 $$;
 
--- Drops a table's watch triggers. Returns its watches with the numbers of the columns they read.
+-- Drops the triggers of a table's watches, and of those that were left on the table that it replaced.
+-- Returns these watches with the numbers of the columns they read.
 create or replace function {schema}.watch_take_off(relation regclass) returns jsonb
   language plpgsql set search_path = pg_catalog, pg_temp set client_min_messages = warning as $$
 declare
@@ -353,9 +358,11 @@ declare
 begin
   lock table {schema}.watch in share row exclusive mode;
   for w in select * from {schema}.watch k order by k.id loop
-    continue when w.id is distinct from {schema}.watch_find(relation, null, w.type);
+    continue when w.id is distinct from {schema}.watch_find(relation, null, w.type)
+      and relation is distinct from {schema}.watch_successor(w);
     taken := taken || jsonb_build_object('id', w.id, 'numbers', (
-      select jsonb_object_agg(n.key, a.attnum) from jsonb_each_text({schema}.watch_names(w, relation)) n
+      select jsonb_object_agg(n.key, a.attnum)
+      from jsonb_each_text({schema}.watch_names(w, coalesce({schema}.watch_table(w.id), relation))) n
       join pg_attribute a on a.attrelid = relation and a.attname = n.value));
     execute format('drop function if exists %s() cascade', {schema}.watch_function(w.id));
   end loop;
@@ -369,6 +376,7 @@ create or replace function {schema}.watch_put_on(relation regclass, taken jsonb)
   language plpgsql set search_path = pg_catalog, pg_temp set client_min_messages = warning as $$
 declare
   w {schema}.watch;
+  renewed {schema}.watch;
   one jsonb;
   renamed record;
 begin
@@ -389,10 +397,15 @@ begin
       w.key := replace(w.key, format('{%s}', renamed.label), format(E'{\u0001%s}', renamed.name));
       w.tenant := replace(w.tenant, format('{%s}', renamed.label), format(E'{\u0001%s}', renamed.name));
     end loop;
-    perform {schema}.watch_put({schema}.watch_row(relation, w.type, replace(w.subject, E'\u0001', ''), w.columns,
+    renewed := {schema}.watch_row(relation, w.type, replace(w.subject, E'\u0001', ''),
+      case when w.all_columns is not true then w.columns end,
       w.include, replace(w.key, E'\u0001', ''), replace(w.tenant, E'\u0001', ''),
       -- A trigger added since then may change columns that an update does not name.
-      w.named_only and {schema}.watch_changers(relation) is null), relation);
+      w.named_only and {schema}.watch_changers(relation) is null);
+    -- Without its triggers, the watch of a renamed table is not found again.
+    renewed.id := w.id;
+    renewed.all_columns := w.all_columns;
+    perform {schema}.watch_put(renewed, relation);
   end loop;
   return jsonb_array_length(taken);
 end

@@ -2,7 +2,8 @@
 --
 -- The function names columns and the schema, so a rename breaks it. It therefore reads the row in a
 -- subtransaction, which writes nothing and is nearly free. If that fails, `watch_anew` looks up the
--- current names, builds the event, and regenerates the function.
+-- current names, builds the event, and regenerates the function. A watch on all columns does the same
+-- when the table has a column that the function does not know.
 
 -- Returns the name of a watch's trigger function.
 create or replace function {schema}.watch_function(watch_id integer) returns text
@@ -13,15 +14,24 @@ create or replace function {schema}.watch_function(watch_id integer) returns tex
 create or replace function {schema}.watch_table(watch_id integer) returns regclass
   language sql stable as $$
   with watched as (
-    select g.tgrelid as id from pg_trigger g
-    where g.tgfoid = to_regprocedure({schema}.watch_function(watch_id) || '()') and g.tgparentid = 0
+    select g.tgrelid as id from {schema}.triggers_of({schema}.watch_function(watch_id) || '()') g
+    where g.tgparentid = 0
   )
   select w.id::regclass from watched w
   where not exists (select from pg_inherits i join watched p on p.id = i.inhparent where i.inhrelid = w.id)
   order by 1 limit 1
 $$;
 
--- Maps each column that a watch reads to its current name, omitting dropped columns.
+-- Returns the relation that has taken the name of a watch's table and is not watched for its type.
+create or replace function {schema}.watch_successor(w {schema}.watch) returns regclass
+  language sql stable as $$
+  select successor from {schema}.successor_of({schema}.watch_table(w.id), w.schema_name, w.table_name) successor
+  where successor is not null and not exists (
+    select from {schema}.watch k where k.type = w.type and {schema}.watch_table(k.id) = successor)
+$$;
+
+-- Maps each column that a watch reads to its current name, omitting dropped columns. A watch on all
+-- columns also reads those that were added since, under their current names.
 create or replace function {schema}.watch_names(w {schema}.watch, relation regclass) returns jsonb
   language sql stable as $$
   with reads as (
@@ -35,11 +45,24 @@ create or replace function {schema}.watch_names(w {schema}.watch, relation regcl
   ), labels as (
     select b.label, b.place, count(*) over () = (select count(*) from reads) as is_whole
     from unnest(coalesce(w.bound, w.columns || {schema}.watch_key(relation))) with ordinality b(label, place)
+  ), known as (
+    select l.label, a.attname::text as name
+    from labels l left join reads r on r.place = l.place and l.is_whole and w.bound is not null
+    join pg_attribute a on a.attrelid = relation and not a.attisdropped and a.attnum > 0
+      and case when r.number is null then a.attname = l.label else a.attnum = r.number end
   )
-  select coalesce(jsonb_object_agg(l.label, a.attname), '{}')
-  from labels l left join reads r on r.place = l.place and l.is_whole and w.bound is not null
-  join pg_attribute a on a.attrelid = relation and not a.attisdropped and a.attnum > 0
-    and case when r.number is null then a.attname = l.label else a.attnum = r.number end
+  select coalesce(jsonb_object_agg(n.label, n.name), '{}') from (
+    select k.label, k.name from known k
+    union all
+    select c, c from unnest({schema}.watch_all_columns(relation)) c
+    where w.all_columns and not exists (select from known k where c in (k.label, k.name))) n
+$$;
+
+-- Returns the watched columns as events name them, with those that a watch on all columns has gained.
+create or replace function {schema}.watch_columns(w {schema}.watch, relation regclass, names jsonb)
+  returns text[] language sql stable as $$
+  select w.columns || array(select c from unnest({schema}.watch_all_columns(relation)) c
+    where w.all_columns and names ? c and c <> all (w.columns))
 $$;
 
 -- Returns the expressions that build the event for operation `op` from `old` and `new`. Unless
@@ -61,6 +84,7 @@ declare
   wants_new boolean := op <> 'DELETE' and w.include in ('new', 'both');
   changed text;
 begin
+  w.columns := {schema}.watch_columns(w, relation, names);
   subject := {schema}.watch_template(w.subject, known, row_name);
   key := {schema}.watch_template(w.key, known, row_name);
   tenant := {schema}.watch_template(w.tenant, known, row_name);
@@ -127,12 +151,47 @@ create or replace function {schema}.watch_is_plain(template text, relation regcl
   left join pg_attribute a on a.attrelid = relation and a.attname = names ->> p.name
 $$;
 
+-- Returns the start of a watch on all columns. It ignores an update that changes nothing, and leaves
+-- the event to `watch_anew` if the table has gained a column or a later one has changed its type.
+create or replace function {schema}.watch_new_columns_branch(w {schema}.watch, relation regclass) returns text
+  language sql stable as $$
+  with recursive tree(id) as (
+    select relation::oid
+    union
+    select i.inhrelid from tree join pg_inherits i on i.inhparent = tree.id
+      join pg_class c on c.oid = i.inhrelid and not c.relispartition
+  )
+  select format($branch$if tg_op = 'UPDATE' and record_image_eq(old, new) then
+      return null;
+    elsif tg_op = any (%L) then
+      is_outdated := exists (select from pg_attribute a
+        where a.attrelid = tg_relid and a.attnum > 0 and not a.attisdropped
+          and a.attname || ' ' || a.atttypid <> all (%L::text[]));
+    end if;
+    if is_outdated then
+      data := null;
+    els$branch$,
+    case when w.include in ('new', 'both') then '{INSERT,UPDATE,DELETE}' else '{UPDATE,DELETE}' end,
+    array_agg(distinct a.attname || ' ' || a.atttypid))
+  from tree join pg_attribute a on a.attrelid = tree.id and a.attnum > 0 and not a.attisdropped
+$$;
+
 -- Returns the body of the trigger function.
 create or replace function {schema}.watch_body(w {schema}.watch, relation regclass, names jsonb)
   returns text language plpgsql stable as $$
 declare
   fits text := '';
 begin
+  -- Whole rows were compared, which in a child table include its own columns.
+  if w.all_columns then
+    fits := $own$  if data -> 'changed' = '[]' then
+    if exists (select from pg_attribute a join pg_inherits i on i.inhrelid = a.attrelid
+        where a.attrelid = tg_relid and a.attnum > 0 and a.attinhcount = 0 and not a.attisdropped) then
+      return null;
+    end if;
+  end if;
+$own$;
+  end if;
   if not {schema}.watch_is_plain(w.subject, relation, names) then
     fits := fits || format(E'  subject := %s.watch_fit(subject, 1024);\n', {schema_literal});
   end if;
@@ -151,9 +210,10 @@ declare
   tenant text := '';
   data jsonb;
   id uuid;
+  is_outdated boolean := false;
 begin
   begin
-    %4$s    els%5$s    els%6$s    else
+    %9$s%4$s    els%5$s    els%6$s    else
       subject := format('%%s.%%s', tg_table_schema, tg_table_name);
       data := '{"op": "truncated"}';
     end if;
@@ -179,7 +239,8 @@ begin
   return null;
 end$body$, {schema_literal}, w.id, w.type, {schema}.watch_branch(w, relation, names, 'INSERT'),
     {schema}.watch_branch(w, relation, names, 'UPDATE'),
-    {schema}.watch_branch(w, relation, names, 'DELETE'), fits, {schema_literal});
+    {schema}.watch_branch(w, relation, names, 'DELETE'), fits, {schema_literal},
+    case when w.all_columns then {schema}.watch_new_columns_branch(w, relation) end);
 end
 $$;
 
@@ -225,7 +286,9 @@ $$;
 -- cannot be converted to JSON.
 create or replace function {schema}.watch_anew(
   watch_id integer, op text, old record, new record,
-  out subject text, out key text, out tenant text, out data jsonb) language plpgsql as $$
+  out subject text, out key text, out tenant text, out data jsonb) language plpgsql
+  set timezone = 'UTC' set datestyle = 'ISO' set intervalstyle = 'postgres' set bytea_output = 'hex'
+  set extra_float_digits = 1 as $$
 declare
   w {schema}.watch;
   relation regclass := {schema}.watch_table(watch_id);
@@ -235,7 +298,7 @@ begin
   select * into w from {schema}.watch k where k.id = watch_id;
   -- A snapshot from before the triggers were created does not show them, and perhaps no watch either.
   if relation is null and found then
-    relation := to_regclass(format('%I.%I', w.schema_name, w.table_name));
+    relation := {schema}.relation_named(w.schema_name, w.table_name);
   end if;
   names := {schema}.watch_names(w, relation);
   perform {schema}.watch_mend(w, relation, names);

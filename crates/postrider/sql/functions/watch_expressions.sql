@@ -42,6 +42,13 @@ create or replace function {schema}.watch_key(relation regclass) returns text[]
   where i.indrelid = relation and i.indisprimary and k.place <= i.indnkeyatts
 $$;
 
+-- Returns the columns that triggers can see, in table order: all but the virtual ones.
+create or replace function {schema}.watch_all_columns(relation regclass) returns text[]
+  language sql stable as $$
+  select array(select a.attname::text from pg_attribute a
+    where a.attrelid = relation and a.attnum > 0 and not a.attisdropped and a.attgenerated <> 'v' order by a.attnum)
+$$;
+
 -- Returns a column's base type, resolving domains, and whether it or its elements are user-defined.
 create or replace function {schema}.watch_type(
   relation regclass, name text, out id oid, out is_own boolean, out is_array boolean)
@@ -58,14 +65,16 @@ create or replace function {schema}.watch_type(
   from base b join pg_type t on t.oid = b.id where b.kind <> 'd'
 $$;
 
--- Returns the expression that turns a column into JSON.
+-- Returns the expression that turns a column into JSON. It checks the type as it runs, because the
+-- name may since have passed to a column of a user-defined type.
 create or replace function {schema}.watch_value(relation regclass, name text, row_name text)
   returns text language sql stable as $$
   select format(case
-      when not t.is_own then 'to_jsonb(%1$s.%2$I)'
+      when not t.is_own then 'case when pg_typeof(coalesce(%1$s.%2$I, null))::oid = %3$s then to_jsonb(%1$s.%2$I) '
+        'when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', %1$s.%2$I)) end'
       when t.is_array then 'case when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', %1$s.%2$I)::text[]) end'
       else 'case when num_nulls(%1$s.%2$I) = 0 then to_jsonb(format(''%%s'', %1$s.%2$I)) end' end,
-    row_name, name)
+    row_name, name, t.id)
   from {schema}.watch_type(relation, name) t
 $$;
 

@@ -12,7 +12,8 @@ use crate::Error;
 use crate::model::alert::AlertLimits;
 use crate::model::attention::{Attention, Concern, ConcernKind};
 use crate::model::count::Count;
-use crate::store::{Backlog, Holder, Outage, Store};
+use crate::model::watch::WatchReport;
+use crate::store::{Backlog, CONCERNS_MAX, Holder, Outage, Store};
 
 /// How long a sink may be unreachable before an alert is raised.
 const OUTAGE_MAX_MS: i64 = 5 * 60 * 1_000;
@@ -49,7 +50,7 @@ pub(crate) async fn examine(store: &Store, backlog: &Backlog) -> Result<Attentio
         attention.items.extend(over(discards.jobs, limits.discarded_max).then_some(concern));
     }
     attention.items.extend(others);
-    attention.items.sort_by_key(|concern| concern.kind);
+    attention.items.sort_by_key(|concern| concern.kind.rank());
     Ok(attention)
 }
 
@@ -57,6 +58,7 @@ pub(crate) async fn examine(store: &Store, backlog: &Backlog) -> Result<Attentio
 async fn other_concerns(store: &Store, limits: &AlertLimits) -> Result<Vec<Concern>, Error> {
     let mut concerns = store.stalled(i64::from(limits.owed_age_max_s) * 1_000).await?;
     concerns.extend(super::backpressure::concerns(&store.backlog_limits().await?));
+    concerns.extend(of_watches(&store.watches().await?));
     concerns.extend(store.stalled_adoptions().await?);
     concerns.extend(store.stalled_erasures().await?);
     concerns.extend(store.endpoint_concerns(None).await?);
@@ -88,6 +90,16 @@ fn of_backlog(backlog: &Backlog, limits: &AlertLimits) -> Vec<Concern> {
         found.push(Concern::new(ConcernKind::PoisonedEvents, "", details));
     }
     found
+}
+
+fn of_watches(watches: &[WatchReport]) -> impl Iterator<Item = Concern> {
+    let broken = watches.iter().filter(|report| report.loses_changes());
+    broken.take(CONCERNS_MAX as usize).map(|WatchReport { info, problem, .. }| {
+        // From `adoption`, programs for schema 43 read that the table lacks a trigger.
+        let details =
+            json!({"watch": info.declared.event_type, "reason": problem, "adoption": "trigger"});
+        Concern::new(ConcernKind::BrokenWatch, &info.full_name, details)
+    })
 }
 
 fn of_holders(holders: &[Holder], limits: &AlertLimits) -> Vec<Concern> {

@@ -12,6 +12,8 @@ mod server;
 mod storage;
 mod upkeep;
 mod watches;
+#[cfg(feature = "webhook")]
+mod webhooks;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -214,14 +216,19 @@ async fn check_tables(admin: &Admin) -> Result<Vec<Finding>, Error> {
         backlog::filters(&subscriptions),
         backlog::sinks(&admin.store.outages().await?),
     ];
-    findings.extend(attention::findings(&admin.attention().await?.items));
+    let concerns = admin.attention().await?.items;
+    findings.extend(attention::findings(&concerns));
+    #[cfg(feature = "webhook")]
+    if admin.store.has_endpoints().await? {
+        findings.extend(webhooks::stages(&subscriptions));
+    }
     findings.extend(replays::stalled(admin).await?);
     findings.extend(upkeep::autovacuum(&vacuumed, &admin.store.schema));
     findings.push(upkeep::partitions(&tables, &admin.store.schema));
     findings.push(upkeep::default_partitions(&tables));
     findings.push(storage::retention(&admin.retention().await?));
-    findings.extend(watches::watches(admin.watches().await)?);
-    findings.extend(adoptions::adoptions(admin.adoptions().await)?);
+    findings.extend(watches::watches(&admin.watch_reports().await?));
+    findings.extend(adoptions::adoptions(admin.adoptions().await, &concerns)?);
     Ok(findings)
 }
 

@@ -58,7 +58,7 @@ impl Admin {
     async fn replay_target(&self, new: &NewReplay) -> Result<i32, Error> {
         new.check()?;
         let name = &new.subscription;
-        if reserved::reject("subscription", name).is_err() {
+        if reserved::is_reserved(name) {
             let problem = format!("`{name}` belongs to webhooks, which are replayed by endpoint");
             return Err(Error::from(Invalid::new("subscription", problem))
                 .with_hint("see: postrider deliveries redeliver --help"));

@@ -1,19 +1,25 @@
 //! The subscription and job kind names that are reserved for Postrider.
 //!
-//! Declaring, handling or scheduling one fails with [`Invalid`], and the SQL function `enqueue`
-//! rejects the same names. Only Postrider creates these jobs, so its handlers can trust them.
+//! Declaring, handling, scheduling or deleting one fails with [`Invalid`], and the SQL function
+//! `enqueue` rejects the same names. Only Postrider creates these jobs, so its handlers can trust
+//! them.
 
 use crate::Invalid;
 
 /// The reserved names.
 const NAMES: [&str; 3] = ["webhook.alert", "webhook.delivery", "webhook.fanout"];
 
+/// Returns whether a name is reserved.
+pub(super) fn is_reserved(name: &str) -> bool {
+    NAMES.contains(&name)
+}
+
 /// Rejects a reserved name in `field`.
 ///
 /// # Errors
 /// When the name is reserved.
 pub fn reject(field: &'static str, name: &str) -> Result<(), Invalid> {
-    if NAMES.contains(&name) {
+    if is_reserved(name) {
         return Err(Invalid::new(
             field,
             format!("`{name}` is reserved for Postrider's own use; choose another name"),

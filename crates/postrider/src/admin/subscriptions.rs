@@ -258,8 +258,15 @@ impl Admin {
     /// waiting jobs. The name can be reused immediately.
     ///
     /// # Errors
-    /// [`ErrorKind::NotFound`] when the subscription does not exist.
+    /// [`ErrorKind::NotFound`] when the subscription does not exist, and [`ErrorKind::Invalid`]
+    /// when it is one of Postrider's own.
     pub async fn delete_subscription(&self, name: &str) -> Result<(), Error> {
+        if reserved::is_reserved(name) {
+            let message = format!("`{name}` is Postrider's own: webhooks would stop without it");
+            return Err(Error::new(ErrorKind::Invalid, message)
+                .with_field("name")
+                .with_hint("pause it to hold its jobs, or disable or delete single endpoints"));
+        }
         let store = self.acting_on("subscription.delete", name);
         self.require_found(store.delete_subscription(name).await?, name)
     }

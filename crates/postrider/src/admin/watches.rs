@@ -3,7 +3,7 @@
 //! The state of a watch shows whether it still records every change.
 
 use super::Admin;
-use crate::model::watch::{Watch, WatchInfo};
+use crate::model::watch::{Watch, WatchInfo, WatchReport};
 use crate::{Error, ErrorKind};
 
 impl Admin {
@@ -37,7 +37,8 @@ impl Admin {
     }
 
     /// Re-creates a table's triggers, in one transaction with an optional schema `change` that they
-    /// would otherwise block. Returns the number of watches on the table.
+    /// would otherwise block. Watches that stayed on a table that this one replaced move here.
+    /// Returns the number of watches on the table.
     ///
     /// # Errors
     /// The database's error when the change fails, in which case everything is rolled back.
@@ -50,6 +51,14 @@ impl Admin {
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
     pub async fn watches(&self) -> Result<Vec<WatchInfo>, Error> {
+        Ok(self.watch_reports().await?.into_iter().map(|report| report.info).collect())
+    }
+
+    /// Returns all watches like [`Admin::watches`], each with its problem and the fix.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
+    pub async fn watch_reports(&self) -> Result<Vec<WatchReport>, Error> {
         self.store.watches().await
     }
 }

@@ -387,6 +387,10 @@ impl EngineBuilder {
         let master_key_ids = self.check_master_keys(&store).await?;
         #[cfg(feature = "webhook")]
         let deliveries = self.add_webhooks(&store);
+        #[cfg(feature = "webhook")]
+        if deliveries.is_some() {
+            store.restore_endpoints().await?;
+        }
         let subscriptions: Vec<Subscription> =
             self.subscriptions.iter().map(|(subscription, _)| subscription.clone()).collect();
         let handlers = self.subscriptions.into_iter().map(|(_, handler)| handler).collect();

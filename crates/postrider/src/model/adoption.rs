@@ -6,6 +6,8 @@ use serde::Serialize;
 use serde_json::Value;
 use time::OffsetDateTime;
 
+use super::capture::Fault;
+
 /// An application's outbox table. Omitted settings follow from its column names, and an empty
 /// string turns such a default off. A *template* is a column name, or text such as `order:{id}`.
 #[derive(Debug, Clone, Default)]
@@ -94,7 +96,7 @@ pub enum AdoptionState {
     Forwarding,
     /// Each insert records an event, and the row is deleted at commit.
     Finished,
-    /// The trigger is missing or disabled.
+    /// Some inserts are not forwarded; [`Adoption::problem`] says why.
     Broken,
     /// The table was dropped.
     Gone,
@@ -126,6 +128,10 @@ pub struct Adoption {
     pub layout: String,
     /// How far the adoption has come.
     pub state: AdoptionState,
+    /// Why a broken adoption misses inserts.
+    pub problem: Option<String>,
+    #[serde(skip)]
+    pub(crate) fault: Option<Fault>,
     /// The number of unsent rows that became events.
     pub taken_over: i64,
     /// The number of rows that wait behind earlier ones.
@@ -134,7 +140,7 @@ pub struct Adoption {
     pub set_aside: i64,
     /// The number of its events among the newest 10,000 and the oldest undelivered ones.
     pub recent: i64,
-    /// The recent events whose jobs have all finished.
+    /// The recent events that a subscription or an endpoint has completed, with no delivery left.
     pub delivered: i64,
     /// The recent events that are failing, or undelivered after a minute.
     pub late: i64,
@@ -153,7 +159,9 @@ impl Adoption {
     pub fn obstacle(&self) -> Option<String> {
         Some(match self.state {
             AdoptionState::Gone => "the table is gone".to_owned(),
-            AdoptionState::Broken => "its trigger is missing or disabled".to_owned(),
+            AdoptionState::Broken => {
+                format!("inserts are missed: {}", self.problem.as_deref().unwrap_or_default())
+            }
             AdoptionState::TakingOver => "new rows wait for an unfinished takeover".to_owned(),
             _ if self.set_aside + self.waiting > 0 => format!(
                 "some rows are not recorded ({} set aside, {} waiting)",

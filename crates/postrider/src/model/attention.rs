@@ -15,7 +15,7 @@ use super::count::Count;
 use super::duration::duration;
 use super::subscription::SubscriptionInfo;
 
-/// What is wrong, from the most to the least urgent.
+/// What is wrong. Released variants keep their places, so the order is not quite that of urgency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -55,13 +55,20 @@ pub enum ConcernKind {
     HeldSnapshot,
     /// Many events are kept past their retention.
     PinnedEvents,
+    /// Some changes to a watched table record no event.
+    BrokenWatch,
 }
 
 impl ConcernKind {
     /// Returns whether work has stopped or failed for good, rather than being retried or slowed.
     #[must_use]
     pub fn is_urgent(self) -> bool {
-        self < Self::UnreachableSink
+        self.rank() < Self::UnreachableSink.rank()
+    }
+
+    /// Returns a key that sorts the most urgent first. Nothing recovers what a watch has missed.
+    pub(crate) fn rank(self) -> (bool, Self) {
+        (self != Self::BrokenWatch, self)
     }
 
     /// Returns the kind of concern behind a stored alert.
@@ -75,6 +82,7 @@ impl ConcernKind {
             AlertCause::FailingEndpoint => Self::FailingEndpoint,
             AlertCause::Backlog if details.contains_key("limit") => Self::RefusedEvents,
             AlertCause::Backlog => Self::Backlog,
+            AlertCause::PoisonedEvents if details.contains_key("watch") => Self::BrokenWatch,
             AlertCause::PoisonedEvents if details.contains_key("adoption") => Self::StalledAdoption,
             AlertCause::PoisonedEvents => Self::PoisonedEvents,
             AlertCause::DiscardedJobs => Self::DiscardedJobs,
@@ -92,7 +100,9 @@ impl ConcernKind {
             Self::FailingEndpoint | Self::UnreachableSink => AlertCause::FailingEndpoint,
             Self::DiscardedJobs | Self::FailingJobs => AlertCause::DiscardedJobs,
             Self::Backlog | Self::RefusedEvents | Self::UnmeasuredBacklog => AlertCause::Backlog,
-            Self::PoisonedEvents | Self::StalledAdoption => AlertCause::PoisonedEvents,
+            Self::PoisonedEvents | Self::StalledAdoption | Self::BrokenWatch => {
+                AlertCause::PoisonedEvents
+            }
             Self::DisabledEndpoint => AlertCause::DisabledEndpoint,
             Self::HeldSnapshot => AlertCause::HeldSnapshot,
             Self::NotificationQueue => AlertCause::NotificationQueue,
@@ -105,7 +115,9 @@ impl ConcernKind {
         match self {
             Self::RefusedEvents => "deliver or cancel the waiting jobs, or raise the limit",
             Self::UnmeasuredBacklog => "run an engine of this version, or remove the limit",
-            Self::StalledAdoption => "run `postrider doctor` for the commands that repair it",
+            Self::StalledAdoption | Self::BrokenWatch => {
+                "run `postrider doctor` for the commands that repair it"
+            }
             Self::UnfinishedErasure => "repeat it with the same selection",
             Self::UnhandledJobs => "start a worker for these jobs, or pause or cancel them",
             Self::HeldKeys => "fix the cause, then retry or skip the job",
@@ -134,7 +146,7 @@ impl ConcernKind {
         };
         let (age, lasts) = (duration(number("owed_age_ms")), lasted("lasts_ms"));
         let endpoint = endpoint_name(about, text("label"), text("url"), text("tenant"));
-        let reason = text("reason");
+        let (reason, watch) = (text("reason"), text("watch"));
         match self {
             Self::RefusedEvents => {
                 let (waiting, limit) = (events("owed"), number("limit"));
@@ -147,6 +159,7 @@ impl ConcernKind {
                 "interrupted" => format!("outbox {about}: rows wait until the takeover is resumed"),
                 _ => format!("outbox {about}: {} set aside", count("events", "row is", "rows are")),
             },
+            Self::BrokenWatch => format!("watch on {about} for {watch} misses changes: {reason}"),
             Self::Backlog => format!("{} waiting for fan-out", events("owed")),
             Self::OldBacklog => format!("an event has been waiting {age} for fan-out"),
             Self::PoisonedEvents => {

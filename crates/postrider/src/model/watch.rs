@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
+use super::capture::{BYPASSED_ADVICE, Fault};
+
 /// Which values of the watched columns an event carries. A deletion always has the old ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -43,7 +45,7 @@ pub struct Watch {
     /// The subject: a template over columns that are never null, such as `order:{id}`.
     pub subject: String,
     /// The columns whose changes are recorded; the primary key is always included. Defaults to all
-    /// columns that exist when the watch is created.
+    /// columns, including those that are added later.
     #[serde(default)]
     pub columns: Option<Vec<String>>,
     /// Which values an event carries. Defaults to none.
@@ -116,11 +118,11 @@ pub enum WatchState {
     /// where it is null share one placeholder value.
     Nullable,
     /// Some changes are not recorded: a trigger was dropped with a column, a child table has no
-    /// trigger, or a `BEFORE UPDATE` trigger was added to a table watched with `named_only`.
+    /// trigger, or the like. [`WatchReport::problem`] gives the reason.
     Partial,
     /// At least one of the watch's triggers is disabled.
     Disabled,
-    /// The table exists, but the triggers are missing.
+    /// The table exists, but the triggers are missing, or stayed on a table that it replaced.
     Lost,
     /// The table no longer exists.
     Gone,
@@ -135,6 +137,21 @@ postrider_core::names!(pub WatchState parsed as "state" {
     Lost = "lost",
     Gone = "gone",
 });
+
+impl WatchState {
+    /// Returns the state of a watch with this fault.
+    pub(crate) fn of(fault: Option<Fault>) -> Self {
+        match fault {
+            None | Some(Fault::NotFollowed) => Self::Active,
+            Some(Fault::Renamed) => Self::Renamed,
+            Some(Fault::Nullable) => Self::Nullable,
+            Some(Fault::Disabled) => Self::Disabled,
+            Some(Fault::Lost | Fault::Replaced) => Self::Lost,
+            Some(Fault::Gone) => Self::Gone,
+            Some(_) => Self::Partial,
+        }
+    }
+}
 
 /// A watch and its status.
 #[derive(Debug, Clone, Serialize)]
@@ -153,4 +170,58 @@ pub struct WatchInfo {
     /// When the watch was created or last re-created.
     #[serde(with = "time::serde::rfc3339")]
     pub watched_at: OffsetDateTime,
+}
+
+/// A watch, with what is wrong with it and how to fix that.
+#[derive(Debug, Clone, Serialize)]
+#[non_exhaustive]
+pub struct WatchReport {
+    /// The watch and its state.
+    #[serde(flatten)]
+    pub info: WatchInfo,
+    /// Whether it follows columns that are added later. `None` for a watch from before schema 45,
+    /// which does not, although it may have been declared without columns.
+    pub all_columns: Option<bool>,
+    /// What is wrong, if anything.
+    pub problem: Option<String>,
+    /// The suggested fix.
+    pub advice: Option<String>,
+    #[serde(skip)]
+    pub(crate) fault: Option<Fault>,
+}
+
+impl WatchReport {
+    pub(crate) fn new(
+        info: WatchInfo,
+        all_columns: Option<bool>,
+        fault: Option<Fault>,
+        detail: &str,
+    ) -> Self {
+        let Watch { table, event_type, .. } = &info.declared;
+        let rewatch = format!("run: postrider rewatch '{table}'");
+        let advice = fault.map(|fault| match fault {
+            Fault::Gone => format!("run: postrider unwatch '{table}' {event_type}"),
+            Fault::Replaced => format!("to move them to the new table, {rewatch}"),
+            Fault::Bypassed => BYPASSED_ADVICE.to_owned(),
+            Fault::Nullable => "set it not null, or watch the table with another template".into(),
+            Fault::Renamed => format!("to use the new names, {rewatch}"),
+            Fault::NotFollowed => {
+                "repeat `postrider watch`: without --columns for all, or with those you want".into()
+            }
+            _ => rewatch,
+        });
+        Self { problem: fault.map(|fault| fault.reason(detail)), info, all_columns, advice, fault }
+    }
+
+    /// Returns whether some writes to the table record no event, or an incomplete one.
+    #[must_use]
+    pub fn loses_changes(&self) -> bool {
+        self.fault.is_some_and(Fault::loses_changes)
+    }
+
+    /// Returns whether another table has taken the name, while the triggers stayed on the old one.
+    #[must_use]
+    pub fn is_replaced(&self) -> bool {
+        self.fault == Some(Fault::Replaced)
+    }
 }

@@ -3,7 +3,7 @@
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 
-use super::watch::{no_table, one};
+use super::watch::{fault, no_table, one};
 use super::{Param, Store};
 use crate::model::adoption::{
     Adoption, AdoptionOutcome, AdoptionPlan, AdoptionState, Outbox, SetAsideRow,
@@ -127,11 +127,14 @@ fn adoption(row: &Row) -> Result<Adoption, Error> {
     use AdoptionState::{Broken, Finished, Forwarding, Gone, TakingOver};
     let word: &str = row.try_get("state")?;
     let mut states = [TakingOver, Forwarding, Finished, Broken, Gone].into_iter();
+    let (fault, detail) = fault(row)?;
     Ok(Adoption {
         id: row.try_get("id")?,
         table: row.try_get("name")?,
         layout: row.try_get("layout")?,
         state: states.find(|state| state.as_str() == word).ok_or_else(|| unknown(word))?,
+        problem: fault.map(|fault| fault.reason(detail)),
+        fault,
         taken_over: row.try_get("taken_over")?,
         waiting: row.try_get("waiting")?,
         set_aside: row.try_get("set_aside")?,

@@ -9,7 +9,7 @@ use crate::model::attention::{Concern, ConcernKind, Discards};
 use crate::model::count::{COUNT_MAX, Count};
 
 /// The maximum number of concerns of each kind.
-const CONCERNS_MAX: i32 = 100;
+pub(crate) const CONCERNS_MAX: i32 = 100;
 /// Jobs that have been due for less time may just be waiting for a restart or the next pull.
 const UNHANDLED_AFTER_MS: i64 = 30_000;
 

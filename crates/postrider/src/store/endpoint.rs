@@ -12,7 +12,7 @@ use tokio_postgres::Row;
 
 use super::{Param, Store};
 use crate::webhook::{
-    BodyFormat, Endpoint, EndpointState, FANOUT, Loaded, MasterKeys, Sealed, Webhooks,
+    BodyFormat, DELIVERY, Endpoint, EndpointState, FANOUT, Loaded, MasterKeys, Sealed, Webhooks,
     allowed_rate, policy,
 };
 use crate::{Error, ErrorKind};
@@ -25,7 +25,8 @@ impl Store {
     /// report failing endpoints.
     pub(crate) async fn set_up_endpoints(&self) -> Result<(), Error> {
         let known = self.subscriptions().await?;
-        if known.iter().any(|known| known.declared.name == FANOUT) {
+        let exists = |name| known.iter().any(|known| known.declared.name == name);
+        if exists(FANOUT) && exists(DELIVERY) {
             return Ok(());
         }
         let mut fanout = Subscription::new(FANOUT, ["**"])?;
@@ -47,6 +48,16 @@ impl Store {
         let kind = policy::kind().into_subscription();
         self.declare(&types, &[fanout, kind], None).await?;
         Ok(())
+    }
+
+    /// Declares again what endpoints share. Before schema 45, an operator could delete it.
+    pub(crate) async fn restore_endpoints(&self) -> Result<(), Error> {
+        if self.has_endpoints().await? { self.set_up_endpoints().await } else { Ok(()) }
+    }
+
+    /// Whether any endpoint exists.
+    pub(crate) async fn has_endpoints(&self) -> Result<bool, Error> {
+        Ok(!self.endpoints(None, None, None, 1).await?.is_empty())
     }
 
     /// Draws the ids of a new endpoint and of a new secret.

@@ -3,7 +3,8 @@
 use tokio_postgres::Row;
 
 use super::{Param, Store};
-use crate::model::watch::{Watch, WatchInfo};
+use crate::model::capture::Fault;
+use crate::model::watch::{Watch, WatchInfo, WatchReport, WatchState};
 use crate::sql::Statement;
 use crate::{Error, ErrorKind};
 
@@ -49,8 +50,8 @@ impl Store {
     }
 
     /// Every watch, by table and type.
-    pub(crate) async fn watches(&self) -> Result<Vec<WatchInfo>, Error> {
-        self.query(&self.statements.watch_list, &[]).await?.iter().map(info).collect()
+    pub(crate) async fn watches(&self) -> Result<Vec<WatchReport>, Error> {
+        self.query(&self.statements.watch_list, &[]).await?.iter().map(report).collect()
     }
 }
 
@@ -71,10 +72,18 @@ pub(super) fn one(rows: Vec<Row>) -> Result<Row, Error> {
     rows.into_iter().next().ok_or_else(none)
 }
 
-fn info(row: &Row) -> Result<WatchInfo, Error> {
+/// Reads the columns `fault` and `detail`.
+pub(super) fn fault(row: &Row) -> Result<(Option<Fault>, &str), Error> {
+    let (name, detail): (Option<&str>, Option<&str>) =
+        (row.try_get("fault")?, row.try_get("detail")?);
+    Ok((name.map(Fault::of), detail.unwrap_or_default()))
+}
+
+fn report(row: &Row) -> Result<WatchReport, Error> {
+    let (fault, detail) = fault(row)?;
     let full_name: String = row.try_get("full_name")?;
     let shown: Option<String> = row.try_get("shown")?;
-    Ok(WatchInfo {
+    let info = WatchInfo {
         id: row.try_get("id")?,
         declared: Watch {
             table: shown.unwrap_or_else(|| full_name.clone()),
@@ -87,8 +96,9 @@ fn info(row: &Row) -> Result<WatchInfo, Error> {
             named_only: row.try_get("named_only")?,
         },
         full_name,
-        state: row.try_get::<_, &str>("state")?.parse()?,
+        state: WatchState::of(fault),
         renamed: row.try_get("renamed")?,
         watched_at: row.try_get("watched_at")?,
-    })
+    };
+    Ok(WatchReport::new(info, row.try_get("all_columns")?, fault, detail))
 }

@@ -1,5 +1,6 @@
 //! An adopted outbox table loses and reorders no row, and fails no writer.
 
+mod health;
 mod layouts;
 
 use postrider::admin::{self, AdoptionOutcome, AdoptionState, ConcernKind, Level, Limits, Outbox};
@@ -156,7 +157,7 @@ async fn a_writer_needs_no_privileges_and_finishing_deletes_only_forwarded_rows(
     fixture.sql("commit; drop function postrider.adoption_1 cascade").await;
     fixture.sql("insert into outbox values (3); select postrider.adopt_renew()").await;
     assert_eq!(fixture.count("select count(*) from pg_proc where proname = 'adoption_1'").await, 0);
-    assert_doctor(&fixture, Level::Problem, "missing or disabled").await;
+    assert_doctor(&fixture, Level::Problem, "a trigger is missing on public.outbox").await;
     assert!(concern(&admin).await.unwrap().contains("missing or disabled"));
     assert_eq!(admin.adopt(&table).await.unwrap().state, AdoptionState::Finished);
     assert_eq!(admin.undo_adoption("outbox", false).await.unwrap(), AdoptionOutcome::Done);

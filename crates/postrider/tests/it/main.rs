@@ -146,6 +146,7 @@ mod waiting;
 mod wake_lock;
 mod watch;
 mod watch_decoding;
+mod watch_health;
 mod watch_named_only;
 mod watch_renames;
 mod watch_replication;

@@ -77,7 +77,7 @@ async fn explains(client: &Client, but: &[&str]) -> String {
 
 /// Those of the HTTP server are run by no engine, and those of `apply` and of watched tables only
 /// by the owner.
-const OF_SERVER: [&str; 11] = [
+const OF_SERVER: [&str; 13] = [
     "access_",
     "adoption_",
     "applied_",
@@ -87,7 +87,9 @@ const OF_SERVER: [&str; 11] = [
     "retention_delete",
     "retention_put",
     "token_",
-    "watch_",
+    "watch_again",
+    "watch_end",
+    "watch_p",
     "web_session_",
 ];
 

@@ -3,7 +3,7 @@
 //! An active watch that matches the file is left alone, so reapplying a file locks no tables.
 
 use postrider::ErrorKind;
-use postrider::admin::{Applied, Watch, WatchInfo, WatchState};
+use postrider::admin::{Applied, Watch, WatchReport, WatchState};
 
 use super::file::File;
 use super::instance::Instance;
@@ -13,7 +13,7 @@ use crate::cli::failure::Failure;
 pub(super) const SECTION: &str = "watches";
 
 /// Returns whether a stored watch has the declared table and event type.
-fn is_same_watch(desired: &Watch, info: &WatchInfo) -> bool {
+fn is_same_watch(desired: &Watch, WatchReport { info, .. }: &WatchReport) -> bool {
     [&info.declared.table, &info.full_name].contains(&&desired.table)
         && info.declared.event_type == desired.event_type
 }
@@ -24,14 +24,15 @@ fn name(table: &str, event_type: &str) -> String {
 }
 
 /// Returns the declared watches that differ from the database, each with its current state.
-fn differing<'a>(section: &'a [Watch], known: &[WatchInfo]) -> Vec<(&'a Watch, Option<Watch>)> {
+fn differing<'a>(section: &'a [Watch], known: &[WatchReport]) -> Vec<(&'a Watch, Option<Watch>)> {
     let compare = |desired: &'a Watch| {
-        let found = known.iter().find(|info| is_same_watch(desired, info));
-        let now = found.filter(|info| info.state == WatchState::Active).map(|info| Watch {
-            // If the file lists no columns, the watch keeps the columns that it has.
-            columns: desired.columns.as_ref().and(info.declared.columns.clone()),
-            table: desired.table.clone(),
-            ..info.declared.clone()
+        let found = known.iter().find(|report| is_same_watch(desired, report));
+        let now = found.filter(|report| report.info.state == WatchState::Active).map(|report| {
+            // A watch that does not tell whether it was on all columns keeps those that it has.
+            let is_all = report.all_columns.unwrap_or(desired.columns.is_none());
+            let declared = report.info.declared.clone();
+            let columns = declared.columns.filter(|_| !is_all);
+            Watch { columns, table: desired.table.clone(), ..declared }
         });
         (now.as_ref() != Some(desired)).then_some((desired, now))
     };
@@ -39,10 +40,10 @@ fn differing<'a>(section: &'a [Watch], known: &[WatchInfo]) -> Vec<(&'a Watch, O
 }
 
 pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, Failure> {
-    let known = instance.admin.watches().await?;
+    let known = instance.admin.watch_reports().await?;
     let has = |owned: &Applied| {
-        let info = known.iter().find(|info| Some(i64::from(info.id)) == owned.id);
-        info.is_some_and(|info| file.watches.iter().any(|desired| is_same_watch(desired, info)))
+        let found = known.iter().find(|report| Some(i64::from(report.info.id)) == owned.id);
+        found.is_some_and(|found| file.watches.iter().any(|desired| is_same_watch(desired, found)))
     };
     let mut steps = instance.removed(SECTION, has);
     for (desired, now) in differing(&file.watches, &known) {
@@ -67,14 +68,18 @@ pub(super) async fn apply(
     steps: &[Step],
     instance: &Instance,
 ) -> Result<(), Failure> {
-    let known = instance.admin.watches().await?;
+    let known = instance.admin.watch_reports().await?;
     for (desired, _) in differing(section, &known) {
+        let found = known.iter().find(|report| is_same_watch(desired, report));
+        // Otherwise the watch would stay on the old table, beside a second one.
+        if found.is_some_and(WatchReport::is_replaced) {
+            instance.admin.rewatch(&desired.table, None).await?;
+        }
         let id = instance.admin.watch(desired).await?;
         let name = name(&desired.table, &desired.event_type);
         let step = steps.iter().find(|step| step.is_about(SECTION, &name));
         // Recreating a lost watch does not change its owner.
-        let is_new = !known.iter().any(|info| is_same_watch(desired, info));
-        if let Some(step) = step.filter(|step| is_new && step.change == Change::Create) {
+        if let Some(step) = step.filter(|step| found.is_none() && step.change == Change::Create) {
             instance.record_ownership(step, Some(id.into())).await?;
         }
     }

@@ -3,11 +3,17 @@
 use super::{Finding, INSUFFICIENT_PRIVILEGE, short_list};
 use crate::Error;
 use crate::model::adoption::{Adoption, AdoptionState};
+use crate::model::attention::{Concern, ConcernKind};
+use crate::model::capture::{BYPASSED_ADVICE, Fault};
 
 const CHECK: &str = "adoptions";
 
-/// Returns one finding for each adopted table.
-pub(super) fn adoptions(result: Result<Vec<Adoption>, Error>) -> Result<Vec<Finding>, Error> {
+/// Returns one finding for each adopted table. A role that may not list them, such as an engine's,
+/// gets those that are among the `concerns`.
+pub(super) fn adoptions(
+    result: Result<Vec<Adoption>, Error>,
+    concerns: &[Concern],
+) -> Result<Vec<Finding>, Error> {
     let with_numbers = |adoption: &Adoption| {
         finding(adoption)
             .number("waiting", adoption.waiting)
@@ -17,7 +23,9 @@ pub(super) fn adoptions(result: Result<Vec<Adoption>, Error>) -> Result<Vec<Find
     };
     match result {
         Err(error) if error.sqlstate() == Some(INSUFFICIENT_PRIVILEGE) => {
-            Ok(vec![Finding::ok(CHECK, "not checked: connect as an operator to check them")])
+            let stalled = concerns.iter().filter(|one| one.kind == ConcernKind::StalledAdoption);
+            let advice = "run the doctor as an operator for the commands that repair it";
+            Ok(stalled.map(|concern| Finding::problem(CHECK, &concern.found, advice)).collect())
         }
         result => Ok(result?.iter().map(with_numbers).collect()),
     }
@@ -31,8 +39,15 @@ fn finding(adoption: &Adoption) -> Finding {
     let (resume, undo) = (command("resume"), command("undo"));
     match adoption.state {
         AdoptionState::Gone => Finding::warning(CHECK, found, format!("run: {undo}")),
+        AdoptionState::Broken if adoption.fault == Some(Fault::Bypassed) => {
+            Finding::problem(CHECK, found, BYPASSED_ADVICE)
+        }
         AdoptionState::Broken => {
-            let advice = format!("run with your earlier options: {} --apply", command("outbox"));
+            let mut advice =
+                format!("run with your earlier options: {} --apply", command("outbox"));
+            if adoption.fault == Some(Fault::Replaced) {
+                advice.push_str("; if the outbox was only renamed, give its new name instead");
+            }
             Finding::problem(CHECK, found, advice)
         }
         AdoptionState::TakingOver => {

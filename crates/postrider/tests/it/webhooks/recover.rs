@@ -90,8 +90,9 @@ async fn why_a_delivery_cannot_be_sent_again_is_the_same_with_a_key_and_without(
     stage.fixture.wait_finished().await;
     engine.shutdown().await;
     let log = stage.endpoints.deliveries(id, &DeliveryFilter::default()).await.unwrap().items;
-    let delete = "update postrider.subscription set deleted_at = now()
-        where name = 'webhook.delivery'";
+    // As programs could before schema 45.
+    let delete = "alter table postrider.subscription disable trigger keep_reserved;
+        update postrider.subscription set deleted_at = now() where name = 'webhook.delivery'";
     stage.fixture.sql(delete).await;
     let expected = Recalled::Retried(Retried::SubscriptionDeleted);
     assert_eq!(stage.endpoints.redeliver(log[0].id).await.unwrap(), expected);

@@ -1,0 +1,61 @@
+-- Judges whether a write to a table reaches our trigger. Watches and adoptions share this check.
+--
+-- These functions read only the catalog, so they need no privilege on the table or its schema.
+
+-- Returns the table or view that has a name today.
+create or replace function {schema}.relation_named(schema_name text, table_name text) returns regclass
+  language sql stable as $$
+  select c.oid::regclass from pg_class c join pg_namespace n on n.oid = c.relnamespace
+  where n.nspname = $1 and c.relname = $2 and c.relkind in ('r', 'p', 'v', 'f')
+$$;
+
+-- Returns the triggers that call a function. No index of `pg_trigger` finds them.
+create or replace function {schema}.triggers_of(function text) returns setof pg_trigger
+  language sql stable as $$
+  select g.* from pg_depend d join pg_trigger g on g.oid = d.objid
+  where d.refclassid = 'pg_proc'::regclass and d.refobjid = to_regprocedure($1)
+    and d.classid = 'pg_trigger'::regclass
+$$;
+
+-- Returns the relation that has taken a table's former name, as when a schema tool swaps the table
+-- for a copy. A view of the table itself does not count, since writes pass through it.
+create or replace function {schema}.successor_of(relation regclass, schema_name text, table_name text)
+  returns regclass language sql stable as $$
+  select named from {schema}.relation_named($2, $3) named
+  where named <> $1 and not exists (
+    select from pg_rewrite r join pg_depend d on d.classid = 'pg_rewrite'::regclass and d.objid = r.oid
+    where r.ev_class = named and r.ev_type = '1' and d.refclassid = 'pg_class'::regclass and d.refobjid = $1)
+$$;
+
+-- Returns why some write to a table, its partitions or its child tables would not call `function`.
+-- `events` has the bits of `tgtype` that need a trigger: 4 insert, 8 delete, 16 update, 32 truncate.
+-- 'missing' and 'disabled' name the table in `detail`, and 'bypassed' names the role, if it is one.
+create or replace function {schema}.trigger_fault(
+  relation regclass, function text, events integer, out fault text, out detail text)
+  language plpgsql stable as $$
+begin
+  with recursive tree(id) as (
+    select relation::oid
+    union
+    select i.inhrelid from tree join pg_inherits i on i.inhparent = tree.id
+      join pg_class c on c.oid = i.inhrelid and c.relpersistence <> 't'
+  ), covered as materialized (
+    select t.id, coalesce(bit_or(g.tgtype::integer), 0) as events,
+      bool_or(g.tgenabled in ('D', 'R')) as is_disabled, bool_and(g.tgenabled = 'A') as fires_always
+    from tree t left join {schema}.triggers_of($2) g on g.tgrelid = t.id group by t.id
+  )
+  select f.fault, f.detail into fault, detail from (
+    -- Only the root has a truncate trigger.
+    select 1, 'missing', c.id::regclass::text, c.id from covered c
+    where $3 & ~c.events & case when c.id = relation then -1 else ~32 end <> 0
+    union all
+    select 2, 'disabled', c.id::regclass::text, c.id from covered c where c.is_disabled
+    union all
+    select 3, 'bypassed', coalesce(nullif(s.setrole, 0)::regrole::text, ''), s.setrole from pg_db_role_setting s
+    where s.setdatabase in (0, (select d.oid from pg_database d where d.datname = current_database()))
+      and exists (select from unnest(s.setconfig) setting where lower(setting) = 'session_replication_role=replica')
+      and (s.setrole = 0 or has_table_privilege(s.setrole, relation, 'insert, update, delete'))
+      and exists (select from covered c where not c.fires_always)
+  ) f(place, fault, detail, id) order by f.place, f.id <> relation, f.id limit 1;
+end
+$$;

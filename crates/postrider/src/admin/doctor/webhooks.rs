@@ -1,0 +1,22 @@
+//! Checks that events can reach endpoints: all of them pass through two reserved subscriptions.
+
+use super::Finding;
+use crate::model::subscription::SubscriptionInfo;
+use crate::webhook::{DELIVERY, FANOUT};
+
+const CHECK: &str = "webhooks";
+
+/// Returns a finding for each of the two that is missing or paused. Call it if there are endpoints.
+pub(super) fn stages(subscriptions: &[SubscriptionInfo]) -> impl Iterator<Item = Finding> {
+    [FANOUT, DELIVERY].into_iter().filter_map(|name| {
+        let Some(stage) = subscriptions.iter().find(|info| info.declared.name == name) else {
+            let found = format!("no webhook is sent, because `{name}` was deleted");
+            let advice = "start an engine of this version with the master key, which restores it; \
+                          then see: postrider deliveries redeliver --help";
+            return Some(Finding::problem(CHECK, found, advice));
+        };
+        let found = format!("all webhooks wait, because `{name}` is paused");
+        let advice = format!("run: postrider subscriptions resume {name}");
+        stage.paused_at.map(|_| Finding::warning(CHECK, found, advice))
+    })
+}
