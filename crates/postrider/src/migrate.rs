@@ -157,6 +157,7 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/adopt_forward.sql"),
     include_str!("../sql/functions/adopt.sql"),
     include_str!("../sql/functions/inbox.sql"),
+    include_str!("../sql/functions/moved.sql"),
 ];
 
 /// A query that returns the statements granting roles the privileges new in this version.
@@ -165,13 +166,16 @@ const GRANTS: &str = concat!(
     include_str!("../sql/migrate/grants.sql")
 );
 
+/// A query that repairs what a move to another server has left behind, and lists the repairs.
+const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
+
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
 const FUNCTIONS_REVISION: i32 = 27;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xd399_9a79_1f87_94d9;
+const FUNCTIONS_HASH: u64 = 0xa9d1_89f5_e1db_6124;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
@@ -255,7 +259,8 @@ pub async fn require_current(client: &Client, schema: &Schema) -> Result<(), Err
 }
 
 /// Migrates `schema` to this program's version, creating it if necessary. Safe to run from several
-/// processes at once. Returns the names of the migrations applied.
+/// processes at once. Also repairs a schema that was moved or loaded without its rows or sequences.
+/// Returns the names of the migrations applied.
 ///
 /// # Errors
 /// [`ErrorKind::Schema`] when the schema needs a newer program; [`ErrorKind::Database`] when
@@ -305,10 +310,13 @@ pub(crate) fn newer(schema: &Schema, found: i32) -> Error {
 
 /// Renders the statement that records a migration as applied.
 fn record_applied(migration: &Migration<'_>, schema: &Schema) -> String {
-    let text = if migration.version <= LAST_IN_TABLE {
-        include_str!("../sql/migrate/note.sql")
-    } else {
-        include_str!("../sql/migrate/note_later.sql")
+    let text = match migration.version {
+        ..=LAST_IN_TABLE => include_str!("../sql/migrate/note.sql"),
+        version if version <= LAST_IN_SCHEMA_VERSION => include_str!("../sql/migrate/note_later.sql"),
+        _ => concat!(
+            include_str!("../sql/migrate/note_later.sql"),
+            include_str!("../sql/migrate/note_installed.sql")
+        ),
     };
     let column = match migration.version {
         ..=LAST_IN_SCHEMA_VERSION => "schema_version",

@@ -140,6 +140,7 @@ statements! {
     doctor_horizon: ["doctor/doctor_horizon"] ();
     doctor_inbox: ["doctor/doctor_inbox"] (INT8, INT8);
     doctor_locks: ["doctor/doctor_locks"] ();
+    doctor_moved: ["doctor/doctor_moved"] ();
     doctor_outages: ["doctor/doctor_outages"] (INT8, INT8);
     doctor_partitions: ["doctor/doctor_partitions"] (INT8);
     doctor_server: ["doctor/doctor_server"] ();

@@ -49,6 +49,7 @@ mod lane;
 mod lease;
 mod maintenance;
 mod master_key;
+mod moved;
 mod owed;
 mod periodic;
 mod pipeline;
@@ -79,8 +80,8 @@ use time::{OffsetDateTime, UtcOffset};
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{GenericClient as _, Row};
 
-use connection::ConnectionPool;
 pub(crate) use alert_causes::CONCERNS_MAX;
+use connection::ConnectionPool;
 pub(crate) use connection::{Connection, PooledConnection, PooledTransaction};
 #[cfg(feature = "webhook")]
 pub(crate) use delivery::Redelivery;

@@ -294,3 +294,19 @@ async fn the_inbox_audit_log_and_plan_keep_their_state() {
         output.prints("- ").prints("applied");
     }
 }
+
+#[tokio::test]
+async fn a_schema_only_dump_of_a_release_is_migrated() {
+    for release in RELEASES {
+        let restored = Restored::untouched(release).await;
+        let empty = "do $$ begin
+            execute (select 'truncate ' || string_agg(oid::regclass::text, ', ') from pg_class
+              where relnamespace = 'postrider'::regnamespace and relkind in ('r', 'p'));
+            end $$";
+        restored.client.batch_execute(empty).await.unwrap();
+        let program = restored.program();
+        program.ok(&["migrate"]).await;
+        program.ok(&["types", "declare", "a.b"]).await;
+        program.ok(&["record", "a.b", "x"]).await;
+    }
+}

@@ -134,7 +134,8 @@ async fn processing_problems_are_found() {
                values (gen_random_uuid(), 'gone:7', '0', true, now(), now(),
                  now() - interval '10 minutes', 'lost');
              insert into postrider.event (seq, occurred_at, id, tenant, type, subject, key, data)
-               select 99, now() - interval '99 days', gen_random_uuid(), '', 'a', 's', 's', '{}';",
+               select nextval('postrider.event_seq'), now() - interval '99 days',
+                 gen_random_uuid(), '', 'a', 's', 's', '{}';",
         )
         .await
         .unwrap();

@@ -29,11 +29,12 @@ $$;
 -- follows a rename, unless a table that is not adopted takes the name.
 create or replace function {schema}.adopt_table(a {schema}.adoption, out relation regclass, out is_active boolean)
   language sql stable security definer set search_path = pg_catalog, pg_temp as $$
-  select coalesce(s.successor, carrier, {schema}.relation_named(a.schema_name, a.table_name)),
+  select coalesce(s.successor, carrier, {schema}.relation_named(name[1], name[2])),
     s.successor is null and coalesce((
       select bool_and(g.tgenabled in ('O', 'A')) from {schema}.triggers_of({schema}.adopt_function(a.id)) g), false)
   from {schema}.adopt_carrier(a.id) carrier
-  left join lateral {schema}.successor_of(carrier, a.schema_name, a.table_name) s(successor)
+  cross join coalesce(a.known_as, array[a.schema_name, a.table_name]) name
+  left join lateral {schema}.successor_of(carrier, name[1], name[2]) s(successor)
     on not exists (select from {schema}.adoption k where {schema}.adopt_carrier(k.id) = s.successor)
 $$;
 
@@ -153,16 +154,13 @@ begin
     perform {schema}.refuse('PR002', 'unsent', 'unsent: cannot read the rows: ' || sqlerrm,
       'Write an SQL condition on the table''s columns, and qualify other names with their schema.');
   end;
-  select k.* into a from {schema}.adoption k, {schema}.adopt_table(k) t where t.relation = $1;
+  select k.* into a from {schema}.adoption k, {schema}.adopt_table(k) t where $1 in (t.relation, {schema}.adopt_carrier(k.id));
   if not found then
-    perform {schema}.refuse('PR002', 'table',
-        format('table: %s still has the trigger from the adoption of %I.%I', relation, k.schema_name, k.table_name),
-        format('Adopt %I.%I again, or undo its adoption.', k.schema_name, k.table_name))
-      from {schema}.adoption k where {schema}.adopt_carrier(k.id) = $1;
-    select coalesce(pg_sequence_last_value('{schema_in_literal}.adoption_id_seq'), 0) + 1, n.nspname,
-        class.relname, 0, clock_timestamp() into a.id, a.schema_name, a.table_name, a.taken_over, a.adopted_at
+    select {schema}.capture_id('adoption', relation, '', pg_sequence_last_value('{schema_in_literal}.adoption_id_seq')),
+        n.nspname, class.relname, 0, clock_timestamp() into a.id, a.schema_name, a.table_name, a.taken_over, a.adopted_at
       from pg_namespace n where n.oid = class.relnamespace;
   end if;
+  a.known_as := (select array[n.nspname, class.relname] from pg_namespace n where n.oid = class.relnamespace);
   -- Look for unsent rows again if the trigger has missed some, or other rows are wanted now.
   if not ({schema}.adopt_table(a)).is_active
       or (a.mapping -> 'unsent', a.mapping -> 'only') is distinct from (mapping -> 'unsent', mapping -> 'only') then
@@ -239,11 +237,11 @@ begin
       foreach statement in array {schema}.adopt_statements(a, relation) loop
         execute statement;
       end loop;
-      update {schema}.adoption k set mapping = a.mapping, phase = a.phase, continued_at = a.continued_at
-        where k.id = a.id;
+      update {schema}.adoption k set mapping = a.mapping, phase = a.phase, continued_at = a.continued_at,
+        known_as = a.known_as where k.id = a.id;
       if not found then
         insert into {schema}.adoption select (a).*;
-        perform setval('{schema_in_literal}.adoption_id_seq', a.id);
+        perform setval(s, greatest(a.id, pg_sequence_last_value(s))) from to_regclass('{schema_in_literal}.adoption_id_seq') s;
       end if;
       return a.id;
     exception when lock_not_available or deadlock_detected then null;

@@ -56,6 +56,31 @@ begin
       and exists (select from unnest(s.setconfig) setting where lower(setting) = 'session_replication_role=replica')
       and (s.setrole = 0 or has_table_privilege(s.setrole, relation, 'insert, update, delete'))
       and exists (select from covered c where not c.fires_always)
+    union all
+    select 3, 'bypassed', '', 0 from pg_settings s
+    where current_setting('session_replication_role') = 'replica' and s.name = 'session_replication_role'
+      and s.source in ('configuration file', 'command line') and exists (select from covered c where not c.fires_always)
   ) f(place, fault, detail, id) order by f.place, f.id <> relation, f.id limit 1;
 end
+$$;
+
+-- Returns the tables with triggers of a watch or an adoption that is not stored, as after a
+-- schema-only dump. `kind` is 'watch' or 'adoption', and `source` is the trigger function's text.
+create or replace function {schema}.unlisted_triggers()
+  returns table (kind text, id integer, relation regclass, source text) language sql stable as $$
+  select distinct m[1], m[2]::integer, g.tgrelid::regclass, p.prosrc
+  from pg_depend d join pg_proc p on p.oid = d.objid, regexp_match(p.proname, '^(watch|adoption)_([0-9]{1,9})$') m,
+    {schema}.triggers_of(p.oid::regprocedure::text) g
+  where d.refclassid = 'pg_namespace'::regclass and d.refobjid = {schema_literal}::regnamespace
+    and d.classid = 'pg_proc'::regclass and p.prorettype = 'trigger'::regtype and g.tgparentid = 0
+    and case m[1] when 'watch' then not exists (select from {schema}.watch w where w.id = m[2]::integer)
+      when 'adoption' then not exists (select from {schema}.adoption a where a.id = m[2]::integer) end
+$$;
+
+-- Returns the id for a new watch or adoption of a table: that of unlisted triggers on it whose function
+-- contains `mark`, which are then replaced, or else one that is unused and above `last`.
+create or replace function {schema}.capture_id(kind text, relation regclass, mark text, last bigint) returns integer
+  language sql stable as $$
+  select coalesce(min(u.id) filter (where u.relation = $2 and strpos(u.source, $3) > 0), greatest(max(u.id), $4, 0) + 1)
+  from {schema}.unlisted_triggers() u where u.kind = $1
 $$;

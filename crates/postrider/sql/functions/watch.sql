@@ -131,8 +131,8 @@ create or replace function {schema}.watch_statements(w {schema}.watch, relation 
     from names cross join tree cross join lateral (values
       (1, 'rows', 'insert or delete', 'row'),
       (2, 'update', 'update' || named, format('row when (%s%s)',
-        case when w.all_columns then 'pg_catalog.record_image_ne(old.*, new.*)'
-          else {schema}.watch_differs(compared) end,
+        -- The function compares whole rows. Here that would compute virtual columns, which can fail.
+        case when w.all_columns then 'true' else {schema}.watch_differs(compared) end,
         -- Never true: it binds the columns that the comparison does not name.
         (select string_agg(format(' or num_nulls(new.%I) < 0', b), '') from unnest(w.bound) b
          where b <> all (compared)))),
@@ -209,7 +209,8 @@ begin
   perform {schema}.check_watch_template(relation, $3, 'subject');
   perform {schema}.check_watch_template(relation, $6, 'key');
   perform {schema}.check_watch_template(relation, $7, 'tenant');
-  select coalesce({schema}.watch_find(relation, null, $2), (select coalesce(max(k.id), 0) + 1 from {schema}.watch k)),
+  select coalesce({schema}.watch_find(relation, null, $2),
+        {schema}.capture_id('watch', relation, format('record(%L,', $2), (select max(k.id) from {schema}.watch k))),
       n.nspname, c.relname into w.id, w.schema_name, w.table_name
     from pg_class c join pg_namespace n on n.oid = c.relnamespace where c.oid = relation;
   w.type := $2;
@@ -313,11 +314,12 @@ begin
 end
 $$;
 
--- Returns the statements that `watch` with the same arguments would run.
+-- Returns the statements that `watch` with the same arguments would run. It reads only the catalog and
+-- the declarations, so an operator may call it for a plan.
 create or replace function {schema}.watch_preview(
   relation regclass, type text, subject text, columns text[] default null, include text default 'none',
   key text default null, tenant text default '', named_only boolean default false) returns text[]
-  language sql set search_path = pg_catalog, pg_temp as $$
+  language sql security definer set search_path = pg_catalog, pg_temp as $$
   select {schema}.watch_statements({schema}.watch_row($1, $2, $3, $4, $5, $6, $7, $8), $1)
 $$;
 
@@ -357,9 +359,11 @@ declare
   taken jsonb := '[]';
 begin
   lock table {schema}.watch in share row exclusive mode;
-  for w in select * from {schema}.watch k order by k.id loop
-    continue when w.id is distinct from {schema}.watch_find(relation, null, w.type)
-      and relation is distinct from {schema}.watch_successor(w);
+  -- They are all found before the first drop locks the table.
+  foreach w in array array(select k from {schema}.watch k
+    where k.id in (select {schema}.watch_find(relation, null, t.type) from (select distinct type from {schema}.watch) t)
+      or relation = {schema}.watch_successor(k) order by k.id)
+  loop
     taken := taken || jsonb_build_object('id', w.id, 'numbers', (
       select jsonb_object_agg(n.key, a.attnum)
       from jsonb_each_text({schema}.watch_names(w, coalesce({schema}.watch_table(w.id), relation))) n

@@ -22,3 +22,44 @@ create table if not exists {schema}.function_set (
   constraint there_is_one_row check (only_row)
 );
 insert into {schema}.function_set (revision) values (0) on conflict do nothing;
+-- A schema-only dump or a test cleaner leaves the tables without the rows that hold their version.
+do $$
+declare
+  has_later boolean := exists (select from pg_attribute a
+    where a.attrelid = '{schema_in_literal}.function_set'::regclass and a.attname = 'schema_version');
+  version integer;
+  single text;
+  has_row boolean;
+begin
+  if to_regclass('{schema_in_literal}.setting') is null then
+    return;
+  end if;
+  if not exists (select from {schema}.migration)
+      or has_later and (select to_jsonb(f) ->> 'schema_version' from {schema}.function_set f) is null then
+    if to_regprocedure('{schema_in_literal}.installed_version()') is not null then
+      version := {schema}.installed_version();
+    -- The releases from before that function.
+    elsif to_regclass('{schema_in_literal}.job_next') is not null and to_regclass('{schema_in_literal}.job_due') is null then
+      version := 43;
+    elsif to_regclass('{schema_in_literal}.job_of_endpoint') is not null and not has_later then
+      version := 26;
+    else
+      raise exception using
+        message = format('the tables in %s have lost the rows that give their version, as after a schema-only dump',
+          {schema_literal}),
+        hint = format('If they hold nothing you need, run `drop schema %s cascade` and migrate again.', {schema_literal});
+    end if;
+    insert into {schema}.migration values (26, 'restored') on conflict do nothing;
+    update {schema}.function_set set revision = 0;
+    if has_later then
+      update {schema}.function_set set schema_version = 32, applied_version = version;
+    end if;
+  end if;
+  foreach single in array '{setting,routing,access_key}'::text[] loop
+    continue when to_regclass({schema_literal} || '.' || single) is null;
+    execute format('select exists (select from %s.%I)', {schema_literal}, single) into has_row;
+    continue when has_row;
+    execute format('insert into %s.%I default values', {schema_literal}, single);
+  end loop;
+end
+$$;

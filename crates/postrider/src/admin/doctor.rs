@@ -162,6 +162,7 @@ async fn run_checks(
         connection::wake_up(&database, &store, pooling).await,
         server::notifications(info.notification_queue_usage),
     ];
+    findings.extend(server::citus(&info));
     findings.extend(server::limits(&connections, &info.role));
     findings.extend(server::horizon(&store.horizon_holders().await?, limits.held));
     findings.push(server::visibility(&info));
@@ -198,12 +199,18 @@ const INSUFFICIENT_PRIVILEGE: &str = "42501";
 
 /// Runs the checks that need an installed schema.
 async fn check_tables(admin: &Admin) -> Result<Vec<Finding>, Error> {
+    let moved = admin.store.move_faults().await?;
+    let mut findings: Vec<Finding> =
+        moved.iter().map(|fault| Finding::problem("move", &fault.found, &fault.advice)).collect();
+    if moved.iter().any(|fault| fault.lacks_rows) {
+        return Ok(findings);
+    }
     let owed = admin.store.backlog().await?;
     let sessions = admin.store.sessions().await?;
     let subscriptions = admin.subscriptions().await?;
     let tables = admin.store.partitions().await?;
     let vacuumed = admin.store.vacuumed().await?;
-    let mut findings = vec![
+    findings.extend([
         backlog::processes(&sessions),
         backlog::dead_processes(&sessions),
         backlog::lost_processes(&sessions),
@@ -215,7 +222,7 @@ async fn check_tables(admin: &Admin) -> Result<Vec<Finding>, Error> {
         backlog::left_out(&subscriptions),
         backlog::filters(&subscriptions),
         backlog::sinks(&admin.store.outages().await?),
-    ];
+    ]);
     let concerns = admin.attention().await?.items;
     findings.extend(attention::findings(&concerns));
     #[cfg(feature = "webhook")]

@@ -384,6 +384,7 @@ impl EngineBuilder {
             store = store.unnamed_statements();
         }
         store.check_privileges("engine").await?;
+        store.check_not_moved().await?;
         let master_key_ids = self.check_master_keys(&store).await?;
         #[cfg(feature = "webhook")]
         let deliveries = self.add_webhooks(&store);

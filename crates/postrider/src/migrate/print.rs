@@ -4,8 +4,8 @@
 //! a failure and the tool may put transaction boundaries anywhere.
 
 use super::{
-    FUNCTIONS_REVISION, GRANTS, LockMode, Migration, PARTITION_DAYS_AHEAD, functions, locks,
-    partitions, record_applied, version,
+    FUNCTIONS_REVISION, GRANTS, LockMode, Migration, PARTITION_DAYS_AHEAD, REPAIR, functions,
+    locks, partitions, record_applied, version,
 };
 use crate::{Error, Invalid, Schema};
 
@@ -48,6 +48,7 @@ fn script(schema: &Schema, from: i32) -> String {
     let grants = include_str!("../../sql/migrate/print_grants.sql").replace("{query}", GRANTS);
     let grants = schema.render(&grants.replace("$1", "null::text"));
     text.push_str(&guarded(schema, "New privileges for roles.", &is_current, &grants));
+    text.push_str(&guarded(schema, "Repairs after a move.", &is_current, &schema.render(REPAIR)));
     text
 }
 

@@ -11,8 +11,8 @@ use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Row, SimpleQueryMessage, Transaction};
 
 use super::{
-    FUNCTIONS_REVISION, GRANTS, Migration, PARTITION_DAYS_AHEAD, functions, newer, only_row,
-    partitions, record_applied, version_query,
+    FUNCTIONS_REVISION, GRANTS, Migration, PARTITION_DAYS_AHEAD, REPAIR, functions, newer,
+    only_row, partitions, record_applied, version_query,
 };
 use crate::connect::Settings;
 use crate::{Error, ErrorKind, Schema};
@@ -31,6 +31,8 @@ enum Work<'a> {
     Begin,
     Migration(&'a Migration<'a>),
     Functions,
+    /// Repairs what a move to another server has left behind.
+    Repair,
     /// An index statement or a grant.
     Statement(&'a str),
 }
@@ -43,6 +45,7 @@ impl Work<'_> {
                 format!("migration {} ({})", migration.version, migration.name)
             }
             Self::Functions => "updating the functions".to_owned(),
+            Self::Repair => "checking the sequences".to_owned(),
             Self::Statement(statement) => format!("`{statement}`"),
         }
     }
@@ -92,6 +95,7 @@ pub(crate) async fn apply(
     if !applied.is_empty() {
         run.grant().await?;
     }
+    run.with_retries(Work::Repair, last).await?;
     Ok(applied)
 }
 
@@ -191,6 +195,14 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
         let text = match work {
             Work::Begin => schema.render(include_str!("../../sql/migrate/begin.sql")),
             Work::Statement(statement) => statement.to_owned(),
+            Work::Repair => {
+                let repairs = transaction.query_typed(&schema.render(REPAIR), &[]).await?;
+                transaction.commit().await?;
+                for repair in &repairs {
+                    (self.progress)(repair.try_get("repaired")?);
+                }
+                return Ok(!repairs.is_empty());
+            }
             Work::Migration(migration) => {
                 let found = version(&transaction, schema, last).await?;
                 if found > last {
@@ -221,7 +233,11 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
                 return error;
             }
             let message = format!("{} failed", work.name());
-            Error::new(ErrorKind::Database, message).with_source(error)
+            let failed = Error::new(ErrorKind::Database, message);
+            match error.hint().map(str::to_owned) {
+                Some(hint) => failed.with_hint(hint).with_source(error),
+                None => failed.with_source(error),
+            }
         })?;
         transaction.commit().await?;
         Ok(true)

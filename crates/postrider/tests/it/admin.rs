@@ -382,7 +382,8 @@ async fn kept_events_are_deleted_only_under_the_routing_lock() {
     let fixture = Fixture::new().await;
     let sql = "
         insert into postrider.event (seq, occurred_at, id, tenant, type, subject, key, data)
-          values (99, now() - interval '99 days', gen_random_uuid(), '', 'a.b', 's', 's', '{}');
+          values (nextval('postrider.event_seq'), now() - interval '99 days', gen_random_uuid(), '',
+            'a.b', 's', 's', '{}');
         create function is_locked() returns trigger language plpgsql as $$
         begin
           if not exists (select from pg_locks where pid = pg_backend_pid() and granted

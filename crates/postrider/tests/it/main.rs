@@ -69,6 +69,7 @@ mod maintenance_deadlocks;
 mod many_partitions;
 mod migrate;
 mod migrate_print;
+mod moved;
 mod notification_queue;
 mod notifications;
 mod old_snapshots;

@@ -11,6 +11,8 @@ pub const DAY: Duration = Duration::from_secs(86_400);
 
 /// An engine that fans nothing out and handles nothing: it only maintains.
 pub async fn keeper(fixture: &Fixture) -> Handle {
+    // Tests insert rows with numbers of their own.
+    fixture.sql("select postrider.repair_move()").await;
     fixture.engine().without_relay().start().await.unwrap()
 }
 

@@ -29,6 +29,7 @@ async fn add_jobs(fixture: &Fixture, subscription: i32, count: i32) {
         select seq, occurred_at, now() - ($1 - seq) * interval '1 millisecond', now(), $2,
           'fanout', 2, '' from events order by seq";
     fixture.client.execute(sql, &[&count, &subscription]).await.unwrap();
+    fixture.sql(&format!("select setval('postrider.event_seq', {count})")).await;
     fixture.sql("analyze postrider.job; analyze postrider.event").await;
 }
 

@@ -195,6 +195,7 @@ const NOT_HOT: &[&str] = &[
     "doctor_horizon",
     "doctor_inbox",
     "doctor_locks",
+    "doctor_moved",
     "doctor_outages",
     "doctor_partitions",
     "doctor_server",

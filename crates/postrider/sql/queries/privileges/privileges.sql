@@ -72,6 +72,7 @@ with listed(role, kind, name, privileges) as (values
   ('engine', 'function', 'forget_inbox', 'execute'),
   ('engine', 'function', 'make_partitions', 'execute'),
   ('engine', 'function', 'measure_backlogs', 'execute'),
+  ('engine', 'function', 'move_faults', 'execute'),
   ('engine', 'function', 'notice', 'execute'),
   ('engine', 'function', 'partitions_of', 'execute'),
   ('engine', 'function', 'refuse', 'execute'),

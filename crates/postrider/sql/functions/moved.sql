@@ -1,0 +1,123 @@
+-- Recognizes a database that was moved or loaded only in part, and repairs what it can.
+--
+-- Logical replication copies no sequence, and a dump keeps transaction ids of another server.
+-- `migrate/begin.sql` restores the rows that a schema-only dump lacks.
+
+-- Returns the highest value of an indexed column in a partitioned table. With `days_max`, it reads
+-- only the default partition and the newest days that have rows, which takes few locks.
+create or replace function {schema}.highest_of(parent text, name text, days_max integer) returns bigint
+  language plpgsql as $$
+declare
+  part text;
+  value bigint;
+  highest bigint;
+begin
+  for part in select parent || '_default' union all
+    (select p.name from {schema}.partitions_of(parent) p
+     where pg_relation_size(to_regclass(format('%s.%I', {schema_literal}, p.name))) > 0
+     order by p.day desc limit days_max)
+  loop
+    begin
+      execute format('select max(%I) from %s.%I', name, {schema_literal}, part) into value;
+    exception when undefined_table then
+      continue; -- retention has just dropped it
+    end;
+    highest := greatest(highest, value);
+  end loop;
+  return highest;
+end
+$$;
+
+-- Returns the highest number from a sequence that other rows still refer to after its own row is gone.
+-- Drawing it again would show a deleted endpoint's deliveries to a new one. Reads whole tables.
+create or replace function {schema}.highest_referred(sequence name) returns bigint language sql as $$
+  select case $1
+    when 'endpoint_id_seq' then (
+      select max(k.key::bigint) from (
+        select j.key, j.subscription_id from {schema}.job j
+        union select h.key, h.subscription_id from {schema}.job_history h
+        union select r.key, null from {schema}.routing_history r where r.source = 'endpoint') k
+      where k.key ~ '^[0-9]{1,18}$' and (k.subscription_id is null
+        or k.subscription_id in (select s.id from {schema}.subscription s where s.name = 'webhook.delivery')))
+    when 'replay_id_seq' then (select max(r.replay_id) from {schema}.replay_job r)
+    when 'job_id_seq' then greatest((select max(u.job_id) from {schema}.unique_key u),
+      (select max(a.job_id) from {schema}.job_attempt a), (select max(id) from {schema}.fanout f, unnest(f.job_ids) id))
+    end
+$$;
+
+-- Returns the sequences that would draw a number which is already stored, with the highest stored.
+-- With `days_max` it is a quick check, and without it a thorough one.
+create or replace function {schema}.sequences_behind(days_max integer)
+  returns table (sequence regclass, highest bigint) language plpgsql as $$
+declare
+  owner record;
+begin
+  for owner in
+    select s.oid::regclass as sequence, s.relname as name, d.refobjid::regclass as relation, a.attname
+    from pg_class s
+    left join pg_depend d on d.classid = 'pg_class'::regclass and d.objid = s.oid and d.deptype in ('a', 'i')
+    left join pg_attribute a on a.attrelid = d.refobjid and a.attnum = d.refobjsubid
+    where s.relnamespace = {schema_literal}::regnamespace and s.relkind = 'S'
+      -- These number no rows.
+      and s.relname not in ('inbox_floor', 'lease_token_seq', 'watch_id_seq')
+    order by s.relname
+  loop
+    sequence := owner.sequence;
+    highest := null;
+    if owner.name = 'event_seq' then
+      highest := {schema}.highest_of('event', 'seq', days_max);
+    elsif owner.name = 'job_id_seq' then
+      highest := greatest((select max(j.id) from {schema}.job j),
+        {schema}.highest_of('job_completed', 'id', days_max), {schema}.highest_of('job_discarded', 'id', days_max));
+    elsif owner.attname is not null then
+      execute format('select max(%I) from %s', owner.attname, owner.relation) into highest;
+    end if;
+    if days_max is null then
+      highest := greatest(highest, {schema}.highest_referred(owner.name));
+    end if;
+    -- The sequence is read last, so that a row which is being added cannot be ahead of it.
+    if highest > coalesce(pg_sequence_last_value(sequence), 0) then
+      return next;
+    end if;
+  end loop;
+end
+$$;
+
+-- Returns what is wrong after a move or a load: a 'sequence' that is behind, a table without its one
+-- 'row', or a table with the triggers of a 'watch' or an 'adoption' that is not stored.
+create or replace function {schema}.move_faults() returns table (fault text, name text)
+  language sql security definer set search_path = pg_catalog, pg_temp set jit = off set lock_timeout = '1s' as $$
+  select 'sequence', c.relname::text from {schema}.sequences_behind(2) s join pg_class c on c.oid = s.sequence
+  union all
+  select 'row', t.name from (values
+    ('setting', exists (select from {schema}.setting)), ('routing', exists (select from {schema}.routing)),
+    ('access_key', exists (select from {schema}.access_key))) t(name, has_row) where not t.has_row
+  union all
+  select distinct u.kind, u.relation::text from {schema}.unlisted_triggers() u
+$$;
+
+-- Advances the sequences that are behind, and discards checkpoints from another server. Returns one
+-- line for each repair.
+create or replace function {schema}.repair_move() returns setof text
+  language plpgsql set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
+declare
+  is_behind boolean := exists (select from {schema}.sequences_behind(2));
+begin
+  if is_behind then
+    return query select format('advanced the sequence %s to %s', s.sequence, setval(s.sequence, s.highest))
+      from {schema}.sequences_behind(null) s;
+    -- Older events may have been applied and forgotten.
+    perform setval('{schema_in_literal}.inbox_floor',
+        greatest(f.last_value, (now() - s.inbox_retention)::date - date '1970-01-01'))
+      from {schema}.inbox_floor f, {schema}.setting s;
+  end if;
+  -- A relay would wait for a transaction that this server has not begun, and pass over its events.
+  update {schema}.session s set floor = null where s.floor is not null and (is_behind or exists (
+    select from generate_series(2, cardinality(s.floor), 2) p
+    where case when s.floor[p] >= pg_snapshot_xmax(pg_current_snapshot())::text::bigint
+      then s.floor[p] > pg_current_xact_id()::text::bigint end));
+  if found then
+    return next 'discarded a relay''s checkpoint from another server';
+  end if;
+end
+$$;

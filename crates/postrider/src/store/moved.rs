@@ -1,0 +1,67 @@
+//! The signs of a database that was moved or loaded only in part; see `sql/functions/moved.sql`.
+
+use super::Store;
+use crate::{Error, ErrorKind};
+
+/// Something that a move or a load has left wrong.
+#[derive(Debug)]
+pub(crate) struct MoveFault {
+    /// What was found, in one sentence.
+    pub(crate) found: String,
+    /// The suggested fix.
+    pub(crate) advice: String,
+    /// Whether an engine would stall, or deliver out of order.
+    stops_engines: bool,
+    /// Whether rows are missing that most statements rely on.
+    pub(crate) lacks_rows: bool,
+}
+
+impl Store {
+    /// Everything that a move or a load has left wrong.
+    pub(crate) async fn move_faults(&self) -> Result<Vec<MoveFault>, Error> {
+        let mut faults = Vec::new();
+        for row in self.query(&self.statements.doctor_moved, &[]).await? {
+            let names = row.try_get::<_, Vec<&str>>("names")?.join(", ");
+            let fault = row.try_get("fault")?;
+            let unlisted = |what: &str, command: &str| MoveFault {
+                found: format!("tables have the triggers of {what} that is not stored: {names}"),
+                advice: format!(
+                    "repeat `postrider {command}` for them, which replaces the triggers"
+                ),
+                stops_engines: false,
+                lacks_rows: false,
+            };
+            let repairable = |found: &str| MoveFault {
+                found: format!("{found}: {names}"),
+                advice: format!("run: {}", self.schema.migrate_command()),
+                stops_engines: true,
+                lacks_rows: fault == "row",
+            };
+            faults.push(match fault {
+                "sequence" => repairable("sequences are behind their tables, as after a move"),
+                "row" => repairable("tables that need a row are empty"),
+                "watch" => unlisted("a watch", "watch"),
+                "adoption" => unlisted("an adoption", "adopt outbox"),
+                // A newer program's functions know more.
+                _ => continue,
+            });
+        }
+        Ok(faults)
+    }
+
+    /// Fails if a move or a load has left the database unfit for an engine, and logs lesser faults.
+    pub(crate) async fn check_not_moved(&self) -> Result<(), Error> {
+        // A table that is locked for now must not keep an engine from starting.
+        let faults = self.move_faults().await.unwrap_or_else(|error| {
+            tracing::warn!(%error, "could not check the sequences; run: postrider doctor");
+            Vec::new()
+        });
+        for MoveFault { found, advice, stops_engines, .. } in faults {
+            if stops_engines {
+                return Err(Error::new(ErrorKind::Schema, found).with_hint(advice));
+            }
+            tracing::warn!("{found}; {advice}");
+        }
+        Ok(())
+    }
+}
