@@ -175,7 +175,7 @@ const FUNCTIONS_REVISION: i32 = 27;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xa9d1_89f5_e1db_6124;
+const FUNCTIONS_HASH: u64 = 0xff4a_2f16_a7ed_5420;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
@@ -312,7 +312,9 @@ pub(crate) fn newer(schema: &Schema, found: i32) -> Error {
 fn record_applied(migration: &Migration<'_>, schema: &Schema) -> String {
     let text = match migration.version {
         ..=LAST_IN_TABLE => include_str!("../sql/migrate/note.sql"),
-        version if version <= LAST_IN_SCHEMA_VERSION => include_str!("../sql/migrate/note_later.sql"),
+        version if version <= LAST_IN_SCHEMA_VERSION => {
+            include_str!("../sql/migrate/note_later.sql")
+        }
         _ => concat!(
             include_str!("../sql/migrate/note_later.sql"),
             include_str!("../sql/migrate/note_installed.sql")

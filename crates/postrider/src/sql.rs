@@ -435,6 +435,7 @@ statements! {
     trail_subscriptions: ["trail/trail_subscriptions"] (INT8, TIMESTAMPTZ, INT8);
 
     watch_again: ["watch/watch_again"] (TEXT, TEXT);
+    watch_allowed: ["watch/watch_allowed"] ();
     watch_end: ["watch/watch_end"] (TEXT, TEXT);
     watch_list: ["watch/watch_list"] ();
     watch_preview: ["watch/watch_preview"] (TEXT, TEXT, TEXT, TEXT_ARRAY, TEXT, TEXT, TEXT, BOOL);

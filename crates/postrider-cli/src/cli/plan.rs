@@ -130,6 +130,7 @@ pub(super) async fn apply(args: ApplyArgs, context: &Context) -> Result<ExitCode
     if creates_endpoints {
         args.webhooks.webhooks()?.check_keys()?;
     }
+    watches::check_allowed(&changes, args.delete, &instance).await?;
     let mut secrets = BTreeMap::new();
     let mut result = file.apply(&instance, &changes, &mut secrets).await;
     if args.delete && result.is_ok() {

@@ -95,7 +95,7 @@ async fn the_database_resolves_the_ambiguous_commits_of_a_history() {
 async fn the_wal_shows_a_loss_among_legal_work_and_no_slot_is_left_behind() {
     let server = TestServer::own().await;
     let db = TestDatabase::create_on(&server.url()).await;
-    let program = Program { client: db.client().await, db };
+    let program = Program { client: db.client().await, db, has_operator: false };
     program.ok(&["migrate"]).await;
     program.ok(&["types", "declare", "a"]).await;
     program.ok(&["subscriptions", "create", "ledger", "--type", "a", "--in-order", "park"]).await;

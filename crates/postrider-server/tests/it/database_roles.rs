@@ -2,7 +2,7 @@
 
 use tokio_postgres::{Client, NoTls};
 
-use crate::program::{Ended, Program, command, end};
+use crate::program::{Ended, Program, command, end, url_as};
 
 /// A role that goes with its test.
 struct Made<'a> {
@@ -18,10 +18,7 @@ impl<'a> Made<'a> {
         program.ok(&["roles", kind, &name, "--make"]).await.says("granted privileges to");
         let password = format!("alter role {name} password 'secret'");
         program.client.batch_execute(&password).await.unwrap();
-        let url = program.db.url();
-        let rest = url.split_once("://").unwrap().1;
-        let place = rest.rsplit_once('@').map_or(rest, |(_, place)| place);
-        let url = format!("postgres://{name}:secret@{place}");
+        let url = url_as(&program.db.url(), &name, "secret");
         Self { program, name, url }
     }
 
@@ -97,32 +94,29 @@ async fn an_engine_has_all_that_the_doctor_asks_for_and_no_tokens() {
     let findings = report["findings"].as_array().unwrap();
     let privileges = findings.iter().find(|finding| finding["check"] == "privileges").unwrap();
     assert_eq!(privileges["level"], "ok", "{privileges}");
-    denied(&engine.client().await, "select from postrider.access_token").await;
+    let client = engine.client().await;
+    denied(&client, "select from postrider.access_token").await;
+    denied(&client, "select postrider.record('a.b', 'x')").await;
+    denied(&client, "select postrider.notice('a.b', 'x', '', '{}')").await;
     engine.forget().await;
 }
 
 #[tokio::test]
-async fn an_operator_runs_commands() {
+async fn an_operator_can_neither_change_the_schema_nor_edit_the_audit_log() {
     let program = Program::migrated().await;
     let operator = Made::new(&program, "operator").await;
-    for arguments in [
-        &["types", "declare", "a.b"][..],
-        &["subscriptions", "create", "s", "--type", "a.b"],
-        &["record", "a.b", "x"],
-        &["events", "list"],
-        &["jobs", "list"],
-        &["jobs", "declare", "k"],
-        &["jobs", "enqueue", "k"],
-        &["queues", "list"],
-        &["periodic", "list"],
-        &["alerts", "list"],
-        &["tokens", "create", "somebody"],
-        &["tokens", "list"],
-        &["subscriptions", "delete", "s"],
+    operator.run(&["types", "declare", "a.b"]).await.code(0);
+    let client = operator.client().await;
+    for sql in [
+        "drop table postrider.event",
+        "update postrider.audit set actor = 'nobody'",
+        "delete from postrider.audit",
+        "update postrider.function_set set revision = 0",
+        "select postrider.repair_move()",
+        "select postrider.rewatch('pg_class')",
     ] {
-        operator.run(arguments).await.code(0);
+        denied(&client, sql).await;
     }
-    denied(&operator.client().await, "drop table postrider.event").await;
     operator.forget().await;
 }
 

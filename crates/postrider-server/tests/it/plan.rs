@@ -54,7 +54,12 @@ async fn a_file_is_planned_applied_and_then_nothing_differs() {
     assert_eq!(program.count("select count(*) from postrider.event_type").await, 0);
     program.ok(&["types", "declare", "--file", file.path()]).await.says("applied");
     assert_eq!(program.count("select count(*) from postrider.subscription").await, 0);
-    program.ok(&["apply", file.path()]).await.says("+ watches public.orders").says("applied");
+    let refused = program.run(&["apply", file.path()]).await.code(2);
+    refused.complains("watches.public.orders order.placed: only the owner");
+    assert_eq!(program.count("select count(*) from postrider.subscription").await, 0);
+    let mut as_owner = program.command(&["apply", file.path()]);
+    as_owner.env("DATABASE_URL", program.db.url());
+    end(as_owner).await.code(0).says("+ watches public.orders").says("applied");
     program.ok(&["plan", file.path(), "--check"]).await.says("matches the file");
 
     let changed = Written::new(&program, &FILE.replace("attempts = 5", "attempts = 6"));
@@ -123,7 +128,7 @@ async fn run(program: &Program, token: &str, arguments: &[&str]) -> Ended {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_objects_removed_from_the_file_are_deleted_and_only_on_request() {
-    let program = Program::migrated().await;
+    let program = Program::migrated().await.with_owner();
     program.client.batch_execute("create table public.orders (id int primary key)").await.unwrap();
     let file = Written::new(&program, SHOP);
     program.run(&["apply", file.path()]).await.code(2).complains("BILLING_TOKEN is unset");
@@ -164,7 +169,7 @@ async fn only_objects_removed_from_the_file_are_deleted_and_only_on_request() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_a_file_changes_is_changed_in_place() {
-    let program = Program::migrated().await;
+    let program = Program::migrated().await.with_owner();
     program.client.batch_execute("create table public.orders (id int primary key)").await.unwrap();
     let file = Written::new(&program, SHOP);
     run(&program, "first-token", &["apply", file.path()]).await.code(0).says("not be shown again");
@@ -220,4 +225,25 @@ async fn sink_settings_are_stored_and_compared_in_one_spelling() {
         set settings = settings || '{"subscriber_needed": "yes"}'"#;
     program.client.batch_execute(as_typed).await.unwrap();
     program.ok(&["plan", file.path(), "--check"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn applying_moves_a_watch_to_the_table_that_replaced_its_own() {
+    let program = Program::migrated().await.with_owner();
+    let sql = async |sql: &str| program.client.batch_execute(sql).await.unwrap();
+    sql("create table public.orders (id int primary key)").await;
+    let listed = Written::named(&program, "listed", &format!("{FILE}columns = ['id']"));
+    program.ok(&["apply", listed.path()]).await;
+    // All columns are more than those that the table has today.
+    let file = Written::new(&program, FILE);
+    program.ok(&["apply", file.path()]).await.says("~ watches public.orders");
+    sql("alter table public.orders rename to retired;
+         create table public.orders (like public.retired including all)")
+    .await;
+    program.run(&["plan", file.path(), "--check"]).await.code(1);
+    program.ok(&["apply", file.path()]).await;
+    program.ok(&["plan", file.path(), "--check"]).await;
+    sql("insert into public.orders values (1); insert into public.retired values (2)").await;
+    assert_eq!(program.count("select count(*) from postrider.event").await, 1);
+    program.ok(&["watch", "list"]).await.says("all: id");
 }

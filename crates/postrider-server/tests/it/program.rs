@@ -1,4 +1,7 @@
 //! Runs the binary to completion, or in the background while collecting its output.
+//!
+//! On a migrated database it logs in as an `operator`, unless the manual gives the command to the
+//! owner. So every test of a command, a route or a page also shows that this role may use it.
 
 use std::process::Stdio;
 use std::sync::{Arc, Mutex};
@@ -6,6 +9,7 @@ use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use postrider::admin::{self, DatabaseRole};
 use postrider::{Database, Schema, migrate};
 use postrider_testkit::{TestDatabase, wait_until};
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWriteExt as _, BufReader};
@@ -14,10 +18,31 @@ use tokio::process::{Child, Command};
 /// How long a test waits for what should come within moments on a busy machine.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
+/// The role of the kind `operator`, and its password.
+pub(crate) const OPERATOR: &str = "operator_of_tests";
+
 /// A database of its own, and the binary pointed at it.
 pub(crate) struct Program {
     pub(crate) db: TestDatabase,
+    /// A connection as the owner.
     pub(crate) client: tokio_postgres::Client,
+    pub(crate) has_operator: bool,
+}
+
+/// Returns whether the manual gives a command to the schema's owner.
+fn needs_owner(arguments: &[&str]) -> bool {
+    match arguments {
+        ["watch", "list", ..] | ["adopt", "list" | "rows", ..] => false,
+        ["migrate" | "roles" | "watch" | "unwatch" | "rewatch" | "adopt", ..] => true,
+        _ => arguments.contains(&"--migrate"),
+    }
+}
+
+/// Returns a database's URL with another login.
+pub(crate) fn url_as(url: &str, role: &str, password: &str) -> String {
+    let rest = url.split_once("://").unwrap().1;
+    let place = rest.rsplit_once('@').map_or(rest, |(_, place)| place);
+    format!("postgres://{role}:{password}@{place}")
 }
 
 /// How a run ended.
@@ -60,28 +85,46 @@ impl Ended {
 impl Program {
     /// On a database with a current schema.
     pub(crate) async fn migrated() -> Self {
-        let key = format!("postrider {}", migrate::print(&Schema::default()));
+        let key = format!("{OPERATOR} {}", migrate::print(&Schema::default()));
         let db = TestDatabase::create_from_template(&key, async |url: String| {
-            let mut client = Database::new(&url).unwrap().connect().await.unwrap();
-            migrate::apply(&mut client, &Schema::default()).await.unwrap();
+            let (database, schema) = (Database::new(&url).unwrap(), Schema::default());
+            let mut client = database.connect().await.unwrap();
+            migrate::apply(&mut client, &schema).await.unwrap();
+            let kind = DatabaseRole::Operator;
+            admin::database_role(&database, &schema, kind, OPERATOR, true).await.unwrap();
+            // The functions of SQL sinks write to the tests' own tables.
+            let more = format!(
+                "alter role {OPERATOR} password '{OPERATOR}'; grant pg_monitor to {OPERATOR};
+                 alter default privileges in schema public grant all on tables to {OPERATOR};
+                 alter default privileges in schema public grant all on sequences to {OPERATOR}"
+            );
+            client.batch_execute(&more).await.unwrap();
         })
         .await
         .temporary();
         let client = db.client().await;
-        Self { db, client }
+        Self { db, client, has_operator: true }
     }
 
     /// On an empty database.
     pub(crate) async fn empty() -> Self {
         let db = TestDatabase::create().await.temporary();
         let client = db.client().await;
-        Self { db, client }
+        Self { db, client, has_operator: false }
+    }
+
+    /// Runs every command as the owner.
+    pub(crate) fn with_owner(self) -> Self {
+        Self { has_operator: false, ..self }
     }
 
     /// The binary with `arguments`, pointed at the database.
     pub(crate) fn command(&self, arguments: &[&str]) -> Command {
-        let mut command = command(arguments);
-        command.env("DATABASE_URL", self.db.url());
+        let (mut command, url) = (command(arguments), self.db.url());
+        match self.has_operator && !needs_owner(arguments) {
+            true => command.env("DATABASE_URL", url_as(&url, OPERATOR, OPERATOR)),
+            false => command.env("DATABASE_URL", url),
+        };
         command
     }
 

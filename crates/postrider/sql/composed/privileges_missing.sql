@@ -58,6 +58,7 @@ with listed(role, kind, name, privileges) as (values
   ('engine', 'table', 'setting', 'select, update'),
   ('engine', 'table', 'subscription', 'select, insert, update'),
   ('engine', 'table', 'unique_key', 'select, update, delete'),
+  ('engine', 'table', 'watch', 'select'),
   ('engine', 'sequence', 'event_seq', 'select'),
   ('engine', 'sequence', 'job_id_seq', 'usage, select'),
   ('engine', 'function', 'adopt_stalled', 'execute'),
@@ -75,6 +76,7 @@ with listed(role, kind, name, privileges) as (values
   ('engine', 'function', 'forget_inbox', 'execute'),
   ('engine', 'function', 'make_partitions', 'execute'),
   ('engine', 'function', 'measure_backlogs', 'execute'),
+  ('engine', 'function', 'move_faults', 'execute'),
   ('engine', 'function', 'notice', 'execute'),
   ('engine', 'function', 'partitions_of', 'execute'),
   ('engine', 'function', 'refuse', 'execute'),
@@ -91,6 +93,7 @@ with listed(role, kind, name, privileges) as (values
   ('engine', 'function', 'replay_send', 'execute'),
   ('engine', 'function', 'replay_step', 'execute'),
   ('engine', 'function', 'share_routing', 'execute'),
+  ('engine', 'function', 'watch_states', 'execute'),
   ('operator', 'table', 'access_key', 'select'),
   ('operator', 'table', 'access_token', 'select, insert, update'),
   ('operator', 'table', 'adoption', 'select'),
@@ -98,8 +101,10 @@ with listed(role, kind, name, privileges) as (values
   ('operator', 'table', 'applied', 'select, insert, update, delete'),
   ('operator', 'table', 'audit', 'select, insert'),
   ('operator', 'table', 'retention_rule', 'insert, update, delete'),
-  ('operator', 'table', 'watch', 'select'),
   ('operator', 'table', 'web_session', 'select, insert, delete'),
+  ('operator', 'sequence', 'endpoint_id_seq', 'usage'),
+  ('operator', 'sequence', 'endpoint_secret_id_seq', 'usage'),
+  ('operator', 'function', 'adopt_fault', 'execute'),
   ('operator', 'function', 'adopt_is_routed', 'execute'),
   ('operator', 'function', 'adopt_table', 'execute'),
   ('operator', 'function', 'enqueue', 'execute'),
@@ -107,7 +112,8 @@ with listed(role, kind, name, privileges) as (values
   ('operator', 'function', 'erase', 'execute'),
   ('operator', 'function', 'limit_backlog', 'execute'),
   ('operator', 'function', 'record', 'execute'),
-  ('operator', 'function', 'record_many', 'execute')
+  ('operator', 'function', 'record_many', 'execute'),
+  ('operator', 'function', 'watch_preview', 'execute')
 ), needed as (
   select l.role, 'schema ' || '"postrider"' as object, n.oid, 'schema' as kind,
     'usage' as privileges

@@ -5,6 +5,10 @@ declare
   seq bigint;
   occurred_at timestamptz := clock_timestamp();
 begin
+  -- An engine may call this function, but must not record the application's events.
+  if starts_with($1, 'postrider.') is not true then
+    raise insufficient_privilege using message = 'notice records only the types postrider.*';
+  end if;
   -- The transaction id first, the sequence second, as in `record`.
   seq := case when pg_current_xact_id() is not null then nextval('{schema_in_literal}.event_seq') end;
   insert into {schema}.event as e (seq, occurred_at, id, tenant, type, subject, key, data)

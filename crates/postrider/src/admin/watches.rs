@@ -16,6 +16,14 @@ impl Admin {
         self.store.watch(watch).await
     }
 
+    /// Returns whether this role has the schema owner's privileges, which changing a watch needs.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
+    pub async fn may_watch(&self) -> Result<bool, Error> {
+        self.store.may_watch().await
+    }
+
     /// Returns the statements that [`Admin::watch`] would run, in order.
     ///
     /// # Errors

@@ -14,6 +14,11 @@ impl Store {
         self.query_watch(&self.statements.watch_put, watch).await?.try_get("id").map_err(Into::into)
     }
 
+    /// Whether this role may create and remove watches.
+    pub(crate) async fn may_watch(&self) -> Result<bool, Error> {
+        Ok(self.only_row(&self.statements.watch_allowed, &[]).await?.try_get("is_allowed")?)
+    }
+
     /// The statements that creating the watch would run.
     pub(crate) async fn watch_preview(&self, watch: &Watch) -> Result<Vec<String>, Error> {
         let row = self.query_watch(&self.statements.watch_preview, watch).await?;

@@ -342,6 +342,7 @@ const NOT_HOT: &[&str] = &[
     "type_list",
     "type_page",
     "watch_again",
+    "watch_allowed",
     "watch_end",
     "watch_list",
     "watch_preview",

@@ -63,6 +63,23 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
     Ok(steps)
 }
 
+/// Fails if a watch must change and this role may not do that, before anything else is changed.
+pub(super) async fn check_allowed(
+    steps: &[Step],
+    deletes: bool,
+    instance: &Instance,
+) -> Result<(), Failure> {
+    let is_made =
+        |step: &&Step| step.section == SECTION && (deletes || step.change != Change::Delete);
+    match steps.iter().find(is_made) {
+        Some(step) if !instance.admin.may_watch().await? => {
+            let message = format!("{SECTION}.{}: only the owner can change a watch", step.name);
+            Err(Failure::usage(message).hint("connect as the owner of the schema and the table"))
+        }
+        _ => Ok(()),
+    }
+}
+
 pub(super) async fn apply(
     section: &[Watch],
     steps: &[Step],

@@ -98,6 +98,8 @@ with listed(role, kind, name, privileges) as (values
   ('operator', 'table', 'audit', 'select, insert'),
   ('operator', 'table', 'retention_rule', 'insert, update, delete'),
   ('operator', 'table', 'web_session', 'select, insert, delete'),
+  ('operator', 'sequence', 'endpoint_id_seq', 'usage'),
+  ('operator', 'sequence', 'endpoint_secret_id_seq', 'usage'),
   ('operator', 'function', 'adopt_fault', 'execute'),
   ('operator', 'function', 'adopt_is_routed', 'execute'),
   ('operator', 'function', 'adopt_table', 'execute'),
@@ -106,7 +108,8 @@ with listed(role, kind, name, privileges) as (values
   ('operator', 'function', 'erase', 'execute'),
   ('operator', 'function', 'limit_backlog', 'execute'),
   ('operator', 'function', 'record', 'execute'),
-  ('operator', 'function', 'record_many', 'execute')
+  ('operator', 'function', 'record_many', 'execute'),
+  ('operator', 'function', 'watch_preview', 'execute')
 ), needed as (
   select l.role, 'schema ' || {schema_literal} as object, n.oid, 'schema' as kind,
     'usage' as privileges
