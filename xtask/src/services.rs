@@ -18,6 +18,10 @@ use tokio::task::JoinHandle;
 const DATABASE_VARIABLE: &str = "POSTRIDER_TEST_DATABASE_URL";
 /// The port of a RabbitMQ installed as a system package.
 const RABBITMQ_PORT: u16 = 5672;
+/// A file system in memory, on Linux.
+const MEMORY: &str = "/dev/shm";
+/// The free space that the server for the tests may need, with room to spare.
+const SERVER_BYTES: u128 = 6 << 30;
 
 /// One service.
 #[derive(Debug)]
@@ -90,7 +94,7 @@ async fn postgresql() -> anyhow::Result<Service> {
             location: format!("the server in {DATABASE_VARIABLE}"),
         }));
     }
-    match PrivateServer::start(ServerOptions::fast_and_unsafe()).await {
+    match PrivateServer::start(server_options()).await {
         Ok(server) => Ok(service(State::Started {
             version: server.version().to_string(),
             variable: (DATABASE_VARIABLE, server.url()),
@@ -101,6 +105,17 @@ async fn postgresql() -> anyhow::Result<Service> {
         })),
         Err(StartError::Find(error)) => Ok(service(State::Missing { how: error.to_string() })),
         Err(error) => Err(error.into()),
+    }
+}
+
+/// Keeps the server's files in memory if there is room. Each test copies and deletes a thousand of
+/// them, which on a disk takes a tenth of the whole run.
+fn server_options() -> ServerOptions {
+    let free = nix::sys::statvfs::statvfs(MEMORY)
+        .map(|memory| u128::from(memory.blocks_available()) * u128::from(memory.fragment_size()));
+    match free.is_ok_and(|bytes| bytes >= SERVER_BYTES) {
+        true => ServerOptions::fast_and_unsafe().temporary_in(MEMORY),
+        false => ServerOptions::fast_and_unsafe(),
     }
 }
 

@@ -37,13 +37,12 @@ pub(crate) struct Directory {
 }
 
 impl Directory {
-    /// Locks the given directory, or creates a temporary one.
-    pub(crate) fn acquire(given: Option<&Path>) -> Result<Self, StartError> {
+    /// Locks the given directory, or creates a temporary one in `parent`.
+    pub(crate) fn acquire(given: Option<&Path>, parent: &Path) -> Result<Self, StartError> {
         let temporary = given.is_none();
         let path = match given {
             Some(path) => absolute(path)?,
-            None => absolute(&std::env::temp_dir())?
-                .join(format!("postrider-postgres-{}", random::hex(8))),
+            None => absolute(parent)?.join(format!("postrider-postgres-{}", random::hex(8))),
         };
         let account = Account::choose(&path.join("data"))?;
         account.check_access(&path)?;

@@ -40,6 +40,7 @@ const UNSAFE_SETTINGS: [(&str, &str); 3] = [
 #[must_use]
 pub struct ServerOptions {
     pub(crate) directory: Option<PathBuf>,
+    pub(crate) temporary_in: PathBuf,
     pub(crate) binaries: Option<Binaries>,
     pub(crate) port: Option<u16>,
     /// Sorted, so that the same options give the same command line.
@@ -53,6 +54,7 @@ impl ServerOptions {
     pub fn new() -> Self {
         Self {
             directory: None,
+            temporary_in: std::env::temp_dir(),
             binaries: None,
             port: None,
             settings: owned(&SETTINGS).collect(),
@@ -75,6 +77,12 @@ impl ServerOptions {
     /// server stops.
     pub fn directory(mut self, directory: impl Into<PathBuf>) -> Self {
         self.directory = Some(directory.into());
+        self
+    }
+
+    /// Sets where the temporary directory is created. Defaults to [`std::env::temp_dir`].
+    pub fn temporary_in(mut self, parent: impl Into<PathBuf>) -> Self {
+        self.temporary_in = parent.into();
         self
     }
 

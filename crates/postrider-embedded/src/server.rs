@@ -62,7 +62,8 @@ impl PrivateServer {
         };
         let start_timeout = options.start_timeout;
         let (directory, password, options, binaries) = blocking(move || {
-            let directory = Directory::acquire(options.directory.as_deref())?;
+            let directory =
+                Directory::acquire(options.directory.as_deref(), &options.temporary_in)?;
             // Existing data must stay usable after another version is installed.
             let major = directory.data_major().and_then(|major| major.parse::<u16>().ok());
             let binaries = match major {

@@ -240,6 +240,7 @@ fn with_user(url: &str, user: &str) -> String {
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes long"]
 async fn a_table_that_is_not_vacuumed_is_found_with_its_dead_rows() {
     let program = Program::migrated().await;
     // Autovacuum passes by a table that is locked like this.

@@ -132,6 +132,7 @@ async fn the_operators_encrypted_headers_cannot_be_sent_elsewhere_via_portal_or_
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes long"]
 async fn a_tenant_can_create_fifty_endpoints_in_addition_to_the_operators() {
     let served = Served::start().await;
     let new = json!({ "url": "https://example.com/", "types": ["**"], "tenant": "acme" });

@@ -105,6 +105,7 @@ async fn a_trace_runs_from_the_caller_through_delivery_and_attempt_to_the_recipi
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn a_webhook_that_fails_once_is_one_trace_up_to_its_receiver() {
     let (collector, spans) = collector().await;
     let program = Program::migrated().await;

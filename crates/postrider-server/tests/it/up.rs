@@ -148,6 +148,7 @@ async fn its_settings_apply_only_to_its_own_database() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes long"]
 async fn an_announcement_that_somebody_else_could_have_written_is_ignored() {
     let (project, linked) = (Project::new(), Project::new());
     let (up, _) = project.up("--listen off").await;

@@ -79,6 +79,7 @@ async fn connections_that_stay_silent_for_good_are_replaced_by_new_ones() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn a_statement_without_a_response_is_cancelled_on_the_server() {
     let fixture = Fixture::new().await;
     let seen = Seen::default();

@@ -62,6 +62,7 @@ async fn one_running(engine: EngineBuilder, line: &mut Line, seen: &Seen) -> Han
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn a_handler_runs_on_however_long_the_database_is_away_and_its_only_attempt_counts() {
     for ends_meanwhile in [true, false] {
         let mut line = Line::new().await;
@@ -139,6 +140,7 @@ fn counted(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn ordered_and_limited_jobs_stop_when_the_lease_expires_and_get_their_attempt_back() {
     let mut line = Line::new().await;
     let (seen, gate, free) = (Seen::default(), Gate::closed(), Gate::closed());
@@ -209,6 +211,7 @@ async fn nothing_starts_after_the_lease_has_run_out_until_it_is_renewed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn after_an_outage_every_process_gets_one_lease_period_before_it_is_declared_dead() {
     let line = Line::new().await;
     let other = Proxy::to_database(&line.fixture.db.url()).await;

@@ -193,6 +193,7 @@ async fn several_processes_that_maintain_at_once_do_not_disturb_each_other() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn a_discarded_job_can_be_sent_again_until_its_own_retention_is_over() {
     let fixture = one_of_each().await;
     let engine = keeper(&fixture).await;
@@ -221,6 +222,7 @@ async fn a_discarded_job_can_be_sent_again_until_its_own_retention_is_over() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn a_partition_with_thousands_of_events_to_keep_still_loses_the_expired_ones() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;

@@ -110,6 +110,7 @@ async fn a_slow_database_does_not_make_a_healthy_process_lose_its_lease() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn a_process_that_is_cut_off_alone_runs_on_until_it_hears_that_others_took_its_jobs() {
     let fixture = Fixture::new().await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;

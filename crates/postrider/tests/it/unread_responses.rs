@@ -116,6 +116,7 @@ async fn a_claim_that_nobody_reads_holds_nobody_up_in_order() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn a_fan_out_whose_started_jobs_nobody_reads_holds_nobody_up() {
     let fixture = Fixture::new().await;
     let proxy = Proxy::to_database(&fixture.db.url()).await;

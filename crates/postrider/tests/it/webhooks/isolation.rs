@@ -63,6 +63,7 @@ async fn while_one_endpoint_does_not_answer_the_others_get_everything_one_at_a_t
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn retries_to_failing_endpoints_never_take_every_slot_from_first_attempts() {
     let mut stage = Stage::new().await;
     let gate = Gate::closed();
