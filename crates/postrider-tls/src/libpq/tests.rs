@@ -113,3 +113,23 @@ fn the_rules_for_other_servers_have_none_of_these_exceptions() {
         assert!(web.verify_server_cert(leaf, &[], &host, &[], UnixTime::now()).is_err());
     }
 }
+
+#[test]
+fn a_root_that_allows_too_short_a_chain_does_not_hide_one_that_fits() {
+    let roots = [issue("short", None, LAST_AUTHORITY), issue("long", None, UNCHANGED)];
+    let middle = issue("middle", Some(&roots[1]), UNCHANGED);
+    let mut params = CertificateParams::default();
+    params.distinguished_name.push(DnType::CommonName, "middle");
+    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    let cross_signed = params.signed_by(middle.key(), &roots[0]).expect("signed");
+    let mut trust = Trust::default();
+    for root in &roots {
+        trust.add(root.der().clone()).expect("a root");
+    }
+    let (leaf, verifier) = (issue("db", Some(&middle), UNCHANGED), trust.verify_full());
+    let host = "db".try_into().expect("a name");
+    let sent = [cross_signed.der().clone(), middle.der().clone()];
+    let verify = |sent| verifier.verify_server_cert(leaf.der(), sent, &host, &[], UnixTime::now());
+    assert!(verify(&sent[..1]).is_err());
+    assert!(verify(&sent).is_ok());
+}
