@@ -107,6 +107,9 @@ class Sandbox:
             yield ready["database_url"]
             os.killpg(process.pid, signal.SIGINT)
             process.communicate(timeout=TIMEOUT)
+            # `npx` ends with the signal that it got.
+            ended = process.returncode
+            require(ended in (0, -signal.SIGINT, 130), f"`postrider up` ended with {ended}")
         finally:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(process.pid, signal.SIGKILL)

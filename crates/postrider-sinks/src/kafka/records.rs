@@ -77,6 +77,9 @@ pub(super) struct KafkaClient(Option<ThreadedProducer<Callbacks>>);
 impl KafkaClient {
     /// Creates a client, which connects and reconnects automatically.
     pub(super) fn open(config: &ClientConfig) -> Result<Self, KafkaError> {
+        // Left to itself, OpenSSL frees its state at exit, while a closing client's threads free
+        // theirs. That corrupts the heap, and the process aborts.
+        openssl_sys::init();
         ThreadedProducer::from_config_and_context(config, Callbacks::default())
             .map(|kafka| Self(Some(kafka)))
     }
