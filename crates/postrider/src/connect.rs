@@ -1,52 +1,33 @@
 //! Connections to PostgreSQL: a pool for short statements, and long-lived dedicated connections.
 //!
-//! Our connections use short TCP keepalives and the settings that our statements rely on. Every
-//! connection attempt has a timeout. Given several hosts, the writable one is used. An [`Error`]
-//! says whether the address, the credentials or the network is at fault, and never contains the
-//! password.
+//! Our connections use short TCP keepalives and the settings that our statements rely on. The crate
+//! `postrider-connect` reads the URL and opens them.
 
-mod dial;
-mod dialects;
-mod environment;
-mod hosts;
-mod keywords;
 mod mark;
-mod parameters;
-mod passfile;
 mod pool;
 mod pooling;
-mod refusal;
-mod service;
 mod settings;
-mod syntax;
-mod target;
-#[cfg_attr(not(feature = "tls"), path = "connect/no_tls.rs")]
-mod tls;
 
-use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use deadpool::managed::QueueMode;
 use deadpool_postgres::Runtime;
+pub(crate) use postrider_connect::TOO_MANY_CONNECTIONS;
+use postrider_connect::{Connection, Server};
 use tokio::sync::OnceCell;
 use tokio::time::Instant;
 use tokio_postgres::{CancelToken, Client, GenericClient, SimpleQueryMessage};
 
-use self::environment::Environment;
 pub(crate) use self::mark::Mark;
 pub(crate) use self::pool::{Object, Pool, PoolError};
 pub(crate) use self::pooling::Pooling;
 pub(crate) use self::settings::{Settings, for_work, send};
-use self::target::Target;
+use crate::error::Report;
 use crate::{Error, ErrorKind};
 
-/// How many different warnings are remembered, so that they are not repeated.
-const REMEMBERED_WARNINGS: usize = 256;
 /// How long to wait for a pooled connection before reporting the pool as exhausted.
 const POOL_WAIT: Duration = Duration::from_secs(30);
-/// The SQLSTATE for reaching the connection limit of the server, role or database.
-pub(crate) const TOO_MANY_CONNECTIONS: &str = "53300";
 /// How long to wait for a free connection slot on the server.
 const FULL_WAIT: Duration = Duration::from_secs(30);
 /// The delays between attempts to get a connection slot.
@@ -65,7 +46,7 @@ const CANCEL_LIMIT: Duration = Duration::from_secs(5);
 /// ```
 #[derive(Clone)]
 pub struct Database {
-    target: Arc<Target>,
+    server: Server,
     application_name: String,
     pool_size: usize,
     answer_limit: Duration,
@@ -102,7 +83,7 @@ impl Database {
     /// cannot be read, or TLS is required in a build without the feature `tls`. When neither the
     /// string nor the environment names a database, the error's field is `url`.
     pub fn new(url: &str) -> Result<Self, Error> {
-        Self::in_environment(url, &Environment::of_process())
+        Ok(Self::of(Server::new(url)?))
     }
 
     /// Like [`Database::new`], but ignores the `PG*` variables and the home directory. Use it for a
@@ -111,20 +92,19 @@ impl Database {
     /// # Errors
     /// See [`Database::new`].
     pub fn without_environment(url: &str) -> Result<Self, Error> {
-        Self::in_environment(url, &Environment::default())
+        Ok(Self::of(Server::without_environment(url)?))
     }
 
-    fn in_environment(url: &str, environment: &Environment) -> Result<Self, Error> {
-        let target = Target::new(url, environment)?;
-        Ok(Self {
-            application_name: target.application_name().to_owned(),
-            target: Arc::new(target),
+    fn of(server: Server) -> Self {
+        Self {
+            application_name: server.application_name().to_owned(),
+            server,
             pool_size: 8,
             answer_limit: ANSWER_LIMIT,
             mark: Mark::new(),
             full_wait: FULL_WAIT,
             settings: Arc::default(),
-        })
+        }
     }
 
     /// Sets the maximum number of pooled connections, not counting the two dedicated to listening
@@ -192,7 +172,7 @@ impl Database {
 
     /// Builds the error for a response timeout.
     pub(crate) fn silent(&self) -> Error {
-        refusal::timed_out(&self.place())
+        self.server.timed_out().into()
     }
 
     /// Sets the name of the connections in `pg_stat_activity`, overriding the URL.
@@ -226,7 +206,7 @@ impl Database {
 
     /// Returns the port from the URL.
     pub(crate) fn port(&self) -> u16 {
-        self.target.hosts[0].port
+        self.server.port()
     }
 
     /// Returns the maximum number of pooled connections.
@@ -293,13 +273,13 @@ impl Database {
         &self,
         listener: F,
     ) -> Result<(Client, impl Future<Output = ()> + Send + use<F>), Error> {
-        let (client, connection) = self.dial().await?;
+        let (client, connection) = self.server.connect(&self.application_name).await?;
         Ok((client, drive(connection, listener)))
     }
 
     /// Asks the server to cancel a connection's current statement. There is no confirmation.
     pub(crate) async fn cancel(&self, token: CancelToken) {
-        match tokio::time::timeout(CANCEL_LIMIT, self.send_cancel(token)).await {
+        match tokio::time::timeout(CANCEL_LIMIT, self.server.cancel(token)).await {
             Ok(Ok(())) => {}
             Ok(Err(error)) => tracing::debug!(%error, "a statement could not be cancelled"),
             Err(_) => tracing::debug!("a cancel request timed out"),
@@ -309,23 +289,31 @@ impl Database {
     /// Returns the first host, its port and the database, as `host:port/database`. Safe to print.
     #[must_use]
     pub fn place(&self) -> String {
-        self.target.place(&self.target.hosts[0])
+        self.server.place()
     }
 }
 
-fn misconfigured(message: impl Into<String>, hint: &str) -> Error {
-    Error::new(ErrorKind::Configuration, message).with_hint(hint)
-}
-
-/// Logs a configuration warning once, rather than for every connection.
-fn warn_once(message: String) {
-    static LOGGED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-    let mut logged = LOGGED.lock().unwrap_or_else(PoisonError::into_inner);
-    if !logged.contains(&message) {
-        tracing::warn!("{message}");
-        if logged.len() < REMEMBERED_WARNINGS {
-            logged.insert(message);
-        }
+impl From<postrider_connect::Error> for Error {
+    fn from(error: postrider_connect::Error) -> Self {
+        use postrider_connect::ErrorKind as Cause;
+        let postrider_connect::Details { kind, message, hint, field, source, .. } = *error.0;
+        let kind = match kind {
+            Cause::Configuration => ErrorKind::Configuration,
+            Cause::Unreachable => ErrorKind::Unreachable,
+            Cause::Refused(sqlstate) => {
+                let (sqlstate, column) = (Some(sqlstate), field);
+                return Self::from_report(Report {
+                    refused: true,
+                    sqlstate,
+                    message,
+                    hint,
+                    column,
+                    source,
+                });
+            }
+        };
+        let error = hint.into_iter().fold(Self::new(kind, message), Self::with_hint);
+        source.into_iter().fold(field.into_iter().fold(error, Self::with_field), Self::with_source)
     }
 }
 
@@ -367,7 +355,7 @@ pub(crate) struct Notice {
 }
 
 /// Drives a connection until it closes, forwarding its notifications.
-async fn drive(mut connection: dial::Connection, mut listener: impl FnMut(Notice) + Send) {
+async fn drive(mut connection: Connection, mut listener: impl FnMut(Notice) + Send) {
     loop {
         match std::future::poll_fn(|context| connection.poll_message(context)).await {
             Some(Ok(tokio_postgres::AsyncMessage::Notification(notification))) => {
@@ -382,6 +370,3 @@ async fn drive(mut connection: dial::Connection, mut listener: impl FnMut(Notice
         }
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -13,13 +13,13 @@ const MAX_FILE_BYTES: u64 = 16 * 1024 * 1024;
 
 /// The `PG*` variables and the home directory. The default has neither.
 #[derive(Default)]
-pub(super) struct Environment {
-    pub(super) variables: BTreeMap<String, Vec<u8>>,
-    pub(super) home: Option<PathBuf>,
+pub(crate) struct Environment {
+    pub(crate) variables: BTreeMap<String, Vec<u8>>,
+    pub(crate) home: Option<PathBuf>,
 }
 
 impl Environment {
-    pub(super) fn of_process() -> Self {
+    pub(crate) fn of_process() -> Self {
         let variables = std::env::vars_os()
             .filter_map(|(name, value)| Some((name.into_string().ok()?, value)))
             .filter(|(name, _)| name.starts_with("PG"))
@@ -30,7 +30,7 @@ impl Environment {
 
     /// The value without white space and quotes around it, which only a password keeps. An empty
     /// variable counts as unset.
-    pub(super) fn variable(&self, name: &str) -> Option<&[u8]> {
+    pub(crate) fn variable(&self, name: &str) -> Option<&[u8]> {
         let raw = self.variables.get(name)?.as_slice();
         let value = match str::from_utf8(raw) {
             Ok(text) if name != "PGPASSWORD" => unquote(text).as_bytes(),
@@ -39,14 +39,14 @@ impl Environment {
         Some(value).filter(|value| !value.is_empty())
     }
 
-    pub(super) fn path(&self, variable: &str) -> Option<PathBuf> {
+    pub(crate) fn path(&self, variable: &str) -> Option<PathBuf> {
         self.variable(variable).map(|value| String::from_utf8_lossy(value).into_owned().into())
     }
 }
 
 /// Decodes a password or service file. Text in a code page stays as it is, because libpq sends the
 /// bytes of a password unchanged.
-pub(super) fn decode(bytes: Vec<u8>) -> io::Result<Vec<u8>> {
+pub(crate) fn decode(bytes: Vec<u8>) -> io::Result<Vec<u8>> {
     match postrider_core::input::decode(&bytes) {
         Ok(text) => Ok(text.into_bytes()),
         Err(error) if bytes.contains(&0) => Err(io::Error::other(error)),
@@ -56,7 +56,7 @@ pub(super) fn decode(bytes: Vec<u8>) -> io::Result<Vec<u8>> {
 
 /// Reads a file of limited size. A pipe, such as `<(command)`, can be read only once, so its
 /// contents are kept for the life of the process.
-pub(super) fn read_file(path: &Path) -> io::Result<Vec<u8>> {
+pub(crate) fn read_file(path: &Path) -> io::Result<Vec<u8>> {
     static PIPES: Mutex<BTreeMap<PathBuf, Vec<u8>>> = Mutex::new(BTreeMap::new());
     if path.is_file() {
         return read_limited(path);
@@ -80,7 +80,7 @@ fn read_limited(path: &Path) -> io::Result<Vec<u8>> {
 
 /// Reads a secret, unless other users have access to it. A file of root may be readable by its
 /// group: that is how system packages and Kubernetes hand secrets to a service.
-pub(super) fn read_private_file(path: &Path) -> io::Result<Vec<u8>> {
+pub(crate) fn read_private_file(path: &Path) -> io::Result<Vec<u8>> {
     let metadata = path.metadata()?;
     if !metadata.is_file() {
         return Err(io::Error::other("it is not a regular file"));

@@ -11,13 +11,13 @@ use std::sync::Arc;
 use rustls::sign::SingleCertAndKey;
 use rustls::version::{TLS12, TLS13};
 use rustls::{AlertDescription, CertificateError, ClientConfig, RootCertStore};
-pub(super) use tokio_postgres_rustls::MakeRustlsConnect as Connector;
+pub(crate) use tokio_postgres_rustls::MakeRustlsConnect as Connector;
 
 use super::parameters::Parameters;
 use crate::Error;
 
 /// Reads the certificate files and builds the connector.
-pub(super) fn connector(
+pub(crate) fn connector(
     parameters: &Parameters,
     with_certificate: bool,
 ) -> Result<Connector, Error> {
@@ -55,7 +55,7 @@ pub(super) fn connector(
 }
 
 /// For connections without TLS, so that all connections have one type. It trusts no server.
-pub(super) fn unused_connector() -> Connector {
+pub(crate) fn unused_connector() -> Connector {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let builder = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
@@ -68,7 +68,7 @@ fn cause(error: &tokio_postgres::Error) -> Option<&rustls::Error> {
 }
 
 /// Whether the server sent an alert about the client certificate.
-pub(super) fn rejects_client_certificate(error: &tokio_postgres::Error) -> bool {
+pub(crate) fn rejects_client_certificate(error: &tokio_postgres::Error) -> bool {
     use AlertDescription as Alert;
     matches!(
         cause(error),
@@ -88,7 +88,7 @@ pub(super) fn rejects_client_certificate(error: &tokio_postgres::Error) -> bool 
 }
 
 /// The reason and a hint, if TLS itself failed and not the network under it.
-pub(super) fn explain(error: &tokio_postgres::Error) -> Option<(String, &'static str)> {
+pub(crate) fn explain(error: &tokio_postgres::Error) -> Option<(String, &'static str)> {
     Some(match cause(error)? {
         rustls::Error::InvalidCertificate(problem) => {
             let (problem, hint) = explain_certificate(problem);

@@ -2,15 +2,18 @@
 //!
 //! Invariant: the password never appears.
 
-use super::{misconfigured, tls};
+use super::{TOO_MANY_CONNECTIONS, misconfigured, tls};
 use crate::{Error, ErrorKind};
 
 const CHECK_SERVER: &str = "is the server running, and is the URL right?";
 
-pub(super) fn explain(place: &str, error: tokio_postgres::Error) -> Error {
+pub(crate) fn explain(place: &str, error: tokio_postgres::Error) -> Error {
     if let Some(report) = error.as_db_error() {
         let message = format!("PostgreSQL at {place} refused the connection: {}", report.message());
-        let hint = match report.code().code() {
+        // Supavisor reports a full pool as an internal error, with a code of its own in the text.
+        let is_full = report.message().contains("(EMAXCONN");
+        let sqlstate = if is_full { TOO_MANY_CONNECTIONS } else { report.code().code() };
+        let hint = match sqlstate {
             "3D000" => "create the database, or name another in the URL",
             "28000" if is_from_hba(&error) => "check sslmode, and the server's pg_hba.conf",
             "28000" if report.message().contains("certificate") => {
@@ -19,17 +22,11 @@ pub(super) fn explain(place: &str, error: tokio_postgres::Error) -> Error {
             "28P01" | "28000" => {
                 "check the user and the password in the URL, in PGPASSWORD or in ~/.pgpass"
             }
-            "53300" => "raise max_connections, or lower the pool sizes",
+            TOO_MANY_CONNECTIONS => "raise max_connections, or lower the pool sizes",
             _ => "see the server's log",
         };
-        return Error::from_report(crate::error::Report {
-            refused: true,
-            sqlstate: Some(report.code().code().to_owned()),
-            message,
-            hint: Some(hint.to_owned()),
-            column: None,
-            source: Some(error.into()),
-        });
+        let kind = ErrorKind::Refused(sqlstate.to_owned());
+        return Error::new(kind, message).with_hint(hint).with_source(error);
     }
     if let Some((reason, hint)) = tls::explain(&error) {
         let message = format!("TLS with PostgreSQL at {place} failed: {reason}");
@@ -68,29 +65,29 @@ fn explain_reason(place: &str, reason: &str) -> Error {
 }
 
 /// Whether `pg_hba.conf` rejected the connection. Translated messages name the file too.
-pub(super) fn is_from_hba(error: &tokio_postgres::Error) -> bool {
+pub(crate) fn is_from_hba(error: &tokio_postgres::Error) -> bool {
     error.as_db_error().is_some_and(|report| report.message().contains("pg_hba.conf"))
 }
 
-pub(super) fn no_answer(place: &str, reason: &str) -> Error {
+pub(crate) fn no_answer(place: &str, reason: &str) -> Error {
     Error::new(ErrorKind::Unreachable, format!("no PostgreSQL answers at {place}: {reason}"))
         .with_hint(CHECK_SERVER)
 }
 
-pub(super) fn timed_out(place: &str) -> Error {
+pub(crate) fn timed_out(place: &str) -> Error {
     no_answer(place, "the connection timed out")
         .with_hint("check that the server is running and reachable")
 }
 
 /// The server has the wrong role, which a failover may change.
-pub(super) fn unsuitable(place: &str, reason: &str) -> Error {
+pub(crate) fn unsuitable(place: &str, reason: &str) -> Error {
     Error::new(ErrorKind::Unreachable, format!("PostgreSQL at {place} cannot be used: {reason}"))
         .with_hint("check the hosts and target_session_attrs")
 }
 
 /// One error for all hosts. A server that refused the login says more than those that are down.
-pub(super) fn of_all_hosts(mut errors: Vec<Error>) -> Error {
-    let refused = errors.iter().position(|error| error.kind() != ErrorKind::Unreachable);
+pub(crate) fn of_all_hosts(mut errors: Vec<Error>) -> Error {
+    let refused = errors.iter().position(|error| !error.is_outage());
     if refused.is_some() || errors.len() == 1 {
         return errors.swap_remove(refused.unwrap_or(0));
     }

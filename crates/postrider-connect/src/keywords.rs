@@ -4,7 +4,7 @@ use Values::{Integer, OneOf, Secret, Text, Unsupported};
 
 /// The values that a parameter accepts.
 #[derive(Clone, Copy)]
-pub(super) enum Values {
+pub(crate) enum Values {
     Text,
     /// Any bytes.
     Secret,
@@ -15,10 +15,10 @@ pub(super) enum Values {
 }
 
 /// A keyword, its environment variable (empty if it has none), and its values.
-pub(super) type Keyword = (&'static str, &'static str, Values);
+pub(crate) type Keyword = (&'static str, &'static str, Values);
 
 /// From the weakest to the strictest.
-pub(super) const SSL_MODES: &[&str] =
+pub(crate) const SSL_MODES: &[&str] =
     &["disable", "allow", "prefer", "require", "verify-ca", "verify-full"];
 const TLS_VERSIONS: Values = OneOf(&["", "TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"]);
 const SESSIONS: Values =
@@ -26,7 +26,7 @@ const SESSIONS: Values =
 const OTHER_LOGIN: Values = Unsupported(&[], "log in with a password or a client certificate");
 
 /// Parameters that no other module reads are accepted and have no effect.
-pub(super) const KEYWORDS: &[Keyword] = &[
+pub(crate) const KEYWORDS: &[Keyword] = &[
     ("host", "PGHOST", Text),
     ("hostaddr", "PGHOSTADDR", Text),
     ("port", "PGPORT", Text),
@@ -91,11 +91,11 @@ pub(super) const KEYWORDS: &[Keyword] = &[
     ("oauth_scope", "", OTHER_LOGIN),
 ];
 
-pub(super) fn find(name: &str) -> Option<&'static Keyword> {
+pub(crate) fn find(name: &str) -> Option<&'static Keyword> {
     KEYWORDS.iter().find(|(keyword, ..)| *keyword == name)
 }
 
 /// The position of an `sslmode` in [`SSL_MODES`].
-pub(super) fn strictness(mode: &str) -> Option<usize> {
+pub(crate) fn strictness(mode: &str) -> Option<usize> {
     SSL_MODES.iter().position(|known| known.eq_ignore_ascii_case(mode))
 }

@@ -26,17 +26,17 @@ const DRIVER_METHODS: [&str; 4] = ["scram-sha-256", "md5", "password", "none"];
 const OTHER_METHODS: [&str; 3] = ["gss", "sspi", "oauth"];
 
 /// Where to connect, and how.
-pub(super) struct Target {
-    pub(super) parameters: Parameters,
+pub(crate) struct Target {
+    pub(crate) parameters: Parameters,
     /// Never empty.
-    pub(super) hosts: Vec<Host>,
+    pub(crate) hosts: Vec<Host>,
     user: String,
     /// False if the last login had to omit the client certificate; so must a cancel request.
-    pub(super) accepts_certificate: AtomicBool,
+    pub(crate) accepts_certificate: AtomicBool,
 }
 
 impl Target {
-    pub(super) fn new(text: &str, environment: &Environment) -> Result<Self, Error> {
+    pub(crate) fn new(text: &str, environment: &Environment) -> Result<Self, Error> {
         let parameters = Parameters::resolve(text, environment)?;
         let hosts = Host::list(&parameters)?;
         let user = parameters.text("user").map(str::to_owned).or_else(|| whoami::username().ok());
@@ -61,20 +61,20 @@ impl Target {
     }
 
     /// Host, port and database, for messages.
-    pub(super) fn place(&self, host: &Host) -> String {
+    pub(crate) fn place(&self, host: &Host) -> String {
         format!("{host}/{}", self.dbname())
     }
 
-    pub(super) fn application_name(&self) -> &str {
+    pub(crate) fn application_name(&self) -> &str {
         let names = ["application_name", "fallback_application_name"];
         names.iter().find_map(|name| self.parameters.text(name)).unwrap_or("postrider")
     }
 
-    pub(super) fn connect_timeout(&self) -> Duration {
+    pub(crate) fn connect_timeout(&self) -> Duration {
         self.seconds("connect_timeout", CONNECT_TIMEOUT_SECONDS)
     }
 
-    pub(super) fn balances_load(&self) -> bool {
+    pub(crate) fn balances_load(&self) -> bool {
         self.parameters.text("load_balance_hosts") == Some("random")
     }
 
@@ -98,7 +98,7 @@ impl Target {
     }
 
     /// Reads the certificate files, if the host may use TLS.
-    pub(super) fn tls(&self, host: &Host, with_certificate: bool) -> Result<tls::Connector, Error> {
+    pub(crate) fn tls(&self, host: &Host, with_certificate: bool) -> Result<tls::Connector, Error> {
         match self.ssl_mode(host) {
             SslMode::Disable => Ok(tls::unused_connector()),
             _ => tls::connector(&self.parameters, with_certificate),
@@ -106,7 +106,7 @@ impl Target {
     }
 
     /// Reads the password file, unless a password was given.
-    pub(super) fn config(&self, host: &Host) -> Config {
+    pub(crate) fn config(&self, host: &Host) -> Config {
         let (mut config, parameters) = (Config::new(), &self.parameters);
         config.host(&host.name).port(host.port).user(&self.user).dbname(self.dbname());
         if let Some(address) = host.address {

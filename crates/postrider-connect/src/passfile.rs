@@ -8,7 +8,7 @@ use super::environment::{decode, read_private_file};
 use super::warn_once;
 
 /// The password of the first line that matches host, port, database and user.
-pub(super) fn look_up(path: &Path, wanted: [&str; 4]) -> Option<Vec<u8>> {
+pub(crate) fn look_up(path: &Path, wanted: [&str; 4]) -> Option<Vec<u8>> {
     if !path.exists() {
         return None;
     }

@@ -12,9 +12,9 @@ use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKey
 use rustls::sign::CertifiedKey;
 
 use crate::Error;
-use crate::connect::environment::{read_file, read_private_file};
-use crate::connect::parameters::Parameters;
-use crate::connect::{misconfigured, warn_once};
+use crate::environment::{read_file, read_private_file};
+use crate::parameters::Parameters;
+use crate::{misconfigured, warn_once};
 
 /// A file and the parameter that it belongs to.
 struct File<'a>(&'static str, &'a Path);

@@ -13,17 +13,17 @@ const DEFAULT_PORT: u16 = 5432;
 
 /// One server to try.
 #[derive(Clone)]
-pub(super) struct Host {
+pub(crate) struct Host {
     /// A host name, an IP address, or the directory of a Unix socket.
-    pub(super) name: String,
+    pub(crate) name: String,
     /// Used instead of a DNS look-up of the name.
-    pub(super) address: Option<IpAddr>,
-    pub(super) port: u16,
+    pub(crate) address: Option<IpAddr>,
+    pub(crate) port: u16,
 }
 
 impl Host {
     /// Returns at least one host.
-    pub(super) fn list(parameters: &Parameters) -> Result<Vec<Self>, Error> {
+    pub(crate) fn list(parameters: &Parameters) -> Result<Vec<Self>, Error> {
         let [names, addresses, ports] = ["host", "hostaddr", "port"].map(|name| {
             let entries = parameters.text(name).into_iter().flat_map(|list| list.split(','));
             entries.map(str::trim).collect::<Vec<_>>()
@@ -70,12 +70,12 @@ impl Host {
         Ok(Self { name: name.to_owned(), address, port })
     }
 
-    pub(super) fn is_socket(&self) -> bool {
+    pub(crate) fn is_socket(&self) -> bool {
         cfg!(unix) && self.name.starts_with('/')
     }
 
     /// The password file calls the default socket `localhost`.
-    pub(super) fn name_in_passfile(&self) -> &str {
+    pub(crate) fn name_in_passfile(&self) -> &str {
         if self.name == default_host() { "localhost" } else { &self.name }
     }
 }

@@ -9,7 +9,7 @@ use super::environment::Environment;
 use super::keywords::KEYWORDS;
 use super::parameters::Parameters;
 use super::target::Target;
-use crate::{Database, ErrorKind};
+use crate::{ErrorKind, Server};
 
 fn environment(variables: &str) -> Environment {
     let pairs = variables.split(' ').filter_map(|pair| pair.split_once('='));
@@ -140,9 +140,9 @@ fn refusals_name_the_cause_and_no_part_of_the_password() {
         ("host=a,b port=1,2,3", "", "number of hosts"),
         ("host=h connect_timeout=5s", "", "integer"),
     ] {
-        let error = Database::in_environment(text, &environment(variables)).expect_err(text);
+        let error = Server::in_environment(text, &environment(variables)).expect_err(text);
         let shown = format!("{error:?}");
-        assert_eq!(error.kind(), ErrorKind::Configuration, "{text}");
+        assert_eq!(error.0.kind, ErrorKind::Configuration, "{text}");
         assert!(shown.contains(expected) && !shown.contains("Geheim"), "{text}: {shown}");
     }
 }
@@ -176,10 +176,10 @@ proptest! {
             format!("postgres://h:1/d?user=u&password={password}"),
             format!("host=h password={password} user=u"),
         ] {
-            let result = Database::without_environment(&text);
+            let result = Server::without_environment(&text);
             prop_assert!(!format!("{result:?}").contains("Zq"), "{text}: {result:?}");
-            if let Ok(database) = result {
-                prop_assert!(database.target.hosts.iter().all(|host| host.name == "h"), "{text}");
+            if let Ok(server) = result {
+                prop_assert!(server.target.hosts.iter().all(|host| host.name == "h"), "{text}");
             }
         }
     }
@@ -194,8 +194,8 @@ fn fuzzed_connection_strings_are_parsed_or_refused() {
         "Host=h;Port=1;Username=u",
     ];
     postrider_fuzz::text(&examples, &|text| {
-        if let Ok(database) = Database::without_environment(text) {
-            assert!(!database.place().is_empty());
+        if let Ok(server) = Server::without_environment(text) {
+            assert!(!server.place().is_empty());
         }
     });
 }

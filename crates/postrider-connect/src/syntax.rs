@@ -13,10 +13,10 @@ const QUOTING: &str = "quote values with spaces, and escape ' and \\ in them: pa
 const MAX_BYTES: usize = 64 * 1024;
 
 /// A keyword and its value. Values are bytes because a password need not be UTF-8.
-pub(super) type Pair = (String, Vec<u8>);
+pub(crate) type Pair = (String, Vec<u8>);
 
 /// Returns the parameters. Of two with the same name, the later takes precedence.
-pub(super) fn parse(input: &str) -> Result<Vec<Pair>, Error> {
+pub(crate) fn parse(input: &str) -> Result<Vec<Pair>, Error> {
     if input.len() > MAX_BYTES {
         return Err(malformed("it is longer than 64 KiB", EXAMPLE));
     }

@@ -13,15 +13,15 @@ use crate::Error;
 const SYSTEM_DIRECTORIES: [&str; 3] = ["/etc/postgresql-common", "/etc/sysconfig/pgsql", "/etc"];
 
 /// One line of a service's section.
-pub(super) struct Entry {
-    pub(super) keyword: &'static Keyword,
-    pub(super) value: Vec<u8>,
+pub(crate) struct Entry {
+    pub(crate) keyword: &'static Keyword,
+    pub(crate) value: Vec<u8>,
     /// The file and the line number.
-    pub(super) origin: String,
+    pub(crate) origin: String,
 }
 
 /// The entries of a service, from the user's file or else from the system's.
-pub(super) fn look_up(service: &str, environment: &Environment) -> Result<Vec<Entry>, Error> {
+pub(crate) fn look_up(service: &str, environment: &Environment) -> Result<Vec<Entry>, Error> {
     let in_home = environment.home.as_ref().map(|home| home.join(".pg_service.conf"));
     let of_user = environment.path("PGSERVICEFILE").or(in_home.filter(|path| path.exists()));
     let directories = match environment.path("PGSYSCONFDIR") {

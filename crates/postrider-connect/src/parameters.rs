@@ -19,13 +19,13 @@ struct Value {
 }
 
 /// Validated parameters by their libpq keywords.
-pub(super) struct Parameters {
+pub(crate) struct Parameters {
     values: BTreeMap<&'static str, Value>,
     home: Option<PathBuf>,
 }
 
 impl Parameters {
-    pub(super) fn resolve(text: &str, environment: &Environment) -> Result<Self, Error> {
+    pub(crate) fn resolve(text: &str, environment: &Environment) -> Result<Self, Error> {
         let mut parameters = Self { values: BTreeMap::new(), home: environment.home.clone() };
         let minimum_mode = parameters.read_string(text)?;
         let is_blank = parameters.values.is_empty();
@@ -142,29 +142,29 @@ impl Parameters {
     }
 
     /// An error about a parameter that says where the parameter was set.
-    pub(super) fn invalid(&self, name: &str, problem: &str, hint: &str) -> Error {
+    pub(crate) fn invalid(&self, name: &str, problem: &str, hint: &str) -> Error {
         let origin = self.values.get(name).map(|value| format!(" in {}", value.origin));
         misconfigured(format!("`{name}`{} {problem}", origin.unwrap_or_default()), hint)
             .with_field(name)
     }
 
     /// An empty value selects the built-in default.
-    pub(super) fn bytes(&self, name: &str) -> Option<&[u8]> {
+    pub(crate) fn bytes(&self, name: &str) -> Option<&[u8]> {
         debug_assert!(keywords::find(name).is_some(), "{name} is not a keyword");
         self.values.get(name).map(|value| value.bytes.as_slice()).filter(|bytes| !bytes.is_empty())
     }
 
-    pub(super) fn text(&self, name: &str) -> Option<&str> {
+    pub(crate) fn text(&self, name: &str) -> Option<&str> {
         str::from_utf8(self.bytes(name)?).ok()
     }
 
     /// A negative number counts as unset.
-    pub(super) fn number(&self, name: &str) -> Option<u32> {
+    pub(crate) fn number(&self, name: &str) -> Option<u32> {
         self.text(name)?.trim().parse().ok()
     }
 
     /// The file that a parameter names, or else `default` in the home directory if it exists.
-    pub(super) fn file(&self, name: &str, default: &str) -> Option<PathBuf> {
+    pub(crate) fn file(&self, name: &str, default: &str) -> Option<PathBuf> {
         match self.text(name) {
             Some(path) => Some(path.into()),
             None => Some(self.home.as_ref()?.join(default)).filter(|path| path.exists()),
@@ -172,20 +172,20 @@ impl Parameters {
     }
 
     /// Whether a client certificate is presented only because it is in the home directory.
-    pub(super) fn uses_default_certificate(&self) -> bool {
+    pub(crate) fn uses_default_certificate(&self) -> bool {
         self.text("sslcert").is_none() && self.client_certificate().is_some()
     }
 
-    pub(super) fn client_certificate(&self) -> Option<PathBuf> {
+    pub(crate) fn client_certificate(&self) -> Option<PathBuf> {
         let path = self.file("sslcert", ".postgresql/postgresql.crt");
         path.filter(|_| self.text("sslcertmode") != Some("disable"))
     }
 
-    pub(super) fn ssl_mode(&self) -> &str {
+    pub(crate) fn ssl_mode(&self) -> &str {
         self.text("sslmode").unwrap_or("prefer")
     }
 
-    pub(super) fn requires_tls(&self) -> bool {
+    pub(crate) fn requires_tls(&self) -> bool {
         strictness(self.ssl_mode()) >= strictness("require")
     }
 }

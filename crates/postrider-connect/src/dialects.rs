@@ -6,7 +6,7 @@ use super::keywords::{self, KEYWORDS, SSL_MODES};
 use super::syntax::Pair;
 
 /// What a foreign parameter means here.
-pub(super) enum Meaning {
+pub(crate) enum Meaning {
     /// Another name for this keyword.
     Alias(&'static str),
     /// This keyword with this value.
@@ -48,7 +48,7 @@ fn normalize(name: &str) -> String {
 }
 
 /// The meaning of a parameter, or `None` if no known driver has it.
-pub(super) fn translate(name: &str, value: &str) -> Option<Meaning> {
+pub(crate) fn translate(name: &str, value: &str) -> Option<Meaning> {
     use Meaning::{Alias, Ignored, Irrelevant, MinimumSslMode, Refused, Setting};
     let (name, value) = (normalize(name), value.to_ascii_lowercase());
     Some(match (name.as_str(), value.as_str()) {
@@ -99,7 +99,7 @@ pub(super) fn translate(name: &str, value: &str) -> Option<Meaning> {
 }
 
 /// In a JDBC URL, `ssl=true` without `sslmode` verifies the server. For libpq it only encrypts.
-pub(super) fn with_jdbc_tls(mut pairs: Vec<Pair>) -> Vec<Pair> {
+pub(crate) fn with_jdbc_tls(mut pairs: Vec<Pair>) -> Vec<Pair> {
     let is_decided = pairs.iter().any(|(name, value)| {
         normalize(name) == "sslmode"
             || (name == "sslfactory" && value.ends_with(b".NonValidatingFactory"))
@@ -113,7 +113,7 @@ pub(super) fn with_jdbc_tls(mut pairs: Vec<Pair>) -> Vec<Pair> {
 }
 
 /// Whether the text looks like `Host=db;Username=app`.
-pub(super) fn uses_semicolons(text: &str) -> bool {
+pub(crate) fn uses_semicolons(text: &str) -> bool {
     let Some((first, rest)) = text.split_once(';') else { return false };
     let Some((name, value)) = first.split_once('=') else { return false };
     // In libpq's form, a semicolon can be part of a password or of a quoted value.

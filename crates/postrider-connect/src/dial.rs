@@ -5,33 +5,97 @@
 //! because of an alert about the client certificate.
 
 use std::error::Error as _;
+use std::hash::{BuildHasher as _, RandomState};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use tokio_postgres::config::SslMode;
 use tokio_postgres::tls::MakeTlsConnect;
-use tokio_postgres::{CancelToken, Client, Config, Socket};
+use tokio_postgres::{CancelToken, Client, Config, SimpleQueryMessage, Socket};
 
+use super::environment::Environment;
 use super::hosts::Host;
 use super::target::Target;
-use super::{only_text, refusal, tls, warn_once};
-use crate::{Database, Error, ErrorKind};
+use super::{refusal, tls, warn_once};
+use crate::{Error, ErrorKind};
 
 type TlsStream = <tls::Connector as MakeTlsConnect<Socket>>::Stream;
-pub(super) type Connection = tokio_postgres::Connection<Socket, TlsStream>;
+/// The half of a connection that the caller must poll.
+pub type Connection = tokio_postgres::Connection<Socket, TlsStream>;
 
-impl Database {
-    /// Connects to the first suitable host.
-    pub(super) async fn dial(&self) -> Result<(Client, Connection), Error> {
+/// A database on one of several hosts, and how to log in to it. Cheap to clone.
+#[derive(Clone)]
+pub struct Server {
+    pub(crate) target: Arc<Target>,
+}
+
+impl std::fmt::Debug for Server {
+    /// Shows the address, never the password.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("Server").field(&self.place()).finish()
+    }
+}
+
+impl Server {
+    /// Reads a URL or a `keyword=value` string, and completes it from the process's environment.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Configuration`] when a parameter is malformed or unsupported, a certificate
+    /// cannot be read, or TLS is required in a build without the feature `tls`.
+    pub fn new(text: &str) -> Result<Self, Error> {
+        Self::in_environment(text, &Environment::of_process())
+    }
+
+    /// Like [`Server::new`], but ignores the `PG*` variables and the home directory.
+    ///
+    /// # Errors
+    /// See [`Server::new`].
+    pub fn without_environment(text: &str) -> Result<Self, Error> {
+        Self::in_environment(text, &Environment::default())
+    }
+
+    pub(crate) fn in_environment(text: &str, environment: &Environment) -> Result<Self, Error> {
+        Ok(Self { target: Arc::new(Target::new(text, environment)?) })
+    }
+
+    /// Returns the first host, its port and the database, as `host:port/database`. Safe to print.
+    #[must_use]
+    pub fn place(&self) -> String {
+        self.target.place(&self.target.hosts[0])
+    }
+
+    /// Returns the port of the first host.
+    #[must_use]
+    pub fn port(&self) -> u16 {
+        self.target.hosts[0].port
+    }
+
+    /// Returns the name that the parameters give to connections.
+    #[must_use]
+    pub fn application_name(&self) -> &str {
+        self.target.application_name()
+    }
+
+    /// Builds the error for a connection that has stopped answering.
+    #[must_use]
+    pub fn timed_out(&self) -> Error {
+        refusal::timed_out(&self.place())
+    }
+
+    /// Connects to the first suitable host, under the application name `name`.
+    ///
+    /// # Errors
+    /// That of a host which refused the login, or else one for all hosts.
+    pub async fn connect(&self, name: &str) -> Result<(Client, Connection), Error> {
         let mut hosts: Vec<&Host> = self.target.hosts.iter().collect();
         if self.target.balances_load() {
-            hosts.sort_by_cached_key(|_| uuid::Uuid::new_v4());
+            hosts.sort_by_cached_key(|_| RandomState::new().hash_one(()));
         }
         let mut errors = Vec::new();
         for host in hosts {
             // A host may accept the connection and then stay silent.
-            let attempt = Box::pin(self.dial_host(host));
+            let attempt = Box::pin(self.dial_host(host, name));
             match tokio::time::timeout(self.target.connect_timeout(), attempt).await {
                 Ok(Ok(connected)) => return Ok(connected),
                 Ok(Err(error)) => errors.push(error),
@@ -41,17 +105,19 @@ impl Database {
         Err(refusal::of_all_hosts(errors))
     }
 
-    async fn dial_host(&self, host: &Host) -> Result<(Client, Connection), Error> {
+    async fn dial_host(&self, host: &Host, name: &str) -> Result<(Client, Connection), Error> {
         let place = self.target.place(host);
-        let (client, mut connection) = self.log_in(host, &place).await?;
+        let (client, mut connection) = self.log_in(host, &place, name).await?;
         if let Some(role @ ("primary" | "standby")) =
             self.target.parameters.text("target_session_attrs")
         {
             let in_recovery = tokio::select! {
-                row = only_text(&client, include_str!("../../sql/session/in_recovery.sql")) => row?,
+                rows = client.simple_query(include_str!("in_recovery.sql")) => {
+                    rows.map_err(|error| refusal::explain(&place, error))?.iter().any(is_true)
+                }
                 _ = &mut connection => return Err(refusal::no_answer(&place, "connection closed")),
             };
-            if (in_recovery.as_deref() == Some("t")) != (role == "standby") {
+            if in_recovery != (role == "standby") {
                 return Err(refusal::unsuitable(&place, &format!("it is not a {role}")));
             }
         }
@@ -60,11 +126,16 @@ impl Database {
 
     /// Logs in. The default client certificate may be meant for another server, so a second attempt
     /// omits it.
-    async fn log_in(&self, host: &Host, place: &str) -> Result<(Client, Connection), Error> {
+    async fn log_in(
+        &self,
+        host: &Host,
+        place: &str,
+        name: &str,
+    ) -> Result<(Client, Connection), Error> {
         let mut with_certificate = true;
         loop {
             let (mut config, tls) = read_files(&self.target, host, with_certificate).await?;
-            config.application_name(&self.application_name);
+            config.application_name(name);
             let error = match connect(config, tls, place).await {
                 Ok(connected) => {
                     self.target.accepts_certificate.store(with_certificate, Ordering::Relaxed);
@@ -92,14 +163,21 @@ impl Database {
     }
 
     /// Sends a cancel request. The token knows its host; all TCP hosts share their TLS settings.
-    pub(super) async fn send_cancel(&self, token: CancelToken) -> Result<(), Error> {
+    ///
+    /// # Errors
+    /// When the request cannot be sent. There is no confirmation.
+    pub async fn cancel(&self, token: CancelToken) -> Result<(), Error> {
         let with_certificate = self.target.accepts_certificate.load(Ordering::Relaxed);
         let tls = match self.target.hosts.iter().find(|host| !host.is_socket()) {
             Some(host) => read_files(&self.target, host, with_certificate).await?.1,
             None => tls::unused_connector(),
         };
-        Ok(token.cancel_query(tls).await?)
+        token.cancel_query(tls).await.map_err(|error| refusal::explain(&self.place(), error))
     }
+}
+
+fn is_true(message: &SimpleQueryMessage) -> bool {
+    matches!(message, SimpleQueryMessage::Row(row) if row.get(0) == Some("t"))
 }
 
 async fn read_files(
