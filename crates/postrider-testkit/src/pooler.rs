@@ -4,11 +4,12 @@
 //! the process and deletes its files.
 
 use crate::{url, wait_until};
+use postrider_harness::Process;
 use std::io::Write as _;
 use std::net::TcpListener;
 use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::time::Duration;
 use tokio::net::TcpStream;
 
@@ -38,7 +39,7 @@ const START_TIMEOUT: Duration = Duration::from_secs(20);
 pub struct Pooler {
     directory: PathBuf,
     port: u16,
-    child: Child,
+    child: Process,
 }
 
 impl Pooler {
@@ -76,7 +77,7 @@ impl Pooler {
         let mut file = std::fs::File::create(file).expect("a new directory can be written");
         file.write_all(settings.as_bytes()).expect("a new file can be written");
         let child = launch(&directory);
-        let mut pooler = Self { directory, port, child };
+        let pooler = Self { directory, port, child };
         pooler.wait_ready().await;
         pooler
     }
@@ -96,23 +97,17 @@ impl Pooler {
     ///
     /// When it does not come up again.
     pub async fn restart(&mut self) {
-        self.stop();
+        self.child.kill().await;
         self.child = launch(&self.directory);
         self.wait_ready().await;
     }
 
-    fn stop(&mut self) {
-        // Both calls fail only if the process has already exited.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-
-    async fn wait_ready(&mut self) {
-        let (port, directory, child) = (self.port, &self.directory, &mut self.child);
+    async fn wait_ready(&self) {
+        let (port, child) = (self.port, &self.child);
         wait_until("PgBouncer accepts connections", START_TIMEOUT, async || {
-            if let Ok(Some(status)) = child.try_wait() {
-                let log = std::fs::read_to_string(directory.join("log")).unwrap_or_default();
-                panic!("PgBouncer exited with {status}: {log}");
+            if !child.is_running() {
+                let exit = child.exit().await;
+                panic!("PgBouncer exited with {}: {}", exit.status, exit.last_lines);
             }
             TcpStream::connect(("127.0.0.1", port)).await.map_err(|error| error.to_string())
         })
@@ -122,24 +117,21 @@ impl Pooler {
 
 impl Drop for Pooler {
     fn drop(&mut self) {
-        self.stop();
         // Best effort: any leftovers are in the temporary directory.
         let _ = std::fs::remove_dir_all(&self.directory);
     }
 }
 
-fn launch(directory: &std::path::Path) -> Child {
-    let log = std::fs::File::create(directory.join("log")).expect("the directory is ours");
+fn launch(directory: &std::path::Path) -> Process {
     let mut command = Command::new(program());
-    command.arg(directory.join("pgbouncer.ini")).stdin(Stdio::null()).stdout(Stdio::null());
-    command.stderr(Stdio::from(log));
+    command.arg(directory.join("pgbouncer.ini"));
     if nix::unistd::geteuid().is_root() {
         // PgBouncer does not run as root. Its configuration file is world-readable.
         let nobody = nix::unistd::User::from_name("nobody").ok().flatten();
         let nobody = nobody.expect("every system has the user nobody");
         command.uid(nobody.uid.as_raw()).gid(nobody.gid.as_raw());
     }
-    command.spawn().expect("PgBouncer was found a moment ago")
+    Process::start(&mut command).expect("PgBouncer was found a moment ago").0
 }
 
 /// Finds the PgBouncer executable.

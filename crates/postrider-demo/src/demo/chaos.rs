@@ -101,7 +101,7 @@ impl Chaos {
             let (number, name, pid) = supervisor.roster().swap_remove(index);
             let running = held_jobs(client, &statement, &name).await?.jobs.len();
             if running >= kill_threshold(started.elapsed()) {
-                supervisor.kill(index).await?;
+                supervisor.kill(index).await;
                 self.await_gone(client, &name).await?;
                 let held = held_jobs(client, &statement, &name).await?;
                 self.log_kill(client, number, pid, &held).await?;

@@ -4,13 +4,13 @@
 //! Workers never outlive the demo, because they exit when the pipe on their standard input closes.
 //! Terminal signals reach only the demo, which then stops the workers.
 
-use std::collections::VecDeque;
-use std::process::{ExitStatus, Stdio};
-use std::sync::{Arc, Mutex};
+use std::process::ExitStatus;
+use std::sync::Arc;
 use std::time::Duration;
 
+use postrider_harness::{Pipes, Process};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
-use tokio::process::{Child, Command};
+use tokio::process::{ChildStdin, Command};
 
 use super::db::DemoDb;
 use super::failure::Failure;
@@ -23,8 +23,6 @@ const START_MAX: Duration = Duration::from_secs(60);
 const STOP_MAX: Duration = Duration::from_secs(15);
 /// How many unexpected worker exits the demo tolerates.
 const DEATHS_MAX: u32 = 3;
-/// How many trailing lines of a worker's standard error are kept.
-const OUTPUT_LINES_MAX: usize = 8;
 
 /// The worker processes.
 pub(super) struct Supervisor {
@@ -40,8 +38,9 @@ struct Worker {
     number: usize,
     /// Starts at 1 and increases with each restart.
     generation: u32,
-    child: Child,
-    last_output: Arc<Mutex<VecDeque<String>>>,
+    process: Process,
+    /// The worker stops when this is closed.
+    input: ChildStdin,
 }
 
 impl Worker {
@@ -51,12 +50,7 @@ impl Worker {
     }
 
     fn pid(&self) -> u32 {
-        self.child.id().unwrap_or_default()
-    }
-
-    fn last_output(&self) -> String {
-        let tail = self.last_output.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-        tail.iter().cloned().collect::<Vec<_>>().join("\n")
+        self.process.pid()
     }
 }
 
@@ -82,31 +76,22 @@ impl Supervisor {
         let name = format!("worker-{number}.{generation}");
         let mut command = Command::new(std::env::current_exe()?);
         self.db.pass_to(&mut command);
-        let mut child = command
+        command
             .args(["demo", "--worker", &name, "--seed", &self.seed.to_string()])
             .env(APPLICATION_NAME, self.db.application(&name))
             .env(MASTER_KEY, self.db.master_key())
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
-            .process_group(0)
-            .kill_on_drop(true)
-            .spawn()?;
-        let last_output = Arc::new(Mutex::new(VecDeque::new()));
-        if let Some(errors) = child.stderr.take() {
-            tokio::spawn(capture_stderr(errors, Arc::clone(&last_output)));
-        }
-        let output = child.stdout.take();
-        let mut worker = Worker { number, generation, child, last_output };
+            .process_group(0);
+        let (process, Pipes { input, output, .. }) = Process::start(command.as_std_mut())?;
+        let worker = Worker { number, generation, process, input };
         let ready = async {
-            let mut lines = BufReader::new(output?).lines();
+            let mut lines = BufReader::new(output).lines();
             lines.next_line().await.ok().flatten().filter(|line| line == READY)
         };
         match tokio::time::timeout(START_MAX, ready).await {
             Ok(Some(_)) => Ok(worker),
             Ok(None) => {
-                let _ = tokio::time::timeout(STOP_MAX, worker.child.wait()).await;
-                let tail = worker.last_output();
+                worker.process.ends_within(STOP_MAX).await;
+                let tail = worker.process.exit().await.last_lines;
                 Err(Failure::new(format!("worker {number} did not start: {tail}")))
             }
             Err(_) => {
@@ -122,8 +107,8 @@ impl Supervisor {
     }
 
     /// Kills a worker with SIGKILL and waits for it to exit.
-    pub(super) async fn kill(&mut self, index: usize) -> Result<(), Failure> {
-        Ok(self.workers[index].child.kill().await?)
+    pub(super) async fn kill(&self, index: usize) {
+        self.workers[index].process.kill().await;
     }
 
     /// Starts a new process to replace a worker that has exited.
@@ -138,14 +123,15 @@ impl Supervisor {
     /// Replaces workers that exited unexpectedly.
     pub(super) async fn check(&mut self) -> Result<(), Failure> {
         for index in 0..self.workers.len() {
-            let worker = &mut self.workers[index];
-            let pid = worker.pid();
-            let Some(status) = worker.child.try_wait()? else { continue };
-            let number = worker.number;
-            let tail = worker.last_output();
+            let worker = &self.workers[index];
+            if worker.process.is_running() {
+                continue;
+            }
+            let (number, pid, exit) = (worker.number, worker.pid(), worker.process.exit().await);
+            let tail = exit.last_lines;
             let report = format!(
                 "Worker {number} (pid {pid}) ended unexpectedly ({}). Last output:\n{}",
-                describe_exit(status),
+                describe_exit(exit.status),
                 if tail.is_empty() { "(none)" } else { &tail }
             );
             self.deaths += 1;
@@ -159,14 +145,14 @@ impl Supervisor {
     }
 
     /// Stops all workers gracefully by closing their standard input.
-    pub(super) async fn stop(mut self) {
-        for worker in &mut self.workers {
-            drop(worker.child.stdin.take());
-        }
-        for worker in &mut self.workers {
-            if tokio::time::timeout(STOP_MAX, worker.child.wait()).await.is_err() {
-                self.view.print(&format!("Worker {} did not stop; killing it.", worker.number));
-                let _ = worker.child.kill().await;
+    pub(super) async fn stop(self) {
+        let close = |Worker { number, process, input, .. }| {
+            drop(input);
+            (number, process)
+        };
+        for (number, process) in Vec::from_iter(self.workers.into_iter().map(close)) {
+            if !process.ends_within(STOP_MAX).await {
+                self.view.print(&format!("Worker {number} did not stop; it was killed."));
             }
         }
     }
@@ -179,17 +165,5 @@ fn describe_exit(status: ExitStatus) -> String {
         (Some(code), _) => format!("exit code {code}"),
         (None, Some(signal)) => format!("signal {signal}"),
         (None, None) => "unknown".into(),
-    }
-}
-
-/// Keeps the last lines that a worker writes.
-async fn capture_stderr(errors: tokio::process::ChildStderr, tail: Arc<Mutex<VecDeque<String>>>) {
-    let mut lines = BufReader::new(errors).lines();
-    while let Ok(Some(line)) = lines.next_line().await {
-        let mut tail = tail.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-        if tail.len() == OUTPUT_LINES_MAX {
-            tail.pop_front();
-        }
-        tail.push_back(line);
     }
 }
