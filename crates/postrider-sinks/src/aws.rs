@@ -4,6 +4,7 @@
 //! `.fifo` gets a message group and a deduplication id with each message.
 
 mod arn;
+mod config;
 mod credentials;
 mod errors;
 mod message;
@@ -126,8 +127,8 @@ impl<A: Api> Aws<A> {
     fn open(settings: &Settings) -> Result<Self, Invalid> {
         let arn = Arn::parse::<A>(settings.text(A::DESTINATION.name))?;
         let variables = [A::ENDPOINT_VARIABLE, "AWS_ENDPOINT_URL"];
-        let endpoint =
-            Endpoint::of(settings, &variables, arn.endpoint(), |host| arn.is_served_by(host))?;
+        let default = config::endpoint(&arn, settings.text(PROFILE.name));
+        let endpoint = Endpoint::of(settings, &variables, default, |host| arn.is_served_by(host))?;
         let source = Source::of(settings)?;
         if !endpoint.is_trusted && !matches!(source, Source::Keys(_)) {
             let problem = format!(

@@ -11,7 +11,7 @@ pub fn sqs() -> SinkType {
     aws::sink_type::<Sqs>("Sends to an Amazon SQS queue, standard or FIFO.")
 }
 
-struct Sqs;
+pub(crate) struct Sqs;
 
 impl Api for Sqs {
     const SERVICE: &str = "sqs";

@@ -98,8 +98,10 @@ impl Arn {
     }
 
     /// Returns the region's endpoint, unless the partition is unknown.
-    pub(super) fn endpoint(&self) -> Option<String> {
-        Some(format!("https://{}.{}.{}", self.service, self.region, self.domain()?))
+    pub(super) fn endpoint(&self, needs_fips: bool) -> Option<String> {
+        // The ordinary endpoints of GovCloud comply already.
+        let fips = if needs_fips && !self.region.starts_with("us-gov-") { "-fips" } else { "" };
+        Some(format!("https://{}{fips}.{}.{}", self.service, self.region, self.domain()?))
     }
 
     /// Returns whether the service runs at `host` in this region. The domain alone proves nothing,

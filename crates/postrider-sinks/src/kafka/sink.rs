@@ -109,11 +109,17 @@ impl Kafka {
             .key(event.key.as_bytes())
             .payload(&message.body)
             .headers(headers);
-        kafka.send(record).map_err(|(error, _)| match error.rdkafka_error_code() {
-            Some(code) if is_too_large(code) => too_large(&topic, code),
-            Some(code) => Outcome::Retry(code.to_string()),
-            None => Outcome::Retry(error.to_string()),
-        })
+        let Err((error, record)) = kafka.send(record) else { return Ok(()) };
+        match error.rdkafka_error_code() {
+            Some(code) if is_too_large(code) => Err(too_large(&topic, code)),
+            Some(RDKafkaErrorCode::QueueFull) | None => Err(Outcome::Retry(error.to_string())),
+            // The client refuses at once what it has learnt, such as that a topic is missing.
+            Some(code) => {
+                let Report { index, to } = *record.delivery_opaque;
+                let _ = to.send((index, Err(code)));
+                Ok(())
+            }
+        }
     }
 
     /// Sends the events at `indexes` and records their outcomes.
@@ -148,6 +154,10 @@ impl Kafka {
                     published.is_reusable = false;
                     let error = format!("not authorized to write to the topic `{}`", topic());
                     answers.unreachable(index, error);
+                }
+                Err(_) if may_not_produce(kafka) => {
+                    published.is_reusable = false;
+                    published.outage = Some("not authorized to write to any topic".to_owned());
                 }
                 Err(code) => {
                     published.is_reusable = false;
@@ -194,7 +204,10 @@ impl Sink for Kafka {
 
     fn check(&self) -> BoxFuture<'_, Result<String, HandlerError>> {
         Box::pin(async move {
-            let (kafka, topic) = (self.kafka()?, self.topic.fixed().map(str::to_owned));
+            // A producer's request for a topic's metadata would create the topic.
+            let mut config = server::config(&self.settings)?;
+            let kafka = KafkaClient::open(config.set("allow.auto.create.topics", "false"))?;
+            let topic = self.topic.fixed().map(str::to_owned);
             let found =
                 tokio::task::spawn_blocking(move || describe_cluster(&kafka, topic.as_deref()));
             found.await?
@@ -224,6 +237,11 @@ fn describe_cluster(kafka: &KafkaClient, topic: Option<&str>) -> Result<String, 
             Err(format!("{cluster}: the topic `{topic}`: {problem}").into())
         }
     }
+}
+
+/// Returns whether the brokers refused the client a producer id, which fails every record.
+fn may_not_produce(kafka: &KafkaClient) -> bool {
+    matches!(kafka.client().fatal_error(), Some((RDKafkaErrorCode::ClusterAuthorizationFailed, _)))
 }
 
 fn is_too_large(code: RDKafkaErrorCode) -> bool {

@@ -75,6 +75,8 @@ pub(super) struct Link {
     client: AsyncClient,
     events: EventLoop,
     used_at: Instant,
+    has_answered: bool,
+    is_closed: bool,
     /// The broker's maximum packet size in bytes.
     pub(super) packet_bytes_max: usize,
 }
@@ -91,7 +93,14 @@ impl Link {
         };
         let limit = accepted.properties.and_then(|properties| properties.max_packet_size);
         let packet_bytes_max = limit.map_or(PACKET_BYTES_MAX, |limit| limit as usize);
-        Ok(Self { client, events, used_at: Instant::now(), packet_bytes_max })
+        Ok(Self {
+            client,
+            events,
+            used_at: Instant::now(),
+            has_answered: false,
+            is_closed: false,
+            packet_bytes_max,
+        })
     }
 
     /// Returns whether the connection was used recently enough to reuse.
@@ -119,12 +128,14 @@ impl Link {
             let Ok(event) = timeout(RESPONSE_TIMEOUT, self.events.poll()).await else {
                 return Err("timed out waiting for the broker's acknowledgement".into());
             };
+            self.is_closed = event.is_err();
             match event? {
                 // The client assigns packet ids in the order that messages were queued.
                 Event::Outgoing(Outgoing::Publish(number)) => {
                     waiting.extend(unsent.pop_front().map(|index| (number, index)));
                 }
                 Event::Incoming(Packet::PubAck(answer)) => {
+                    self.has_answered = true;
                     if let Some(index) = waiting.remove(&answer.pkid) {
                         acknowledged(index, answer.reason);
                     }
@@ -134,5 +145,10 @@ impl Link {
         }
         self.used_at = Instant::now();
         Ok(())
+    }
+
+    /// Returns whether the connection was closed before the broker had answered any message.
+    pub(super) fn was_turned_away(&self) -> bool {
+        self.is_closed && !self.has_answered
     }
 }

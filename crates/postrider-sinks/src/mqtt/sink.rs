@@ -131,10 +131,20 @@ impl Sink for Mqtt {
                     Err(problem) => answers.set(index, Outcome::Discard(problem)),
                 }
             }
+            let sent: Vec<usize> = messages.iter().map(|(index, _)| *index).collect();
             let published =
                 link.publish(messages, |index, reason| self.record_outcome(answers, index, reason));
             *cached = match published.await {
                 Ok(()) => Some(link),
+                // RabbitMQ answers a missing permission by closing the connection.
+                Err(error) if link.was_turned_away() => {
+                    let link = answers.connected(Link::connect(&self.address, BATCH_MAX)).await;
+                    let error = format!("{error}; check that the user may publish to the topic");
+                    for index in sent.into_iter().filter(|_| link.is_some()) {
+                        answers.unreachable(index, error.clone());
+                    }
+                    link
+                }
                 Err(error) => {
                     let connecting = Link::connect(&self.address, BATCH_MAX);
                     answers.lost(&error.to_string(), connecting).await
@@ -147,7 +157,10 @@ impl Sink for Mqtt {
         Box::pin(async move {
             let link = Link::connect(&self.address, 1).await?;
             let bytes = link.packet_bytes_max;
-            Ok(format!("connected; the broker accepts messages of up to {bytes} bytes"))
+            Ok(format!(
+                "connected; the broker accepts messages of up to {bytes} bytes. MQTT cannot tell \
+                 whether the user may publish"
+            ))
         })
     }
 }

@@ -19,6 +19,8 @@ const TITLE: &str = "Pub/Sub";
 const DEFAULT_ENDPOINT: &str = "https://pubsub.googleapis.com";
 /// The variable with which `gcloud` replaces the endpoint.
 const ENDPOINT_VARIABLE: &str = "CLOUDSDK_API_ENDPOINT_OVERRIDES_PUBSUB";
+/// The variable with which Google's client libraries use an emulator, as `host:port`.
+const EMULATOR_VARIABLE: &str = "PUBSUB_EMULATOR_HOST";
 /// The permission that publishing needs.
 const PUBLISH: &str = "pubsub.topics.publish";
 /// The maximum number of messages per request.
@@ -43,6 +45,11 @@ pub(super) struct PubSub {
 impl PubSub {
     pub(super) fn open(settings: &Settings) -> Result<Self, Invalid> {
         let topic = Topic::parse(settings.text(TOPIC.name))?;
+        let settings = &mut settings.clone();
+        let emulator = std::env::var(EMULATOR_VARIABLE).unwrap_or_default();
+        if !emulator.is_empty() && settings.text("url").is_empty() {
+            settings.set("url", format!("http://{}", emulator.trim_start_matches("http://")));
+        }
         let default = Some(DEFAULT_ENDPOINT.to_owned());
         let endpoint = Endpoint::of(settings, &[ENDPOINT_VARIABLE], default, is_official)?;
         if settings.text(SOURCE_SETTING.name).len() > message::VALUE_BYTES_MAX {

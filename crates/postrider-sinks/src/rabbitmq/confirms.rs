@@ -18,6 +18,10 @@ const NOT_FOUND: u16 = 404;
 /// The reply code for an exchange that the user may not publish to.
 const ACCESS_REFUSED: u16 = 403;
 
+/// The error for a message that RabbitMQ answered with a nack.
+const NACK: &str = "RabbitMQ rejected the message (nack), as when a queue is full; any other bound \
+                    queue gets a copy with each attempt";
+
 /// The result of publishing one message.
 pub(super) type Confirmation = Result<(), Failure>;
 
@@ -26,8 +30,8 @@ pub(super) type Confirmation = Result<(), Failure>;
 pub(super) enum Failure {
     /// A retry may succeed.
     Transient(String),
-    /// No queue received the message: it is unroutable, the queues rejected it, or access was
-    /// denied.
+    /// The message is unroutable, access was denied, or a queue rejected it while others may have
+    /// kept it.
     Undeliverable(String),
     /// The connection was lost before the confirm arrived.
     Lost(String),
@@ -93,7 +97,7 @@ impl Confirms {
             let result = match (state.returned.remove(&id), accepted) {
                 (Some(reason), _) => Err(reason),
                 (None, true) => Ok(()),
-                (None, false) => Err("RabbitMQ rejected the message (nack)".to_owned()),
+                (None, false) => Err(NACK.to_owned()),
             };
             let _ = answer.send(result.map_err(Failure::Undeliverable));
         }

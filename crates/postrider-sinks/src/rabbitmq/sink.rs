@@ -278,12 +278,19 @@ impl Sink for RabbitMq {
             if !self.exchange.is_empty() {
                 let mut exchange = ExchangeDeclareArguments::new(&self.exchange, "topic");
                 let found = link.channel.exchange_declare(exchange.passive(true).finish()).await;
-                return report_existence(found.is_ok(), &server, "exchange", &self.exchange);
+                return report_existence(
+                    found.is_ok(),
+                    confirms,
+                    &server,
+                    "exchange",
+                    &self.exchange,
+                )
+                .await;
             }
             let Some(queue) = self.routing_key.fixed() else { return Ok(server) };
             let mut arguments = QueueDeclareArguments::new(queue);
             let found = link.channel.queue_declare(arguments.passive(true).finish()).await;
-            report_existence(found.is_ok() && !confirms.has_ended(), &server, "queue", queue)
+            report_existence(found.is_ok(), confirms, &server, "queue", queue).await
         })
     }
 }
@@ -310,16 +317,26 @@ fn timeout_message() -> String {
     format!("no confirm within {} s", RESPONSE_TIMEOUT.as_secs())
 }
 
-/// Reports whether an exchange or queue exists.
-fn report_existence(
-    is_there: bool,
+/// Reports whether an exchange or queue exists. A refused declaration closes the channel.
+async fn report_existence(
+    is_declared: bool,
+    confirms: &Confirms,
     server: &str,
     what: &str,
     name: &str,
 ) -> Result<String, HandlerError> {
-    match is_there {
-        true => Ok(format!("{server} has the {what} `{name}`")),
-        false => Err(format!("{server} has no {what} `{name}`").into()),
+    if is_declared && !confirms.has_ended() {
+        return Ok(format!("{server} has the {what} `{name}`"));
+    }
+    match timeout(RESPONSE_TIMEOUT, confirms.expect(String::new())).await {
+        Ok(Ok(Err(Failure::Undeliverable(reason)))) if reason.contains("ACCESS_REFUSED") => {
+            Err(format!(
+                "{server} does not tell this user whether it has the {what} `{name}`, although \
+                 publishing may work: {reason}"
+            )
+            .into())
+        }
+        _ => Err(format!("{server} has no {what} `{name}`").into()),
     }
 }
 

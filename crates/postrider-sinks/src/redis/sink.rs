@@ -74,6 +74,22 @@ impl Redis {
         *self.link.lock().await = None;
     }
 
+    /// Rejects a cluster, in which the streams of a template belong to different nodes.
+    async fn check_cluster(link: &mut Link) -> Result<(), HandlerError> {
+        // A server without a cluster refuses this.
+        let info: RedisResult<String> =
+            cmd("CLUSTER").arg("INFO").query_async(&mut link.connection.commands).await;
+        let info = info.unwrap_or_default();
+        match info.lines().find_map(|line| line.strip_prefix("cluster_size:")) {
+            None | Some("1") => Ok(()),
+            Some(nodes) => Err(format!(
+                "the server is in a cluster of {nodes} primaries, and has only some of the \
+                 template's streams; use a fixed stream, and connect to its node"
+            )
+            .into()),
+        }
+    }
+
     /// Builds an event's XADD command, or explains why it cannot be sent.
     fn entry(&self, outgoing: &Outgoing, value_bytes_max: usize) -> Result<Cmd, String> {
         let message = self.envelope.message(&outgoing.event, outgoing.is_replay);
@@ -155,7 +171,11 @@ impl Sink for Redis {
             }
             Ok(match self.stream.fixed() {
                 Some(_) => found?,
-                None => format!("Redis responded with {}", found?),
+                None => {
+                    let response = found?;
+                    Self::check_cluster(&mut link).await?;
+                    format!("Redis responded with {response}")
+                }
             })
         })
     }

@@ -252,3 +252,33 @@ async fn a_deleted_ca_file_uses_no_attempt() {
     std::fs::remove_file(&file).unwrap();
     assert_eq!(unreached(&*sink, &numbered(3)).await, 3);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_missing_topic_uses_no_attempt_once_the_client_knows_of_it() {
+    let (cluster, kafka) = mock_cluster();
+    let missing = RDKafkaRespErr::RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
+    cluster.topic_error(&kafka.topic, missing).unwrap();
+    let sink = kafka.sink().open(&kafka.settings(&kafka.address())).unwrap();
+    for _ in 0..2 {
+        assert_eq!(unreached(&*sink, &numbered(3)).await, 3);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_user_who_may_write_nowhere_uses_no_attempt() {
+    let (cluster, kafka) = mock_cluster();
+    let refusal = RDKafkaRespErr::RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED;
+    cluster.request_errors(RDKafkaApiKey::InitProducerId, &[refusal]);
+    let sink = kafka.sink().open(&kafka.settings(&kafka.address())).unwrap();
+    assert_eq!(unreached(&*sink, &numbered(3)).await, 3);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_check_does_not_create_its_topic() {
+    let (_cluster, mut kafka) = mock_cluster();
+    kafka.topic = unique("misspelt");
+    let sink = kafka.sink().open(&kafka.settings(&kafka.address())).unwrap();
+    for _ in 0..2 {
+        assert!(sink.check().await.unwrap_err().to_string().contains(&kafka.topic));
+    }
+}

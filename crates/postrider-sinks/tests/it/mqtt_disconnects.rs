@@ -67,3 +67,22 @@ async fn events_sent_on_a_half_open_connection_arrive_after_reconnecting() {
         mqtt.received().await.into_iter().map(|message| message.body).collect();
     assert_eq!(bodies.len(), 6);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_broker_that_hangs_up_on_every_message_uses_no_attempt() {
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    const CONNACK: [u8; 5] = [0x20, 3, 0, 0, 0];
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("mqtt://{}", listener.local_addr().unwrap());
+    tokio::spawn(async move {
+        while let Ok((mut client, _)) = listener.accept().await {
+            let mut packet = [0; 1024];
+            if client.read(&mut packet).await.is_ok() && client.write_all(&CONNACK).await.is_ok() {
+                let _ = client.read(&mut packet).await;
+            }
+        }
+    });
+    let settings = postrider_core::Settings::from([("url", &*url), ("topic", "a")]);
+    let sink = postrider_sinks::mqtt().open(&settings).unwrap();
+    assert_eq!(crate::support::unreached(&*sink, &numbered(1)).await, 1);
+}

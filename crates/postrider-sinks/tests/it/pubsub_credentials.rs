@@ -156,3 +156,11 @@ fn the_settings_take_only_a_service_account_and_never_quote_it() {
         assert!(refused.contains(expected) && !refused.contains("s3cret"), "{refused}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_emulator_of_the_environment_gets_the_events_and_no_token() {
+    let (real, emulator) = (google(3600, "none").await, google(3600, "none").await);
+    let variables = [("PUBSUB_EMULATOR_HOST", &*emulator.address)];
+    assert_eq!(deliver_with(&real, &variables, ("pubsub", &settings(&[])), 1).await, ["done"]);
+    assert_eq!((real.seen().len(), tokens(&emulator)), (0, vec![String::new()]));
+}

@@ -1,0 +1,50 @@
+//! The machine's choice of an endpoint, as the AWS SDKs read it from variables and `~/.aws/config`.
+
+use ini::Ini;
+
+use super::arn::Arn;
+
+/// Returns the endpoint to use if neither `url` nor `AWS_ENDPOINT_URL` names one. `profile` is the
+/// subscription's, or empty for the machine's. A file that cannot be read counts as empty.
+pub(super) fn endpoint(arn: &Arn, profile: &str) -> Option<String> {
+    let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
+    let path =
+        variable("AWS_CONFIG_FILE").or_else(|| Some(format!("{}/.aws/config", variable("HOME")?)));
+    let file = path.and_then(|path| Ini::load_from_file(path).ok()).unwrap_or_default();
+    let profile = Some(profile.to_owned()).filter(|name| !name.is_empty());
+    let profile = profile.or_else(|| variable("AWS_PROFILE"));
+    choose(arn, &file, profile.as_deref(), variable("AWS_USE_FIPS_ENDPOINT").as_deref())
+}
+
+fn choose(arn: &Arn, file: &Ini, profile: Option<&str>, fips: Option<&str>) -> Option<String> {
+    let section = match profile {
+        None | Some("default") => "default".to_owned(),
+        Some(name) => format!("profile {name}"),
+    };
+    let setting = |key| file.get_from(Some(&*section), key).filter(|value| !value.is_empty());
+    let fips = fips.or_else(|| setting("use_fips_endpoint"));
+    let needs_fips = fips.is_some_and(|value| value.eq_ignore_ascii_case("true"));
+    setting("endpoint_url").map(str::to_owned).or_else(|| arn.endpoint(needs_fips))
+}
+
+#[cfg(test)]
+#[cfg(feature = "sqs")]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_profile_s_endpoint_and_a_demand_for_fips_are_followed() {
+        let arn = Arn::parse::<crate::sqs::Sqs>("arn:aws:sqs:us-east-1:123456789012:a").unwrap();
+        let text = "[profile local]\nendpoint_url = http://localhost:4566\n\
+                    [profile strict]\nuse_fips_endpoint = true";
+        let file = Ini::load_from_str(text).unwrap();
+        for (profile, fips, expected) in [
+            (None, None, "https://sqs.us-east-1.amazonaws.com"),
+            (None, Some("true"), "https://sqs-fips.us-east-1.amazonaws.com"),
+            (Some("strict"), None, "https://sqs-fips.us-east-1.amazonaws.com"),
+            (Some("local"), None, "http://localhost:4566"),
+        ] {
+            assert_eq!(choose(&arn, &file, profile, fips).as_deref(), Some(expected));
+        }
+    }
+}
