@@ -375,7 +375,18 @@ impl Compiler<'_> {
 }
 
 fn parse_count(keyword: &str, value: &Value, loc: &Location) -> Result<u32, Invalid> {
-    let count = value.as_u64().and_then(|count| u32::try_from(count).ok());
+    // JSON Schema counts `40.0` as an integer, and Rust prints it as one.
+    let count = value.as_f64().and_then(|count| count.to_string().parse::<u32>().ok());
     let count = count.filter(|count| *count < u32::MAX / 4);
     count.ok_or_else(|| loc.error(format!("`{keyword}` must be a whole number")))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_count_may_be_written_with_a_fraction_of_zero() {
+        let schema =
+            |length: f64| crate::TypeSchema::new(serde_json::json!({ "maxLength": length }));
+        assert!(schema(40.0).is_ok() && schema(40.5).is_err() && schema(-1.0).is_err());
+    }
 }
