@@ -114,6 +114,14 @@ const MIGRATIONS: &[Migration<'static>] = &[
     },
     migration!(44, "tenant_description", "0044_tenant_description"),
     migration!(45, "capture", "0045_capture"),
+    Migration {
+        indexes: &[Index {
+            name: "unique_key_of_job",
+            table: "unique_key",
+            definition: "(job_id)",
+        }],
+        ..migration!(46, "replay_waits", "0046_replay_waits")
+    },
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released
