@@ -122,6 +122,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
         }],
         ..migration!(46, "replay_waits", "0046_replay_waits")
     },
+    migration!(47, "http_workers", "0047_http_workers"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released
