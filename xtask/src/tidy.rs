@@ -4,6 +4,7 @@
 //! it failing on a bad sample. There is one escape hatch: SQL in a Rust string is accepted after a
 //! `// tidy: sql — REASON` comment.
 
+mod circles;
 mod edges;
 mod layers;
 mod lexer;
@@ -59,6 +60,7 @@ pub(crate) async fn run() -> anyhow::Result<()> {
     let mut problems: Vec<Problem> = files.iter().flat_map(check).collect();
     problems.extend(edges::check(&metadata().await?));
     problems.extend(layers::check(&files));
+    problems.extend(circles::check(&files));
     problems.sort_by(|a, b| (&a.path, a.line).cmp(&(&b.path, b.line)));
     for Problem { path, line, message } in &problems {
         eprintln!("{path}:{line}: {message}");

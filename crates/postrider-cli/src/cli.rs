@@ -12,6 +12,7 @@ mod config;
 mod context;
 mod deliveries;
 mod demo;
+mod discovery;
 mod doctor;
 mod endpoints;
 mod erase;
@@ -19,6 +20,7 @@ mod events;
 mod failure;
 mod fields;
 mod files;
+mod global;
 mod held_keys;
 mod jobs;
 mod lanes;
@@ -31,6 +33,7 @@ mod ndjson;
 mod oidc;
 mod output;
 mod periodic;
+mod pipe;
 mod plan;
 mod queues;
 mod record;
@@ -42,6 +45,7 @@ mod serve;
 mod signals;
 mod subscriptions;
 mod tail;
+mod testing;
 mod tokens;
 #[cfg(feature = "torture")]
 mod torture_worker;
@@ -59,8 +63,9 @@ use std::process::ExitCode;
 use clap::parser::ValueSource;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use config::Config;
-use context::{Context, Global};
+use context::Context;
 use failure::Failure;
+use global::Global;
 use postrider_http::Pages;
 
 use crate::telemetry;
@@ -113,6 +118,8 @@ enum Command {
     Record(record::Args),
     /// Print a subscription's events, or run a command for each event or job.
     Tail(tail::Args),
+    /// Run the engine for a worker in another language, over standard input and output.
+    Pipe(pipe::Args),
     /// List and inspect events; requeue or skip events whose fan-out failed.
     #[command(subcommand)]
     Events(events::Command),
@@ -175,6 +182,9 @@ enum Command {
     Check(check::Args),
     /// Print or run the SQL that grants a database role the minimum privileges it needs.
     Roles(roles::Args),
+    /// Prepare a database for an application's tests, and let time pass in it.
+    #[command(subcommand)]
+    Testing(testing::Command),
     /// Verify a webhook signature, and explain any failure.
     Verify(verify::Args),
     /// Print shell completions.
@@ -221,7 +231,8 @@ pub fn main(pages: Pages) -> ExitCode {
         Command::Up(_) if has_database_flag => return up::database_url_rejected().report(),
         command => command,
     };
-    let delivers = matches!(command, Command::Serve(_) | Command::Up(_) | Command::Tail(_));
+    let delivers =
+        matches!(command, Command::Serve(_) | Command::Up(_) | Command::Tail(_) | Command::Pipe(_));
     let is_flag = matches.value_source("otlp_endpoint") == Some(ValueSource::CommandLine);
     let otel = telemetry::Variables::from_environment();
     let collector = otel.traces_url(cli.global.otlp_endpoint.as_deref(), is_flag);
@@ -252,7 +263,7 @@ fn torture(args: &postrider_torture::Args, global: &Global, has_database_flag: b
 fn configure() -> Result<(Config, clap::ArgMatches), Failure> {
     let mut config = Config::find(&Cli::command())?;
     let mut matches = parse(&config)?;
-    config.development = up::Discovery::of(&matches);
+    config.development = discovery::Discovery::of(&matches);
     if config.development.url().is_some() {
         matches = parse(&config)?;
     }
@@ -274,9 +285,11 @@ fn parse(config: &Config) -> Result<clap::ArgMatches, Failure> {
 
 /// Runs a command on a new runtime and reports its failure.
 fn run(command: Command, context: &Context) -> ExitCode {
-    // One thread keeps the lines of `tail` in the order in which its jobs were claimed.
+    // One thread keeps the lines of `tail` and `pipe` in the order in which jobs were claimed.
     let mut builder = match command {
-        Command::Tail(_) => tokio::runtime::Builder::new_current_thread(),
+        Command::Tail(_) | Command::Pipe(pipe::Args { sinks: false, .. }) => {
+            tokio::runtime::Builder::new_current_thread()
+        }
         _ => tokio::runtime::Builder::new_multi_thread(),
     };
     let has_own_database = matches!(command, Command::Up(_));
@@ -301,7 +314,7 @@ fn run(command: Command, context: &Context) -> ExitCode {
 }
 
 /// Parses the arguments of the running `serve` command again, with a reloaded configuration file.
-fn reparse_serve_args(config: &Config) -> Result<(context::Global, serve::Args), Failure> {
+fn reparse_serve_args(config: &Config) -> Result<(Global, serve::Args), Failure> {
     let matches = config.apply(Cli::command()).try_get_matches_from(std::env::args_os());
     let cli = matches.and_then(|matches| Cli::from_arg_matches(&matches));
     let cli = cli.map_err(|error| config.usage_failure(&error))?;
@@ -324,6 +337,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Subscriptions(command) => subscriptions::run(command, context).await,
         Command::Record(args) => record::run(args, context).await,
         Command::Tail(args) => Box::pin(tail::run(args, context)).await,
+        Command::Pipe(args) => Box::pin(pipe::run(args, context)).await,
         #[cfg(feature = "torture")]
         Command::TortureWorker(args) => Box::pin(torture_worker::run(args, context)).await,
         Command::Events(command) => events::run(command, context).await,
@@ -352,6 +366,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Erase(args) => Box::pin(erase::run(args, context)).await,
         Command::Doctor(args) => doctor::run(args, context).await,
         Command::Check(args) => Box::pin(check::run(args, context)).await,
+        Command::Testing(command) => Box::pin(testing::run(command, context)).await,
         Command::Verify(args) => verify::run(args, context).await,
     }
 }

@@ -21,12 +21,14 @@ mod overview;
 mod periodic;
 mod portal;
 mod pull;
+mod queues;
 mod replays;
 mod retention;
 mod schemas;
 mod subscriptions;
 mod tokens;
 mod types;
+mod workers;
 
 use axum::Router;
 use axum::http::Extensions;
@@ -75,11 +77,13 @@ pub(crate) fn routes() -> (Router<Web>, OpenApi) {
         periodic::router(),
         portal::router(),
         pull::router(),
+        queues::router(),
         retention::router(),
         replays::router(),
         subscriptions::router(),
         tokens::router(),
         types::router(),
+        workers::router(),
     ];
     let all = resources.into_iter().fold(OpenApiRouter::new(), OpenApiRouter::merge);
     OpenApiRouter::with_openapi(document::about()).nest("/v1", all).split_for_parts()

@@ -193,6 +193,16 @@ impl<R: RequiredRole> As<R> {
         Ok(self.web.admin().event_ids(by_name, by_token, token_id).await?)
     }
 
+    /// Returns a test for whether the caller may stand in for the handler with a given name.
+    pub(crate) async fn may_handle(&self) -> Result<impl Fn(&str) -> bool + use<R>, Problem> {
+        let is_operator = self.may(Role::Operator);
+        let mut named = Vec::new();
+        if let Some(id) = self.credential.token_id().filter(|_| !is_operator) {
+            named.extend(self.web.admin().token_handles(&[id]).await?.into_values().flatten());
+        }
+        Ok(move |name: &str| is_operator || named.iter().any(|named| named == name))
+    }
+
     /// Fails if the caller's token was revoked or has expired since the request began.
     pub(crate) async fn check_again(&self) -> Result<(), Problem> {
         self.credential.check(&self.web).await
@@ -328,7 +338,7 @@ async fn identify(parts: &Parts, web: &Web) -> Result<Caller, Problem> {
     }
     // A nested router sees only its own part of the path.
     let uri = parts.extensions.get::<OriginalUri>().map_or(&parts.uri, |original| &original.0);
-    let is_api = uri.path().starts_with("/v1/");
+    let is_api = uri.path().starts_with("/v1/") || uri.path() == "/metrics";
     let via = if is_api { Via::Api } else { Via::Panel };
     if let Some(header) = parts.headers.get(AUTHORIZATION) {
         let token = header.to_str().ok().and_then(|text| text.split_once(' '));

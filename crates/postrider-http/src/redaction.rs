@@ -1,10 +1,11 @@
 //! Masks the parts of payloads that only admins may see.
 //!
 //! Invariants: data that cannot be inspected is masked entirely; unmasked data is preserved
-//! exactly; JSON embedded in strings is inspected too; a job's results (errors, output, webhook
-//! responses) never reveal values masked in its input; the work is bounded by the payload size.
+//! exactly; JSON embedded in strings is inspected too; the work is bounded whatever the payload.
+//!
+//! A job's results (errors, output, webhook responses) may repeat its input in any encoding, so no
+//! search could find every copy. They are withheld entirely if anything in the input is masked.
 
-mod hidden;
 mod visibility;
 
 use std::fmt;
@@ -16,13 +17,14 @@ use serde::de::{Deserializer, MapAccess, Visitor};
 use serde_json::Value;
 use serde_json::value::{RawValue, to_raw_value};
 
-use hidden::Hidden;
 pub use visibility::Visibility;
 
 /// The replacement for a masked value.
 const MASK: &str = "•••";
 /// Values nested deeper than this are masked without being inspected.
 const DEPTH_MAX: usize = 64;
+/// Each level is parsed anew, so a large document is inspected only as deep as this allows.
+const PARSED_BYTES_MAX: usize = 32 << 20;
 /// The CloudEvents field for a payload that is not JSON.
 const BYTES: &str = "data_base64";
 /// Response headers that servers generate themselves. All others are inspected like a body.
@@ -172,122 +174,109 @@ fn embedded_json(text: &str) -> Option<Box<RawValue>> {
     inner.get().starts_with(['{', '[', '"']).then_some(inner)
 }
 
+/// One pass over a document.
+struct Pass<'a> {
+    rules: &'a Redaction,
+    depth_max: usize,
+    path: Vec<String>,
+    text: String,
+    /// Whether a value was masked that a job's results could repeat.
+    has_masked: bool,
+}
+
+impl Pass<'_> {
+    fn mask(&mut self, json: &RawValue) {
+        self.has_masked |= !matches!(json.get(), "true" | "false" | "null" | r#""""# | "{}" | "[]");
+        self.text.push_str(mask().get());
+    }
+
+    fn write(&mut self, json: &RawValue) {
+        if self.path.len() >= self.depth_max {
+            return self.mask(json);
+        }
+        let parts = Parts::of(json);
+        let (begin, end) = match parts {
+            Parts::Members(_) => ('{', '}'),
+            Parts::Items(_) => ('[', ']'),
+            Parts::Unreadable => return self.mask(json),
+            Parts::Scalar => return self.write_scalar(json),
+        };
+        self.text.push(begin);
+        for (index, (name, value)) in parts.named().into_iter().enumerate() {
+            self.text.push_str(if index > 0 { "," } else { "" });
+            if begin == '{' {
+                self.text.push_str(&serde_json::to_string(&name).unwrap_or_default());
+                self.text.push(':');
+            }
+            self.path.push(name);
+            match self.rules.matches(&self.path) {
+                true => self.mask(value),
+                false => self.write(value),
+            }
+            self.path.pop();
+        }
+        self.text.push(end);
+    }
+
+    /// Writes a scalar, masking any JSON embedded in a string.
+    fn write_scalar(&mut self, json: &RawValue) {
+        let masked = embedded_json(json.get()).map(|inner| {
+            let outer = std::mem::take(&mut self.text);
+            self.write(&inner);
+            std::mem::replace(&mut self.text, outer)
+        });
+        match masked.filter(|masked| masked.contains(MASK)) {
+            Some(masked) => self.text.push_str(&serde_json::to_string(&masked).unwrap_or_default()),
+            None => self.text.push_str(json.get()),
+        }
+    }
+}
+
 impl Redaction {
-    /// Masks the members that match a rule, and every occurrence of the `hidden` values.
-    fn masked(&self, json: &RawValue, hidden: &Hidden) -> Box<RawValue> {
-        let mut text = String::with_capacity(json.get().len());
-        self.write(json, hidden, &mut Vec::new(), &mut text);
-        RawValue::from_string(text).unwrap_or_else(|_| mask())
+    fn pass(&self, json: &RawValue) -> Pass<'_> {
+        let depth_max = (PARSED_BYTES_MAX / json.get().len().max(1)).min(DEPTH_MAX + 1);
+        let mut pass = Pass {
+            rules: self,
+            depth_max,
+            path: Vec::new(),
+            text: String::new(),
+            has_masked: false,
+        };
+        pass.write(json);
+        pass
+    }
+
+    /// Masks the members that match a rule.
+    fn masked(&self, json: &RawValue) -> Box<RawValue> {
+        RawValue::from_string(self.pass(json).text).unwrap_or_else(|_| mask())
+    }
+
+    /// Returns whether anything in a document is masked.
+    fn hides(&self, json: &RawValue) -> bool {
+        self.pass(json).has_masked
     }
 
     fn matches(&self, path: &[String]) -> bool {
         self.0.iter().any(|rule| rule.matches(path))
     }
 
-    fn write(&self, json: &RawValue, hidden: &Hidden, path: &mut Vec<String>, to: &mut String) {
-        if path.len() > DEPTH_MAX {
-            return to.push_str(mask().get());
-        }
-        let parts = Parts::of(json);
-        let (begin, end) = match parts {
-            Parts::Members(_) => ('{', '}'),
-            Parts::Items(_) => ('[', ']'),
-            Parts::Unreadable => return to.push_str(mask().get()),
-            Parts::Scalar => return self.write_scalar(json, hidden, path, to),
+    /// Masks an event, and returns whether anything was masked.
+    fn mask_event(&self, event: &mut Event) -> bool {
+        let pass = match &event.payload {
+            Payload::Json(json) => Some(self.pass(json)),
+            Payload::Bytes { .. } => None,
         };
-        to.push(begin);
-        for (index, (name, value)) in parts.named().into_iter().enumerate() {
-            to.push_str(if index > 0 { "," } else { "" });
-            if begin == '{' {
-                to.push_str(&serde_json::to_string(&name).unwrap_or_default());
-                to.push(':');
-            }
-            path.push(name);
-            match self.matches(path) {
-                true => to.push_str(mask().get()),
-                false => self.write(value, hidden, path, to),
-            }
-            path.pop();
-        }
-        to.push(end);
-    }
-
-    /// Writes a scalar, masking any JSON embedded in a string.
-    fn write_scalar(
-        &self,
-        json: &RawValue,
-        hidden: &Hidden,
-        path: &mut Vec<String>,
-        to: &mut String,
-    ) {
-        let masked = embedded_json(json.get()).map(|inner| {
-            let mut masked = String::new();
-            self.write(&inner, hidden, path, &mut masked);
-            masked
-        });
-        match masked.filter(|masked| masked.contains(MASK)) {
-            Some(masked) => to.push_str(&serde_json::to_string(&masked).unwrap_or_default()),
-            None => to.push_str(&hidden.redact_json(json.get())),
-        }
-    }
-
-    /// Collects the values that the rules mask.
-    fn collect(
-        &self,
-        json: &RawValue,
-        path: &mut Vec<String>,
-        is_match: bool,
-        hidden: &mut Hidden,
-    ) {
-        if path.len() > DEPTH_MAX {
-            return hidden.mark_unknown();
-        }
-        let parts = Parts::of(json);
-        if let Parts::Unreadable = parts {
-            return hidden.mark_unknown();
-        }
-        if let Parts::Scalar = parts {
-            if let Some(inner) = embedded_json(json.get()) {
-                self.collect(&inner, path, is_match, hidden);
-            }
-            if is_match {
-                hidden.add(json.get());
-            }
-            return;
-        }
-        for (name, value) in parts.named() {
-            path.push(name);
-            self.collect(value, path, is_match || self.matches(path), hidden);
-            path.pop();
-        }
-    }
-
-    /// Returns the values that are masked in `documents`.
-    fn hidden_in<'a>(&self, documents: impl IntoIterator<Item = &'a RawValue>) -> Hidden {
-        let mut hidden = Hidden::default();
-        documents
-            .into_iter()
-            .for_each(|one| self.collect(one, &mut Vec::new(), false, &mut hidden));
-        hidden
-    }
-
-    /// Returns the values that are masked in an event.
-    fn hidden_in_event(&self, event: &Event) -> Hidden {
-        let Payload::Json(data) = &event.payload else { return Hidden::unknown() };
-        let headers = to_raw_value(&event.headers).unwrap_or_else(|_| mask());
-        self.hidden_in([&**data, &*headers])
-    }
-
-    fn mask_event(&self, event: &mut Event) {
-        event.payload = Payload::Json(match &event.payload {
-            Payload::Json(json) => self.masked(json, &Hidden::default()),
-            Payload::Bytes { .. } => mask(),
-        });
+        let mut has_masked = pass.as_ref().is_none_or(|pass| pass.has_masked);
+        let masked = pass.and_then(|pass| RawValue::from_string(pass.text).ok());
+        event.payload = Payload::Json(masked.unwrap_or_else(mask));
         for (name, value) in &mut event.headers {
-            if self.matches(std::slice::from_ref(name)) {
+            let is_embedded = || to_raw_value(value).is_ok_and(|json| self.hides(&json));
+            if self.matches(std::slice::from_ref(name)) || is_embedded() {
                 MASK.clone_into(value);
+                has_masked = true;
             }
         }
+        has_masked
     }
 
     /// Adapts the rules to a document that wraps a payload.
@@ -296,37 +285,30 @@ impl Redaction {
         Self(rules.chain([Rule::Name(BYTES.to_owned())]).collect())
     }
 
-    /// Masks a webhook report, since a receiver may echo the payload in its response body or
-    /// headers.
-    fn masked_report(&self, report: &RawValue, hidden: &Hidden) -> Box<RawValue> {
+    /// Masks the response in a webhook report, entirely if it `may_echo` a masked value.
+    fn masked_report(&self, report: &RawValue, may_echo: bool) -> Box<RawValue> {
         let Ok(mut parts) = serde_json::from_str::<serde_json::Map<String, Value>>(report.get())
         else {
-            return self.masked(report, hidden);
+            return mask();
         };
         let rules = self.nested();
+        let masked = |text: &str| match serde_json::from_str::<&RawValue>(text) {
+            Ok(json) if !may_echo => rules.masked(json).get().to_owned(),
+            _ => MASK.to_owned(),
+        };
         if let Some(Value::String(body)) = parts.get_mut("body") {
-            *body = rules.masked_response(body, hidden);
+            *body = masked(body);
         }
         if let Some(Value::Object(headers)) = parts.get_mut("response") {
             for (name, value) in headers.iter_mut() {
-                let is_standard = SERVER_HEADERS.contains(&name.as_str());
-                let is_match = !is_standard && rules.matches(std::slice::from_ref(name));
-                let seen = value.as_str().filter(|_| !is_match).map(|text| match is_standard {
-                    // Even these headers can echo the payload, for example in a request id.
-                    true if hidden.is_known() => hidden.redact(text),
-                    true => text.to_owned(),
-                    false => rules.masked_response(text, hidden),
-                });
-                *value = seen.unwrap_or_else(|| MASK.to_owned()).into();
+                if rules.matches(std::slice::from_ref(name)) {
+                    *value = MASK.into();
+                } else if may_echo || !SERVER_HEADERS.contains(&name.as_str()) {
+                    *value = masked(value.as_str().unwrap_or_default()).into();
+                }
             }
         }
         to_raw_value(&parts).unwrap_or_else(|_| mask())
-    }
-
-    /// Masks text from a receiver's response, entirely if it cannot be inspected.
-    fn masked_response(&self, text: &str, hidden: &Hidden) -> String {
-        let json = serde_json::from_str::<&RawValue>(text).ok().filter(|_| hidden.is_known());
-        json.map_or_else(|| MASK.to_owned(), |json| self.masked(json, hidden).get().to_owned())
     }
 }
 
@@ -337,7 +319,7 @@ mod tests {
     fn masked(rules: &[&str], json: &str) -> String {
         let rules = rules.iter().map(|rule| rule.parse().unwrap()).collect();
         let json = serde_json::from_str(json).unwrap();
-        Redaction(rules).masked(json, &Hidden::default()).get().to_owned()
+        Redaction(rules).masked(json).get().to_owned()
     }
 
     #[test]
@@ -366,7 +348,7 @@ mod tests {
         let rules = Redaction(vec!["email".parse().unwrap()]);
         let report = |body: &str| {
             let report = to_raw_value(&serde_json::json!({ "status": 200, "body": body })).unwrap();
-            rules.masked_report(&report, &Hidden::default()).get().to_owned()
+            rules.masked_report(&report, false).get().to_owned()
         };
         assert_eq!(report(r#"{"email":"a@b"}"#), r#"{"body":"{\"email\":\"•••\"}","status":200}"#);
         // Truncated JSON cannot be inspected.
@@ -378,34 +360,49 @@ mod tests {
             r#"{"got":"{\"data\": {\"to\": {\"phone\": \"555-1\"}}}"}"#,
         ] {
             let report = to_raw_value(&serde_json::json!({ "body": body })).unwrap();
-            let masked = rules.masked_report(&report, &Hidden::default());
+            let masked = rules.masked_report(&report, false);
             assert!(!masked.get().contains("555-1") && masked.get().contains(MASK), "{masked}");
         }
     }
 
     #[test]
-    fn no_part_of_a_response_reveals_masked_values() {
+    fn a_response_is_withheld_if_it_may_echo_a_masked_value() {
         let rules = Redaction(vec!["email".parse().unwrap()]);
-        let event = r#"{"email":"Ann@b.example","pin":7}"#;
-        let hidden = rules.hidden_in([serde_json::from_str(event).unwrap()]);
-        let body = r#"{"to":"ann@b.example","pin":7,"event":{"data_base64":"eyJlbWFpbCI6"}}"#;
+        let body = r#"{"pin":7,"event":{"data_base64":"eyJlbWFpbCI6"}}"#;
         let response = serde_json::json!({
-            "date": "today", "email": "x", "x-echo": event,
-            "x-encoded": "eyJlbWFpbCI6", "x-left": "5", "x-request-id": "ann@b.example-1"
+            "date": "today", "email": "1", "x-encoded": "eyJlbWFpbCI6", "x-left": "5"
         });
         let report = serde_json::json!({ "status": 200, "body": body, "response": response });
-        let seen = rules.masked_report(&to_raw_value(&report).unwrap(), &hidden);
-        let seen: Value = serde_json::from_str(seen.get()).unwrap();
-        let expected = serde_json::json!({
-            "date": "today", "email": MASK, "x-echo": r#"{"email":"•••","pin":7}"#,
-            "x-encoded": MASK, "x-left": "5", "x-request-id": "•••-1"
-        });
-        assert_eq!(seen["response"], expected);
-        assert_eq!(seen["body"], r#"{"to":"•••","pin":7,"event":{"data_base64":"•••"}}"#);
-        // A binary payload cannot be inspected.
-        let seen = rules.masked_report(&to_raw_value(&report).unwrap(), &Hidden::unknown());
-        let seen: Value = serde_json::from_str(seen.get()).unwrap();
-        assert_eq!((&seen["body"], &seen["response"]["x-left"]), (&MASK.into(), &MASK.into()));
+        let seen = |may_echo| -> Value {
+            let seen = rules.masked_report(&to_raw_value(&report).unwrap(), may_echo);
+            serde_json::from_str(seen.get()).unwrap()
+        };
+        let expected =
+            serde_json::json!({ "date": "today", "email": MASK, "x-encoded": MASK, "x-left": "5" });
+        assert_eq!(seen(false)["response"], expected);
+        assert_eq!(seen(false)["body"], r#"{"pin":7,"event":{"data_base64":"•••"}}"#);
+        let withheld = seen(true);
+        assert_eq!((&withheld["status"], &withheld["body"]), (&200.into(), &MASK.into()));
+        assert!(withheld["response"].as_object().unwrap().values().all(|value| value == MASK));
+    }
+
+    #[test]
+    fn only_a_value_that_could_be_repeated_counts_as_hidden() {
+        let rules = Redaction(vec!["email".parse().unwrap()]);
+        for (json, hides) in [
+            (r#"{"email": {"ann@b": true}}"#, true),
+            (r#"["{\"email\": 1}"]"#, true),
+            (r#"{"email": null, "name": "•••"}"#, false),
+        ] {
+            assert_eq!(rules.hides(serde_json::from_str(json).unwrap()), hides, "{json}");
+        }
+    }
+
+    #[test]
+    fn a_large_document_is_inspected_less_deeply() {
+        let nested = |text: &str| format!("{}\"{text}\"{}", "[".repeat(40), "]".repeat(40));
+        assert!(masked(&["x"], &nested("small")).contains("small"));
+        assert!(masked(&["x"], &nested(&"large".repeat(200_000))).contains(MASK));
     }
 
     #[test]
@@ -436,9 +433,8 @@ mod tests {
                 return;
             };
             for json in [to_raw_value(json.get()).unwrap(), json] {
-                assert!(!redaction.masked(&json, &Hidden::default()).get().contains("secret"));
-                let hidden = redaction.hidden_in([&*json]);
-                assert!(!hidden.is_known() || !hidden.redact("a secret").contains("secret"));
+                assert!(!redaction.masked(&json).get().contains("secret"));
+                assert!(redaction.hides(&json));
             }
         });
     }

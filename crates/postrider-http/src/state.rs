@@ -55,6 +55,7 @@ impl Web {
         // Without a server there are no tokens to look up, so the stored key is not needed.
         let key = if observer.is_some() { admin.access_key().await? } else { secret().into() };
         let keys = Keys::new(key);
+        let admin = observer.iter().fold(admin, Admin::woken_by);
         let (throttle, is_closed) = (Throttle::default(), AtomicBool::new(false));
         Ok(Self(Arc::new(Shared {
             admin,

@@ -193,7 +193,7 @@ async fn recover(
     mut call: Call,
 ) -> Result<Found, Failure> {
     call.body.insert("dry_run".to_owned(), true.into());
-    let counted = call.read(caller, &["events", "next"]).await?;
+    let counted = call.read(caller, &["events", "unverified", "next"]).await?;
     let id = arguments.get("endpoint").and_then(integer).unwrap_or_default();
     let endpoint = Call::get(format!("/v1/endpoints/{id}")).read(caller, &["id", "url"]).await?;
     let which = match arguments.get("which").map(word) {
@@ -203,7 +203,10 @@ async fn recover(
     };
     let (name, filters) = (endpoint_name(&endpoint), filters(arguments, &["endpoint", "which"]));
     let count = count(&counted["events"], counted["next"].is_null())?;
-    let effect = format!("Resend to {name} {which}{filters}.");
+    let mut effect = format!("Resend to {name} {which}{filters}.");
+    if counted["unverified"] != 0 {
+        effect.push_str(" Some may have been delivered already, too long ago to be on record.");
+    }
     Ok((effect, Some(count), target(&format!("endpoint/{id}"))))
 }
 

@@ -4,6 +4,7 @@
 //! show those to the model.
 
 use axum::http::StatusCode;
+use postrider::text::json_for_terminal;
 use postrider_http::Delegate;
 use rmcp::model::{
     CallToolRequestParams, CallToolResponse, CallToolResult, ContentBlock, Implementation,
@@ -150,5 +151,7 @@ impl Server {
 
 /// Returns JSON as text only. Structured content would round the numbers in payloads.
 fn content(json: &str) -> Vec<ContentBlock> {
-    vec![ContentBlock::text(shorten(json, RESULT_BYTES_MAX))]
+    // Escaping makes the text longer, and shortening writes some of it anew.
+    let short = shorten(&json_for_terminal(json), RESULT_BYTES_MAX);
+    vec![ContentBlock::text(json_for_terminal(&short))]
 }

@@ -37,6 +37,7 @@ enum Step {
 pub(super) struct Request {
     step: Step,
     tenant: String,
+    all_tenants: bool,
     subject: String,
     payload: String,
     delete: bool,
@@ -52,6 +53,7 @@ impl Request {
         (erasure.tenant, erasure.subject) = (given(&self.tenant), given(&self.subject));
         (erasure.payload, erasure.delete) = (payload, self.delete);
         (erasure.reference, erasure.after) = (given(&self.reference), given(&self.after));
+        erasure.all_tenants = self.all_tenants;
         match self.step {
             Step::Erase => admin.erase(&erasure, WITHIN).await,
             _ => admin.preview_erasure(&erasure, WITHIN).await,
@@ -104,6 +106,10 @@ fn form(frame: &Frame, request: &Request, error: Option<&Error>) -> Html<String>
         } }
         (setting(field("tenant", "Tenant", &request.tenant, ""),
             "Leave empty for data without a tenant. On its own, it selects the whole tenant."))
+        div .setting { label { "Search" select name="all_tenants" {
+            option value="false" { "Only this tenant" }
+            option value="true" selected[request.all_tenants] { "All tenants" }
+        } } small .soft { "To search all tenants, leave the tenant empty." } }
         (setting(field("subject", "Subject", &request.subject, "customer:7"),
             "Selects events with this subject or key, and enqueued jobs with this key."))
         (setting(field("payload", "Payload contains", &request.payload, r#"{"customer_id": 7}"#),
@@ -127,6 +133,7 @@ fn result(frame: &Frame, request: &Request, erased: &Erased) -> Html<String> {
     let (is_preview, is_done) = (request.step != Step::Erase, erased.next.is_none());
     let is_nothing = is_done && erased.counts.is_nothing();
     let title = match (is_preview, is_done) {
+        (true, _) if !erased.mentions.is_empty() => "Other rows still name the customer",
         (true, _) if is_nothing => "Nothing to erase",
         (true, _) => "Erase this data?",
         (false, true) => "The data was erased",
@@ -134,6 +141,7 @@ fn result(frame: &Frame, request: &Request, erased: &Erased) -> Html<String> {
     };
     let hidden = [
         ("tenant", request.tenant.as_str()),
+        ("all_tenants", if request.all_tenants { "true" } else { "false" }),
         ("subject", &request.subject),
         ("payload", &request.payload),
         ("delete", if request.delete { "true" } else { "false" }),
@@ -170,8 +178,13 @@ fn summary(request: &Request, erased: &Erased) -> Markup {
     };
     let if_any = |count: i64| html! { @if count > 0 { (display::number(count)) } };
     let is_whole = request.subject.is_empty() && request.payload.is_empty();
+    let tenant = match request.tenant.as_str() {
+        _ if request.all_tenants => "all tenants",
+        "" => "none",
+        tenant => tenant,
+    };
     facts([
-        ("Tenant", html! { @if request.tenant.is_empty() { "none" } @else { (request.tenant) } }),
+        ("Tenant", html! { (tenant) }),
         ("Subject", html! { @if is_whole { strong { "all subjects" } } (request.subject) }),
         ("Payload contains", html! { (request.payload) }),
         ("Action", html! { (action(request.delete)) }),
@@ -179,6 +192,7 @@ fn summary(request: &Request, erased: &Erased) -> Markup {
         ("Jobs", part(counts.jobs, counts.cancelled_jobs, "unfinished")),
         ("Endpoints", if_any(counts.endpoints)),
         ("Other rows", if_any(counts.other_rows)),
+        ("Still named in", html! { (erased.mentions.join(", ")) }),
         ("Waiting for", html! { (erased.waits_for.as_deref().unwrap_or_default()) }),
         (
             "Receipt",

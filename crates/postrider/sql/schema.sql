@@ -241,6 +241,8 @@ CREATE TABLE session (
   end_reason text,
   floor bigint[],
   master_key_ids text[],
+  worker_id uuid,
+  client text,
   CONSTRAINT session_pkey PRIMARY KEY (id),
   CONSTRAINT an_end_has_a_reason CHECK ((ended_at IS NULL) = (end_reason IS NULL)),
   CONSTRAINT end_reason_is_known CHECK (end_reason = ANY (ARRAY['stopped'::text, 'lost'::text]))
@@ -367,6 +369,7 @@ CREATE TABLE unique_key (
   CONSTRAINT hash_is_sha256 CHECK (octet_length(hash) = 32)
 ) WITH (fillfactor=70, autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=20000);
 CREATE INDEX unique_key_looked ON unique_key (looked_at);
+CREATE INDEX unique_key_of_job ON unique_key (job_id);
 
 CREATE TABLE periodic (
   id integer NOT NULL GENERATED ALWAYS AS IDENTITY,
@@ -514,9 +517,11 @@ CREATE TABLE access_token (
   expires_at timestamptz NOT NULL,
   revoked_at timestamptz,
   used_at timestamptz,
+  handles text[] NOT NULL DEFAULT '{}'::text[],
   CONSTRAINT access_token_pkey PRIMARY KEY (id),
   CONSTRAINT a_token_is_known_by_its_hash UNIQUE (hash),
   CONSTRAINT a_token_expires CHECK (expires_at > created_at AND expires_at <= (created_at + '3660 days'::interval)),
+  CONSTRAINT only_a_consumer_names_handlers CHECK (role = 'consumer'::text OR handles = '{}'::text[]),
   CONSTRAINT role_is_known CHECK (role = ANY (ARRAY['viewer'::text, 'operator'::text, 'admin'::text, 'producer'::text, 'consumer'::text])),
   CONSTRAINT token_hash_is_sha256 CHECK (octet_length(hash) = 32),
   CONSTRAINT token_name_is_short CHECK (octet_length(name) >= 1 AND octet_length(name) <= 128)
@@ -823,6 +828,9 @@ CREATE TABLE replay (
   paused_at timestamptz,
   finished_at timestamptz,
   last_error text,
+  stuck bigint NOT NULL DEFAULT 0,
+  excused bigint NOT NULL DEFAULT 0,
+  unstarted bigint NOT NULL DEFAULT '-1'::integer,
   CONSTRAINT replay_pkey PRIMARY KEY (id),
   CONSTRAINT an_end_iff_finished CHECK ((phase = ANY (ARRAY['completed'::text, 'cancelled'::text])) = (finished_at IS NOT NULL)),
   CONSTRAINT limits_are_sane CHECK (rate >= 1 AND rate <= 1000000 AND backlog_max >= 1 AND backlog_max <= 100000),
@@ -835,6 +843,7 @@ CREATE TABLE replay_job (
   event_seq bigint NOT NULL,
   replay_id bigint NOT NULL,
   job_id bigint NOT NULL,
+  is_cancelled boolean NOT NULL DEFAULT false,
   CONSTRAINT a_replay_sends_an_event_once PRIMARY KEY (event_seq, replay_id)
 );
 CREATE INDEX replay_job_of_replay ON replay_job (replay_id);

@@ -43,7 +43,6 @@ mod jobs;
 mod kinds;
 mod overview;
 pub(crate) mod periodic;
-mod pull;
 mod queues;
 mod rates;
 mod recording;
@@ -54,10 +53,11 @@ mod requests;
 pub(crate) mod reserved;
 mod retention;
 mod roles;
-mod subscriptions;
+pub(crate) mod subscriptions;
 mod trail;
 mod types;
 mod waiting;
+pub(crate) mod waiting_pulls;
 mod watches;
 
 use std::fmt;
@@ -74,11 +74,10 @@ pub use endpoints::{EndpointCreated, EndpointMade, Endpoints, TestSent};
 pub use held_keys::{Held, HeldKey, KeyRef, KeyReleased, Release};
 pub use kinds::KindDeclared;
 pub use overview::{Overview, Process, ProcessState, VacuumHolder};
-pub use pull::{PULL_MAX, PullRequest, Pulled, PulledJob, Receipt, Refusal, Told};
 pub use queues::{Left, QueueInfo};
 pub use rates::Rate;
 #[cfg(feature = "webhook")]
-pub use recovery::{Recovered, Recovering, Recovery};
+pub use recovery::{Recovered, Recovering, Recovery, Resent};
 #[doc(hidden)]
 pub use reserved::reject as reject_reserved;
 pub use roles::{DatabaseRole, database_role};
@@ -86,9 +85,16 @@ pub use roles::{DatabaseRole, database_role};
 pub use trail::endpoint::EndpointTrail;
 pub use types::{Declaration, DeclaredType, TypeInfo};
 
+#[doc(hidden)]
+pub use crate::engine::ReceiptStatus as Told;
+pub use crate::engine::{
+    NewPullWorker, PULL_MAX, PullRequest, PullWorker, Pulled, PulledJob, Receipt, ReceiptStatus,
+    Refusal, WORKER_JOBS_MAX,
+};
 pub use crate::model::access::{Holder, NewToken, Role, TokenInfo};
 pub use crate::model::adoption::{
-    Adoption, AdoptionOutcome, AdoptionPlan, AdoptionState, Outbox, SetAsideRow,
+    Adoption, AdoptionOutcome, AdoptionPlan, AdoptionState, AdoptionStep, Outbox, SetAsideRow,
+    TablePart,
 };
 pub use crate::model::alert::{Alert, AlertCause, AlertLimits};
 pub use crate::model::applied::Applied;
@@ -131,7 +137,8 @@ use crate::{Database, Error, MasterKeys, Schema, migrate};
 /// A handle for administration. Cheap to clone; it shares one small pool of connections.
 #[derive(Clone)]
 pub struct Admin {
-    store: Store,
+    pub(crate) store: Store,
+    pub(crate) pulls: Arc<waiting_pulls::WaitingPulls>,
     sinks: Arc<[SinkType]>,
 }
 
@@ -146,7 +153,7 @@ impl Admin {
         let client = database.connect_when_free().await?;
         migrate::require_current(&client, schema).await?;
         let store = Store::new(database, schema)?.unnamed_statements().patient();
-        Ok(Self { store, sinks: Arc::default() })
+        Ok(Self { store, pulls: Arc::default(), sinks: Arc::default() })
     }
 
     /// Registers sink types. A subscription with a sink can only be created if the sink type is

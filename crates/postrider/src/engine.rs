@@ -1,58 +1,37 @@
-//! The engine: relay, worker and maintenance loops that run in the user's process.
+//! The engine: the loops that run in the user's process.
 //!
-//! [`relay`] turns owed events into jobs, [`worker`] runs the jobs, and [`settle`] writes their
-//! outcomes. [`heartbeat`] renews the session, [`maintenance`] rescues jobs and applies retention,
-//! and [`listener`] and [`wake_lock`] let idle loops sleep. While the database is down, every loop
-//! waits and retries; a loop exits only at shutdown.
+//! [`relay`] turns owed events into jobs, [`claim`] takes the due ones, [`consume`] runs them, and
+//! [`settle`] writes their outcomes. [`lease`] keeps the session alive and rescues the jobs of dead
+//! ones, [`upkeep`] does the periodic work, and [`signals`] lets idle loops sleep. While the
+//! database is down, every loop waits and retries; a loop exits only at shutdown.
 //!
 //! No connection is held while user code runs, except by a handler that works in an engine
 //! transaction. The engine refuses to start unless the pool can serve all holders at once.
 
-mod alerts;
-mod attempt;
-mod await_handled;
-mod backpressure;
 mod builder;
-mod capacity;
-mod connectivity;
-mod counts;
-mod dispatcher;
-mod dispatchers;
-mod functions;
-mod handler;
-mod handover;
-mod health;
-mod heartbeat;
-mod job;
+mod claim;
+mod consume;
+mod lease;
 mod lifecycle;
-mod listener;
-mod maintenance;
-mod neighbours;
-mod periodic;
-mod prefetch;
+mod observer;
+mod pipe;
 mod relay;
-mod replay;
 mod session;
 mod settle;
-mod trace;
-mod unreached;
-mod wake;
-mod wake_lock;
-#[cfg(feature = "webhook")]
-mod webhooks;
+mod signals;
+mod upkeep;
 mod worker;
 
 pub use builder::EngineBuilder;
-pub use counts::{ATTEMPT_BUCKETS_MS, Counts};
-pub use handler::Delivery;
-#[cfg(feature = "webhook")]
-pub(crate) use handler::Handler;
-pub use health::{Health, Part, Trouble};
-pub use job::Job;
-pub use lifecycle::{Handle, Observer};
-
-/// The default number of jobs that a process runs concurrently per queue.
-pub(crate) const QUEUE_LIMIT_DEFAULT: usize = 50;
+pub use consume::pull::{
+    NewPullWorker, PULL_MAX, PullRequest, PullWorker, Pulled, PulledJob, Receipt, ReceiptStatus,
+    Refusal, WORKER_JOBS_MAX,
+};
+pub use consume::{Delivery, Job};
+pub use lifecycle::Handle;
+pub use observer::Observer;
+pub use pipe::Pipe;
+pub use signals::{ATTEMPT_BUCKETS_MS, Counts, Health, Part, Trouble};
 
 /// The engine of Postrider: build it, start it, run it until shutdown.
 ///
@@ -86,17 +65,4 @@ impl Engine {
     pub fn builder(database: crate::Database) -> EngineBuilder {
         EngineBuilder::new(database)
     }
-}
-
-/// Formats an error and its causes, joined by colons. The causes of a server error are omitted,
-/// because the driver only repeats the server's message.
-pub(crate) fn chain(error: &crate::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = std::error::Error::source(error);
-    while let Some(cause) = source.filter(|_| error.sqlstate().is_none()) {
-        text.push_str(": ");
-        text.push_str(&cause.to_string());
-        source = cause.source();
-    }
-    text
 }

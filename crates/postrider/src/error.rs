@@ -49,6 +49,8 @@ pub enum ErrorKind {
     Bug,
     /// The backlog of the event's tenant or type is at its limit. Try again after a pause.
     Backpressure,
+    /// A handler in another process did not stop when it was interrupted.
+    Stuck,
 }
 
 /// Whose fault an error is.
@@ -86,6 +88,7 @@ impl ErrorKind {
             | Self::NotFound
             | Self::Conflict
             | Self::Backpressure
+            | Self::Stuck
             | Self::Busy => Blame::Caller,
             Self::Configuration | Self::Schema => Blame::Configuration,
             Self::Unreachable | Self::Database => Blame::Database,
@@ -200,6 +203,20 @@ impl Error {
     #[must_use]
     pub fn sqlstate(&self) -> Option<&str> {
         self.0.sqlstate.as_deref()
+    }
+
+    /// Formats the error and its causes, joined by colons. The causes of a server error are
+    /// omitted, because the driver only repeats the server's message.
+    #[cfg(feature = "engine")]
+    pub(crate) fn chain(&self) -> String {
+        let mut text = self.to_string();
+        let mut source = self.source();
+        while let Some(cause) = source.filter(|_| self.sqlstate().is_none()) {
+            text.push_str(": ");
+            text.push_str(&cause.to_string());
+            source = cause.source();
+        }
+        text
     }
 
     /// Returns whether the server is unreachable or read-only.

@@ -1,4 +1,5 @@
 //! One description of the settings of endpoints, subscriptions, job kinds and periodic jobs.
+//! The options of a job are described in the same way, beside [`crate::JobRequest`].
 //!
 //! A [`Description`] is a table of [`Field`]s. Request bodies and their OpenAPI schemas, flags,
 //! plan sections, panel forms, `show` and `docs/reference.md` are all loops over it, and each of
@@ -12,6 +13,7 @@ mod text;
 mod values;
 
 pub use json::Given;
+pub(crate) use tables::PRIORITY;
 pub use tables::{ENDPOINT, ENDPOINT_UPDATE, KIND, PERIODIC, SUBSCRIPTION};
 pub use text::{duration as format_millis, parse_duration, parse_rate, parse_time};
 pub use values::Values;
@@ -25,6 +27,10 @@ pub struct Description {
 }
 
 impl Description {
+    pub(crate) const fn of(tables: &'static [&'static [Field]]) -> Self {
+        Self { tables, is_update: false }
+    }
+
     /// Returns the fields in display order.
     pub fn fields(&self) -> impl Iterator<Item = &'static Field> {
         let all = self.tables.iter().copied().flatten();
@@ -85,10 +91,18 @@ pub enum FieldKind {
     Number(i64, i64),
     /// Milliseconds in this range. As text, also a duration such as `90s`.
     Millis(i64, i64),
+    /// A duration without limits of its own: milliseconds in JSON, and `90s` as text.
+    Span,
+    /// A point in time.
+    Time,
     /// True or false.
     Switch,
     /// One of several words: the name of their OpenAPI schema, if there is one, and the words.
     Choice(&'static str, &'static [&'static str]),
+    /// Any number of words: the name of their OpenAPI schema, and the words.
+    Choices(&'static str, &'static [&'static str]),
+    /// Any number of strings.
+    Names,
     /// Globs of event types.
     Globs,
     /// Subject patterns.
@@ -147,7 +161,7 @@ impl Field {
         }
     }
 
-    const fn new(key: &'static str, label: &'static str, kind: FieldKind) -> Self {
+    pub(crate) const fn new(key: &'static str, label: &'static str, kind: FieldKind) -> Self {
         Self {
             key,
             alias: None,
@@ -155,7 +169,12 @@ impl Field {
             kind,
             flag: "",
             old_flag: None,
-            default: if kind.is_list() { Some("") } else { None },
+            default: match kind {
+                // For these, an empty list is not the same as none.
+                FieldKind::Choices(..) | FieldKind::Names => None,
+                _ if kind.is_list() => Some(""),
+                _ => None,
+            },
             example: "",
             is_required: false,
             is_fixed: false,
@@ -164,7 +183,7 @@ impl Field {
         }
     }
 
-    const fn help(self, help: &'static str) -> Self {
+    pub(crate) const fn help(self, help: &'static str) -> Self {
         Self { help, ..self }
     }
 
@@ -172,7 +191,7 @@ impl Field {
         Self { alias: Some(alias), ..self }
     }
 
-    const fn flag(self, flag: &'static str) -> Self {
+    pub(crate) const fn flag(self, flag: &'static str) -> Self {
         Self { flag, ..self }
     }
 
@@ -184,11 +203,11 @@ impl Field {
         Self { default: Some(default), ..self }
     }
 
-    const fn example(self, example: &'static str) -> Self {
+    pub(crate) const fn example(self, example: &'static str) -> Self {
         Self { example, ..self }
     }
 
-    const fn required(self) -> Self {
+    pub(crate) const fn required(self) -> Self {
         Self { is_required: true, default: None, ..self }
     }
 
@@ -205,7 +224,7 @@ impl FieldKind {
     /// Returns whether a value has any number of items, as with a repeated flag.
     #[must_use]
     pub const fn is_list(self) -> bool {
-        use FieldKind::{Globs, Headers, SinkSettings, Statuses, Subjects};
-        matches!(self, Globs | Subjects | Statuses | Headers | SinkSettings)
+        use FieldKind::{Choices, Globs, Headers, Names, SinkSettings, Statuses, Subjects};
+        matches!(self, Choices(..) | Names | Globs | Subjects | Statuses | Headers | SinkSettings)
     }
 }

@@ -33,6 +33,8 @@ mod periodic;
 mod sql;
 #[cfg(feature = "engine")]
 mod store;
+#[cfg(feature = "engine")]
+pub mod testing;
 #[cfg(feature = "webhook")]
 pub mod webhook;
 
@@ -46,14 +48,15 @@ pub use postrider_core::{
     TypeSchema, Unique, Uuid, input, text,
 };
 pub use record::{
-    Enqueued, JobArguments, JobLease, Recorder, Transaction, TransactionError, TypedEvent,
+    Enqueued, JobArguments, JobLease, JobRequest, Recorder, Transaction, TransactionError,
+    TypedEvent,
 };
 pub use schema::{DEFAULT_SCHEMA, Schema};
 
 #[cfg(feature = "engine")]
 pub use connect::Database;
 #[cfg(feature = "engine")]
-pub use engine::{ATTEMPT_BUCKETS_MS, Counts, Job, Observer};
+pub use engine::{ATTEMPT_BUCKETS_MS, Counts, Job, Observer, Pipe};
 #[cfg(feature = "engine")]
 pub use engine::{Delivery, Engine, EngineBuilder, Handle, Health, Part, Trouble};
 #[cfg(feature = "engine")]

@@ -150,12 +150,14 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/wake.sql"),
     include_str!("../sql/functions/relay.sql"),
     include_str!("../sql/functions/lanes.sql"),
+    include_str!("../sql/functions/past.sql"),
     include_str!("../sql/functions/replay.sql"),
     include_str!("../sql/functions/maintenance.sql"),
     include_str!("../sql/functions/retention_rules.sql"),
     include_str!("../sql/functions/retention.sql"),
     include_str!("../sql/functions/erase_rows.sql"),
     include_str!("../sql/functions/erase.sql"),
+    include_str!("../sql/functions/erase_mentions.sql"),
     include_str!("../sql/functions/capture.sql"),
     include_str!("../sql/functions/watch_expressions.sql"),
     include_str!("../sql/functions/watch_body.sql"),
@@ -165,8 +167,10 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/adopt_decode.sql"),
     include_str!("../sql/functions/adopt_forward.sql"),
     include_str!("../sql/functions/adopt.sql"),
+    include_str!("../sql/functions/adopt_parts.sql"),
     include_str!("../sql/functions/inbox.sql"),
     include_str!("../sql/functions/moved.sql"),
+    include_str!("../sql/functions/testing.sql"),
 ];
 
 /// A query that returns the statements granting roles the privileges new in this version.
@@ -180,11 +184,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 27;
+const FUNCTIONS_REVISION: i32 = 30;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xff4a_2f16_a7ed_5420;
+const FUNCTIONS_HASH: u64 = 0xe3af_c442_32b3_15ef;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
@@ -233,7 +237,11 @@ pub async fn status(client: &Client, schema: &Schema) -> Result<Status, Error> {
         return Ok(Status::Missing);
     }
     let text = schema.render(&version_query(version()));
-    let row = only_row(client, &text).await?;
+    let row = only_row(client, &text).await.map_err(|error| match error.sqlstate() {
+        Some("42501") => error
+            .with_hint("connect as an `engine` or `operator` role; see: postrider roles --help"),
+        _ => error,
+    })?;
     let (found, revision): (i32, i32) = (row.try_get("version")?, row.try_get("revision")?);
     Ok(match found.cmp(&version()) {
         std::cmp::Ordering::Less => Status::Behind { version: found },

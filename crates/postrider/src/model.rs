@@ -27,6 +27,7 @@ pub(crate) mod replay;
 pub(crate) mod request_key;
 pub(crate) mod retention;
 pub(crate) mod sample;
+pub(crate) mod scan_bounds;
 pub(crate) mod session;
 pub(crate) mod subscription;
 pub(crate) mod trail;

@@ -8,6 +8,7 @@
 //! drivers pass the same text parameters, so they write the same rows.
 
 mod enqueue;
+mod job_request;
 mod transaction;
 
 #[cfg(feature = "deadpool-postgres")]
@@ -30,6 +31,7 @@ use serde_json::value::RawValue;
 #[cfg(feature = "engine")]
 pub(crate) use self::tokio_postgres::call_on;
 pub use enqueue::{Enqueued, JobArguments};
+pub use job_request::JobRequest;
 pub use transaction::{Transaction, TransactionError};
 
 use crate::{Error, ErrorKind, Schema};

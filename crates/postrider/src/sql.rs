@@ -83,7 +83,9 @@ statements! {
     access_is_open: ["access_token/access_is_open"] ();
     access_key: ["access_token/access_key"] ();
     token_find: ["access_token/token_find"] (BYTEA, INT8);
-    token_insert: ["access_token/token_insert"] (TEXT, TEXT, BYTEA, INT8, INT8);
+    token_expiring: ["access_token/token_expiring"] (INT8);
+    token_handles: ["access_token/token_handles"] (INT4_ARRAY);
+    token_insert: ["access_token/token_insert"] (TEXT, TEXT, BYTEA, INT8, INT8, TEXT_ARRAY);
     token_list: ["access_token/token_list"] (INT8, INT8);
     token_person_put: ["access_token/token_person_put"] (TEXT, TEXT, BYTEA, INT8, INT8);
     token_person_release: ["access_token/token_person_release"] (BYTEA);
@@ -95,6 +97,7 @@ statements! {
     adoption_find: ["adoption/adoption_find"] (TEXT);
     adoption_finish: ["adoption/adoption_finish"] (INT4);
     adoption_list: ["adoption/adoption_list"] (INT4, INT8);
+    adoption_parts: ["adoption/adoption_parts"] (INT4);
     adoption_plan: ["adoption/adoption_plan"] (TEXT, JSONB);
     adoption_rows: ["adoption/adoption_rows"] (INT4);
     adoption_step: ["adoption/adoption_step"] (INT4, BOOL);
@@ -141,6 +144,7 @@ statements! {
     doctor_inbox: ["doctor/doctor_inbox"] (INT8, INT8);
     doctor_locks: ["doctor/doctor_locks"] ();
     doctor_moved: ["doctor/doctor_moved"] ();
+    doctor_pulled_types: ["doctor/doctor_pulled_types"] ();
     doctor_outages: ["doctor/doctor_outages"] (INT8, INT8);
     doctor_partitions: ["doctor/doctor_partitions"] (INT8);
     doctor_server: ["doctor/doctor_server"] ();
@@ -174,8 +178,9 @@ statements! {
     endpoint_warn: ["endpoint/endpoint_warn"] (INT8, INT2);
     endpoint_recovered: ["endpoint/endpoint_recovered"] (INT8, INT4, INT8);
 
+    erasure_mentions: ["erasure/erasure_mentions"] (TEXT, TEXT, TEXT, BOOL, BOOL, INT8_ARRAY);
     erasure_next: ["erasure/erasure_next"]
-        (TEXT, TEXT, TEXT, BOOL, BOOL, TEXT, TEXT, TEXT, INT8_ARRAY, JSONB);
+        (TEXT, TEXT, TEXT, BOOL, BOOL, TEXT, TEXT, TEXT, INT8_ARRAY, JSONB, BOOL);
     erasure_stalled: ["erasure/erasure_stalled"] (INT8);
 
     event_counts: ["owed/watermark_checkpoint", "event/event_counts"] (INT8);
@@ -227,12 +232,6 @@ statements! {
     ] (INT8, INT4, INT8, INT8_ARRAY);
     /// The fast path for the single event that woke the relay.
     fanout_single: ["fanout/fanout_single"] (INT8, INT8, UUID, INT4_ARRAY);
-    /// The variant of `fanout_batch_special` that starts jobs, as `fanout_single` does elsewhere.
-    fanout_start_special: [
-        "fanout/fanout_claim_in_order", "fanout/fanout_interest", "fanout/fanout_wanted",
-        "fanout/fanout_lanes", "fanout/fanout_start", "fanout/fanout_record", "fanout/fanout_done",
-        "fanout/fanout_started"
-    ] (INT8_ARRAY, INT4, INT8, UUID, INT4_ARRAY, INT8);
     handled: ["fanout/handled"] (UUID, TEXT);
 
     behind_part: ["fanout_failure/behind_part"] (INT8);
@@ -352,8 +351,11 @@ statements! {
 
     pull_end: ["pull/pull_end"] (UUID_ARRAY);
     pull_held: ["pull/pull_held"] (INT8_ARRAY, INT8_ARRAY, UUID_ARRAY, TEXT);
-    pull_check: ["pull/pull_check"] (TEXT, INT8, TIMESTAMPTZ_ARRAY);
+    pull_check: ["pull/pull_check"] (TEXT, INT8, TIMESTAMPTZ_ARRAY, UUID);
+    pull_open: ["pull/pull_open"] (UUID, TEXT, TEXT, INT8, UUID, TEXT, INT4_ARRAY);
     pull_renew: ["pull/pull_renew"] (UUID, TEXT, INT8, INT8);
+    worker_leases: ["pull/worker_leases"] (UUID, INT8);
+    worker_renew: ["pull/worker_renew"] (UUID, INT8);
 
     drain_left: ["owed/watermark_checkpoint", "queue/drain_left"] (TEXT, TEXT, INT8, INT8, INT8);
     queue_leave: ["queue/queue_leave"] (UUID, TEXT_ARRAY);
@@ -417,6 +419,7 @@ statements! {
     function_find: ["subscription/function_find"] (TEXT);
     subscription_delete: ["subscription/subscription_delete"] (TEXT);
     subscription_globs: ["subscription/subscription_globs"] (INT4, TEXT_ARRAY);
+    subscription_idle: ["subscription/subscription_idle"] (TEXT_ARRAY, BOOL, INT8);
     subscription_insert: ["subscription/subscription_insert"]
         (TEXT, TEXT_ARRAY, TEXT, TEXT, TEXT, BOOL, TEXT, INT4, JSONB, INT8, INT2, INT4, TEXT, INT4,
          TEXT, INT4, INT8, JSONB, TEXT);

@@ -61,7 +61,6 @@ mod request_key;
 mod retention_rule;
 mod route;
 mod sample;
-pub(crate) mod scan_bounds;
 mod session;
 mod state_counts;
 mod subscription;
@@ -90,7 +89,7 @@ pub(crate) use doctor::{
     SessionState, Vacuumed,
 };
 #[cfg(feature = "webhook")]
-pub(crate) use endpoint_fanout::{DeliveryClaim, Expanded};
+pub(crate) use endpoint_fanout::Expanded;
 #[cfg(feature = "webhook")]
 pub(crate) use endpoint_settings::{EndpointChange, EndpointPut, SecretPut};
 pub(crate) use event_type::StoredType;
@@ -100,17 +99,15 @@ pub(crate) use functions::Callable;
 use guard::Guard;
 pub(crate) use job::FoundJob;
 pub(crate) use job_bulk::Jobs;
-pub(crate) use job_claim::{AttemptBudget, ClaimPolicy, Claimed, Found};
+pub(crate) use job_claim::{AttemptBudget, ClaimPolicy, ClaimRequest, Claimed, Found};
 pub(crate) use job_settle::{Ended, PendingAgain};
-pub(crate) use lane::{HeldLane, LaneName};
-pub(crate) use lane::{InLane, LaneClaim};
-pub(crate) use lease::Taken;
+pub(crate) use lane::{HeldLane, InLane, LaneName};
 pub(crate) use owed::{OwedRows, Snapshot};
 pub(crate) use periodic::{DuePeriodic, Fired};
+pub(crate) use pipeline::Call;
 pub(crate) use privileges::Lacking;
-use pull::{PULL_VERSION, PullBounds};
-pub(crate) use pull::{Pullable, RetryState};
-pub(crate) use queue::Share;
+use pull::PULL_VERSION;
+pub(crate) use pull::{Pullable, RetryState, WorkerLease};
 pub(crate) use session::Renewed;
 pub(crate) use subscription::StoredSubscription;
 
@@ -173,8 +170,6 @@ pub(crate) struct Store {
     guard: Guard,
     /// The keys that encrypt secrets in sink settings.
     keys: Option<MasterKeys>,
-    /// The scan bounds of pull subscriptions.
-    pulls: Arc<PullBounds>,
 }
 
 const BEGIN: &str = include_str!("../sql/session/begin.sql");
@@ -195,7 +190,6 @@ impl Store {
             limit: database.answer_limit_set(),
             guard: Guard::Free,
             keys: None,
-            pulls: Arc::default(),
         })
     }
 

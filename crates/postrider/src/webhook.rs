@@ -12,6 +12,7 @@
 pub(crate) mod alerts;
 mod change;
 mod consent;
+mod echo;
 mod endpoint;
 pub(crate) mod for_tenant;
 pub(crate) mod health;
@@ -35,7 +36,7 @@ pub(crate) use send::{Loaded, Sent};
 pub use crate::MasterKeys;
 pub use crate::admin::{
     Delivered, DeliveryFilter, DeliverySearch, EndpointCreated, EndpointMade, EndpointTrail,
-    Endpoints, EventReceiver, Recalled, Recovered, Recovering, Recovery, TestSent, WhyNot,
+    Endpoints, EventReceiver, Recalled, Recovered, Recovering, Recovery, Resent, TestSent, WhyNot,
 };
 pub(crate) use crate::master_keys::Sealed;
 pub use crate::model::delivery::AttemptReport;

@@ -32,6 +32,10 @@ const LIBRARIES: [&str; 7] = [
 const NEVER_SEND: [&str; 2] =
     ["postrider_testkit::Pooler::restart", "postrider_testkit::Pooler::start"];
 
+/// Types that have a new name, with the old one. The constant below shows that it is an alias.
+const RENAMED: [(&str, &str); 1] = [("Told", "ReceiptStatus")];
+const _: fn(postrider::admin::Told) -> postrider::admin::ReceiptStatus = |same| same;
+
 /// Stands between the path and the facts of an item.
 const SEPARATOR: &str = " | ";
 
@@ -61,7 +65,9 @@ fn lines(items: &Items, is_wanted: impl Fn(&String) -> bool) -> impl Iterator<It
 fn contract(lines: impl IntoIterator<Item = impl AsRef<str>>) -> Contract {
     let mut contract = Contract::default();
     for line in lines {
-        let (item, facts) = line.as_ref().split_once(SEPARATOR).unwrap();
+        let renamed = |line: String, (old, new): &(&str, &str)| line.replace(old, new);
+        let line = RENAMED.iter().fold(line.as_ref().to_owned(), renamed);
+        let (item, facts) = line.split_once(SEPARATOR).unwrap();
         for fact in facts.split(SEPARATOR) {
             match fact.starts_with("needs ") {
                 true => contract.requires(item, fact),

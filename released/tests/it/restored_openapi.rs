@@ -35,12 +35,19 @@ fn referenced(schema: &Value) -> Option<&str> {
     schema["$ref"].as_str()?.rsplit('/').next()
 }
 
+/// Returns the name of a schema, and those of its aliases.
+fn known_as<'a>(schemas: &'a Value, name: &'a str) -> impl Iterator<Item = &'a str> {
+    let aliases = members(schemas).filter(move |(_, schema)| referenced(schema) == Some(name));
+    aliases.map(|(alias, _)| alias.as_str()).chain([name])
+}
+
 /// Collects the names that a generator takes from a document.
 fn names(document: &Value) -> Contract {
     let (schemas, mut names) = (&document["components"]["schemas"], Contract::default());
     for (name, schema) in members(schemas) {
         names.provides(name, "exists");
-        items(&schema["enum"]).for_each(|value| names.provides(name, format!("lists {value}")));
+        let values = &referenced(schema).map_or(schema, |target| &schemas[target])["enum"];
+        items(values).for_each(|value| names.provides(name, format!("lists {value}")));
     }
     for (path, methods) in members(&document["paths"]) {
         for (method, operation) in members(methods) {
@@ -68,7 +75,8 @@ fn operation_names(names: &mut Contract, schemas: &Value, item: &str, operation:
     for (status, response) in members(&operation["responses"]) {
         let item = format!("{item} {status}");
         for (_, body) in members(&response["content"]) {
-            if let Some(name) = referenced(&body["schema"]) {
+            for name in referenced(&body["schema"]).iter().flat_map(|name| known_as(schemas, name))
+            {
                 names.provides(&item, format!("is returned as {name}"));
             }
             type_names(names, schemas, (&item, ""), &body["schema"], 0);
@@ -83,7 +91,7 @@ fn type_names(names: &mut Contract, schemas: &Value, at: (&str, &str), of: &Valu
     }
     let (item, path) = at;
     if let Some(name) = referenced(of) {
-        names.provides(item, format!("{path}is a {name}"));
+        known_as(schemas, name).for_each(|name| names.provides(item, format!("{path}is a {name}")));
         return type_names(names, schemas, at, &schemas[name], depth + 1);
     }
     let mut follow = |step: &str, part| {

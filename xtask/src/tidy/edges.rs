@@ -8,19 +8,21 @@ use serde_json::Value;
 
 /// For each crate, what it may depend on within the workspace. A crate that is not listed may
 /// depend on all others.
-const ALLOWED: [(&str, &[&str]); 16] = [
+const ALLOWED: [(&str, &[&str]); 18] = [
     ("postrider-core", &[]),
     (
         "postrider",
-        &["postrider-core", "postrider-http-client", "postrider-tls", "postrider-webhook"],
+        &["postrider-connect", "postrider-core", "postrider-http-client", "postrider-webhook"],
     ),
+    ("postrider-connect", &["postrider-core", "postrider-tls"]),
     ("postrider-sinks", &["postrider-core", "postrider-tls"]),
     ("postrider-tls", &["postrider-core"]),
     ("postrider-webhook", &[]),
     ("postrider-http-client", &["postrider-tls"]),
     ("postrider-embedded", &[]),
+    ("postrider-harness", &[]),
     ("postrider-checker", &[]),
-    ("postrider-torture", &["postrider-checker", "postrider-embedded"]),
+    ("postrider-torture", &["postrider-checker", "postrider-embedded", "postrider-harness"]),
     ("postrider-http", &["postrider", "postrider-http-client"]),
     ("postrider-panel", &["postrider", "postrider-http"]),
     ("postrider-mcp", &["postrider", "postrider-http"]),
@@ -29,6 +31,7 @@ const ALLOWED: [(&str, &[&str]); 16] = [
         &[
             "postrider",
             "postrider-embedded",
+            "postrider-harness",
             "postrider-http",
             "postrider-http-client",
             "postrider-sinks",
@@ -50,7 +53,10 @@ const ALLOWED: [(&str, &[&str]); 16] = [
             "postrider-webhook",
         ],
     ),
-    ("postrider-testkit", &["postrider", "postrider-core", "postrider-embedded"]),
+    (
+        "postrider-testkit",
+        &["postrider", "postrider-core", "postrider-embedded", "postrider-harness"],
+    ),
     ("xtask", &["postrider-embedded"]),
 ];
 

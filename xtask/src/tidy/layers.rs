@@ -17,7 +17,7 @@ const LAYERS: &[&[&str]] = &[
     &["record", "sql", "model"],
     &["inbox", "connect", "webhook"],
     &["migrate"],
-    &["store"],
+    &["store", "testing"],
     &["admin"],
     &["engine"],
     &["for_tests"],

@@ -2,11 +2,12 @@
 //!
 //! A command that records rows exits with code 1 if any remain set aside.
 
+mod losses;
 mod outbox;
 
 use std::process::ExitCode;
 
-use postrider::admin::{Admin, Adoption, AdoptionOutcome, AdoptionState};
+use postrider::admin::{Admin, Adoption, AdoptionOutcome, AdoptionState, AdoptionStep};
 use serde_json::json;
 
 use super::context::Context;
@@ -70,7 +71,10 @@ pub(super) enum Command {
     Finish {
         /// The adopted table.
         table: String,
-        /// Finish even if `doctor` says that the old relay is still needed.
+        /// Give up a column, constraint or policy whose meaning would be lost; repeat for more.
+        #[arg(long, value_name = "NAME")]
+        accept: Vec<String>,
+        /// Finish even if `doctor` says that the old relay is still needed, and accept every loss.
         #[arg(long)]
         force: bool,
     },
@@ -96,23 +100,43 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
             require_done(admin.discard_set_aside_rows(&table, &rows).await?, &table)?;
             report(&admin.resume_adoption(&table).await?, context)
         }
-        Command::Finish { table, force } => {
-            let adoption = admin.adoption(&table).await?;
-            let is_checked = !force && adoption.state == AdoptionState::Forwarding;
-            if is_checked && let Some(obstacle) = adoption.obstacle() {
-                return Err(Failure::operation(format!(
-                    "the old relay is still needed: {obstacle}"
-                ))
-                .hint("see `postrider doctor`, or pass --force"));
-            }
-            require_done(admin.finish_adoption(&table).await?, &table)?;
-            done(context, &table, "finished", "keeps no new rows; shut down the old relay")
+        Command::Finish { table, accept, force } => {
+            finish(&table, &accept, force, &admin, context).await
         }
         Command::Undo { table, force } => {
             require_done(admin.undo_adoption(&table, force).await?, &table)?;
             done(context, &table, "undone", "is no longer forwarded")
         }
     }
+}
+
+async fn finish(
+    table: &str,
+    accepted: &[String],
+    force: bool,
+    admin: &Admin,
+    context: &Context,
+) -> Result<ExitCode, Failure> {
+    let adoption = admin.adoption(table).await?;
+    let is_checked = !force && adoption.state == AdoptionState::Forwarding;
+    if is_checked && let Some(obstacle) = adoption.obstacle() {
+        return Err(Failure::operation(format!("the old relay is still needed: {obstacle}"))
+            .hint("see `postrider doctor`, or pass --force"));
+    }
+    losses::check(
+        &admin.adoption_parts(table).await?,
+        AdoptionStep::Finish,
+        accepted,
+        !is_checked,
+    )?;
+    require_done(admin.finish_adoption(table).await?, table)?;
+    let text = match adoption.layout.as_str() {
+        "masstransit" => {
+            "keeps no new events; leave MassTransit running for responses and commands"
+        }
+        _ => "keeps no new rows; shut down the old relay",
+    };
+    done(context, table, "finished", text)
 }
 
 fn require_done(outcome: AdoptionOutcome, table: &str) -> Result<(), Failure> {

@@ -12,8 +12,8 @@ use std::path::{Path, PathBuf};
 use clap::{Arg, ArgMatches, Command, CommandFactory as _};
 use serde::Serialize;
 
+use super::discovery::Discovery;
 use super::failure::Failure;
-use super::up::Discovery;
 use super::{Cli, files, variables};
 
 /// The flag and the variable that name the file.

@@ -34,8 +34,9 @@ Examples:
   postrider deliveries show 4711 --json | jq '.attempts[].report'";
 const REDELIVER_HELP: &str = "\
 Resends one delivery by id, or everything an endpoint missed in a period:
-matching events that are neither pending nor delivered. Events delivered more
-than 24 hours ago count as missed, because completed jobs are deleted by then.
+matching events that are neither pending nor delivered. Completed deliveries
+are on record for 24 hours by default. Older events therefore count as missed,
+and the command says how many of them may have been delivered.
 Receivers can detect duplicates by the webhook-id header.
 
 Examples:
@@ -221,11 +222,13 @@ async fn redeliver(
         |events| tracing::info!(target: "postrider::cli::deliveries", events, "redelivering");
     let (per_second, dry_run) = (args.rate, args.dry_run);
     let recovery = Recovery { per_second, dry_run, ..Recovery::new(which, since) };
-    let events = endpoints.recover(endpoint, &recovery, progress).await?.events;
-    let result = json!({ "events": events, "dry_run": args.dry_run });
-    context.output.print(&result, |_| match args.dry_run {
-        true => format!("{} would be sent again", counted(events, "event")),
-        false => format!("{} will be sent again", counted(events, "event")),
+    let resent = endpoints.resend(endpoint, &recovery, progress).await?;
+    let result =
+        json!({ "events": resent.events, "unverified": resent.unverified, "dry_run": dry_run });
+    context.output.print(&result, |_| {
+        let warning = resent.warning().map(|text| format!("\nwarning: {text}")).unwrap_or_default();
+        let verb = if dry_run { "would" } else { "will" };
+        format!("{} {verb} be sent again{warning}", counted(resent.events, "event"))
     })?;
     Ok(ExitCode::SUCCESS)
 }

@@ -6,7 +6,7 @@ use postrider_demo::bench::{self, Program};
 use postrider_demo::demo;
 use postrider_http::Pages;
 
-use super::context::Global;
+use super::global::Global;
 use crate::database_url::DatabaseUrl;
 use crate::telemetry::{self, Spans};
 

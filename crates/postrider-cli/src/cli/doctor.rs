@@ -51,6 +51,10 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         eprintln!("warning: `postrider serve` would not start: {}", safe(failure.message()));
         Vec::new()
     });
+    let is_set = |setting: &Setting| setting.value.as_ref().is_some_and(|value| !value.is_empty());
+    if settings.iter().any(|setting| setting.key == "redact" && is_set(setting)) {
+        report.findings.iter_mut().for_each(withhold_error);
+    }
     let diagnosis = Diagnosis { report: &report, settings };
     let heading = match context.config.development.url() {
         Some(_) => "settings of commands beside `postrider up`",
@@ -64,6 +68,15 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         Level::Ok | Level::Warning => ExitCode::SUCCESS,
         Level::Problem => ExitCode::from(FAILED),
     })
+}
+
+/// Removes the job's error from a finding. It may quote a payload, and reports get passed on.
+fn withhold_error(finding: &mut Finding) {
+    let error = finding.numbers.remove("error");
+    let suffix = error.as_ref().and_then(|error| error.as_str()).map(|error| format!(": {error}"));
+    if let Some(found) = suffix.and_then(|suffix| finding.found.strip_suffix(&suffix)) {
+        finding.found = found.to_owned();
+    }
 }
 
 /// Checks the sign-in with OpenID Connect that `serve` would offer, if any.

@@ -24,6 +24,7 @@ Examples:
   postrider erase --subject customer:7 --tenant acme --dry-run
   postrider erase --subject customer:7 --tenant acme --reference TICKET-42
   postrider erase --subject customer:7 --tenant acme --check
+  postrider erase --subject customer:7 --all-tenants
   postrider erase --tenant acme --delete";
 
 /// How often the progress is updated.
@@ -44,6 +45,9 @@ pub(super) struct Args {
     /// events and jobs without a tenant]
     #[arg(long, group = "selection")]
     tenant: Option<String>,
+    /// Search every tenant for the subject or payload.
+    #[arg(long, conflicts_with = "tenant")]
+    all_tenants: bool,
     /// Delete the events and jobs altogether; for a whole tenant, also its endpoints and alerts.
     #[arg(long)]
     delete: bool,
@@ -53,7 +57,7 @@ pub(super) struct Args {
     /// Count what would be erased, without changing it.
     #[arg(long)]
     dry_run: bool,
-    /// Like --dry-run, but exit with code 1 if anything is found.
+    /// Like --dry-run, but exit with code 1 if anything is found, even a mention in other rows.
     #[arg(long, conflicts_with = "dry_run")]
     check: bool,
     /// How long to wait for a running job or a lock before giving up.
@@ -67,7 +71,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     bar.finish_and_clear();
     let erased = erased?;
     context.output.print(&erased, |erased| summary(&args, erased))?;
-    Ok(ExitCode::from(u8::from(args.check && !erased.counts.is_nothing())))
+    Ok(ExitCode::from(u8::from(args.check && !erased.is_clean())))
 }
 
 /// Runs batches until the work is done, or has waited too long.
@@ -78,7 +82,7 @@ async fn work(args: &Args, context: &Context, bar: &ProgressBar) -> Result<Erase
     erasure.reference.clone_from(&args.reference);
     let payload = args.payload.as_deref().map(Erasure::parse_payload);
     erasure.payload = payload.transpose().map_err(Failure::usage)?;
-    erasure.delete = args.delete;
+    (erasure.delete, erasure.all_tenants) = (args.delete, args.all_tenants);
     let (admin, mut advanced_at) = (context.admin().await?, Instant::now());
     loop {
         let erased = match args.dry_run || args.check {
@@ -106,6 +110,11 @@ async fn work(args: &Args, context: &Context, bar: &ProgressBar) -> Result<Erase
 fn summary(args: &Args, erased: &Erased) -> String {
     let found = describe(&erased.counts);
     let mut text = match (erased.receipt, args.delete) {
+        _ if !erased.mentions.is_empty() => format!(
+            "nothing is left to erase, but other rows still name the customer, such as:\n  {}\n\
+             erase their subjects too, or edit them",
+            erased.mentions.join("\n  ")
+        ),
         _ if erased.counts.is_nothing() => "found nothing to erase".to_owned(),
         _ if args.check => format!("not erased: {found}"),
         (None, false) => format!("would clear {found}"),
@@ -113,8 +122,9 @@ fn summary(args: &Args, erased: &Erased) -> String {
         (Some(_), false) => format!("cleared {found}"),
         (Some(_), true) => format!("deleted {found}"),
     };
-    if args.tenant.is_none() {
+    if args.tenant.is_none() && !args.all_tenants {
         text.push_str("\nsearched only events and jobs without a tenant; see --tenant");
+        text.push_str(" and --all-tenants");
     }
     if let Some(receipt) = erased.receipt {
         text.push_str(&format!("\nreceipt: entry {receipt} of the audit log"));

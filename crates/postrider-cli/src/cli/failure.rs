@@ -109,6 +109,16 @@ impl Failure {
         }
     }
 
+    /// Returns the failure as a line of the worker protocol.
+    pub(super) fn to_line(&self) -> serde_json::Value {
+        let hint = (!self.hints.is_empty()).then(|| self.hints.join("; "));
+        serde_json::json!({ "type": "error", "message": self.message, "hint": hint })
+    }
+
+    pub(super) fn exit_code(&self) -> ExitCode {
+        ExitCode::from(self.code)
+    }
+
     /// Prints the failure to standard error and returns its exit code.
     pub(super) fn report(&self) -> ExitCode {
         let mut text = String::new();
@@ -126,7 +136,7 @@ impl Failure {
         }
         // If standard error is closed, there is nowhere to report that.
         let _ = io::stderr().write_all(lines_for_terminal(&text).as_bytes());
-        ExitCode::from(self.code)
+        self.exit_code()
     }
 }
 

@@ -10,6 +10,7 @@ use std::marker::PhantomData;
 use clap::builder::PossibleValuesParser;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command};
+use postrider::Invalid;
 use postrider::fields::{Described, Description, Field, FieldKind, Values};
 
 use super::failure::Failure;
@@ -27,6 +28,25 @@ impl<T: Described> Flags<T> {
     /// Returns the values on the command line, without defaults.
     pub(super) fn values(&self) -> Result<Values, Failure> {
         read(T::DESCRIPTION, &self.0)
+    }
+
+    /// Returns the ids of the arguments.
+    pub(super) fn ids() -> impl Iterator<Item = &'static str> {
+        with_flags(T::DESCRIPTION).map(|field| field.key)
+    }
+
+    /// Words an error about a value with the flags in place of the keys.
+    pub(super) fn explain(invalid: &Invalid) -> String {
+        let flag = |key: &str| {
+            let field = with_flags(T::DESCRIPTION).find(|field| field.key == key);
+            field.map_or(key.to_owned(), |field| format!("--{}", long(field)))
+        };
+        let text = invalid.to_string();
+        let problem = text.split_once(": ").map_or(text.as_str(), |(_, problem)| problem);
+        match problem.strip_prefix("is required with ") {
+            Some(other) => format!("{} is required with {}", flag(invalid.field()), flag(other)),
+            None => format!("{}: {problem}", flag(invalid.field())),
+        }
     }
 }
 
@@ -73,6 +93,7 @@ fn argument(description: &Description, field: &'static Field) -> Arg {
     let kind = field.kind;
     let note = match kind {
         FieldKind::Json => " JSON, or @FILE, or - for standard input.",
+        FieldKind::Span => " Such as 90s, 10m or 2h.",
         _ if kind.is_list() && description.requires(field) => " Required, and repeatable.",
         _ if kind.is_list() => " Repeatable.",
         _ => "",
@@ -96,7 +117,7 @@ fn argument(description: &Description, field: &'static Field) -> Arg {
     }
     arg = arg.value_name(field.flag.split_once(' ').map_or(field.flag, |(_, name)| name));
     match kind {
-        FieldKind::Choice(_, words) => {
+        FieldKind::Choice(_, words) | FieldKind::Choices(_, words) => {
             arg.value_parser(PossibleValuesParser::new(words.iter().copied())).ignore_case(true)
         }
         FieldKind::Json => arg.allow_hyphen_values(true),

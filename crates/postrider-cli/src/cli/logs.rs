@@ -6,27 +6,17 @@
 use std::io::IsTerminal as _;
 use std::sync::OnceLock;
 
-use clap::ValueEnum;
 use tracing_subscriber::filter::LevelFilter;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 use tracing_subscriber::{EnvFilter, Layer, Registry, fmt, reload};
 
-use super::context::Global;
 use super::failure::Failure;
+use super::global::{Format, Global};
 use crate::telemetry::{Spans, Variables, check_url};
 
 /// The handle for replacing the active filter.
 static FILTER: OnceLock<reload::Handle<EnvFilter, Registry>> = OnceLock::new();
-
-/// The log format.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(super) enum Format {
-    /// Human-readable text.
-    Text,
-    /// One JSON object per line.
-    Json,
-}
 
 /// Installs the global subscriber.
 pub(super) fn start(global: &Global, collector: Option<&str>) -> Result<(), Failure> {

@@ -5,13 +5,15 @@
 //! that the database rejects with code 1.
 //!
 //! Each section of the file has a module with its format, a `plan` function that compares it with
-//! the database, and an `apply` function. [`file::File`] lists the sections in dependency order.
+//! the database, and an `apply` function. [`sections`] runs them in dependency order.
 
 mod endpoints;
+mod entry;
 mod file;
 mod instance;
 mod periodic;
 mod retention;
+mod sections;
 mod step;
 mod subscriptions;
 mod types;
@@ -134,7 +136,7 @@ pub(super) async fn apply(args: ApplyArgs, context: &Context) -> Result<ExitCode
     let mut secrets = BTreeMap::new();
     let mut result = file.apply(&instance, &changes, &mut secrets).await;
     if args.delete && result.is_ok() {
-        result = file::delete(&changes, &instance).await;
+        result = sections::delete(&changes, &instance).await;
     }
     let report = Report { applied: result.is_ok(), deleted: args.delete, changes, secrets };
     // Print new secrets even after a failure, because they cannot be retrieved later.

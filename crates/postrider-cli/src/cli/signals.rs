@@ -21,17 +21,23 @@ impl Signals {
     }
 
     /// Waits for the first signal. After that, a second signal exits immediately.
-    pub(super) async fn first(mut self) {
+    pub(super) async fn first(self) {
+        self.first_or_else(|| ()).await;
+    }
+
+    /// Like [`Signals::first`], and calls `clean_up` before such an exit.
+    pub(super) async fn first_or_else(mut self, clean_up: fn()) {
         self.next().await;
         eprintln!("stopping; press Ctrl-C again to stop immediately");
         tokio::spawn(async move {
             self.next().await;
-            super::tail::kill_commands();
+            clean_up();
             std::process::exit(FORCED_EXIT);
         });
     }
 
-    async fn next(&mut self) {
+    /// Waits for a signal, however many came before.
+    pub(super) async fn next(&mut self) {
         match &mut self.0 {
             Some((terminate, interrupt)) => tokio::select! {
                 _ = terminate.recv() => {}

@@ -48,11 +48,6 @@ Examples:
   postrider tail --subscription mail --type order.placed --exec './send-mail.sh' --concurrency 4
   postrider tail --kind report.build --exec './build-report.py'";
 
-/// Kills all running `--exec` commands before a forced exit.
-pub(super) fn kill_commands() {
-    guard::kill_all();
-}
-
 /// Arguments of `tail`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]
@@ -120,7 +115,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     eprintln!("following `{name}`; stop with Ctrl-C");
     let stop = async {
         tokio::select! {
-            () = signals.first() => {}
+            () = signals.first_or_else(guard::kill_all) => {}
             () = printer.failed() => {}
         }
     };

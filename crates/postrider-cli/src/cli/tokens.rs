@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::builder::NonEmptyStringValueParser;
-use postrider::admin::{NewToken, Role, TokenInfo};
+use postrider::admin::{NewToken, Page, Role, TokenInfo};
 use postrider_http::{Keys, Purpose, new_token};
 use serde::Serialize;
 
@@ -24,11 +24,12 @@ Roles:
   operator   also manage events, jobs and subscriptions
   admin      full access, including tokens
   producer   record events and enqueue jobs; no read access
-  consumer   pull events and jobs whose sink is `pull`; no other access
+  consumer   pull events and jobs whose sink is `pull`, and what --handles names
 
 Examples:
   postrider tokens create alice --role operator
-  postrider tokens create shop --role producer --days 365";
+  postrider tokens create shop --role producer --days 365
+  postrider tokens create risk --role consumer --handles fraud.review";
 
 const LIST_HELP: &str = "\
 Examples:
@@ -72,6 +73,18 @@ pub(super) struct CreateArgs {
     #[arg(long, value_name = "N", default_value_t = 90)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=3650))]
     days: u32,
+    /// A subscription or job kind with the sink `handler` that this consumer's workers may pull,
+    /// with its internal types. Repeat it for several.
+    #[arg(long, value_name = "NAME")]
+    handles: Vec<String>,
+}
+
+/// A token in a list.
+#[derive(Debug, Serialize)]
+struct Listed {
+    #[serde(flatten)]
+    info: TokenInfo,
+    handles: Vec<String>,
 }
 
 /// A new token, including its secret value.
@@ -85,11 +98,13 @@ struct Created {
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     let admin = context.admin().await?;
     match command {
-        Command::Create(CreateArgs { name, role, days }) => {
+        Command::Create(CreateArgs { name, role, days, handles }) => {
             let (keys, token) = (Keys::new(admin.access_key().await?), new_token());
             let hash = keys.hash(Purpose::Token, &token);
             let lifetime = Duration::from_secs(u64::from(days) * 86_400);
-            let info = admin.create_token(&NewToken { name, role, hash, lifetime }).await?;
+            let info = admin
+                .create_worker_token(&NewToken { name, role, hash, lifetime }, &handles)
+                .await?;
             if !context.output.json {
                 let until = time(info.expires_at);
                 eprintln!(
@@ -101,10 +116,18 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         }
         Command::List => {
             let page = admin.tokens(None, postrider::admin::PAGE_MAX).await?;
+            let ids: Vec<i32> = page.items.iter().map(|info| info.id).collect();
+            let mut handles = admin.token_handles(&ids).await?;
+            let listed = |info: TokenInfo| Listed {
+                handles: handles.remove(&info.id).unwrap_or_default(),
+                info,
+            };
+            let page =
+                Page { items: page.items.into_iter().map(listed).collect(), next: page.next };
             context.output.print(&page, |page| {
-                let head = ["NAME", "ROLE", "CREATED", "EXPIRES", "USED", "REVOKED"];
+                let head = ["NAME", "ROLE", "CREATED", "EXPIRES", "USED", "REVOKED", "HANDLES"];
                 let mut table = Table::new(context.output, &head);
-                for info in &page.items {
+                for Listed { info, handles } in &page.items {
                     table.row([
                         info.name.clone(),
                         info.role.to_string(),
@@ -112,6 +135,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
                         time(info.expires_at),
                         time_or_none(info.used_at),
                         time_or_none(info.revoked_at),
+                        handles.join(" "),
                     ]);
                 }
                 table.render("no tokens yet: the server only accepts local requests")

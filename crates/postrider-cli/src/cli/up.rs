@@ -3,7 +3,6 @@
 //! PostgreSQL never outlives this process. If it is not available or the directory is unusable, the
 //! command says what to install or change and exits with code 2.
 
-mod discovery;
 mod ports;
 
 use std::fs::File;
@@ -13,10 +12,9 @@ use std::process::ExitCode;
 
 use postrider_embedded::{PrivateServer, ServerOptions, StartError};
 
-use self::discovery::Announcement;
-pub(super) use self::discovery::Discovery;
 use self::ports::Ports;
 use super::context::Context;
+use super::discovery::Announcement;
 use super::failure::Failure;
 use super::serve::{self, EngineArgs, Serving};
 use super::signals::Signals;

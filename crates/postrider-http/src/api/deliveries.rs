@@ -8,8 +8,7 @@ use std::time::Duration;
 use axum::Json;
 use postrider::admin::{EventRef, JobDetail, Page, Retried};
 use postrider::webhook::{
-    Delivered, DeliveryFilter, DeliverySearch, EventReceiver, Recalled, Recovered, Recovering,
-    Recovery,
+    Delivered, DeliveryFilter, DeliverySearch, EventReceiver, Recalled, Recovered, Recovery, Resent,
 };
 use serde::Deserialize;
 use time::OffsetDateTime;
@@ -147,11 +146,8 @@ struct Recover {
 ///
 /// A long period takes several requests: pass the response's `next` as `after` until it is null.
 #[utoipa::path(post, path = "/deliveries/redeliver", tag = "deliveries", request_body = Recover,
-    responses((status = 200, description = "The number of events selected.", body = Recovering)))]
-async fn recover(
-    caller: As<Operator>,
-    Body(body): Body<Recover>,
-) -> Result<Json<Recovering>, Problem> {
+    responses((status = 200, description = "The number of events selected.", body = Resent)))]
+async fn recover(caller: As<Operator>, Body(body): Body<Recover>) -> Result<Json<Resent>, Problem> {
     let recovery = Recovery {
         after: body.after,
         per_second: body.per_second,
@@ -159,7 +155,7 @@ async fn recover(
         within: Some(WITHIN),
         ..Recovery::new(body.which, in_utc("since", body.since)?)
     };
-    Ok(Json(caller.endpoints().recover(body.endpoint, &recovery, |_| ()).await?))
+    Ok(Json(caller.endpoints().resend(body.endpoint, &recovery, |_| ()).await?))
 }
 
 /// List the endpoints subscribed to an event's type, with their deliveries

@@ -3,13 +3,21 @@
 //! Invariant: the document depends only on the code, so it can be checked in and compared.
 
 use postrider::webhook::Signing;
-use serde_json::Value;
+use serde_json::{Value, json};
 use utoipa::OpenApi as _;
 use utoipa::openapi::path::Operation;
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme};
 use utoipa::openapi::{Content, OpenApi, PathItem, Ref, RefOr, ResponseBuilder};
 
 use crate::{BasePath, ProblemBody};
+
+/// The released names of schemas that have since been renamed, for generated clients.
+const ALIASES: [(&str, &str); 4] = [
+    ("Handed", "LeasedEvent"),
+    ("Made", "EnqueueResponse"),
+    ("Told", "ReceiptStatus"),
+    ("Wish", "PullOptions"),
+];
 
 /// The general description of the API.
 #[derive(utoipa::OpenApi)]
@@ -54,6 +62,10 @@ pub(crate) fn text() -> String {
         if let Some(schema) = document.pointer_mut(&name).and_then(Value::as_object_mut) {
             schema.remove("additionalProperties");
         }
+    }
+    for (alias, name) in ALIASES {
+        let reference = format!("#/components/schemas/{name}");
+        document["components"]["schemas"][alias] = json!({ "$ref": reference, "deprecated": true });
     }
     strip_rustdoc(&mut document);
     let mut text = serde_json::to_string_pretty(&document).expect(SERIALIZABLE);

@@ -21,7 +21,8 @@ pub(super) fn router() -> OpenApiRouter<Web> {
 
 /// Count what an erasure would change
 ///
-/// Pass the response's `next` as `after` until it is null. After an erasure, all counts are zero.
+/// Pass the response's `next` as `after` until it is null. After an erasure, all counts are zero,
+/// and `mentions` lists other rows that still name the customer.
 #[utoipa::path(post, path = "/erasures/preview", tag = "erasures", request_body = Erasure,
     responses((status = 200, description = "The counts so far.", body = Erased)))]
 async fn preview(

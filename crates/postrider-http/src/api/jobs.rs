@@ -11,14 +11,15 @@ use postrider::admin::{
     Cancelled, ErrorGroups, JobDetail, JobFilter, JobSearch, JobSummary, Page, Retried, StateCount,
     Waiting,
 };
-use postrider::{Awaited, Enqueued, JobState, NewJob};
+use postrider::fields::Given;
+use postrider::{Awaited, Enqueued, JobRequest, JobState};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::events::{WAIT_MAX_S, wait_result};
-use crate::new_job::NewJobBody;
+use super::schemas::NewJobBody;
 use crate::{As, IdempotentBody, Operator, Path, Problem, Producer, Query, Viewer, Web};
 
 pub(super) fn router() -> OpenApiRouter<Web> {
@@ -45,7 +46,6 @@ struct Wait {
 
 /// The new or existing job, and its outcome.
 #[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Made)]
 struct EnqueueResponse {
     #[serde(flatten)]
     enqueued: Enqueued,
@@ -66,17 +66,15 @@ async fn enqueue(
     caller: As<Producer>,
     State(web): State<Web>,
     Query(Wait { wait }): Query<Wait>,
-    IdempotentBody { body: new, idempotency }: IdempotentBody<NewJobBody>,
+    IdempotentBody { body: new, idempotency }: IdempotentBody<Given<JobRequest>>,
 ) -> Result<(StatusCode, Json<EnqueueResponse>), Problem> {
     let seconds = wait.unwrap_or(0);
     if seconds > WAIT_MAX_S {
         return Err(Problem::invalid("wait", format!("wait: at most {WAIT_MAX_S} seconds")));
     }
-    let job = new.job()?;
-    let enqueued = match caller.request_key(&idempotency, "job").await? {
-        Some(key) => caller.admin().enqueue_once(&job, &key).await?,
-        None => caller.admin().enqueue(&job).await?,
-    };
+    let job = new.values.into_job()?;
+    let key = caller.request_key(&idempotency, "job").await?;
+    let enqueued = caller.admin().enqueue_request(&job, key.as_ref()).await?;
     let mut response = EnqueueResponse { enqueued, ended: None };
     if seconds > 0 {
         let timeout = Duration::from_secs(seconds);
@@ -98,20 +96,20 @@ async fn enqueue(
         body = Vec<Enqueued>)))]
 async fn enqueue_many(
     caller: As<Producer>,
-    IdempotentBody { body: new, idempotency }: IdempotentBody<Vec<NewJobBody>>,
+    IdempotentBody { body: new, idempotency }: IdempotentBody<Vec<Given<JobRequest>>>,
 ) -> Result<(StatusCode, Json<Vec<Enqueued>>), Problem> {
     if idempotency.has_key() {
         let detail = "idempotency-key: not supported for a batch of jobs";
         let hint = "give each job `unique_by`, or enqueue them one by one";
         return Err(Problem::invalid("idempotency-key", detail).hint(hint));
     }
-    let jobs = (1..).zip(new).map(|(position, new): (usize, NewJobBody)| {
-        new.job().map_err(|invalid| {
+    let jobs = (1..).zip(new).map(|(position, new): (usize, Given<JobRequest>)| {
+        new.values.into_job().map_err(|invalid| {
             Problem::invalid(invalid.field(), format!("job {position} of the batch: {invalid}"))
         })
     });
-    let jobs = jobs.collect::<Result<Vec<NewJob>, Problem>>()?;
-    Ok((StatusCode::CREATED, Json(caller.admin().enqueue_many(&jobs).await?)))
+    let jobs = jobs.collect::<Result<Vec<JobRequest>, Problem>>()?;
+    Ok((StatusCode::CREATED, Json(caller.admin().enqueue_requests(&jobs).await?)))
 }
 
 /// Which jobs to list.

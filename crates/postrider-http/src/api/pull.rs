@@ -12,9 +12,10 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
-use postrider::Event;
-use postrider::admin::{PULL_MAX, PullRequest, Pulled, PulledJob, Receipt, Refusal, Told};
+use postrider::admin::{PULL_MAX, PullRequest, Pulled, PulledJob, Receipt, ReceiptStatus, Refusal};
+use postrider::{Event, Uuid};
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -40,7 +41,6 @@ pub(super) fn router() -> OpenApiRouter<Web> {
 /// How many events to fetch, and for how long.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
-#[schema(as = Wish)]
 struct PullOptions {
     /// The maximum number of events.
     #[schema(minimum = 1, maximum = 500, default = 10)]
@@ -51,11 +51,13 @@ struct PullOptions {
     /// How long to wait if no event is available, in milliseconds.
     #[schema(maximum = 30_000, default = 0)]
     wait_ms: u64,
+    /// The worker whose session is to hold the events, from `POST /v1/workers`.
+    worker: Option<Uuid>,
 }
 
 impl Default for PullOptions {
     fn default() -> Self {
-        Self { events_max: 10, lease_ms: 30_000, wait_ms: 0 }
+        Self { events_max: 10, lease_ms: 30_000, wait_ms: 0, worker: None }
     }
 }
 
@@ -72,17 +74,18 @@ struct PullJobsOptions {
     /// How long to wait if no job is due, in milliseconds.
     #[schema(maximum = 30_000, default = 0)]
     wait_ms: u64,
+    /// The worker whose session is to hold the jobs, from `POST /v1/workers`.
+    worker: Option<Uuid>,
 }
 
 impl Default for PullJobsOptions {
     fn default() -> Self {
-        Self { jobs_max: 1, lease_ms: 30_000, wait_ms: 0 }
+        Self { jobs_max: 1, lease_ms: 30_000, wait_ms: 0, worker: None }
     }
 }
 
 /// An event leased to the client.
 #[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Handed)]
 struct LeasedEvent {
     /// The handle for acknowledging or refusing the event, or extending its lease.
     receipt: String,
@@ -93,6 +96,9 @@ struct LeasedEvent {
     /// The id of the replay, if any. Pass it as text to the inbox's `first_time`, as `replay`, to
     /// apply the event once more in each replay.
     replay_id: Option<i64>,
+    /// Whether the delivery is ordered or limited, and so must stop once its lease may have
+    /// expired.
+    is_in_lane: bool,
     event: Event,
 }
 
@@ -102,12 +108,13 @@ impl From<Pulled> for LeasedEvent {
         let Pulled { receipt, attempt, is_replay, mut event } = pulled;
         // A reserved header would keep the client from recording the event again.
         event.headers.remove(postrider::REPLAY_ID_HEADER);
-        Self { receipt: receipt.to_string(), attempt, is_replay, replay_id, event }
+        let is_in_lane = receipt.is_in_lane();
+        Self { receipt: receipt.to_string(), attempt, is_replay, replay_id, is_in_lane, event }
     }
 }
 
 /// Validates a lease duration.
-fn lease(lease_ms: u64) -> Result<Duration, Problem> {
+pub(super) fn lease(lease_ms: u64) -> Result<Duration, Problem> {
     if LEASES_MS.contains(&lease_ms) {
         return Ok(Duration::from_millis(lease_ms));
     }
@@ -130,7 +137,13 @@ async fn pull(
     Body(body): Body<PullOptions>,
 ) -> Result<Response, Problem> {
     let (admin, name) = (caller.admin(), name.as_str());
-    let fetch = |request: PullRequest| async move { admin.pull(name, &request).await };
+    let may_handle = body.worker.is_some() && caller.may_handle().await?(name);
+    let fetch = |request: PullRequest| async move {
+        match body.worker {
+            Some(worker) => admin.worker(worker).may_handle(may_handle).pull(name, &request).await,
+            None => admin.pull(name, &request).await,
+        }
+    };
     let pulled = long_poll(&web, &caller, &body, fetch, |event: &Pulled| event.receipt).await?;
     let events: Vec<LeasedEvent> = pulled.into_iter().map(LeasedEvent::from).collect();
     Ok(web.budget().respond(&events).await)
@@ -139,7 +152,7 @@ async fn pull(
 /// Fetch jobs
 ///
 /// The kind must be declared with the sink `pull`. Jobs are acknowledged, refused and extended like
-/// events, but their lease ends at most five seconds after the kind's timeout.
+/// events. Without a worker, their lease ends at most five seconds after the kind's timeout.
 #[utoipa::path(post, path = "/kinds/{name}/pull", tag = "pull",
     params(("name" = String, Path)), request_body = PullJobsOptions,
     responses((status = 200, description = "The jobs, if any.", body = Vec<PulledJob>)))]
@@ -149,14 +162,22 @@ async fn pull_jobs(
     Path(name): Path<String>,
     Body(body): Body<PullJobsOptions>,
 ) -> Result<Response, Problem> {
-    let PullJobsOptions { jobs_max, lease_ms, wait_ms } = body;
+    let PullJobsOptions { jobs_max, lease_ms, wait_ms, worker } = body;
     if !(1..=PULL_MAX).contains(&jobs_max) {
         let detail = format!("jobs_max: must be between 1 and {PULL_MAX}");
         return Err(Problem::invalid("jobs_max", detail));
     }
-    let options = PullOptions { events_max: jobs_max, lease_ms, wait_ms };
+    let options = PullOptions { events_max: jobs_max, lease_ms, wait_ms, worker };
     let (admin, name) = (caller.admin(), name.as_str());
-    let fetch = |request: PullRequest| async move { admin.pull_jobs(name, &request).await };
+    let may_handle = worker.is_some() && caller.may_handle().await?(name);
+    let fetch = |request: PullRequest| async move {
+        match worker {
+            Some(worker) => {
+                admin.worker(worker).may_handle(may_handle).pull_jobs(name, &request).await
+            }
+            None => admin.pull_jobs(name, &request).await,
+        }
+    };
     let jobs = long_poll(&web, &caller, &options, fetch, |job: &PulledJob| job.receipt).await?;
     Ok(web.budget().respond(&jobs).await)
 }
@@ -196,13 +217,16 @@ async fn long_poll<T, F: Future<Output = Result<Vec<T>, postrider::Error>>>(
     }
 }
 
-/// The receipts of fetched events.
+/// Events or jobs that the consumer has handled.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Receipts {
     /// Up to 500 receipts.
     #[schema(max_items = 500)]
     receipts: Vec<String>,
+    /// An output to store with each job, or null for none, in the order of the receipts.
+    #[schema(value_type = Option<Vec<serde_json::Value>>, max_items = 500)]
+    outputs: Option<Vec<Option<Box<RawValue>>>>,
 }
 
 /// Events that the consumer failed to handle.
@@ -215,7 +239,7 @@ struct Refused {
     /// A human-readable error message.
     #[serde(default)]
     error: String,
-    /// The retry delay in milliseconds. Defaults to the subscription's backoff.
+    /// The retry delay in milliseconds, up to a year. Defaults to the subscription's backoff.
     delay_ms: Option<u64>,
     /// Whether the failure is permanent, so that the events are not retried.
     #[serde(default)]
@@ -245,29 +269,31 @@ struct Extension {
     lease_ms: u64,
 }
 
-fn parse_receipts(receipts: &[String]) -> Result<Vec<Receipt>, Problem> {
+pub(super) fn parse_receipts(receipts: &[String]) -> Result<Vec<Receipt>, Problem> {
     Ok(receipts.iter().map(|text| text.parse()).collect::<Result<_, postrider::Invalid>>()?)
 }
 
 /// Acknowledge handled events or jobs, so that they are not redelivered
 #[utoipa::path(post, path = "/pull/acknowledge", tag = "pull", request_body = Receipts, responses(
-    (status = 200, description = "The result for each receipt.", body = Vec<Told>),
+    (status = 200, description = "The result for each receipt.", body = Vec<ReceiptStatus>),
 ))]
 async fn acknowledge(
     caller: As<Consumer>,
     Body(done): Body<Receipts>,
-) -> Result<Json<Vec<Told>>, Problem> {
-    Ok(Json(caller.admin().acknowledge(&parse_receipts(&done.receipts)?).await?))
+) -> Result<Json<Vec<ReceiptStatus>>, Problem> {
+    let receipts = parse_receipts(&done.receipts)?;
+    let outputs = done.outputs.unwrap_or_else(|| vec![None; receipts.len()]);
+    Ok(Json(caller.admin().acknowledge_with(&receipts, &outputs).await?))
 }
 
 /// Report events or jobs that could not be handled
 #[utoipa::path(post, path = "/pull/refuse", tag = "pull", request_body = Refused, responses(
-    (status = 200, description = "The result for each receipt.", body = Vec<Told>),
+    (status = 200, description = "The result for each receipt.", body = Vec<ReceiptStatus>),
 ))]
 async fn refuse(
     caller: As<Consumer>,
     Body(refused): Body<Refused>,
-) -> Result<Json<Vec<Told>>, Problem> {
+) -> Result<Json<Vec<ReceiptStatus>>, Problem> {
     let Refused { receipts, error, delay_ms, permanent } = refused;
     let refusal = Refusal { error, delay: delay_ms.map(Duration::from_millis), permanent };
     Ok(Json(caller.admin().refuse(&parse_receipts(&receipts)?, &refusal).await?))
@@ -275,24 +301,24 @@ async fn refuse(
 
 /// Postpone events or jobs without using an attempt
 #[utoipa::path(post, path = "/pull/snooze", tag = "pull", request_body = Snooze, responses(
-    (status = 200, description = "The result for each receipt.", body = Vec<Told>),
+    (status = 200, description = "The result for each receipt.", body = Vec<ReceiptStatus>),
 ))]
 async fn snooze(
     caller: As<Consumer>,
     Body(body): Body<Snooze>,
-) -> Result<Json<Vec<Told>>, Problem> {
+) -> Result<Json<Vec<ReceiptStatus>>, Problem> {
     let delay = Duration::from_millis(body.delay_ms);
     Ok(Json(caller.admin().snooze(&parse_receipts(&body.receipts)?, delay).await?))
 }
 
 /// Extend the lease of events or jobs
 #[utoipa::path(post, path = "/pull/extend", tag = "pull", request_body = Extension, responses(
-    (status = 200, description = "The result for each receipt.", body = Vec<Told>),
+    (status = 200, description = "The result for each receipt.", body = Vec<ReceiptStatus>),
 ))]
 async fn extend(
     caller: As<Consumer>,
     Body(body): Body<Extension>,
-) -> Result<Json<Vec<Told>>, Problem> {
+) -> Result<Json<Vec<ReceiptStatus>>, Problem> {
     let lease = lease(body.lease_ms)?;
     Ok(Json(caller.admin().extend(&parse_receipts(&body.receipts)?, lease).await?))
 }

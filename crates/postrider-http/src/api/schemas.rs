@@ -2,10 +2,10 @@
 //!
 //! The structs here only give a schema its name and summary; [`describe`] adds the properties.
 
-use postrider::SinkKind;
 use postrider::fields::{
-    ENDPOINT, ENDPOINT_UPDATE, Field, FieldKind, KIND, PERIODIC, SUBSCRIPTION,
+    Described as _, ENDPOINT, ENDPOINT_UPDATE, Field, FieldKind, KIND, PERIODIC, SUBSCRIPTION,
 };
+use postrider::{JobRequest, SinkKind};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
 
@@ -17,6 +17,10 @@ pub(super) struct NewEndpoint {}
 /// default. Lists and headers are replaced as a whole.
 #[derive(ToSchema)]
 pub(super) struct EndpointChange {}
+
+/// A job to enqueue.
+#[derive(ToSchema)]
+pub(super) struct NewJobBody {}
 
 /// A job kind to declare.
 #[derive(ToSchema)]
@@ -31,6 +35,7 @@ pub(super) fn describe(schemas: &mut Value) {
     for (name, description) in [
         ("NewEndpoint", &ENDPOINT),
         ("EndpointChange", &ENDPOINT_UPDATE),
+        ("NewJobBody", JobRequest::DESCRIPTION),
         ("NewKind", &KIND),
         ("NewPeriodic", &PERIODIC),
     ] {
@@ -77,7 +82,8 @@ fn property(field: &Field, is_nullable: bool, has_default: bool) -> Value {
         }
         (reference, true) => json!({ "oneOf": [reference, { "type": "null" }] }),
     };
-    schema["description"] = json!(field.explanation());
+    let unit = if field.kind == FieldKind::Span { " In milliseconds." } else { "" };
+    schema["description"] = json!(field.explanation() + unit);
     let example = field.is_required.then_some(field.example);
     for (name, text) in [("default", field.default.filter(|_| has_default)), ("example", example)] {
         let value = text.and_then(|text| match field.kind {
@@ -103,11 +109,14 @@ fn of_kind(kind: FieldKind) -> Value {
         FieldKind::Secret => string,
         FieldKind::Number(min, max) => integer("int32", min, max),
         FieldKind::Millis(min, max) => integer("int64", min, max),
+        FieldKind::Span => json!({ "type": "integer", "format": "int64", "minimum": 0 }),
+        FieldKind::Time => json!({ "type": "string", "format": "date-time" }),
         FieldKind::Switch => json!({ "type": "boolean" }),
         FieldKind::Choice("", words) => json!({ "type": "string", "enum": words }),
         FieldKind::Choice(name, _) => reference(name),
         FieldKind::Globs => reference("Globs"),
-        FieldKind::Subjects => json!({ "type": "array", "items": string }),
+        FieldKind::Choices(name, _) => json!({ "type": "array", "items": reference(name) }),
+        FieldKind::Subjects | FieldKind::Names => json!({ "type": "array", "items": string }),
         FieldKind::Statuses => json!({ "type": "array", "items": integer("int32", 300, 599) }),
         FieldKind::Headers => json!({ "type": "object", "additionalProperties": string }),
         FieldKind::Rate => reference("LaneRate"),
@@ -129,8 +138,9 @@ mod tests {
     #[test]
     fn a_choice_lists_the_variants_of_its_enum() {
         let document: Value = crate::api::document::text().parse().unwrap();
-        for field in ENDPOINT.fields().chain(SUBSCRIPTION.fields()).chain(PERIODIC.fields()) {
-            if let FieldKind::Choice(name, words) = field.kind {
+        let all = [&ENDPOINT, &SUBSCRIPTION, &PERIODIC, JobRequest::DESCRIPTION];
+        for field in all.iter().flat_map(|description| description.fields()) {
+            if let FieldKind::Choice(name, words) | FieldKind::Choices(name, words) = field.kind {
                 assert_eq!(document["components"]["schemas"][name]["enum"], json!(words));
             }
         }

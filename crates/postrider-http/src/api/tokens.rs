@@ -44,6 +44,11 @@ struct CreateToken {
     /// The number of days until the token expires.
     #[schema(minimum = 1, maximum = 3650, default = 90)]
     days: Option<u32>,
+    /// For a consumer: the subscriptions and job kinds with the sink `handler` that its workers may
+    /// pull, with their internal types.
+    #[serde(default)]
+    #[schema(max_items = 1000)]
+    handles: Vec<String>,
 }
 
 /// A new token, including its secret value.
@@ -75,11 +80,14 @@ async fn create(
     State(web): State<Web>,
     Body(body): Body<CreateToken>,
 ) -> Result<(StatusCode, Json<Created>), Problem> {
-    let CreateToken { name, role, days } = body;
+    let CreateToken { name, role, days, handles } = body;
     let token = new_token();
     let hash = web.token_hash(&token);
     let lifetime = Duration::from_secs(u64::from(days.unwrap_or(90)) * 86_400);
-    let info = caller.admin().create_token(&NewToken { name, role, hash, lifetime }).await?;
+    let info = caller
+        .admin()
+        .create_worker_token(&NewToken { name, role, hash, lifetime }, &handles)
+        .await?;
     Ok((StatusCode::CREATED, Json(Created { token, info })))
 }
 

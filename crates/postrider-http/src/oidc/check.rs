@@ -37,6 +37,10 @@ impl Oidc {
         }
         let keys = self.0.keys(&metadata, None).await?.count();
         match self.0.redeem(&metadata, "postrider-doctor".to_owned(), hashing::secret()).await {
+            // Entra ID refuses a malformed code before it looks at the client.
+            Err(Failure::Code(error)) if error.contains("AADSTS") => {
+                self.0.try_client(&metadata).await?;
+            }
             Ok(_) | Err(Failure::Code(_)) => {}
             Err(failure) => return Err(failure),
         }

@@ -98,6 +98,25 @@ impl Provider {
         })
     }
 
+    /// Asks Entra ID for a token of the client itself, and fails if its secret is refused.
+    pub(super) async fn try_client(&self, metadata: &Metadata) -> Result<(), Failure> {
+        if self.settings.client_secret.is_none() {
+            return Ok(());
+        }
+        let (client, url) = (client(&self.settings, metadata)?, &metadata.token_endpoint);
+        let scope = oauth2::Scope::new(format!("{}/.default", self.settings.client_id));
+        let exchange = client.exchange_client_credentials().add_scope(scope);
+        let endpoint = TokenEndpoint { provider: self, url };
+        let response: Boxed<'_, _> = Box::pin(exchange.request_async(&endpoint));
+        match response.await {
+            // Any other refusal is about the grant, which a sign-in does not need.
+            Err(RequestTokenError::Request(failure)) if !matches!(failure, Failure::Code(_)) => {
+                Err(failure)
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Sends the token request. Refusals are judged here, because `oauth2` drops their status.
     async fn request_tokens(
         &self,

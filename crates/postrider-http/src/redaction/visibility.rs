@@ -3,7 +3,8 @@
 //!
 //! Redacting a list of jobs loads their payloads, which can fail with a database error. Invariant:
 //! Postrider's own webhook delivery errors are shown unchanged; all other errors, including those
-//! of endpoint filters, may quote a payload and are redacted.
+//! of endpoint filters, may quote a payload. They are withheld unless it is known that nothing in
+//! the payload is masked.
 
 use std::sync::Arc;
 
@@ -13,7 +14,7 @@ use postrider::admin::{
 };
 use postrider::webhook::{DELIVERY, Delivered};
 
-use super::{Hidden, MASK, Redaction};
+use super::{MASK, Redaction, mask};
 use crate::Problem;
 use crate::settings::Settings;
 
@@ -48,13 +49,9 @@ impl Visibility {
     /// Redacts an event.
     pub fn event(&self, mut detail: EventDetail) -> EventDetail {
         let Some(rules) = self.rules() else { return detail };
-        let hidden = detail.event.as_ref().map(|event| rules.hidden_in_event(event));
-        let hidden = hidden.unwrap_or_else(Hidden::unknown);
-        if let Some(event) = &mut detail.event {
-            rules.mask_event(event);
-        }
+        let hides = detail.event.as_mut().is_none_or(|event| rules.mask_event(event));
         if let Some(failure) = &mut detail.failure {
-            redact_error(&mut failure.last_error, &hidden);
+            redact_error(&mut failure.last_error, hides);
         }
         detail
     }
@@ -77,40 +74,39 @@ impl Visibility {
     /// Masks the errors of listed events entirely, since their payloads are not loaded.
     pub fn events(&self, events: &mut [EventSummary]) {
         if !self.is_whole() {
-            events
-                .iter_mut()
-                .for_each(|event| redact_error(&mut event.last_error, &Hidden::unknown()));
+            events.iter_mut().for_each(|event| redact_error(&mut event.last_error, true));
         }
     }
 
     /// Redacts a job.
     pub fn job(&self, mut job: JobDetail) -> JobDetail {
         let Some(rules) = self.rules() else { return job };
-        let hidden = hidden_in(rules, &job);
-        if let Some(event) = &mut job.event {
-            rules.mask_event(event);
-        }
+        // If the event has expired, nothing says what the job's results may quote.
+        let is_expired = job.summary.event_seq.is_some();
+        let mut hides = job.event.as_mut().map_or(is_expired, |event| rules.mask_event(event));
         if let Some(arguments) = &mut job.arguments {
-            *arguments = rules.masked(arguments, &Hidden::default());
+            hides |= rules.hides(arguments);
+            *arguments = rules.masked(arguments);
         }
         let is_delivery = job.summary.subscription == DELIVERY;
         if let Some(output) = &mut job.output {
             // The output of a completed delivery is the report of its last attempt.
             *output = match is_delivery {
-                true => rules.masked_report(output, &hidden),
-                false => rules.nested().masked(output, &hidden),
+                true => rules.masked_report(output, hides),
+                false if hides => mask(),
+                false => rules.nested().masked(output),
             };
         }
         for attempt in &mut job.attempts {
             if let Some(report) = &mut attempt.report {
-                *report = rules.masked_report(report, &hidden);
+                *report = rules.masked_report(report, hides);
             }
             if !is_own(&job.summary.subscription, attempt.error.as_deref()) {
-                redact_error(&mut attempt.error, &hidden);
+                redact_error(&mut attempt.error, hides);
             }
         }
         if !is_own(&job.summary.subscription, job.summary.last_error.as_deref()) {
-            redact_error(&mut job.summary.last_error, &hidden);
+            redact_error(&mut job.summary.last_error, hides);
         }
         job
     }
@@ -130,7 +126,7 @@ impl Visibility {
         }
         for delivered in deliveries {
             if !is_own(DELIVERY, delivered.last_error.as_deref()) {
-                redact_error(&mut delivered.last_error, &Hidden::unknown());
+                redact_error(&mut delivered.last_error, true);
             }
         }
     }
@@ -173,7 +169,7 @@ impl Visibility {
         Ok(())
     }
 
-    /// Removes from each error the values that are masked in its job's payload.
+    /// Withholds each error if anything in its job's payload is masked.
     async fn errors(
         &self,
         admin: &Admin,
@@ -184,9 +180,13 @@ impl Visibility {
         let jobs: Vec<i64> = errors.iter().map(|(job, _)| *job).collect();
         let payloads = admin.job_payloads(&jobs).await?;
         for (job, error) in errors {
-            let payload = payloads.get(&job).map(|parts| parts.iter().map(|part| &**part));
-            let hidden = payload.map_or_else(Hidden::unknown, |parts| rules.hidden_in(parts));
-            redact_error(error, &hidden);
+            let parts = payloads.get(&job);
+            redact_error(
+                error,
+                parts.is_none_or(|parts| parts.iter().any(|part| rules.hides(part))),
+            );
+            // Other requests, such as health checks, get their turn between payloads.
+            tokio::task::yield_now().await;
         }
         Ok(())
     }
@@ -194,8 +194,8 @@ impl Visibility {
     /// Redacts a periodic job.
     pub fn periodic(&self, mut info: PeriodicInfo) -> PeriodicInfo {
         if let Some(rules) = self.rules() {
-            redact_error(&mut info.last_error, &rules.hidden_in([&*info.arguments]));
-            info.arguments = rules.masked(&info.arguments, &Hidden::default());
+            redact_error(&mut info.last_error, rules.hides(&info.arguments));
+            info.arguments = rules.masked(&info.arguments);
         }
         info
     }
@@ -203,20 +203,9 @@ impl Visibility {
     /// Masks a subscription's filter error, which may quote any event.
     pub fn subscription(&self, mut info: SubscriptionInfo) -> SubscriptionInfo {
         if !self.is_whole() {
-            redact_error(&mut info.filter_error, &Hidden::unknown());
+            redact_error(&mut info.filter_error, true);
         }
         info
-    }
-}
-
-/// Returns the values that are masked in a job's arguments and event.
-fn hidden_in(rules: &Redaction, job: &JobDetail) -> Hidden {
-    let arguments = rules.hidden_in(job.arguments.as_deref());
-    match (&job.event, job.summary.event_seq) {
-        (Some(event), _) => arguments.and(rules.hidden_in_event(event)),
-        // The event has expired, but the job's results remain.
-        (None, Some(_)) => Hidden::unknown(),
-        (None, None) => arguments,
     }
 }
 
@@ -225,10 +214,8 @@ fn is_own(subscription: &str, error: Option<&str>) -> bool {
     subscription == DELIVERY && !error.is_some_and(|error| error.starts_with(FILTER_ERROR_PREFIX))
 }
 
-fn redact_error(error: &mut Option<String>, hidden: &Hidden) {
-    if let Some(error) = error {
-        // A filter error may quote only part of a value, which a search would miss.
-        let is_whole = error.starts_with(FILTER_ERROR_PREFIX) && !hidden.is_empty();
-        *error = if is_whole { MASK.to_owned() } else { hidden.redact(error) };
+fn redact_error(error: &mut Option<String>, withholds: bool) {
+    if let Some(error) = error.as_mut().filter(|_| withholds) {
+        MASK.clone_into(error);
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use axum::Form;
 use axum::response::Html;
 use maud::{Markup, html};
-use postrider::webhook::{Recovered, Recovering, Recovery};
+use postrider::webhook::{Recovered, Recovery, Resent};
 use postrider_http::{Path, Problem};
 use serde::Deserialize;
 
@@ -80,20 +80,21 @@ pub(super) async fn preview<U: EndpointUser>(
 ) -> Result<Html<String>, Problem> {
     let ctx = user.context().await?.about(id).await?;
     let recovery = request.recovery(&ctx, true, COUNT_TIMEOUT);
-    let counted = ctx.endpoints.recover(id, &recovery, |_| ()).await?;
+    let counted = ctx.endpoints.resend(id, &recovery, |_| ()).await?;
     Ok(ctx.page("Send again", &confirm(&ctx, id, &request, counted)))
 }
 
-fn many(counted: Recovering) -> String {
+fn many(counted: Resent) -> String {
     let many = display::many(counted.events, "event", "events");
     if counted.next.is_some() { format!("at least {many}") } else { many }
 }
 
-fn confirm(ctx: &EndpointContext, id: i64, request: &ResendRequest, counted: Recovering) -> Markup {
+fn confirm(ctx: &EndpointContext, id: i64, request: &ResendRequest, counted: Resent) -> Markup {
     let (many, at) = (many(counted), ctx.at(id, "/again"));
     html! {
         div .top { (ctx.crumb(Some(id), "send again")) h1 { "Send " (many) " again" } }
         div .paper .pad .ask {
+            @if let Some(warning) = counted.warning() { p { strong { (warning) "." } } }
             p { "Events keep their ids, so a receiver that deduplicates by id ignores repeats. \
                  A maximum of 0 per second means no limit." }
             form .sift method="get" action=(at) {
@@ -135,7 +136,7 @@ pub(super) async fn send<U: EndpointUser>(
 ) -> Result<Html<String>, Problem> {
     let ctx = user.context().await?.about(id).await?;
     let recovery = request.recovery(&ctx, false, SEND_TIMEOUT);
-    let sent = ctx.endpoints.recover(id, &recovery, |_| ()).await?;
+    let sent = ctx.endpoints.resend(id, &recovery, |_| ()).await?;
     let body = html! {
         div .top {
             (ctx.crumb(Some(id), "send again"))

@@ -49,7 +49,7 @@ moment as materialized (
   where s.id not in (select h.id from handled h)
 ), recent as materialized (
   select o.id, least(o.ended_at, o.expires_at) as ran_until from "postrider".session o
-  where o.version <> 'pull' and least(o.ended_at, o.expires_at) > (select at from moment)
+  where (o.version <> 'pull' or o.worker_id = o.id) and least(o.ended_at, o.expires_at) > (select at from moment)
     - (select t.alert_owed_age_max_s from "postrider".setting t) * interval '1 second'
 ), stalled as (
   (select 'unhandled' as stall, s.name, s.sink, s.due_at as since, null::bigint as job_id, null::text as error

@@ -10,6 +10,11 @@ with scanned as materialized (
   order by j.id limit $3
 ), picked as (
   select id from scanned
+), noted as (
+  update "postrider".replay_job m set is_cancelled = true
+  where m.replay_id + 0 = $1 and m.event_seq = any(array(
+    select j.event_seq from "postrider".job j
+    where j.id = any(array(select id from picked)) and j.state = 'pending'))
 )
 , held as materialized (
   -- Second half: cancels pending jobs and asks running jobs to stop. The state comes from the

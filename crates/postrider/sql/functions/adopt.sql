@@ -147,6 +147,11 @@ begin
       'Connect as a role that is a member of both the table''s owner and Postrider''s owner.');
   end if;
   mapping := {schema}.adopt_mapping(relation, given);
+  if row_security_active(relation) and lower(btrim(mapping ->> 'unsent')) <> 'false' then
+    perform {schema}.refuse('PR002', 'unsent', format('unsent: row security hides rows of %s', relation),
+      'Connect as a role with BYPASSRLS, or set NO FORCE ROW LEVEL SECURITY for the takeover. '
+      'With --unsent false, only new rows are forwarded.');
+  end if;
   begin
     execute format('select from (%s) u order by u.place limit 0',
       {schema}.adopt_rows_sql(relation, mapping, mapping ->> 'unsent'));

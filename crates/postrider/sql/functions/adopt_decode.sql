@@ -58,8 +58,9 @@ declare
 begin
   if starts_with(fields ->> 'content_type', 'application/vnd.masstransit+json') then
     envelope := (fields ->> 'payload')::jsonb;
-    fields := fields
-      || jsonb_build_object('payload', (envelope -> 'message')::text, 'content_type', 'application/json');
+    fields := fields || jsonb_build_object('content_type', 'application/json', 'payload',
+      case when fields ? 'verbatim' then ((fields ->> 'payload')::json -> 'message')::text
+        else (envelope -> 'message')::text end);
   end if;
   return fields || jsonb_build_object(
     'type', regexp_replace(coalesce(nullif(fields ->> 'type', ''), envelope #>> '{messageType,0}'),
@@ -98,14 +99,19 @@ begin
 end
 $$;
 
--- Sets the payload: JSON as data, and anything else unchanged as a body.
+-- Sets the payload: JSON as data unless it is to stay `verbatim`, and anything else unchanged as a body.
 create or replace function {schema}.adopt_payload(e {schema}.adoption_row, fields jsonb)
   returns {schema}.adoption_row language plpgsql stable as $$
 begin
   if coalesce(fields ->> 'content_type' ~* '^(application/json *(;.*)?)?$', fields ->> 'bytes' is null) then
     begin
       e.data := coalesce(fields ->> 'payload', convert_from((fields ->> 'bytes')::bytea, 'UTF8'), 'null')::jsonb;
-      return e;
+      if not fields ? 'verbatim' or coalesce(fields ->> 'payload', fields ->> 'bytes') is null then
+        return e;
+      end if;
+      e.data := null;
+      fields := fields || jsonb_build_object('content_type',
+        coalesce(nullif(fields ->> 'content_type', ''), 'application/json'));
     exception when data_exception then null;
     end;
   end if;
@@ -151,6 +157,11 @@ begin
       else 'id: is empty' end;
   end if;
   e.occurred_at := least(seen_at, case when fields ? 'time' then {schema}.adopt_time(fields ->> 'time') end);
+  if fields ->> 'trace' <> '' then
+    -- Debezium's column holds Java properties, one of which is the W3C header.
+    e.headers := jsonb_strip_nulls(jsonb_build_object('traceparent',
+      substring(fields ->> 'trace', '(?n)^(?:traceparent=)?(00-[0-9a-f-]{52})\r?$'))) || e.headers;
+  end if;
   if fields ->> 'headers' <> '' then
     e.headers := coalesce({schema}.adopt_headers((fields ->> 'headers')::jsonb), '{}') || e.headers;
   end if;

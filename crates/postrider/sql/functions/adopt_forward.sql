@@ -24,7 +24,9 @@ begin
       e.content_type, e.headers || jsonb_build_object('outbox-adoption', $1::text));
   insert into {schema}.owed (seq, occurred_at) values (number, e.occurred_at);
   if not pg_try_advisory_xact_lock_shared({bell_key}) then
-    if current_setting('postrider.wake', true) is distinct from 'off' and pg_notification_queue_usage() < 0.5 then
+    -- A transaction that has notified cannot be prepared, and this writer knows nothing of Postrider.
+    if current_setting('postrider.wake', true) is distinct from 'off' and pg_notification_queue_usage() < 0.5
+       and (current_setting('max_prepared_transactions') = '0' or current_setting('postrider.wake', true) = 'on') then
       perform pg_notify({channel}, 'owed');
     end if;
   end if;

@@ -2,6 +2,7 @@
 --
 -- A mapping is a JSON object. `layout`, `order`, `only` and `unsent` describe the table. Every other
 -- member is a template for a field of the event, or for one header if it is named `header:NAME`.
+-- `request_id` and `destination` name the columns that tell MassTransit's events from its other rows.
 
 -- Returns the first of `names` that is a column, ignoring case and underscores, as ORMs vary in both.
 create or replace function {schema}.adopt_column(relation regclass, names text, types regtype[] default null)
@@ -42,11 +43,14 @@ begin
     (null, 'tenant', 'tenantid tenant'),
     (null, 'aggregate', 'aggregatetype'),
     (null, 'subject', 'aggregateid subject partitionkey key'),
+    (null, 'trace', 'tracingspancontext traceparent'),
     ('debezium', 'key', 'aggregateid'),
     ('debezium', 'header:id', 'id'),
     ('wolverine', 'header:destination', 'destination'),
     ('masstransit', 'sent_time', 'senttime'),
     ('masstransit', 'correlation', 'correlationid'),
+    ('masstransit', 'request_id', 'requestid'),
+    ('masstransit', 'destination', 'destinationaddress'),
     ('masstransit', 'not_before', 'enqueuetime'),
     ('masstransit', 'header:destination', 'destinationaddress'),
     ('masstransit', 'header:correlation-id', 'correlationid'),
@@ -77,7 +81,10 @@ $$;
 create or replace function {schema}.adopt_member(relation regclass, field text, value text) returns text
   language plpgsql as $$
 begin
-  if field in ('layout', 'unsent') then
+  if octet_length(value) > 4096 then
+    perform {schema}.refuse('PR002', field,
+      format('%s: is %s bytes long; the limit is 4096', field, octet_length(value)));
+  elsif field in ('layout', 'unsent') then
     return value;
   elsif field = 'only' and value !~ '.=.' then
     perform {schema}.refuse('PR002', field, 'only: must be COLUMN=VALUE');
@@ -128,10 +135,18 @@ begin
     perform {schema}.refuse('PR002', 'unsent', format('unsent: cannot tell which rows of %s were sent', relation),
       'Give a condition such as --unsent "status = ''new''", or --unsent true if sent rows are deleted.');
   end if;
+  -- The trigger has the rights of Postrider's owner, and would read any object that a writer names.
+  select f.key into field from jsonb_each_text(m - 'unsent') f, unnest({schema}.watch_parts(f.value)) p(name)
+    where ({schema}.watch_type(relation, p.name)).id = 'oid'::regtype and f.key in ('payload', 'headers');
+  if found then
+    perform {schema}.refuse('PR002', field, format('%s: %s holds large objects (oid)', field, m ->> field),
+      'Store the value in a text, jsonb or bytea column; in JPA, remove @Lob.');
+  end if;
   if ({schema}.watch_type(relation, btrim(m ->> 'payload', '{}'))).id = 'bytea'::regtype then
     m := m - 'payload' || jsonb_build_object('bytes', m -> 'payload');
   end if;
-  return m;
+  -- Whoever selects rows by their destination knows better which of them are events.
+  return m - case when '{' || split_part(m ->> 'only', '=', 1) || '}' = m ->> 'destination' then 'destination' else '' end;
 end
 $$;
 
@@ -166,20 +181,32 @@ create or replace function {schema}.adopt_fields_sql(mapping jsonb) returns text
   from field
 $$;
 
--- Returns the condition on `new` that selects the rows to forward, or null for all rows.
+-- Returns the condition on `new` that selects the rows to forward, or null for all rows. MassTransit
+-- publishes an event to a topic, or to an exchange named `Namespace:Type`. Its commands go to queues,
+-- and its responses have a request id.
 create or replace function {schema}.adopt_only_sql(mapping jsonb) returns text
   language sql stable as $$
-  select format('concat(new.%I) like %L', part[1],
-    replace(regexp_replace(part[2], '[%_\\]', '\\\&', 'g'), '*', '%'))
-  from regexp_match(mapping ->> 'only', '^([^=]+)=(.*)$') part where part is not null
+  select string_agg(c.condition, ' and ') from (
+    select format('concat(new.%I) like %L', part[1],
+      replace(regexp_replace(part[2], '[%_\\]', '\\\&', 'g'), '*', '%'))
+    from regexp_match(mapping ->> 'only', '^([^=]+)=(.*)$') part where part is not null
+    union all
+    select format('num_nulls(new.%I) = 1', btrim(mapping ->> 'request_id', '{}')) where mapping ? 'request_id'
+    union all
+    select format('concat(new.%I) ~* %L', btrim(mapping ->> 'destination', '{}'),
+      '^$|^[^/]*//[^/]*/[^?]*(:|%3A)|[?&]type=topic') where mapping ? 'destination') c(condition)
 $$;
 
--- Returns the query for the rows that meet `condition`: `source`, `fields`, and their order.
+-- Returns the query for the rows that meet `condition`: `source`, `fields`, and their order. It finds
+-- none if row security hides any from this role.
 create or replace function {schema}.adopt_rows_sql(relation regclass, mapping jsonb, condition text)
   returns text language sql stable as $$
   select format(E'select s.*, %s as fields from (select %s as source, %s as place, new.ctid as address '
       'from %s new where (%s\n) and %s offset 0) s',
     {schema}.adopt_fields_sql(mapping), {schema}.adopt_source_sql(relation),
-    coalesce('new.' || quote_ident(mapping ->> 'order'), '0'), relation, condition,
-    coalesce({schema}.adopt_only_sql(mapping), 'true'))
+    coalesce('new.' || quote_ident(mapping ->> 'order'), '0'),
+    case when row_security_active(relation)
+      then format('(select *, null::tid as ctid from jsonb_populate_recordset(null::%s, ''[]''))', relation)
+      else relation::text end,
+    condition, coalesce({schema}.adopt_only_sql(mapping), 'true'))
 $$;

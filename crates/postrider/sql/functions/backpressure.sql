@@ -36,12 +36,12 @@ begin
   if not found then
     return;
   end if;
-  up_to := least($3, known.counted_seq + 1000);
   -- Planned for each call, so that only recent partitions are locked.
-  execute format('select $1 + count(*) from %s.event e
-      where e.seq > $2 and e.seq <= $3 and e.occurred_at >= $4 and e.%I = $5', {schema_literal}, $1)
-    into total using known.backlog + (up_to = $3)::integer, known.counted_seq, up_to,
-      known.measured_at - interval '1 hour', $2;
+  execute format('select $1 + count(*) filter (where e.name = $5), case count(*) when 1000 then max(e.seq) else $3 end
+      from (select e.seq, e.%I as name from %s.event e
+        where e.seq > $2 and e.seq <= $3 and e.occurred_at >= $4 order by e.seq limit 1000) e', $1, {schema_literal})
+    into total, up_to using known.backlog, known.counted_seq, $3, known.measured_at - interval '1 hour', $2;
+  total := total + (up_to = $3)::integer;
   update {schema}.backlog_limit l
     set backlog = total, counted_seq = up_to, is_refusing = l.is_refusing or total >= l.backlog_max
     where l.scope = $1 and l.name = $2;
@@ -92,6 +92,7 @@ declare
   first_due_at timestamptz := (select min(l.due_at) from {schema}.backlog_limit l);
   recent_from timestamptz := started_at - interval '7 days';
   last_seq bigint;
+  excused jsonb;
   backlogs jsonb;
 begin
   if first_due_at is null or first_due_at > at
@@ -99,13 +100,15 @@ begin
     return first_due_at is not null;
   end if;
   select s.last_value - (not s.is_called)::integer into last_seq from {schema}.event_seq s;
+  excused := {schema}.excuse_backlogs();
   with unfinished as (
     (select o.seq, o.occurred_at from {schema}.owed o order by o.seq desc limit 2000000)
     union
     (select f.seq, f.occurred_at from {schema}.fanout_failure f order by f.seq desc limit 2000000)
     union
     -- Replays and redeliveries must not stop business writes.
-    (select j.event_seq, j.event_occurred_at from {schema}.job j where j.origin = 'fanout'
+    (select j.event_seq, j.event_occurred_at from {schema}.job j
+     where j.origin = 'fanout' and j.id > coalesce((excused ->> j.subscription_id::text)::bigint, 0)
      order by j.id desc limit 2000000)
   ), described as (
     select e.tenant, e.type from unfinished u cross join {schema}.event_at(u.seq, u.occurred_at) e

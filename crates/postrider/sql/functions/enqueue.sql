@@ -328,3 +328,52 @@ $$;
 -- An obsolete signature. Dropped here rather than in a migration, so that its callers are replaced
 -- in the same transaction.
 drop function if exists {schema}.claim_unique_key(bytea, bigint, text[], interval, timestamptz);
+
+-- Rejects a batch element with unknown fields or fields of the wrong type.
+create or replace function {schema}.check_job(job jsonb, batch_position integer) returns void
+  language plpgsql as $$
+declare
+  odd text;
+begin
+  if jsonb_typeof(job) <> 'object' then
+    perform {schema}.refuse('PR002', 'jobs',
+      format('must be an object, not a JSON %s', jsonb_typeof(job)), null, batch_position);
+  end if;
+  select string_agg(k, ', ' order by k) into odd from jsonb_object_keys(job) k
+    where k not in ('kind', 'arguments', 'run_at', 'delay', 'priority', 'max_attempts', 'tenant', 'key',
+      'unique_by', 'unique_states', 'unique_for', 'debounce', 'debounce_max');
+  if odd is not null then
+    perform {schema}.refuse('PR002', 'jobs', 'unknown field: ' || odd, null, batch_position);
+  end if;
+  select f.key into odd from jsonb_each(job) f
+    where f.key <> 'arguments' and jsonb_typeof(f.value) not in ('null', case f.key
+      when 'max_attempts' then 'number' when 'unique_by' then 'array' when 'unique_states' then 'array'
+      else 'string' end) limit 1;
+  if odd is not null then
+    perform {schema}.refuse('PR002', odd,
+      format('%s: must not be a JSON %s', odd, jsonb_typeof(job -> odd)), null, batch_position);
+  end if;
+end
+$$;
+
+-- Converts a JSON array to a text array; returns null for any other value.
+create or replace function {schema}.texts_of(list jsonb) returns text[]
+  language sql immutable as $$
+  select case when jsonb_typeof(list) = 'array' then array(select jsonb_array_elements_text(list)) end
+$$;
+
+-- Enqueues a batch element with `enqueue`.
+create or replace function {schema}.enqueue_element(
+  job jsonb, batch_position integer, out job_id bigint, out result text) language plpgsql as $$
+begin
+  perform {schema}.check_job(job, batch_position);
+  select e.job_id, e.result into enqueue_element.job_id, enqueue_element.result
+  from {schema}.enqueue(job ->> 'kind', coalesce(job -> 'arguments', '{}'),
+    (job ->> 'run_at')::timestamptz, (job ->> 'delay')::interval, job ->> 'priority',
+    (job ->> 'max_attempts')::integer, coalesce(job ->> 'tenant', ''), job ->> 'key',
+    {schema}.texts_of(job -> 'unique_by'),
+    coalesce({schema}.texts_of(job -> 'unique_states'), '{pending}'),
+    (job ->> 'unique_for')::interval, (job ->> 'debounce')::interval,
+    (job ->> 'debounce_max')::interval, batch_position) e;
+end
+$$;

@@ -14,23 +14,25 @@ create or replace function {schema}.former_subscriptions(w jsonb) returns text[]
 $$;
 
 -- Lists the other rows that name a customer, and the assignment that removes the name; without one,
--- the row is deleted. In a condition, $1 is the tenant, $2 the subject, $3 whether the whole tenant is
--- selected, $4 and $5 the names and ids of its subscriptions, and $6 the ids of its lanes. Rows that
--- engines wait for come last.
+-- the row is deleted. In a condition, $1 is the tenant (null for all), $2 the subject, $3 whether the
+-- whole tenant is selected, $4 and $5 the names and ids of its subscriptions, and $6 the ids of its
+-- lanes. Rows that engines wait for come last.
 create or replace function {schema}.erasure_rules()
   returns table (source text, condition text, assignment text) language sql immutable as $$ values
-  ('audit', $if$case when $3
-      then starts_with(substring(target from '^subscription/[^/]+/(.*)'), $1 || '/')
-        or target = 'tenant/' || $1 or strpos(target || ',', ', tenant ' || $1 || ',') > 0
-        or substring(target from '^(?:subscription/|jobs of )([^/,]+)') = any($4)
-      else substring(target from '^subscription/[^/]+/(.*)') = $1 || '/' || $2 end$if$,
+  -- A key's entry escapes a slash in its tenant, except in programs before schema 46.
+  ('audit', $if$ $3 and (target = 'tenant/' || $1 or strpos(target || ',', ', tenant ' || $1 || ',') > 0
+        or substring(target from '^(?:subscription/|jobs of )([^/,]+)') = any($4))
+      or target like 'subscription/%/%/%' and exists (
+        select from substring(target from '^subscription/[^/]+/(.*)') rest,
+          unnest(array[coalesce($1, split_part(rest, '/', 1)), replace(replace($1, '%', '%25'), '/', '%2F')]) tenant
+        where case when $3 then starts_with(rest, tenant || '/') else rest = tenant || '/' || $2 end)$if$,
     $set$target = 'erased'$set$),
   ('audit', $if$ $3 and via = 'portal' and actor = 'tenant ' || $1 $if$, $set$actor = 'erased'$set$),
   ('applied', 'subscription_id = any($5)', null),
   ('alert', $if$ $3 and (details ->> 'tenant' = $1 or about = any($4))$if$, null),
   ('backlog_limit', $if$ $3 and scope = 'tenant' and name = $1 $if$, null),
   -- Emptying its range ends an unfinished replay.
-  ('replay', $if$ last_seq >= 0 and case when $3 then tenant = $1 else key = $2 and coalesce(tenant, $1) = $1 end$if$,
+  ('replay', $if$ last_seq >= 0 and case when $3 then tenant = $1 else key = $2 and coalesce(tenant = $1, true) end$if$,
     $set$key = 'erased', tenant = null, last_seq = -1, max_seq = -1$set$),
   ('endpoint', '$3 and tenant = $1', null),
   ('subscription', 'id = any($5)', $set$name = 'erased-' || id, tenant = null, filter = null,
@@ -54,7 +56,8 @@ declare
     where is_whole and s.tenant = w ->> 'tenant' and s.deleted_at is not null);
   lanes bigint[] := array(
     select l.id from {schema}.lane l join {schema}.subscription s on s.id = l.subscription_id
-    where l.tenant = w ->> 'tenant' and case when is_whole then s.lane_by is distinct from 'subscription'
+    where (l.tenant = w ->> 'tenant' or not w ? 'tenant')
+      and case when is_whole then s.lane_by is distinct from 'subscription'
       else l.key = w ->> 'subject' and s.lane_by = 'key' and s.name <> 'webhook.delivery' end);
   rule record;
   matches bigint;
@@ -112,13 +115,25 @@ begin
 end
 $$;
 
+-- Like the above, but with `all_tenants` the selection has no tenant.
+create or replace function {schema}.checked_selection(
+  tenant text, subject text, payload jsonb, deletes boolean, all_tenants boolean)
+  returns jsonb language plpgsql as $$
+begin
+  if all_tenants and ($1 is not null or num_nonnulls($2, $3) = 0) then
+    perform {schema}.refuse('PR002', 'all_tenants', 'all_tenants: needs a subject or payload, and no tenant');
+  end if;
+  return {schema}.checked_selection($1, $2, $3, $4) - case when all_tenants then 'tenant' else '' end;
+end
+$$;
+
 -- Returns the steps of an erasure, in order. Jobs are looked for again after `clear`, because until
 -- then a retry or replay can create more.
 create or replace function {schema}.erasure_steps(deletes boolean, dry_run boolean) returns text[]
   language sql immutable as $$
-  select case when dry_run and deletes then '{adopted,skip,cancel,finished}'::text[]
-      when dry_run then '{adopted,skip,cancel,clear,finished}'
-      else '{adopted,skip,cancel,await,clear,await,finished,orphans}' end
+  select case when dry_run and deletes then '{adopted,skip,cancel,finished,copies}'::text[]
+      when dry_run then '{adopted,skip,cancel,clear,finished,copies}'
+      else '{adopted,skip,cancel,await,clear,await,finished,copies,orphans}' end
     || case when deletes then '{delete,names}'::text[] end
 $$;
 
@@ -133,6 +148,7 @@ begin
     when 'await' then select * into last, counts, waits_for from {schema}.erase_unfinished(w, after);
     when 'clear', 'delete' then select * into last, counts from {schema}.erase_events(w, after, step = 'delete');
     when 'finished' then select * into last, counts from {schema}.erase_finished(w, after);
+    when 'copies' then select * into last, counts from {schema}.erase_copies(w);
     when 'orphans' then select * into last from {schema}.erase_orphans(after);
     when 'names' then select * into last, counts from {schema}.erase_names(w);
     else perform {schema}.refuse('PR002', 'after', 'after: is not the `next` value of this erasure');
@@ -183,12 +199,12 @@ $$;
 -- erasure starts over. A dry run writes nothing, so its `counts` must be passed back too.
 create or replace function {schema}.erase(
   tenant text, subject text, payload jsonb, deletes boolean, dry_run boolean, reference text,
-  actor text, via text, inout place bigint[], inout counts jsonb,
+  actor text, via text, inout place bigint[], inout counts jsonb, all_tenants boolean,
   out is_done boolean, out waits_for text, out receipt bigint)
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set lock_timeout = '100ms' as $$
 declare
-  w jsonb := {schema}.checked_selection($1, $2, $3, $4);
+  w jsonb := {schema}.checked_selection($1, $2, $3, $4, all_tenants);
   steps text[] := {schema}.erasure_steps(deletes, dry_run);
   opened {schema}.erasure;
   batch record;
@@ -225,4 +241,13 @@ begin
 exception when lock_not_available or deadlock_detected then
   select false, 'a lock that another transaction holds' into is_done, waits_for;
 end
+$$;
+
+-- For older programs.
+create or replace function {schema}.erase(
+  tenant text, subject text, payload jsonb, deletes boolean, dry_run boolean, reference text,
+  actor text, via text, inout place bigint[], inout counts jsonb,
+  out is_done boolean, out waits_for text, out receipt bigint)
+  language sql security definer set search_path = pg_catalog, pg_temp as $$
+  select * from {schema}.erase($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, false)
 $$;

@@ -1,8 +1,9 @@
 -- The steps of an erasure that go through events and jobs; `erase.sql` runs them in order.
 --
--- The selection `w` has `tenant`, `delete`, `dry_run`, `last_seq`, and optionally `subject` and
--- `payload`. A step reads 2,000 rows above the id `after`. It returns the `last` id read (null at the
--- end), its `counts`, and what it `waits_for` if the same rows must be read again.
+-- The selection `w` has `delete`, `dry_run`, `last_seq`, and optionally `subject` and `payload`. It has
+-- `tenant` unless it searches all tenants. A step reads 2,000 rows above the id `after`. It returns the
+-- `last` id read (null at the end), its `counts`, and what it `waits_for` if the same rows must be read
+-- again.
 
 -- Returns the value of the header `postrider-erased`. When deleting, it is specific to the selection,
 -- so that another erasure cannot delete an event before its jobs.
@@ -16,19 +17,21 @@ $$;
 create or replace function {schema}.is_selected(
   w jsonb, tenant text, subject text, key text, data jsonb, headers jsonb) returns boolean
   language sql immutable as $$
-  select $2 = $1 ->> 'tenant' and (not $1 ?| '{subject,payload}' or $1 ->> 'subject' in ($3, $4)
+  select ($2 = $1 ->> 'tenant' or not $1 ? 'tenant') and (not $1 ?| '{subject,payload}' or $1 ->> 'subject' in ($3, $4)
     or $1 ? 'payload' and ($5 @> ($1 -> 'payload')
       or $6 ->> 'postrider-erased' = {schema}.erasure_mark($1)))
 $$;
 
 -- Returns the selected jobs of `job` or `job_history` among the next 2,000. Deleting a tenant also
--- selects the jobs that send its alerts.
+-- selects the jobs that send its alerts. A finished job whose event has expired could be anybody's in
+-- its tenant, so it is selected if it has a result.
 create or replace function {schema}.selected_jobs(w jsonb, source text, after bigint,
   out last bigint, out ids bigint[]) language plpgsql as $$
 begin
   execute format($query$
     with scanned as materialized (
-      select j.id, j.subscription_id, j.tenant, j.key, j.arguments, j.event_seq, j.event_occurred_at
+      select j.id, j.subscription_id, j.tenant, j.key, j.arguments, j.event_seq, j.event_occurred_at,
+        %3$s as has_result
       from %1$s.%2$I j where j.id > $2 order by j.id limit 2000)
     select (select max(id) from scanned having count(*) = 2000), array(
       select j.id from scanned j where case
@@ -37,9 +40,10 @@ begin
             or j.arguments #>> '{details,tenant}' = $1 ->> 'tenant')
         when j.tenant <> $1 ->> 'tenant' or j.event_seq > ($1 -> 'last_seq')::bigint then false
         when $3 or j.event_seq is null then %1$s.is_selected($1, j.tenant, null, j.key, j.arguments, null)
-        else (select %1$s.is_selected($1, e.tenant, e.subject, e.key, e.data, e.headers)
-          from %1$s.event e where e.seq = j.event_seq and e.occurred_at = j.event_occurred_at) end)
-    $query$, {schema_literal}, source)
+        else coalesce((select %1$s.is_selected($1, e.tenant, e.subject, e.key, e.data, e.headers) is true
+          from %1$s.event e where e.seq = j.event_seq and e.occurred_at = j.event_occurred_at), j.has_result) end)
+    $query$, {schema_literal}, source, case source when 'job' then 'false'
+      else $if$(j.output is not null or j.last_error <> '[erased]' or j.attempt > 1)$if$ end)
     into last, ids using w, after, not w ?| '{subject,payload}', {schema}.former_subscriptions(w);
 end
 $$;
@@ -232,9 +236,7 @@ begin
     where (s.id, s.filter_error) in (
       select h.subscription_id, h.last_error from {schema}.job_history h where h.id = any(ids));
   if deletes then
-    if exists (select from {schema}.job_history h where h.id = any(ids) and h.event_seq is null) then
-      delete from {schema}.unique_key u where u.job_id in (select unnest(ids));
-    end if;
+    delete from {schema}.unique_key u where u.job_id = any(ids);
     delete from {schema}.job_history h where h.id = any(ids);
     delete from {schema}.job_attempt a where a.job_id = any(ids);
   else
@@ -254,6 +256,33 @@ begin
       tenant = case when num_nonnulls(l.running_max, l.rate_jobs) > 0 then l.tenant end,
       key = case when num_nonnulls(l.running_max, l.rate_jobs) > 0 then l.key end
     where l.held is not null and l.held_job_id = any(ids);
+end
+$$;
+
+-- Clears the texts that outlive the job or event which says whose they are: why a key is held, and the
+-- last error of a filter. The key stays held.
+create or replace function {schema}.erase_copies(w jsonb, out last bigint, out counts jsonb)
+  language plpgsql as $$
+declare
+  lanes bigint[] := array(
+    select l.id from {schema}.lane l join {schema}.subscription s on s.id = l.subscription_id
+    where l.held is not null and l.held_reason not in ('', '[erased]') and s.name <> 'webhook.delivery'
+      and ({schema}.is_selected(w, l.tenant, null, l.key, null, null)
+        or coalesce(l.tenant = w ->> 'tenant', true) and l.held_job_id is not null
+          and (select true from {schema}.job j where j.id = l.held_job_id) is null
+          and (select true from {schema}.job_history h where h.id = l.held_job_id limit 1) is null));
+  subscriptions integer[] := array(
+    select s.id from {schema}.subscription s
+    where s.filter_error is not null and coalesce(s.tenant = w ->> 'tenant', true) and (
+      select true from {schema}.job_discarded h
+      where h.subscription_id = s.id and h.last_error = s.filter_error limit 1) is null);
+begin
+  counts := jsonb_build_object('other_rows', cardinality(lanes) + cardinality(subscriptions));
+  if not (w -> 'dry_run')::boolean then
+    update {schema}.lane l set held_reason = '[erased]', version = l.version + 1
+      where l.id = any(lanes) and l.held is not null;
+    update {schema}.subscription s set filter_error = null, filter_error_at = null where s.id = any(subscriptions);
+  end if;
 end
 $$;
 

@@ -109,20 +109,24 @@ create or replace function {schema}.filter_verdict(filter jsonpath, event jsonb)
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
 declare
   first jsonb;
+  path text := filter::text;
 begin
   if event is null then
-    return case when ({schema}.filter_work(filter)).levels > 1 then
+    -- Each event and each list of subscriptions prints the filter.
+    return case when octet_length(path) > 16384 then
+      'its numbers have too many digits when written out, as 1e131000 has'
+      when ({schema}.filter_work(filter)).levels > 1 then
       'it nests recursive wildcards (`.**`), which takes too long'
       when ({schema}.filter_work(filter)).lists > 3 then
       'it compares the items of more than three lists with each other, which takes too long'
       when {schema}.filter_looks_around(filter) then
       'its `like_regex` uses lookaround (`(?=`) or a backreference (`\1`), which takes too long' end;
-  elsif (filter::text like '%.**%.**%' or filter::text ~ '\?\(.*\$.*\?\(.*\$.*\?\(.*\$'
-      or pg_column_size(event) > 2500 and filter::text ~ '\?\(.*\$'
-      or pg_column_size(event) > 25000 and filter::text ~ '[=<>+*/%-] [$@(]')
+  elsif (path like '%.**%.**%' or path ~ '\?\(.*\$.*\?\(.*\$.*\?\(.*\$'
+      or pg_column_size(event) > 2500 and path ~ '\?\(.*\$'
+      or pg_column_size(event) > 25000 and path ~ '[=<>+*/%-] [$@(]')
     and {schema}.filter_takes_long(filter, event) then
     return 'filter: it would take too long, because it scans this event repeatedly';
-  elsif pg_column_size(event) > 500 and filter::text like '% like_regex %'
+  elsif pg_column_size(event) > 500 and path like '% like_regex %'
     and {schema}.filter_looks_around(filter) then
     return 'filter: its `like_regex` would take too long, due to lookaround or a backreference';
   end if;

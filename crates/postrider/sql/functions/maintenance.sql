@@ -93,31 +93,70 @@ create or replace function {schema}.days_apart() returns table (name text, day d
   order by 2
 $$;
 
--- Copies events with `after` < seq <= `up_to` from the default partition into their daily tables.
+-- Chooses the days that leave the default partition together. Each costs locks while writers wait, so
+-- they are at most 30, besides those too large for `make_partition`. An expired day is worth a partition
+-- only if it has many events. Returns null if more would stay behind than can be carried over quickly.
+create or replace function {schema}.net_days() returns date[] language plpgsql stable as $$
+declare
+  days date[];
+begin
+  with day as (
+    select e.occurred_at::date as day, count(*) as events,
+      sum(coalesce(pg_column_size(e.body), pg_column_size(e.data))) as bytes
+    from {schema}.event_default e group by 1
+  ), chosen as (
+    (select d.day from day d
+     where d.events > 1000 or d.day >= (now() - ({schema}.retention_range()).longest)::date
+     order by d.day = current_date desc, d.events desc limit 30)
+    union
+    select d.day from day d where d.events > 5000 and d.day >= (now() - ({schema}.retention_range()).longest)::date
+  )
+  select array(table chosen) into days from day d where d.day not in (table chosen)
+  having coalesce(sum(d.events), 0) <= 10000 and coalesce(sum(d.bytes), 0) <= 2e7;
+  return days;
+end
+$$;
+
+-- Copies events with `after` < seq <= `up_to` from the default partition, if their day has a table.
 create or replace function {schema}.copy_net(after bigint, up_to bigint) returns void
   language plpgsql as $$
 declare
-  day date;
-  name text;
+  part record;
 begin
-  for day in
-    select distinct e.occurred_at::date from {schema}.event_default e
-    where e.seq > after and e.seq <= up_to
+  for part in select * from {schema}.days_apart() d where d.day in (
+    select e.occurred_at::date from {schema}.event_default e where e.seq > after and e.seq <= up_to)
   loop
-    name := 'event_' || to_char(day, 'YYYYMMDD');
-    if to_regclass(format('%s.%I', {schema_literal}, name)) is null then
-      perform {schema}.make_day('event', 'occurred_at', name, day);
-    end if;
     execute format('insert into %1$s.%2$I select * from %1$s.event_default e
         where e.seq > $1 and e.seq <= $2 and e.occurred_at >= $3 and e.occurred_at < $4',
-      {schema_literal}, name) using after, up_to, day::timestamptz, (day + 1)::timestamptz;
+      {schema_literal}, part.name) using after, up_to, part.day::timestamptz, (part.day + 1)::timestamptz;
   end loop;
 end
 $$;
 
--- Empties the default event partition after days without maintenance. Events never change, so they
--- are first copied without blocking, 20,000 per call. The copies then replace the default partition
--- under a lock that is awaited for 50 ms and held only to copy the latest few events. Returns
+-- Replaces the default partition's events by the copies of their `days`, which are complete up to
+-- `copied_to`. Events of other days stay: those in `staying`, and any later ones.
+create or replace function {schema}.swap_net(days date[], copied_to bigint, staying bigint[]) returns void
+  language plpgsql as $$
+declare
+  rest {schema}.event_default[];
+  part record;
+begin
+  lock table only {schema}.event, {schema}.event_default in access exclusive mode;
+  perform {schema}.copy_net(copied_to, 9223372036854775807);
+  rest := array(select e from {schema}.event_default e where e.seq = any(staying)
+    union all
+    select e from {schema}.event_default e where e.seq > copied_to and e.occurred_at::date <> all(days));
+  truncate {schema}.event_default;
+  for part in select * from {schema}.days_apart() loop
+    perform {schema}.attach_day('event', part.name, part.day);
+  end loop;
+  insert into {schema}.event_default select * from unnest(rest);
+end
+$$;
+
+-- Empties the default event partition of the `net_days`, after days without maintenance. Events never
+-- change, so they are first copied without blocking, 20,000 per call. The copies then replace them
+-- under a lock that is awaited for 50 ms and held only to copy a few thousand events. Returns
 -- whether there is more to do: false if another process is doing this, or if an earlier transaction
 -- stays open for over 20 seconds.
 create or replace function {schema}.empty_net() returns boolean
@@ -127,7 +166,8 @@ declare
   settled bigint;
   horizon xid8;
   copied_to bigint := -1;
-  copies bigint := 0;
+  days date[];
+  staying bigint[];
   piece record;
   part record;
 begin
@@ -151,12 +191,21 @@ begin
     end if;
     perform pg_sleep(0.1);
   end loop;
+  if not exists (select from {schema}.days_apart()) then
+    perform {schema}.make_day('event', 'occurred_at', 'event_' || to_char(d, 'YYYYMMDD'), d)
+      from unnest({schema}.net_days()) d;
+  end if;
+  days := array(select d.day from {schema}.days_apart() d);
+  if days = '{}' then
+    return false;
+  end if;
   for part in select * from {schema}.days_apart() loop
     execute format('select greatest($1, max(seq)) from %s.%I', {schema_literal}, part.name)
       into copied_to using copied_to;
   end loop;
   select max(p.seq) as up_to, count(*) as events into piece from (
-    select e.seq from {schema}.event_default e where e.seq > copied_to and e.seq <= settled
+    select e.seq from {schema}.event_default e
+    where e.seq > copied_to and e.seq <= settled and e.occurred_at::date = any(days)
     order by e.seq limit 20000) p;
   if piece.events > 0 then
     perform {schema}.copy_net(copied_to, piece.up_to);
@@ -165,29 +214,23 @@ begin
   if piece.events = 20000 then
     return true;
   end if;
-  for part in select * from {schema}.days_apart() loop
-    execute format('select $1 + count(*) from %s.%I', {schema_literal}, part.name)
-      into copies using copies;
-  end loop;
-  -- If one of the copies was dropped, its events would be lost, so start over.
-  if (select count(*) from {schema}.event_default e where e.seq <= copied_to) > copies then
+  staying := array(select e.seq from {schema}.event_default e where e.occurred_at::date <> all(days) limit 15001);
+  -- A new day has begun, or one of the copies was dropped. Choose again.
+  if cardinality(staying) > 15000 then
     for part in select * from {schema}.days_apart() loop
       execute format('drop table %s.%I', {schema_literal}, part.name);
     end loop;
     return true;
   end if;
+  copied_to := greatest(copied_to, settled);
+  staying := array(select s from unnest(staying) s where s <= copied_to);
   for n in 1..10 loop
     if (select count(*) > 5000 from (
         select from {schema}.event_default e where e.seq > copied_to limit 5001) came) then
       return true;
     end if;
     begin
-      lock table only {schema}.event, {schema}.event_default in access exclusive mode;
-      perform {schema}.copy_net(copied_to, 9223372036854775807);
-      truncate {schema}.event_default;
-      for part in select * from {schema}.days_apart() loop
-        perform {schema}.attach_day('event', part.name, part.day);
-      end loop;
+      perform {schema}.swap_net(days, copied_to, staying);
       return true;
     exception when lock_not_available or deadlock_detected then
       perform pg_sleep(0.1 * n);
@@ -221,6 +264,15 @@ declare
     limit 1);
   part record;
 begin
+  if net_is_full and not exists (select from {schema}.days_apart()) then
+    net_is_full := coalesce({schema}.net_days() <> '{}', false);
+    -- Until the rest can leave together, one retained day moves per call.
+    if not net_is_full and retained_day is null then
+      select e.occurred_at::date into retained_day from {schema}.event_default e
+      where e.occurred_at >= at - ({schema}.retention_range()).longest
+      group by 1 having count(*) <= 5000 order by count(*) desc limit 1;
+    end if;
+  end if;
   -- Wait briefly for a concurrent call, before taking any table lock.
   for n in 1..20 loop
     exit when pg_try_advisory_xact_lock(hashtextextended({schema_literal} || ' partitions', 11));

@@ -41,24 +41,36 @@ begin
 end
 $$;
 
--- Returns the sequence number at which the next batch ends. A batch enters at most seven new days.
+-- Returns the sequence number at which the next batch ends. A batch begins at the next event, however
+-- long the gap before it, and enters at most seven new days.
 create or replace function {schema}.replay_batch_end(r {schema}.replay) returns bigint
-  language plpgsql stable as $$
+  language plpgsql stable set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off as $$
 declare
   size integer := (
     select case when s.filter is null then 10000 else 500 end
     from {schema}.subscription s where s.id = r.subscription_id);
+  day record;
+  next_seq bigint;
 begin
+  for day in
+    select * from jsonb_to_recordset(r.days) d(starts timestamptz, ends timestamptz, first bigint, last bigint)
+    where d.last > r.after_seq order by d.first
+  loop
+    exit when day.first >= next_seq or next_seq = r.after_seq + 1;
+    next_seq := least(next_seq, case when day.first > r.after_seq then day.first else (
+      select e.seq from {schema}.event e
+      where e.occurred_at >= day.starts and e.occurred_at < day.ends and e.seq > r.after_seq
+      order by e.seq limit 1) end);
+  end loop;
   return (
-    select least(r.last_seq, min(greatest(d.first - 1, r.after_seq)) + size,
+    select least(r.last_seq, next_seq - 1 + size,
       (array_agg(d.first order by d.first) filter (where d.first > r.after_seq))[8] - 1)
     from jsonb_to_recordset(r.days) d(first bigint, last bigint) where d.last > r.after_seq);
 end
 $$;
 
 -- Returns the replay's next events in order, up to `batch_end` and at most `most` of them. The
--- subscription's current types, tenant and filter apply, and erased events are left out. `failure`
--- is the error of the filter.
+-- subscription's current types, tenant and filter apply. `failure` is the error of the filter.
 create or replace function {schema}.replay_events(r {schema}.replay, batch_end bigint, most bigint)
   returns table (seq bigint, occurred_at timestamptz, tenant text, key text, failure text)
   language plpgsql set plan_cache_mode = force_custom_plan set enable_seqscan = off set jit = off
@@ -79,22 +91,13 @@ begin
   end if;
   return query
   select m.* from (
-    select e.seq, e.occurred_at, e.tenant::text, e.key::text,
-      case when s.filter is not null then
-        {schema}.filter_verdict(s.filter, jsonb_build_object('id', e.id, 'type', e.type,
-          'tenant', e.tenant, 'subject', e.subject, 'key', e.key, 'occurred_at', e.occurred_at,
-          'data', e.data, 'headers', coalesce(e.headers, '{}'))) end as failure
-    from {schema}.event e
+    select e.seq, e.occurred_at, e.tenant, e.key, e.verdict as failure
     -- The settings above force a merge join of two index ranges, whatever the statistics say.
-    join {schema}.fanout f on f.seq = e.seq and f.seq > r.after_seq and f.seq <= batch_end
-      and f.occurred_at >= lower_bound and f.occurred_at < upper_bound
-    where e.seq > r.after_seq and e.seq <= batch_end
-      and e.occurred_at >= lower_bound and e.occurred_at < upper_bound
-      and e.type = any(types) and (r.key is null or e.key = r.key)
-      and (r.tenant is null or e.tenant = r.tenant) and (s.tenant is null or e.tenant = s.tenant)
-      and f.routing_version < r.routing_version and not f.skipped and e.headers -> 'postrider-erased' is null
-      and (not r.missed_only or s.id <> all(f.subscription_ids) and (
-        select true from {schema}.replay_job j where j.event_seq = e.seq
+    from {schema}.past_events(r.after_seq, batch_end, lower_bound, upper_bound, types, s.tenant, s.filter) e
+    where (r.key is null or e.key = r.key) and (r.tenant is null or e.tenant = r.tenant)
+      and e.routing_version < r.routing_version
+      and (not r.missed_only or s.id <> all(e.subscription_ids) and (
+        select true from {schema}.replay_job j where j.event_seq = e.seq and not j.is_cancelled
           and s.id = (select o.subscription_id from {schema}.replay o where o.id = j.replay_id) limit 1) is null)
     order by e.seq offset 0) m
   where m.failure is distinct from 'no'
@@ -135,6 +138,7 @@ declare
   -- A fan-out may have begun just before the subscription was created, and waited for it.
   job_due_at timestamptz := case when r.is_backfill then r.created_at - interval '1 second' else at end;
   created bigint;
+  stuck bigint;
 begin
   with wanted as materialized (
     select e.*, nextval('{schema_in_literal}.job_id_seq') as job_id,
@@ -158,8 +162,12 @@ begin
   ), recorded as (
     insert into {schema}.replay_job (event_seq, replay_id, job_id) select w.seq, r.id, w.job_id from wanted w
   )
-  select count(*), case when count(*) = most then max(w.seq) else batch_end end
-  into created, r.after_seq from wanted w;
+  select count(*), case when count(*) = most then max(w.seq) else batch_end end, (
+    select coalesce(sum(l.jobs - 1), 0) from (
+      select n.lane_id, count(*) as jobs from wanted n where n.failure is null group by 1 offset 0) l
+    where l.jobs > 1 and l.lane_id is not null and not r.is_backfill and {schema}.is_stuck(l.lane_id, at))
+  into created, r.after_seq, stuck from wanted w;
+  r.stuck := r.stuck + stuck;
   r.jobs := r.jobs + created;
   r.backlog := r.backlog + case when r.is_backfill then 0 else created end;
   -- A late batch may catch up by a tenth of a second at most.
@@ -178,12 +186,31 @@ create or replace function {schema}.replay_backlog(r {schema}.replay) returns se
     and j.id = (select m.job_id from {schema}.replay_job m where m.event_seq = j.event_seq and m.replay_id + 0 = r.id)
 $$;
 
+-- Counts a replay's unfinished jobs anew, and returns the updated replay. All jobs of a stuck lane but
+-- one are `stuck`. So one key cannot fill the backlog, while an outage that hits every key still does.
+create or replace function {schema}.replay_recount(r {schema}.replay, at timestamptz)
+  returns {schema}.replay language plpgsql stable set enable_seqscan = off set jit = off as $$
+begin
+  if (select s.lane_by is null from {schema}.subscription s where s.id = r.subscription_id) then
+    select count(*), 0 into r.backlog, r.stuck from {schema}.replay_backlog(r);
+    return r;
+  end if;
+  select coalesce(sum(l.jobs), 0), coalesce(sum(l.jobs - 1) filter (
+      where l.jobs > 1 and {schema}.is_stuck(l.lane_id, at)), 0)
+  into r.backlog, r.stuck from (
+    select (select j.lane_id from {schema}.job j where j.id = b.id) as lane_id, count(*) as jobs
+    from {schema}.replay_backlog(r) b(id) group by 1) l;
+  return r;
+end
+$$;
+
 -- Does a replay's next batch of work, if there is room for it, and returns the updated replay.
 create or replace function {schema}.replay_step(r {schema}.replay, at timestamptz)
   returns {schema}.replay language plpgsql as $$
 declare
   s {schema}.subscription := (select o from {schema}.subscription o where o.id = r.subscription_id);
   most bigint := least(1000, (r.rate + 9) / 10);
+  rests_until timestamptz;
 begin
   if r.phase = 'counting' then
     r.measured_since := at;
@@ -191,16 +218,21 @@ begin
     return {schema}.replay_count(r);
   end if;
   -- A large backlog is counted only when the result matters.
-  if r.backlog > 0 and (r.backlog <= 1000 or r.backlog + most > r.backlog_max or r.phase = 'finishing') then
-    r.backlog := (select count(*) from {schema}.replay_backlog(r));
+  if r.backlog > 0 and (r.backlog <= 1000 or r.phase = 'finishing' or case r.stuck
+    when 0 then r.backlog + most > r.backlog_max else r.backlog - r.stuck > r.backlog_max * 0.9 end)
+  then
+    r := {schema}.replay_recount(r, at);
+    -- Nothing limits the number of stuck jobs, so counting them takes a rest in proportion.
+    rests_until := at + r.stuck * interval '10 microseconds';
   end if;
-  if r.after_seq < r.last_seq and r.backlog <= r.backlog_max * 0.9 then
-    r := {schema}.replay_send(r, least(most, r.backlog_max - r.backlog), at);
+  if r.after_seq < r.last_seq and r.backlog - r.stuck <= r.backlog_max * 0.9 then
+    r := {schema}.replay_send(r, least(most, r.backlog_max - r.backlog + r.stuck), at);
   else
     -- The longer nothing has changed, and the more a count costs, the rarer the checks.
     r.due_at := at + least(interval '1 second',
       interval '20 milliseconds' + (at - r.advanced_at) / 2 + r.backlog * interval '10 microseconds');
   end if;
+  r.due_at := greatest(r.due_at, rests_until);
   if r.after_seq < r.last_seq then
     return r;
   end if;
@@ -262,7 +294,8 @@ begin
     update {schema}.replay o
     set phase = r.phase, after_seq = r.after_seq, last_seq = r.last_seq, events = r.events,
       min_seq = r.min_seq, max_seq = r.max_seq, oldest_at = r.oldest_at, newest_at = r.newest_at,
-      jobs = r.jobs, backlog = r.backlog, measured_since = r.measured_since, days = coalesce(o.days, r.days),
+      jobs = r.jobs, backlog = r.backlog, stuck = r.stuck, measured_since = r.measured_since,
+      days = coalesce(o.days, r.days),
       due_at = greatest(r.due_at, case when yields then at + 4 * (clock_timestamp() - now()) end),
       advanced_at = case when (r.phase, r.after_seq, r.backlog) = (old.phase, old.after_seq, old.backlog)
         then o.advanced_at else at end,

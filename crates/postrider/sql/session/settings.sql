@@ -32,6 +32,8 @@ cross join lateral (values
   ('statement_timeout', '0', true, true),
   ('lock_timeout', '0', true, true),
   ('transaction_timeout', '0', true, true),
+  -- Some proxies do not pass a cancel request on. The statement then ends with its connection.
+  ('client_connection_check_interval', '5s', true, true),
   -- A process that is stopped in the middle of a transaction must not keep its locks.
   ('idle_in_transaction_session_timeout', '30s', true, true),
   -- A statement that follows a lock wait must see the holder's changes.
@@ -58,3 +60,5 @@ cross join lateral (values
   ('tcp_user_timeout', '30s', true, false)
 ) s(name, value, is_own, is_each)
 where current_setting(s.name, true) is not null
+  -- Other systems refuse any value but zero.
+  and (s.name <> 'client_connection_check_interval' or version() ~ 'linux')

@@ -6,14 +6,15 @@
 //! A person whom an identity provider signs in has a token too, so that sessions, roles and
 //! revocation work the same for everyone. That token has no secret and cannot be presented.
 
+use std::collections::HashMap;
 use std::time::Duration;
 
 use time::OffsetDateTime;
 
 use super::Admin;
-use crate::model::access::{Holder, NewToken, TokenInfo};
+use crate::model::access::{Holder, NewToken, Role, TokenInfo};
 use crate::model::page::{Page, check_limit};
-use crate::{Error, ErrorKind};
+use crate::{Error, ErrorKind, Invalid};
 
 /// The audit log's name for a token named `local`. Plain `local` means an unauthenticated user on
 /// the server's machine, before any token exists.
@@ -24,6 +25,9 @@ const NAME_BYTES_MAX: usize = 128;
 
 /// The length of the suffix that tells two people with the same name apart.
 const SUFFIX_BYTES: usize = 9;
+
+/// The most handlers that a token can name.
+const HANDLES_MAX: usize = 1_000;
 
 /// The shortest and the longest lifetime of a token.
 const LIFETIMES: (Duration, Duration) =
@@ -57,12 +61,36 @@ impl Admin {
     /// [`ErrorKind::Conflict`] when an active token has the same name; [`ErrorKind::Invalid`] for a
     /// name or lifetime out of range.
     pub async fn create_token(&self, new: &NewToken) -> Result<TokenInfo, Error> {
+        self.create_worker_token(new, &[]).await
+    }
+
+    /// Creates a consumer's token whose workers may also pull the subscriptions and job kinds in
+    /// `handles` while their sink is `handler`.
+    ///
+    /// # Errors
+    /// Those of [`Admin::create_token`]; [`ErrorKind::Invalid`] for an invalid name in `handles`,
+    /// or another role.
+    pub async fn create_worker_token(
+        &self,
+        new: &NewToken,
+        handles: &[String],
+    ) -> Result<TokenInfo, Error> {
         check(new, NAME_BYTES_MAX)?;
-        let created = self.store.acting("token.create", &new.name).insert_token(new).await?;
+        check_handles(new.role, handles)?;
+        let created =
+            self.store.acting("token.create", &new.name).insert_token(new, handles).await?;
         created.ok_or_else(|| {
             let message = format!("an active token named `{}` already exists", new.name);
             Error::new(ErrorKind::Conflict, message).with_hint("revoke it, or choose another name")
         })
+    }
+
+    /// Returns the `handles` of those of the tokens that have any, by id.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
+    pub async fn token_handles(&self, ids: &[i32]) -> Result<HashMap<i32, Vec<String>>, Error> {
+        self.store.token_handles(ids).await
     }
 
     /// Creates or renews the token of a person whom an identity provider has authenticated, for use
@@ -147,8 +175,25 @@ impl Admin {
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
     pub async fn sign_out(&self, hash: &[u8; 32]) -> Result<(), Error> {
-        self.store.acting("session.sign_out", "").sign_out(hash).await
+        let name = self.store.author().map_or("", |(name, _)| name);
+        self.store.acting("session.sign_out", name).sign_out(hash).await
     }
+}
+
+fn check_handles(role: Role, handles: &[String]) -> Result<(), Error> {
+    if role != Role::Consumer && !handles.is_empty() {
+        return Err(
+            Invalid::new("handles", "only a token with the role consumer can have them").into()
+        );
+    }
+    if handles.len() > HANDLES_MAX {
+        return Err(Invalid::new("handles", format!("must be at most {HANDLES_MAX} names")).into());
+    }
+    for name in handles {
+        postrider_core::check_name("handles", name)?;
+        super::reserved::reject("handles", name)?;
+    }
+    Ok(())
 }
 
 fn check(new: &NewToken, name_bytes_max: usize) -> Result<(), Error> {

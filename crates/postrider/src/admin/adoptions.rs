@@ -4,7 +4,9 @@
 
 use super::Admin;
 use crate::Error;
-use crate::model::adoption::{Adoption, AdoptionOutcome, AdoptionPlan, Outbox, SetAsideRow};
+use crate::model::adoption::{
+    Adoption, AdoptionOutcome, AdoptionPlan, Outbox, SetAsideRow, TablePart,
+};
 
 impl Admin {
     /// Returns what [`Admin::adopt`] would do, and changes nothing.
@@ -17,7 +19,8 @@ impl Admin {
 
     /// Records a table's unsent rows in order, and from then on each insert in the writer's
     /// transaction. For an adopted table, replaces the settings. If the call is interrupted, new
-    /// rows wait until it is repeated or [resumed](Admin::resume_adoption).
+    /// rows wait until it is repeated or [resumed](Admin::resume_adoption). Check the
+    /// [plan](Admin::adoption_plan) first.
     ///
     /// # Errors
     /// See [`Admin::adoption_plan`]. [`crate::ErrorKind::Database`] if the table stays locked.
@@ -37,7 +40,7 @@ impl Admin {
     }
 
     /// Deletes each new row as its transaction commits, so that a polling relay finds nothing more.
-    /// Check [`Adoption::obstacle`] first.
+    /// Check [`Adoption::obstacle`] and [`Admin::adoption_parts`] first.
     ///
     /// # Errors
     /// [`crate::ErrorKind::NotFound`] if the table is not adopted, and
@@ -45,6 +48,15 @@ impl Admin {
     pub async fn finish_adoption(&self, table: &str) -> Result<AdoptionOutcome, Error> {
         let id = self.store.adoption_id(table).await?;
         self.store.acting("outbox.finish", format!("table/{table}")).finish_adoption(id).await
+    }
+
+    /// Returns what an adoption makes of each column, constraint, partition key and policy.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::NotFound`] if the table is not adopted.
+    pub async fn adoption_parts(&self, table: &str) -> Result<Vec<TablePart>, Error> {
+        let id = self.store.adoption_id(table).await?;
+        self.store.adoption_parts(id).await
     }
 
     /// Removes the triggers; recorded events stay. Rows that are waiting or set aside prevent this,

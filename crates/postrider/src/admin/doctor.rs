@@ -6,6 +6,7 @@
 mod adoptions;
 mod attention;
 mod backlog;
+mod clients;
 mod connection;
 mod replays;
 mod server;
@@ -176,7 +177,12 @@ async fn run_checks(
         }
         if matches!(status, Status::Current | Status::Ahead { .. }) {
             findings.extend(
-                check_tables(&Admin { store: store.clone(), sinks: Arc::default() }).await?,
+                check_tables(&Admin {
+                    store: store.clone(),
+                    pulls: Arc::default(),
+                    sinks: Arc::default(),
+                })
+                .await?,
             );
         }
         Ok::<_, Error>(findings)
@@ -228,6 +234,12 @@ async fn check_tables(admin: &Admin) -> Result<Vec<Finding>, Error> {
     #[cfg(feature = "webhook")]
     if admin.store.has_endpoints().await? {
         findings.extend(webhooks::stages(&subscriptions));
+    }
+    findings.extend(clients::pulled_types(&admin.store.pulled_endpoint_types().await?));
+    match admin.store.expiring_tokens().await {
+        // An engine's role serves no tokens, and cannot read them.
+        Err(error) if error.sqlstate() == Some(INSUFFICIENT_PRIVILEGE) => {}
+        expiring => findings.extend(clients::tokens(&expiring?)),
     }
     findings.extend(replays::stalled(admin).await?);
     findings.extend(upkeep::autovacuum(&vacuumed, &admin.store.schema));

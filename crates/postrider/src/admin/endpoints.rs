@@ -240,7 +240,7 @@ impl Endpoints {
     ///
     /// # Errors
     /// See [`Endpoints::update`]; also [`ErrorKind::Invalid`] when the headers are kept but the URL
-    /// moves to another server, which would leak their values to that server's owner.
+    /// changes, which could leak their values to the owner of the new one.
     pub async fn update_sealed(
         &self,
         id: i64,
@@ -305,7 +305,7 @@ impl Endpoints {
         Ok(found.get(&id).is_some_and(Result::is_ok))
     }
 
-    /// Enables a disabled endpoint. Use [`Endpoints::recover`] to send the events that it missed.
+    /// Enables a disabled endpoint. Use [`Endpoints::resend`] to send the events that it missed.
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] when the endpoint does not exist.

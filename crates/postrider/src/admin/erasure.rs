@@ -41,7 +41,8 @@ impl Admin {
     }
 
     /// Counts what [`Admin::erase`] would change, without changing it. After a complete erasure it
-    /// finds nothing, unless more was recorded since.
+    /// finds nothing, unless more was recorded since. It then searches all tables for
+    /// [mentions](Erased::mentions).
     ///
     /// # Errors
     /// See [`Admin::erase`].
@@ -63,7 +64,10 @@ impl Admin {
         let mut cursor =
             erasure.after.as_deref().map(Cursor::parse).transpose()?.unwrap_or_default();
         loop {
-            let erased = self.store.erase_batch(erasure, dry_run, &mut cursor).await?;
+            let erased = match dry_run {
+                true => self.preview_batch(erasure, &mut cursor).await?,
+                false => self.store.erase_batch(erasure, false, &mut cursor).await?,
+            };
             if erased.next.is_none() || started.elapsed() >= time_limit {
                 return Ok(erased);
             }
@@ -71,5 +75,16 @@ impl Admin {
                 tokio::time::sleep(RETRY_DELAY).await;
             }
         }
+    }
+
+    async fn preview_batch(&self, erasure: &Erasure, cursor: &mut Cursor) -> Result<Erased, Error> {
+        if !cursor.is_at_mentions() {
+            let erased = self.store.erase_batch(erasure, true, cursor).await?;
+            if !erased.is_clean() {
+                return Ok(erased);
+            }
+            *cursor = Cursor::at_mentions(1, 0);
+        }
+        self.store.find_mentions(erasure, cursor).await
     }
 }

@@ -163,9 +163,10 @@ impl Admin {
     /// [`ErrorKind::NotFound`] when the subscription does not exist or has no lanes;
     /// [`ErrorKind::Conflict`] when the key is already held by a delivery that failed permanently.
     pub async fn pause_key(&self, key: KeyRef<'_>, reason: &str) -> Result<(), Error> {
+        let reason = postrider_core::text::storable(reason);
         let lane = self.lane(key).await?;
         let store = self.acting_on_key("key.pause", key);
-        if store.hold_lane(lane, Held::Paused.as_str(), reason, None).await? {
+        if store.hold_lane(lane, Held::Paused.as_str(), &reason, None).await? {
             return Ok(());
         }
         let held = self.store.held_lane(lane).await?;
@@ -178,6 +179,8 @@ impl Admin {
 
     fn acting_on_key(&self, action: &'static str, key: KeyRef<'_>) -> Store {
         let KeyRef { subscription, tenant, key } = key;
+        // Otherwise an erasure could not tell the tenant `a/b` from a key of the tenant `a`.
+        let tenant = tenant.replace('%', "%25").replace('/', "%2F");
         self.store.acting(action, format_args!("subscription/{subscription}/{tenant}/{key}"))
     }
 

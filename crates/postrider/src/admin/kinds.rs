@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::Admin;
 use crate::model::request_key::RequestKey;
 use crate::model::subscription::SubscriptionInfo;
-use crate::{Enqueued, Error, Kind, NewJob, Recorder, Source};
+use crate::{Enqueued, Error, JobRequest, Kind, NewJob, Recorder, Source};
 
 /// The result of declaring a kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -69,8 +69,35 @@ impl Admin {
     /// See [`Recorder::enqueue`]; also [`crate::ErrorKind::Conflict`] when the key was used for
     /// another request.
     pub async fn enqueue_once(&self, job: &NewJob, key: &RequestKey) -> Result<Enqueued, Error> {
+        self.enqueue_request(&job.clone().into(), Some(key)).await
+    }
+
+    /// Like [`Admin::enqueue`] or, with a key, [`Admin::enqueue_once`], for a job that may have
+    /// newer options.
+    ///
+    /// # Errors
+    /// See [`Admin::enqueue_once`].
+    pub async fn enqueue_request(
+        &self,
+        request: &JobRequest,
+        key: Option<&RequestKey>,
+    ) -> Result<Enqueued, Error> {
         self.store.check_may_write()?;
-        self.store.enqueue_once(job, key).await
+        if let Some(key) = key {
+            return self.store.enqueue_once(request, key).await;
+        }
+        let mut connection = self.store.connection().await?;
+        Recorder::new(&self.store.schema).enqueue_request(&mut connection, request).await
+    }
+
+    /// Like [`Admin::enqueue_many`], for jobs that may have newer options.
+    ///
+    /// # Errors
+    /// See [`Recorder::enqueue_many`].
+    pub async fn enqueue_requests(&self, requests: &[JobRequest]) -> Result<Vec<Enqueued>, Error> {
+        self.store.check_may_write()?;
+        let mut connection = self.store.connection().await?;
+        Recorder::new(&self.store.schema).enqueue_requests(&mut connection, requests).await
     }
 
     /// Enqueues up to 10,000 jobs atomically and in order, in a separate transaction. Returns the
@@ -79,9 +106,7 @@ impl Admin {
     /// # Errors
     /// See [`Recorder::enqueue_many`].
     pub async fn enqueue_many(&self, jobs: &[NewJob]) -> Result<Vec<Enqueued>, Error> {
-        self.store.check_may_write()?;
-        let mut connection = self.store.connection().await?;
-        Recorder::new(&self.store.schema).enqueue_many(&mut connection, jobs).await
+        self.enqueue_requests(&Vec::from_iter(jobs.iter().cloned().map(JobRequest::from))).await
     }
 
     /// Enqueues a job in a separate transaction.
@@ -89,8 +114,6 @@ impl Admin {
     /// # Errors
     /// See [`Recorder::enqueue`].
     pub async fn enqueue(&self, job: &NewJob) -> Result<Enqueued, Error> {
-        self.store.check_may_write()?;
-        let mut connection = self.store.connection().await?;
-        Recorder::new(&self.store.schema).enqueue(&mut connection, job).await
+        self.enqueue_request(&job.clone().into(), None).await
     }
 }

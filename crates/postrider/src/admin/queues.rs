@@ -79,7 +79,8 @@ impl Admin {
             let message = "running_max: must be between 1 and 100,000";
             return Err(Error::new(ErrorKind::Invalid, message).with_field("running_max"));
         }
-        self.store.put_queue(name, Some(running_max), None).await
+        let store = self.store.acting("queue.limit", format!("queue/{name}"));
+        store.put_queue(name, Some(running_max), None).await
     }
 
     /// Pauses or resumes a queue in all processes. While it is paused, running jobs finish and the
@@ -89,7 +90,8 @@ impl Admin {
     /// [`ErrorKind::Invalid`] for an invalid name.
     pub async fn pause_queue(&self, name: &str, pause: bool) -> Result<(), Error> {
         check_queue(name)?;
-        self.store.put_queue(name, None, Some(pause)).await
+        let action = if pause { "queue.pause" } else { "queue.resume" };
+        self.store.acting(action, format!("queue/{name}")).put_queue(name, None, Some(pause)).await
     }
 
     /// Waits until all existing events are fanned out and all existing jobs are finished,
@@ -97,13 +99,15 @@ impl Admin {
     /// remains after `timeout`.
     ///
     /// # Errors
-    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
+    /// [`ErrorKind::Invalid`] for an invalid name of a queue; [`ErrorKind::Database`] or
+    /// [`ErrorKind::Unreachable`].
     pub async fn drain(
         &self,
         subscription: Option<&str>,
         queue: Option<&str>,
         timeout: Duration,
     ) -> Result<Left, Error> {
+        queue.map(check_queue).transpose()?;
         let deadline = tokio::time::Instant::now() + bounded(timeout);
         let newest = self.store.newest_seq().await?;
         // The last job is only known once the events have created theirs.

@@ -21,7 +21,7 @@ const BATCH: i64 = 1_000;
 #[serde(rename_all = "snake_case")]
 pub enum Recovered {
     /// Matching events with no waiting or completed delivery. An event also counts as missing once
-    /// its completed job has expired (after 24 hours by default).
+    /// its completed job has expired (after 24 hours by default), and then as `unverified`.
     #[default]
     Missing,
     /// Missing events that have a discarded delivery.
@@ -66,18 +66,59 @@ pub struct Recovering {
     pub next: Option<i64>,
 }
 
+/// The progress of a recovery.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Recovering))]
+#[non_exhaustive]
+pub struct Resent {
+    /// How many events are being resent, or would be in a dry run.
+    pub events: i64,
+    /// How many of them may have been delivered already: the record of that would have expired.
+    pub unverified: i64,
+    /// The cursor to resume from; `None` when the recovery is complete.
+    pub next: Option<i64>,
+}
+
+impl Resent {
+    /// Returns a warning for people if some events may have been delivered already.
+    #[must_use]
+    pub fn warning(&self) -> Option<String> {
+        (self.unverified > 0).then(|| {
+            format!(
+                "{} of them may have been delivered already: completed deliveries from that long \
+                 ago are no longer on record",
+                self.unverified
+            )
+        })
+    }
+}
+
 impl Endpoints {
+    /// Like [`Endpoints::resend`], without the number of unverified events.
+    ///
+    /// # Errors
+    /// See [`Endpoints::resend`].
+    pub async fn recover(
+        &self,
+        endpoint: i64,
+        recovery: &Recovery,
+        progress: impl FnMut(i64) + Send,
+    ) -> Result<Recovering, Error> {
+        let Resent { events, next, .. } = self.resend(endpoint, recovery, progress).await?;
+        Ok(Recovering { events, next })
+    }
+
     /// Resends matching events to an endpoint. Reports the running total after each batch.
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] when there is no such endpoint; [`ErrorKind::Conflict`] when it is
     /// disabled.
-    pub async fn recover(
+    pub async fn resend(
         &self,
         endpoint: i64,
         recovery: &Recovery,
         mut progress: impl FnMut(i64) + Send,
-    ) -> Result<Recovering, Error> {
+    ) -> Result<Resent, Error> {
         let redelivery = self.redelivery(endpoint, recovery).await?;
         let store = match recovery.dry_run {
             true => self.admin.store.clone(),
@@ -87,9 +128,11 @@ impl Endpoints {
             }
         };
         let (started, mut after, mut events) = (Instant::now(), recovery.after, 0);
+        let mut unverified = 0;
         let next = loop {
             let batch = store.send_again(&redelivery, after, BATCH, events).await?;
             events += batch.meant;
+            unverified += batch.unverified;
             progress(events);
             match batch.last_seq {
                 Some(last) if batch.looked_at == BATCH => after = last,
@@ -102,7 +145,7 @@ impl Endpoints {
         if events > 0 && !recovery.dry_run {
             self.admin.store.notify("due").await?;
         }
-        Ok(Recovering { events, next })
+        Ok(Resent { events, unverified, next })
     }
 
     /// Validates a recovery and builds the parameters of the redelivery statement.

@@ -290,7 +290,7 @@ fn reject_encrypted(new: &Subscription) -> Result<(), Error> {
     Err(Error::new(ErrorKind::Invalid, message).with_field(name))
 }
 
-pub(super) fn not_found(name: &str) -> Error {
+pub(crate) fn not_found(name: &str) -> Error {
     Error::new(ErrorKind::NotFound, format!("subscription `{name}` does not exist"))
         .with_hint("see: postrider subscriptions list")
 }

@@ -13,7 +13,7 @@ impl Admin {
     /// # Errors
     /// [`ErrorKind::Invalid`], with a hint, for an invalid column or template.
     pub async fn watch(&self, watch: &Watch) -> Result<i32, Error> {
-        self.store.watch(watch).await
+        self.store.acting("watch.create", format!("table/{}", watch.table)).watch(watch).await
     }
 
     /// Returns whether this role has the schema owner's privileges, which changing a watch needs.
@@ -37,7 +37,8 @@ impl Admin {
     /// # Errors
     /// [`ErrorKind::NotFound`] when the table is not watched for this type.
     pub async fn unwatch(&self, table: &str, event_type: &str) -> Result<(), Error> {
-        if self.store.unwatch(table, event_type).await? {
+        let store = self.store.acting("watch.delete", format!("table/{table}"));
+        if store.unwatch(table, event_type).await? {
             return Ok(());
         }
         let message = format!("`{table}` is not watched for {event_type}");
@@ -51,7 +52,7 @@ impl Admin {
     /// # Errors
     /// The database's error when the change fails, in which case everything is rolled back.
     pub async fn rewatch(&self, table: &str, change: Option<&str>) -> Result<i32, Error> {
-        self.store.rewatch(table, change).await
+        self.store.acting("watch.renew", format!("table/{table}")).rewatch(table, change).await
     }
 
     /// Returns all watches, sorted by table and type.

@@ -1,39 +1,29 @@
 //! The engine's builder: declarations, handlers and resource limits.
-//!
-//! An unworkable configuration fails at start, before any loop runs. A started engine has a current
-//! schema, stored declarations and a sufficiently large pool.
 
 mod backfill;
 mod keys;
 mod pool;
+mod run_due;
+mod start;
 
 use std::collections::HashMap;
 use std::future::Future;
+use std::pin::Pin;
+use std::sync::Arc;
 use std::time::Duration;
 
-use postrider_core::{
-    EventType, HandlerError, IntoOutcome, Kind, SinkKind, SinkType, Subscription,
-};
+use postrider_core::{EventType, HandlerError, IntoOutcome, Kind, SinkType, Subscription};
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
-use super::handler::{BoxFuture, Delivery, Handler};
-use super::heartbeat::LEASE;
-use super::job::Job;
-use super::lifecycle::{self, Handle, Parts};
+use super::consume::{Consumer, Delivery, Handler, Job};
+use super::lease::LEASE;
 use super::relay::RelayConfig;
-use crate::connect::Pooling;
 use crate::model::duration::bounded;
-use crate::store::Store;
-use crate::{Database, Error, ErrorKind, MasterKeys, Periodic, Schema, admin, migrate};
+use crate::{Database, Error, ErrorKind, MasterKeys, Periodic, Schema, admin};
 
-/// The warning for a database that is behind a pooler in transaction mode.
-const POOLED: &str = "connected through a pooler in transaction mode, so events are found by \
-    polling; set session_database (--session-url) to a direct connection, or set poll_only \
-    (--poll-only)";
-
-/// How long startup waits for a server that has no free connections.
-const START_WAIT: Duration = Duration::from_secs(5 * 60);
+/// A boxed future. The alias is private, so that the documentation spells it out.
+type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// Builds an [`crate::Engine`].
 pub struct EngineBuilder {
@@ -53,6 +43,7 @@ pub struct EngineBuilder {
     lease: Duration,
     drain_limit: Duration,
     waiters_max: usize,
+    maintains: bool,
     migrate: bool,
     poll_only: bool,
     problem: Option<Error>,
@@ -85,6 +76,7 @@ impl EngineBuilder {
             lease: LEASE,
             drain_limit: Duration::from_secs(20),
             waiters_max: 64,
+            maintains: true,
             migrate: false,
             poll_only: false,
             problem: None,
@@ -153,6 +145,12 @@ impl EngineBuilder {
             + 'static,
     {
         self.subscriptions.push((subscription, Handler::in_transaction(handler)));
+        self
+    }
+
+    /// Declares a subscription or job kind whose jobs go to `consumer`.
+    pub(super) fn consume(mut self, own: Subscription, consumer: Arc<dyn Consumer>) -> Self {
+        self.subscriptions.push((own, Handler::Consumer(consumer)));
         self
     }
 
@@ -281,6 +279,14 @@ impl EngineBuilder {
         self
     }
 
+    /// Leaves partitions, retention, backlog limits and alerts to other processes. At least one
+    /// must maintain them.
+    #[must_use]
+    pub fn without_maintenance(mut self) -> Self {
+        self.maintains = false;
+        self
+    }
+
     /// Sets how many events one fan-out transaction takes at most, 1 to 10,000. Defaults to 200.
     #[must_use]
     pub fn relay_batch(mut self, events: i32) -> Self {
@@ -362,139 +368,5 @@ impl EngineBuilder {
     pub fn migrate_on_start(mut self) -> Self {
         self.migrate = true;
         self
-    }
-
-    /// Validates the configuration, declares types and subscriptions, and starts the loops.
-    ///
-    /// # Errors
-    /// [`ErrorKind::Configuration`] for an unworkable setup, such as two handlers for one
-    /// subscription or too small a pool; [`ErrorKind::Schema`] for a missing or incompatible
-    /// schema; [`ErrorKind::Unreachable`] if the database does not respond.
-    pub async fn start(mut self) -> Result<Handle, Error> {
-        if let Some(problem) = self.problem.take() {
-            return Err(problem);
-        }
-        self.check_subscriptions()?;
-        let function_slots = self.check_pool()?;
-        self.check_schema().await?;
-        // One connection is reserved for the heartbeat.
-        let shared = self.database.clone().pool_size(self.database.pool_size_max() - 1);
-        let mut store = Store::new(&shared, &self.schema)?.with_keys(self.keys.clone());
-        if self.poll_only || self.sessions.is_some() {
-            store = store.unnamed_statements();
-        }
-        store.check_privileges("engine").await?;
-        store.check_not_moved().await?;
-        let master_key_ids = self.check_master_keys(&store).await?;
-        #[cfg(feature = "webhook")]
-        let deliveries = self.add_webhooks(&store);
-        #[cfg(feature = "webhook")]
-        if deliveries.is_some() {
-            store.restore_endpoints().await?;
-        }
-        let subscriptions: Vec<Subscription> =
-            self.subscriptions.iter().map(|(subscription, _)| subscription.clone()).collect();
-        let handlers = self.subscriptions.into_iter().map(|(_, handler)| handler).collect();
-        let declared =
-            store.declare_from(&self.types, &subscriptions, &self.backfills, None).await?;
-        for (name, glob) in &declared.unmatched {
-            tracing::warn!(subscription = name, glob, "a glob matches no declared type");
-        }
-        for periodic in &self.periodic {
-            admin::periodic::declare(&store, periodic).await?;
-        }
-        lifecycle::start(Parts {
-            store,
-            sessions: self.sessions.unwrap_or(self.database.clone()).marked_as(&self.database),
-            subscriptions,
-            handlers,
-            sinks: self.sinks,
-            function_slots,
-            queues: self.queues,
-            name: self.name.unwrap_or_else(lifecycle::process_name),
-            master_key_ids,
-            relay: self.relay,
-            listens: !self.poll_only,
-            poll: self.poll,
-            lease: self.lease,
-            drain_limit: self.drain_limit,
-            waiters_max: self.waiters_max,
-            #[cfg(feature = "webhook")]
-            delivery_kind: deliveries.and_then(|at| declared.subscription_ids.get(at).copied()),
-        })
-        .await
-    }
-
-    /// Adds the handlers for alerts and endpoint deliveries. If deliveries are enabled, returns
-    /// their position among the subscriptions.
-    #[cfg(feature = "webhook")]
-    fn add_webhooks(&mut self, store: &Store) -> Option<usize> {
-        use super::webhooks::{alerts, deliver};
-        use crate::webhook;
-        let webhooks = self.webhooks.take()?;
-        if let Some(listener) = webhooks.listener.clone() {
-            let handler = alerts::handler(webhooks.clone(), listener);
-            self.subscriptions.push((alerts::kind().into_subscription(), handler));
-        }
-        webhooks.keys.as_ref()?;
-        let limit = self.queues.entry(webhook::QUEUE.to_owned());
-        let slots = *limit.or_insert(webhook::SLOTS_DEFAULT);
-        let handler = deliver::Deliverer::handler(store.clone(), webhooks, slots);
-        self.subscriptions.push((webhook::policy::kind().into_subscription(), handler));
-        Some(self.subscriptions.len() - 1)
-    }
-
-    fn check_subscriptions(&self) -> Result<(), Error> {
-        let mut names = std::collections::HashSet::new();
-        for (subscription, _) in &self.subscriptions {
-            subscription.check()?;
-            admin::reserved::reject("name", &subscription.name)?;
-            if subscription.sink != SinkKind::Handler {
-                let message =
-                    format!("`{}` has a handler, so its sink must be `handler`", subscription.name);
-                return Err(Error::new(ErrorKind::Configuration, message).with_field("sink"));
-            }
-            if !names.insert(&subscription.name) {
-                let message = format!("two handlers for the subscription `{}`", subscription.name);
-                return Err(Error::new(ErrorKind::Configuration, message));
-            }
-        }
-        Ok(())
-    }
-
-    /// Checks the schema version and detects a pooler.
-    async fn check_schema(&mut self) -> Result<(), Error> {
-        let mut client = self.database.clone().full_wait(START_WAIT).connect_when_free().await?;
-        if self.migrate {
-            let steps = migrate::apply(&mut client, &self.schema).await?;
-            if !steps.is_empty() {
-                tracing::info!(?steps, schema = self.schema.name(), "migrated");
-            }
-        }
-        self.database.in_time(migrate::require_current(&client, &self.schema)).await?;
-        if !self.poll_only {
-            let (direct, client) = match &self.sessions {
-                Some(sessions) => (sessions, sessions.connect_when_free().await?),
-                None => (&self.database, client),
-            };
-            let (pooling, place) = (direct.pooling(&client).await?, direct.place());
-            self.poll_only = match pooling {
-                Pooling::Session => false,
-                Pooling::Transaction => {
-                    tracing::warn!(place, "{POOLED}");
-                    true
-                }
-                Pooling::Statement => {
-                    let message = format!("the pooler at {place} does not allow transactions");
-                    return Err(Error::new(ErrorKind::Configuration, message).with_hint(
-                        "set its pool_mode to transaction, or connect directly to the server",
-                    ));
-                }
-            };
-        }
-        if let Some(relay) = &mut self.relay {
-            relay.uses_sessions = !self.poll_only;
-        }
-        Ok(())
     }
 }

@@ -7,8 +7,11 @@
 //! A failed pass is retried after 2 s, doubling up to 60 s. The retry goes event by event, so that
 //! one bad event blocks no others ([`recovery`]).
 
+#[cfg(feature = "webhook")]
+pub(super) mod endpoints;
 mod recovery;
 mod single;
+mod wake_lock;
 mod watermark;
 
 use std::sync::Arc;
@@ -20,11 +23,11 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use self::recovery::Cause;
+use self::wake_lock::WakeLock;
 use self::watermark::{Claim, Watermark};
-use super::health::Part;
-use super::neighbours;
-use super::wake::Wakes;
-use super::wake_lock::WakeLock;
+use super::claim::Handover;
+use super::lease::neighbours;
+use super::signals::{Part, Signals};
 use crate::jitter::jittered;
 use crate::store::{Fanned, Store};
 use crate::{Database, Error, EventType};
@@ -73,7 +76,8 @@ pub(crate) struct RelayConfig {
 pub(crate) struct Relay {
     store: Store,
     config: RelayConfig,
-    wakes: Arc<Wakes>,
+    signals: Arc<Signals>,
+    handover: Arc<Handover>,
     wake_lock: WakeLock,
     watermark: Watermark,
     /// The number of events still to fan out singly, because one of them may have crashed a relay.
@@ -100,7 +104,8 @@ impl Relay {
     pub(crate) fn new(
         store: Store,
         config: RelayConfig,
-        wakes: Arc<Wakes>,
+        signals: Arc<Signals>,
+        handover: Arc<Handover>,
         database: Database,
         is_leader: Arc<AtomicBool>,
     ) -> Self {
@@ -110,7 +115,8 @@ impl Relay {
         Self {
             store,
             config,
-            wakes,
+            signals,
+            handover,
             wake_lock,
             watermark: Watermark::default(),
             suspects: 0,
@@ -141,11 +147,11 @@ impl Relay {
             match self.scan(&stop).await {
                 Ok(true) => {
                     backoff = BACKOFF_MIN;
-                    self.wakes.health.set_ok(Part::Relay);
+                    self.signals.health.set_ok(Part::Relay);
                 }
                 Ok(false) => {
                     backoff = BACKOFF_MIN;
-                    self.wakes.health.set_ok(Part::Relay);
+                    self.signals.health.set_ok(Part::Relay);
                     tokio::select! {
                         () = self.idle() => {}
                         _ = stop.wait_for(|stop| *stop) => {}
@@ -158,7 +164,7 @@ impl Relay {
                         wait_ms = wait.as_millis(),
                         "a relay pass failed"
                     );
-                    self.wakes.health.failed(Part::Relay, &error);
+                    self.signals.health.failed(Part::Relay, &error);
                     if error.is_server_outage() {
                         // After a failover, the locks may be on the old primary.
                         self.wake_lock.forget();
@@ -168,7 +174,7 @@ impl Relay {
                     self.succeeded = 0;
                     tokio::select! {
                         () = tokio::time::sleep(wait) => {}
-                        () = self.wakes.listening_again() => {}
+                        () = self.signals.wakes.listening_again() => {}
                         _ = stop.wait_for(|stop| *stop) => {}
                     }
                     backoff = (backoff * 2).min(BACKOFF_MAX);
@@ -212,14 +218,14 @@ impl Relay {
         let Some(until) = self.rests_until.take() else { return };
         tokio::time::sleep_until(until).await;
         if self.may_lead() && !self.wake_lock.try_lead().await {
-            let _ = tokio::time::timeout(PACE_FOLLOWER, self.wakes.relay.notified()).await;
+            let _ = tokio::time::timeout(PACE_FOLLOWER, self.signals.wakes.relay.notified()).await;
         }
     }
 
     /// Whether this relay may lead. Session locks need a real session, which a working listener
     /// proves.
     fn may_lead(&self) -> bool {
-        self.config.uses_sessions && self.wakes.is_listening()
+        self.config.uses_sessions && self.signals.wakes.is_listening()
     }
 
     /// Runs one batch. Returns the number of events fanned out or held back.
@@ -256,10 +262,10 @@ impl Relay {
         self.watermark.passed(claim, &fanned, started.elapsed());
         if fanned.events > 0 {
             // Signal before any further query, because workers are waiting for the jobs.
-            self.wakes.fanned();
-            self.wakes.counters.fanned_out(fanned.events);
+            self.signals.wakes.fanned();
+            self.signals.counters.fanned_out(fanned.events);
         }
-        let session = self.wakes.handover.session();
+        let session = self.handover.session();
         self.watermark.advance(&self.store, session, self.special_for > 0).await?;
         let is_full = fanned.events >= i64::from(self.config.batch_max);
         let pace = (started.elapsed() * 4).clamp(PACE_MIN, PACE_MAX);
@@ -287,33 +293,10 @@ impl Relay {
         Ok(found)
     }
 
-    /// Fans out a batch. Beside filters, coalescing or lanes, where the single fan-out cannot run,
-    /// it starts jobs directly if the local worker is idle. Other batches do not: waiting for the
-    /// disk and reading the jobs would slow a busy relay more than it helps an idle one.
+    /// Fans out a batch, and leaves its jobs to the claims.
     async fn fan_out(&self, claim: Claim) -> Result<Fanned, Error> {
-        if self.special_for == 0 {
-            return self.store.fan_out_batch((claim.above, claim.most), None).await;
-        }
-        let checkpoint = self.watermark.numbers();
-        let Some(offer) = self.wakes.handover.offer() else {
-            return self.store.fan_out_batch((claim.above, claim.most), Some(checkpoint)).await;
-        };
-        // On error the commit is in doubt; dropping the offer tells the worker.
-        let (fanned, token) = self
-            .store
-            .fan_out_and_start(
-                (claim.above, claim.most),
-                offer.session,
-                (&offer.subscriptions, offer.most),
-                checkpoint,
-            )
-            .await?;
-        let started = match token {
-            Some(token) => self.store.read_started(token).await,
-            None => Ok(Vec::new()),
-        };
-        offer.hand_over_read(started);
-        Ok(fanned)
+        let checkpoint = (self.special_for > 0).then(|| self.watermark.numbers());
+        self.store.fan_out_batch((claim.above, claim.most), checkpoint).await
     }
 
     /// Declares types on first sight, before their events are claimed.
@@ -344,7 +327,7 @@ impl Relay {
             return;
         }
         if !self.may_lead() || !self.wake_lock.try_lead().await {
-            let _ = tokio::time::timeout(sweep, self.wakes.relay.notified()).await;
+            let _ = tokio::time::timeout(sweep, self.signals.wakes.relay.notified()).await;
             return;
         }
         // While a silent writer stays open, one scan per attempt is enough.
@@ -359,13 +342,14 @@ impl Relay {
             // A silent writer is open. A notification that came meanwhile has left a permit.
             Ok(false) => {
                 self.wake_lock_refused = true;
-                let _ = tokio::time::timeout(WAKE_LOCK_AGAIN, self.wakes.relay.notified()).await;
+                let _ = tokio::time::timeout(WAKE_LOCK_AGAIN, self.signals.wakes.relay.notified())
+                    .await;
             }
             // Reconnecting immediately would spin.
             Err(error) => {
                 tracing::debug!(%error, "could not acquire the wake lock");
                 let wait = sweep.min(BACKOFF_MIN);
-                let _ = tokio::time::timeout(wait, self.wakes.relay.notified()).await;
+                let _ = tokio::time::timeout(wait, self.signals.wakes.relay.notified()).await;
             }
         }
     }
@@ -374,7 +358,8 @@ impl Relay {
     async fn linger(&mut self) -> bool {
         let until = Instant::now() + LINGER;
         while Instant::now() < until {
-            let woken = tokio::time::timeout(PACE_MIN, self.wakes.relay.notified()).await.is_ok();
+            let woken =
+                tokio::time::timeout(PACE_MIN, self.signals.wakes.relay.notified()).await.is_ok();
             if woken || !self.is_quiet().await {
                 return false;
             }
@@ -398,9 +383,9 @@ impl Relay {
     /// Runs a last full scan under the wake lock, then sleeps until notified or the next poll.
     async fn sleep_with_wake_lock(&mut self, sweep: Duration) {
         self.watermark.force_full_scan();
-        if self.is_quiet().await && self.wakes.is_listening() {
+        if self.is_quiet().await && self.signals.wakes.is_listening() {
             let sweep = sweep.min(self.watermark.until_search().unwrap_or(Duration::MAX));
-            let woken = tokio::time::timeout(sweep, self.wakes.relay.notified()).await;
+            let woken = tokio::time::timeout(sweep, self.signals.wakes.relay.notified()).await;
             self.was_notified = woken.is_ok();
         }
     }

@@ -1,8 +1,8 @@
 //! Runs the successive sessions of a process.
 //!
-//! When the database reports that a session has ended, its handlers are stopped and their outcomes
-//! rejected. A new session opens once those handlers have exited, as far as they can be stopped. An
-//! outage alone never ends a session; see [`super::heartbeat`].
+//! When the database reports that a session has ended, its attempts are stopped and their outcomes
+//! rejected. A new session opens once those attempts have exited, as far as they can be stopped. An
+//! outage alone never ends a session; see [`Heartbeat`].
 //!
 //! At shutdown the lease is renewed until the last outcome is written, unless the database is down.
 
@@ -16,108 +16,98 @@ use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::connectivity::Connectivity;
-use super::handler::Handler;
-use super::health::Part;
-use super::heartbeat::{Heartbeat, LeaseStatus};
-use super::neighbours::Presence;
-use super::wake::Wakes;
-use super::worker::{Registered, Stop, Worker, WorkerConfig};
+use super::claim::{Capacity, Handover, Holdings, Scheduler, Takers};
+use super::consume::{Concurrent, Consumer, Sinks, Supervision};
+use super::lease::neighbours::Presence;
+use super::lease::{Connectivity, Heartbeat, Phase, SessionStatus};
+use super::settle::Settler;
+use super::signals::{Part, Signals};
+use super::worker::Worker;
 use crate::Error;
 use crate::store::Store;
 
 /// The wait between attempts to open a new session.
 const SESSION_AGAIN: Duration = Duration::from_secs(1);
+/// The default number of jobs that a process runs concurrently per queue.
+pub(super) const QUEUE_LIMIT_DEFAULT: usize = 50;
 
-/// How a session ended.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Ended {
-    /// Shutdown was requested.
-    Stopped,
-    /// The database ended the session, or the worker exited.
-    Lost,
+/// A subscription that this process declares and consumes.
+pub(super) struct Declared {
+    pub(super) subscription: Subscription,
+    pub(super) consumer: Arc<dyn Consumer>,
+    /// Whether each attempt holds a pooled connection.
+    pub(super) holds_connection: bool,
 }
 
-/// State shared by all sessions of an engine.
-pub(super) struct Sessions {
-    pub(super) store: Store,
-    /// The heartbeat's dedicated store.
-    pub(super) renewals: Store,
-    pub(super) subscriptions: Vec<Subscription>,
-    pub(super) handlers: Vec<Handler>,
+/// What every session of an engine does.
+pub(super) struct Config {
+    pub(super) declared: Vec<Declared>,
+    /// The kinds of sinks whose subscriptions this process serves.
     pub(super) sinks: Vec<SinkType>,
+    /// The maximum number of concurrent calls of SQL functions.
     pub(super) function_slots: usize,
+    /// Limits by queue name.
     pub(super) queues: HashMap<String, usize>,
     pub(super) name: String,
     pub(super) master_key_ids: Vec<String>,
     pub(super) runs_relay: bool,
+    /// How often to scan for due jobs without being notified.
     pub(super) poll: Duration,
+    /// How long running attempts may take to finish at shutdown.
     pub(super) drain_limit: Duration,
-    pub(super) connectivity: Arc<Connectivity>,
-    pub(super) wakes: Arc<Wakes>,
 }
 
-/// An open session with the handlers that it registered.
+/// Opens and runs the sessions of an engine.
+pub(super) struct Sessions {
+    pub(super) config: Config,
+    pub(super) store: Store,
+    /// The heartbeat's dedicated store.
+    pub(super) renewals: Store,
+    pub(super) connectivity: Arc<Connectivity>,
+    pub(super) signals: Arc<Signals>,
+    pub(super) handover: Arc<Handover>,
+}
+
+/// An open session.
 pub(super) struct Session {
     pub(super) id: Uuid,
     /// An instant no later than the start of the lease.
     opened_at: Instant,
     /// Shows other engines in this process that the session is alive.
     _presence: Presence,
-    config: Arc<WorkerConfig>,
+    /// The id and the stored queue of each declared subscription.
+    registered: Vec<(i32, String)>,
 }
 
 impl Sessions {
-    /// Opens a session and registers the handlers under it.
+    /// Opens a session and registers the declared subscriptions under it.
     pub(super) async fn open(&self) -> Result<Session, Error> {
+        let Config { declared, name, runs_relay, master_key_ids, .. } = &self.config;
         let (id, opened_at) = (self.store.mark().session_id(), Instant::now());
-        let presence = Presence::of(id);
-        let lease = self.connectivity.lease();
-        let renewal = self
-            .store
-            .open_session(id, &self.name, self.runs_relay, lease, &self.master_key_ids)
-            .await?;
+        let (presence, lease) = (Presence::of(id), self.connectivity.lease());
+        let renewal = self.store.open_session(id, name, *runs_relay, lease, master_key_ids).await?;
         self.connectivity.renewed(renewal);
-        let declared = match self.subscriptions.is_empty() {
+        let own: Vec<Subscription> = declared.iter().map(|own| own.subscription.clone()).collect();
+        let ids = match own.is_empty() {
             true => Vec::new(),
-            false => self.store.declare(&[], &self.subscriptions, Some(id)).await?.subscription_ids,
+            false => self.store.declare(&[], &own, Some(id)).await?.subscription_ids,
         };
         let stored = self.store.subscriptions().await?;
-        let registered = declared
-            .into_iter()
-            .zip(self.subscriptions.iter().zip(&self.handlers))
-            .map(|(id, (subscription, handler))| {
-                // Newer code or an operator may have changed the queue.
-                let queue = stored.iter().find(|known| known.id == id).map_or_else(
-                    || subscription.policy.queue.clone(),
-                    |known| known.declared.policy.queue.clone(),
-                );
-                let name = subscription.name.as_str().into();
-                let queue_is_foreign = queue != subscription.policy.queue;
-                (id, Registered { name, queue, queue_is_foreign, handler: handler.clone() })
-            })
-            .collect();
-        let config = WorkerConfig {
-            queues: self.queues.clone(),
-            registered,
-            sinks: self.sinks.clone(),
-            function_slots: self.function_slots,
-            poll: self.poll,
-            drain_limit: self.drain_limit,
+        let register = |(id, own): (i32, &Subscription)| {
+            // Newer code or an operator may have changed the queue.
+            let stored = stored.iter().find(|stored| stored.id == id);
+            (id, stored.map_or(own, |stored| &stored.declared).policy.queue.clone())
         };
-        Ok(Session { id, opened_at, _presence: presence, config: Arc::new(config) })
+        let registered = ids.into_iter().zip(&own).map(register).collect();
+        Ok(Session { id, opened_at, _presence: presence, registered })
     }
 
     /// Runs one session after another until told to stop.
     pub(super) async fn run(self, mut session: Session, mut stop: watch::Receiver<bool>) {
-        loop {
-            match self.run_one(&session, stop.clone()).await {
-                Ended::Stopped => break,
-                Ended::Lost => {}
-            }
+        while self.run_one(&session, &mut stop).await == Phase::Lost {
             session = loop {
                 let opened = self.open().await;
-                self.wakes.health.note(Part::Lease, &opened);
+                self.signals.health.note(Part::Lease, &opened);
                 match opened {
                     Ok(session) => break session,
                     Err(error) => tracing::warn!(%error, "no new session could be opened yet"),
@@ -136,80 +126,105 @@ impl Sessions {
         }
     }
 
-    /// Ends a session whose worker is gone, so that its jobs are rescued.
-    async fn end(&self, session: Uuid) {
-        if let Err(error) = self.store.close_session(session).await {
-            tracing::warn!(%error, "the session could not be closed; its lease will expire");
-        }
-    }
-
-    /// Runs one session to its end: claims until told to stop, then drains, renewing all along.
-    async fn run_one(&self, session: &Session, mut stop: watch::Receiver<bool>) -> Ended {
-        let (cancelled, cancelled_jobs) = mpsc::unbounded_channel();
-        let (stop_heartbeat, heartbeat_stops) = watch::channel(false);
-        let (stop_this, this_stops) = watch::channel(Stop::Not);
-        let (status_sender, mut lease_status) = LeaseStatus::new();
-        let heartbeat = Heartbeat::new(
-            self.renewals.clone(),
-            (session.id, session.opened_at),
-            Arc::clone(&self.connectivity),
-            Arc::clone(&self.wakes),
-            cancelled,
-            status_sender,
-        );
-        let mut heartbeat = Owned(tokio::spawn(heartbeat.run(heartbeat_stops)));
-        let (worker, settling) = Worker::new(
-            self.store.clone(),
-            session.id,
-            Arc::clone(&session.config),
-            Arc::clone(&self.wakes),
-            lease_status.clone(),
-        );
-        let mut working = Owned(tokio::spawn(worker.run(this_stops, cancelled_jobs)));
-        // Before shutdown, the heartbeat exits only if the session is lost.
-        let (mut lost, mut worker_ended) = (false, false);
-        tokio::select! {
-            _ = &mut heartbeat.0 => lost = true,
-            _ = &mut working.0 => worker_ended = true,
-            _ = stop.wait_for(|stop| *stop) => {}
-        }
-        if worker_ended {
+    /// Claims until told to stop, then drains, renewing all along. Returns the session's last
+    /// phase.
+    async fn run_one(&self, session: &Session, stop: &mut watch::Receiver<bool>) -> Phase {
+        let (status, (finished, to_settle)) = (SessionStatus::default(), mpsc::unbounded_channel());
+        let heartbeat = Heartbeat {
+            store: self.renewals.clone(),
+            session: session.id,
+            opened_at: session.opened_at,
+            connectivity: Arc::clone(&self.connectivity),
+            signals: Arc::clone(&self.signals),
+            status: status.clone(),
+        };
+        let settler = Settler::new(self.store.clone(), session.id, Arc::clone(&self.signals));
+        let settling = tokio::spawn(settler.run(to_settle));
+        let (signals, running) = (Arc::clone(&self.signals), watch::Sender::new(()));
+        let worker = self
+            .worker(session, Supervision { status: status.clone(), signals, finished, running });
+        self.handover.open(Arc::clone(&worker.holdings), worker.takers.clone());
+        let Config { poll, drain_limit, .. } = self.config;
+        let mut tasks = Tasks {
+            heartbeat: tokio::spawn(heartbeat.run()),
+            worker: tokio::spawn(worker.run(Arc::clone(&self.handover), poll, drain_limit)),
+            status: &status,
+            handover: &self.handover,
+        };
+        let working = async {
+            tokio::select! {
+                _ = &mut tasks.worker => return Phase::Lost,
+                _ = stop.wait_for(|stop| *stop) => status.enter(Phase::Draining),
+            }
+            let _ = (&mut tasks.worker).await;
+            // The settler ends when the last outcome is written or known to be stale.
+            tokio::select! {
+                _ = settling => {}
+                () = status.until(|status| status.is_expired) => tracing::warn!(
+                    "stopping while the database is down; unsettled jobs will run again"
+                ),
+            }
+            Phase::Stopping
+        };
+        // The heartbeat exits only if the session is lost.
+        let phase = tokio::select! {
+            phase = working => Some(phase),
+            _ = &mut tasks.heartbeat => None,
+        };
+        status.enter(Phase::Lost);
+        if phase == Some(Phase::Lost) {
             // The worker panicked. Its jobs must not stay under a lease that is still renewed.
             tracing::error!("the worker exited unexpectedly; opening a new session");
-            self.end(session.id).await;
-            return Ended::Lost;
-        }
-        if !lost {
-            stop_this.send_replace(Stop::Gracefully);
-            tokio::select! {
-                _ = &mut working.0 => {}
-                _ = &mut heartbeat.0 => lost = true,
+            if let Err(error) = self.store.close_session(session.id).await {
+                tracing::warn!(%error, "the session could not be closed; its lease will expire");
             }
+        } else if !tasks.worker.is_finished() {
+            // The attempts must exit before the next session can start the same jobs.
+            let _ = (&mut tasks.worker).await;
         }
-        if lost {
-            stop_this.send_replace(Stop::SessionLost);
-            // The handlers must exit before the next session can start the same jobs.
-            let _ = (&mut working.0).await;
-            return Ended::Lost;
+        phase.unwrap_or(Phase::Lost)
+    }
+
+    /// Sets up the worker of a session, with a capacity for each queue of its subscriptions.
+    fn worker(&self, session: &Session, supervision: Supervision) -> Worker {
+        let (config, holdings) = (&self.config, Holdings::new(self.store.clone(), session.id));
+        let mut scheduler = Scheduler::new(Arc::clone(&holdings), config.poll);
+        let all = || session.registered.iter().zip(&config.declared);
+        let (mut capacities, mut takers) = (HashMap::new(), Takers::new());
+        for ((id, queue), own) in all() {
+            let capacity = capacities.entry(queue).or_insert_with(|| {
+                // The pool check did not cover a queue named by another version of the code, so
+                // handlers that hold a connection run one at a time there.
+                let is_unchecked = all().any(|((_, of), own)| {
+                    of == queue && own.holds_connection && own.subscription.policy.queue != *queue
+                });
+                let limit = config.queues.get(queue).copied().unwrap_or(QUEUE_LIMIT_DEFAULT);
+                Capacity::new(if is_unchecked { 1 } else { limit }, scheduler.queues().of(queue))
+            });
+            let (name, consumer) = (&own.subscription.name, Arc::clone(&own.consumer));
+            let taker = Concurrent::new(name, consumer, Arc::clone(capacity), supervision.clone());
+            takers.insert(*id, Arc::new(taker));
         }
-        // The settler ends when the last outcome is written or known to be stale.
-        tokio::select! {
-            _ = settling => {}
-            _ = &mut heartbeat.0 => lost = true,
-            () = lease_status.over() => tracing::warn!(
-                "stopping while the database is down; unsettled jobs will run again"
-            ),
-        }
-        stop_heartbeat.send_replace(true);
-        if lost { Ended::Lost } else { Ended::Stopped }
+        let (store, types) = (self.store.clone(), config.sinks.clone());
+        let sinks =
+            Sinks::new(store, (session.id, supervision.clone()), types, config.function_slots);
+        Worker { scheduler, holdings, takers, sinks, supervision }
     }
 }
 
-/// A task that is aborted when dropped.
-struct Owned<T>(JoinHandle<T>);
+/// The tasks of a session. They and its attempts are aborted when this is dropped.
+struct Tasks<'a> {
+    heartbeat: JoinHandle<()>,
+    worker: JoinHandle<()>,
+    status: &'a SessionStatus,
+    handover: &'a Handover,
+}
 
-impl<T> Drop for Owned<T> {
+impl Drop for Tasks<'_> {
     fn drop(&mut self) {
-        self.0.abort();
+        self.status.enter(Phase::Lost);
+        self.handover.close();
+        self.heartbeat.abort();
+        self.worker.abort();
     }
 }

@@ -116,16 +116,23 @@ impl<'de> Visitor<'de> for Typed {
 
     fn visit_some<D: Deserializer<'de>>(self, from: D) -> Result<Value, D::Error> {
         Ok(match self.0 {
-            FieldKind::Text(_) | FieldKind::Secret | FieldKind::Choice(..) => {
+            FieldKind::Text(_) | FieldKind::Secret | FieldKind::Choice(..) | FieldKind::Time => {
                 from.deserialize_str(self)?
             }
             FieldKind::Millis(..) | FieldKind::Rate | FieldKind::Backoff => {
                 from.deserialize_any(self)?
             }
             FieldKind::Number(..) => json!(i32::deserialize(from)?),
+            FieldKind::Span => json!(u64::deserialize(from)?),
             FieldKind::Switch => json!(bool::deserialize(from)?),
             FieldKind::Globs => json!(Globs::deserialize(from)?),
-            FieldKind::Subjects => json!(Vec::<String>::deserialize(from)?),
+            FieldKind::Subjects | FieldKind::Names => json!(Vec::<String>::deserialize(from)?),
+            FieldKind::Choices(..) => {
+                let words = Vec::<String>::deserialize(from)?;
+                self.0
+                    .parse(&Vec::from_iter(words.iter().map(String::as_str)))
+                    .map_err(Error::custom)?
+            }
             FieldKind::Statuses => json!(Vec::<i16>::deserialize(from)?),
             FieldKind::Headers => {
                 let headers = BTreeMap::<String, String>::deserialize(from)?.into_iter();

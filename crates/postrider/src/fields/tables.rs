@@ -275,4 +275,4 @@ const VERSION: Field = Field::new("version", "Version", Number(1, i32::MAX as i6
     .default("1")
     .example("2");
 
-const PRIORITY: FieldKind = Choice("Priority", &["high", "normal", "low", "bulk"]);
+pub(crate) const PRIORITY: FieldKind = Choice("Priority", &["high", "normal", "low", "bulk"]);

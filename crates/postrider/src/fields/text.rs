@@ -9,6 +9,7 @@ use serde::Deserialize as _;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
 
 use super::FieldKind;
 use crate::{Backoff, Globs, Invalid, LaneBy, Lanes, Rate, SinkKind, input};
@@ -42,13 +43,22 @@ impl FieldKind {
             Self::Text(_) | Self::Secret => json!(text),
             Self::Number(..) => json!(number(text)?),
             Self::Millis(..) => json!(text.parse().or_else(|_| millis(text))?),
+            Self::Span => json!(millis(text)?),
+            Self::Time => {
+                let at = input::timestamp::parse(text).map_err(|error| error.to_string())?;
+                json!(at.format(&Rfc3339).map_err(|_| "is out of range")?)
+            }
             Self::Switch => json!(input::parse_switch(text).map_err(|_| "expected yes or no")?),
             Self::Choice(_, words) => {
                 let word = words.iter().find(|word| word.eq_ignore_ascii_case(text));
                 json!(word.ok_or_else(|| format!("`{text}` is not one of {}", words.join(", ")))?)
             }
+            Self::Choices(name, words) => {
+                let word = |item: &&str| Self::Choice(name, words).parse(&[item]);
+                items.iter().map(word).collect::<Result<_, _>>()?
+            }
             Self::Globs => json!(Globs::parse(items.iter().copied()).map_err(problem)?),
-            Self::Subjects => json!(items),
+            Self::Subjects | Self::Names => json!(items),
             Self::Statuses => items.iter().copied().map(number).collect::<Result<_, _>>()?,
             Self::Headers => {
                 let pairs = pairs(items, ':').ok_or("expected 'name: value'")?.into_iter();
@@ -72,7 +82,7 @@ impl FieldKind {
         let plain = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         match (self, value) {
             (Self::Secret, _) | (_, Value::Null) => Vec::new(),
-            (Self::Millis(..), _) => Vec::from_iter(value.as_i64().map(duration)),
+            (Self::Millis(..) | Self::Span, _) => Vec::from_iter(value.as_i64().map(duration)),
             (Self::Rate, _) => Vec::from_iter(Rate::deserialize(value).map(rate)),
             (Self::Backoff, _) => Vec::from_iter(Backoff::deserialize(value).map(backoff)),
             (Self::Headers, Value::Object(headers)) => headers.keys().cloned().collect(),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use time::OffsetDateTime;
 
@@ -43,6 +43,9 @@ pub struct Outbox {
     pub unsent: Option<String>,
     /// `COLUMN=VALUE`, to forward only those rows. In the value, `*` matches any text.
     pub only: Option<String>,
+    /// Whether JSON is sent as the bytes that were stored, with its keys in their order. Filters,
+    /// schemas and erasure by payload cannot look into bytes.
+    pub verbatim: bool,
 }
 
 impl Outbox {
@@ -58,7 +61,7 @@ impl Outbox {
             "layout": self.layout, "id": self.id, "type": self.event_type, "subject": self.subject,
             "key": self.key, "tenant": self.tenant, "time": self.time, "payload": self.payload,
             "content_type": self.content_type, "headers": self.headers, "order": self.order,
-            "unsent": self.unsent, "only": self.only,
+            "unsent": self.unsent, "only": self.only, "verbatim": self.verbatim.then_some("yes"),
         });
         for (name, template) in &self.named_headers {
             mapping[format!("header:{name}")] = template.as_str().into();
@@ -83,6 +86,33 @@ pub struct AdoptionPlan {
     pub unrouted: Vec<String>,
     /// Other reasons why rows would be set aside.
     pub problems: Vec<String>,
+    /// What becomes of each column, constraint, partition key and policy.
+    pub parts: Vec<TablePart>,
+}
+
+/// What an adoption makes of one part of its table.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TablePart {
+    /// `column`, `constraint`, `partition key`, `policy` or `layout`.
+    pub kind: String,
+    /// Its name in the database.
+    pub name: String,
+    /// What becomes of it, as a sentence without the subject.
+    pub fate: String,
+    /// The step that should wait until the part is mapped, or its loss is accepted.
+    pub stops: Option<AdoptionStep>,
+}
+
+/// A step of an adoption that cannot be taken back.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum AdoptionStep {
+    /// The takeover, from which on events are recorded.
+    Apply,
+    /// The end of the old relay, from which on rows are deleted.
+    Finish,
 }
 
 /// How far an adoption has come.

@@ -13,6 +13,9 @@ pub struct Erasure {
     /// The tenant to search; by default, events and jobs without a tenant. On its own, it selects
     /// all of the tenant's events and jobs.
     pub tenant: Option<String>,
+    /// Whether to search every tenant for the subject or payload, instead of one.
+    #[serde(default)]
+    pub all_tenants: bool,
     /// Selects events with this subject or key, and enqueued jobs with this key.
     #[serde(default, deserialize_with = "not_null")]
     #[cfg_attr(feature = "openapi", schema(nullable = false))]
@@ -101,6 +104,17 @@ pub struct Erased {
     pub waits_for: Option<String>,
     /// The id of the receipt in the audit log, once an erasure is complete.
     pub receipt: Option<i64>,
+    /// Where the customer is still named although nothing is left to erase, such as
+    /// `event 12: data`. Only a preview searches for these, and it stops at the first few.
+    pub mentions: Vec<String>,
+}
+
+impl Erased {
+    /// Returns whether a preview has ended and found neither data to erase nor a mention.
+    #[must_use]
+    pub fn is_clean(&self) -> bool {
+        self.next.is_none() && self.counts.is_nothing() && self.mentions.is_empty()
+    }
 }
 
 /// The state that one batch passes to the next.
@@ -112,6 +126,15 @@ pub(crate) struct Cursor {
 }
 
 impl Cursor {
+    /// Returns the place of the search for mentions: a table's number, and the last id read.
+    pub(crate) fn at_mentions(table: i64, after: i64) -> Self {
+        Self { place: [-1, table, after, 0], counts: ErasureCounts::default() }
+    }
+
+    pub(crate) fn is_at_mentions(&self) -> bool {
+        self.place[0] == -1
+    }
+
     pub(crate) fn parse(text: &str) -> Result<Self, Invalid> {
         let numbers: Option<Vec<i64>> = text.split('.').map(|part| part.parse().ok()).collect();
         let numbers = numbers.and_then(|numbers| <[i64; 10]>::try_from(numbers).ok());

@@ -30,7 +30,7 @@ pub(super) fn warnings(cron: &str) -> Vec<String> {
     let ([_, _, day, _, weekday] | [_, _, _, day, _, weekday, ..]) = fields[..] else {
         return Vec::new();
     };
-    let mut warnings = Vec::new();
+    let mut warnings = large_steps(&fields);
     // A number after `#` or `/` is a count, not a weekday.
     let mut weekdays = weekday.split(',').filter_map(|item| item.split(['#', '/']).next());
     let has_numbers = weekdays.any(|days| days.contains(|c: char| c.is_ascii_digit()));
@@ -48,6 +48,25 @@ pub(super) fn warnings(cron: &str) -> Vec<String> {
         ));
     }
     warnings
+}
+
+/// Warns of steps that exceed their field. Cron starts over in each minute, hour, day and so on.
+fn large_steps(fields: &[&str]) -> Vec<String> {
+    const RANGES: [(u32, &str); 6] =
+        [(60, "minute"), (60, "hour"), (24, "day"), (31, "month"), (12, "year"), (7, "week")];
+    let ranges = &RANGES[usize::from(fields.len() == 5)..];
+    let items = fields
+        .iter()
+        .zip(ranges)
+        .flat_map(|(field, range)| field.split(',').map(move |item| (item, range)));
+    items
+        .filter_map(|(item, (size, unit))| {
+            let step: u32 = item.split_once('/')?.1.parse().ok()?;
+            (step > *size).then(|| {
+                format!("`{item}` matches once in each {unit}, because a step starts over in each")
+            })
+        })
+        .collect()
 }
 
 #[cfg(test)]
@@ -68,6 +87,9 @@ mod tests {
             ("0 12 * * 7", [3, 10], None),
             ("0 0 */2 * 1", [3, 4], Some("either")),
             ("0 0 */2 * +1", [11, 25], None),
+            ("0 */36 * * *", [2, 3], Some("once in each day")),
+            ("*/90 0 * * *", [2, 3], Some("once in each hour")),
+            ("0 */24 * * *", [2, 3], None),
             ("@Midnight", [2, 3], None),
         ] {
             let schedule = Schedule::parse(cron, "UTC").expect(cron);

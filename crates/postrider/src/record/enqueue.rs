@@ -9,8 +9,9 @@ use postrider_core::{NewJob, Unique};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
+use serde_json::{Map, Value};
 
-use super::{Recorder, Transaction, to_json};
+use super::{JobRequest, Recorder, Transaction, to_json};
 use crate::{Error, ErrorKind};
 
 /// The arguments of one job kind.
@@ -146,18 +147,62 @@ impl Recorder {
         transaction: &mut T,
         jobs: &[NewJob],
     ) -> Result<Vec<Enqueued>, Error> {
-        let mut batch = Vec::with_capacity(jobs.len());
-        for (position, job) in (1..).zip(jobs) {
-            batch.push(BatchJob::of(job).map_err(|error| {
-                let message = format!("job {position} of the batch: {error}");
-                let field = error.field().unwrap_or("jobs").to_owned();
-                Error::new(error.kind(), message).with_field(field)
-            })?);
+        let batch = batch_json(jobs.iter().map(|job| BatchJob::of(job, Map::new())))?;
+        self.enqueue_batch(transaction, &batch).await
+    }
+
+    /// Like [`Recorder::enqueue`], for a job that may have newer options.
+    ///
+    /// # Errors
+    /// See [`Recorder::enqueue`].
+    pub async fn enqueue_request<T: Transaction>(
+        &self,
+        transaction: &mut T,
+        request: &JobRequest,
+    ) -> Result<Enqueued, Error> {
+        if request.options.is_empty() {
+            return self.enqueue(transaction, &request.job).await;
         }
-        let batch = to_json(&batch)?;
-        let result = transaction.call(&self.enqueue_many, &[Some(&batch)]).await?;
+        let mut enqueued =
+            self.enqueue_requests(transaction, std::slice::from_ref(request)).await?;
+        enqueued.pop().map_or_else(|| Enqueued::parse(""), Ok)
+    }
+
+    /// Like [`Recorder::enqueue_many`], for jobs that may have newer options.
+    ///
+    /// # Errors
+    /// See [`Recorder::enqueue_many`].
+    pub async fn enqueue_requests<T: Transaction>(
+        &self,
+        transaction: &mut T,
+        requests: &[JobRequest],
+    ) -> Result<Vec<Enqueued>, Error> {
+        let batch =
+            batch_json(requests.iter().map(|new| BatchJob::of(&new.job, new.options.clone())))?;
+        self.enqueue_batch(transaction, &batch).await
+    }
+
+    async fn enqueue_batch<T: Transaction>(
+        &self,
+        transaction: &mut T,
+        batch: &str,
+    ) -> Result<Vec<Enqueued>, Error> {
+        let result = transaction.call(&self.enqueue_many, &[Some(batch)]).await?;
         result.unwrap_or_default().split_terminator(',').map(Enqueued::parse).collect()
     }
+}
+
+/// Writes a batch as `enqueue_many` reads it. An error gets the position of its job.
+fn batch_json<'a>(
+    jobs: impl Iterator<Item = Result<BatchJob<'a>, Error>>,
+) -> Result<String, Error> {
+    let placed = |(job, position): (Result<BatchJob<'a>, Error>, usize)| {
+        job.map_err(|error| {
+            let message = format!("job {position} of the batch: {error}");
+            Error::new(error.kind(), message).with_field(error.field().unwrap_or("jobs"))
+        })
+    };
+    to_json(&jobs.zip(1..).map(placed).collect::<Result<Vec<_>, _>>()?)
 }
 
 /// The optional parts of a job, as text parameters for the SQL function.
@@ -202,14 +247,13 @@ struct BatchJob<'a> {
     #[serde(skip_serializing_if = "str::is_empty")]
     tenant: &'a str,
     #[serde(flatten)]
-    options: serde_json::Map<String, serde_json::Value>,
+    options: Map<String, Value>,
 }
 
 impl<'a> BatchJob<'a> {
-    fn of(job: &'a NewJob) -> Result<Self, Error> {
+    fn of(job: &'a NewJob, mut options: Map<String, Value>) -> Result<Self, Error> {
         let texts = TextParams::of(job)?;
-        let mut options = serde_json::Map::new();
-        let mut put = |name: &str, value: Option<serde_json::Value>| {
+        let mut put = |name: &str, value: Option<Value>| {
             options.extend(value.map(|value| (name.to_owned(), value)));
         };
         put("run_at", texts.run_at.map(Into::into));

@@ -1,5 +1,7 @@
 //! Tables `access_token` and `access_key`: API tokens, stored as keyed hashes.
 
+use std::collections::HashMap;
+
 use tokio_postgres::Row;
 
 use super::{Param, Store};
@@ -21,13 +23,32 @@ impl Store {
     }
 
     /// Creates a token, unless an active token has the same name.
-    pub(crate) async fn insert_token(&self, new: &NewToken) -> Result<Option<TokenInfo>, Error> {
+    pub(crate) async fn insert_token(
+        &self,
+        new: &NewToken,
+        handles: &[String],
+    ) -> Result<Option<TokenInfo>, Error> {
         let lifetime = i64::try_from(new.lifetime.as_secs()).unwrap_or(i64::MAX);
         let hash: &[u8] = &new.hash;
         let params: &[Param<'_>] =
-            &[&new.name, &new.role.as_str(), &hash, &lifetime, &self.clock.shift()];
+            &[&new.name, &new.role.as_str(), &hash, &lifetime, &self.clock.shift(), &handles];
         let rows = self.query(&self.statements.token_insert, params).await?;
         rows.first().map(token).transpose()
+    }
+
+    /// The handlers that tokens name, by token.
+    pub(crate) async fn token_handles(
+        &self,
+        ids: &[i32],
+    ) -> Result<HashMap<i32, Vec<String>>, Error> {
+        let rows = self.query(&self.statements.token_handles, &[&ids]).await?;
+        rows.iter().map(|row| Ok((row.try_get("id")?, row.try_get("handles")?))).collect()
+    }
+
+    /// The names of tokens in use that expire soon, with the milliseconds that they have left.
+    pub(crate) async fn expiring_tokens(&self) -> Result<Vec<(String, i64)>, Error> {
+        let rows = self.query(&self.statements.token_expiring, &[&self.clock.shift()]).await?;
+        rows.iter().map(|row| Ok((row.try_get("name")?, row.try_get("left_ms")?))).collect()
     }
 
     /// A page of tokens, plus an extra row if another page follows.

@@ -6,7 +6,7 @@ use tokio_postgres::types::Json;
 use super::watch::{fault, no_table, one};
 use super::{Param, Store};
 use crate::model::adoption::{
-    Adoption, AdoptionOutcome, AdoptionPlan, AdoptionState, Outbox, SetAsideRow,
+    Adoption, AdoptionOutcome, AdoptionPlan, AdoptionState, Outbox, SetAsideRow, TablePart,
 };
 use crate::sql::Statement;
 use crate::{Error, ErrorKind};
@@ -22,7 +22,14 @@ impl Store {
             undeclared: row.try_get("undeclared")?,
             unrouted: row.try_get("unrouted")?,
             problems: row.try_get("problems")?,
+            parts: row.try_get::<_, Json<_>>("parts")?.0,
         })
+    }
+
+    /// What an adoption makes of each part of its table.
+    pub(crate) async fn adoption_parts(&self, id: i32) -> Result<Vec<TablePart>, Error> {
+        let rows = self.query(&self.statements.adoption_parts, &[&id]).await?;
+        rows.iter().map(|row| Ok(row.try_get::<_, Json<_>>("part")?.0)).collect()
     }
 
     /// Installs the trigger and returns the id of the adoption.

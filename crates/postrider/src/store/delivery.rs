@@ -34,6 +34,7 @@ pub(crate) struct RedeliveryBatch {
     pub(crate) looked_at: i64,
     pub(crate) last_seq: Option<i64>,
     pub(crate) meant: i64,
+    pub(crate) unverified: i64,
 }
 
 /// The results of a redelivery. The index into this array is stored under the idempotency key.
@@ -137,6 +138,7 @@ impl Store {
             looked_at: row.try_get("looked_at")?,
             last_seq: row.try_get("last_seq")?,
             meant: row.try_get("meant")?,
+            unverified: row.try_get("unverified")?,
         })
     }
 

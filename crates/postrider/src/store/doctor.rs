@@ -100,6 +100,8 @@ pub(crate) enum SessionState {
 pub(crate) struct SessionInfo {
     pub(crate) name: String,
     pub(crate) version: String,
+    /// False for clients that pull.
+    pub(crate) is_engine: bool,
     pub(crate) runs_relay: bool,
     pub(crate) state: SessionState,
     /// The time since the session's lease ran out or it ended; negative while it is alive.
@@ -242,12 +244,19 @@ impl Store {
                 Ok(SessionInfo {
                     name: row.try_get("name")?,
                     version: row.try_get("version")?,
+                    is_engine: row.try_get("is_engine")?,
                     runs_relay: row.try_get("runs_relay")?,
                     state,
                     over_ms: row.try_get("over_ms")?,
                 })
             })
             .collect()
+    }
+
+    /// The types that go to endpoints and to a pull subscription, with one such subscription.
+    pub(crate) async fn pulled_endpoint_types(&self) -> Result<Vec<(String, String)>, Error> {
+        let rows = self.query(&self.statements.doctor_pulled_types, &[]).await?;
+        rows.iter().map(|row| Ok((row.try_get("type")?, row.try_get("subscription")?))).collect()
     }
 
     /// The partitions of each table.

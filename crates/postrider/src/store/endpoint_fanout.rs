@@ -3,12 +3,12 @@
 //! The statement that creates the deliveries also settles the job of the event.
 
 use time::OffsetDateTime;
-use uuid::Uuid;
+use tokio_postgres::Row;
 
 use super::endpoint::one;
-use super::scan_bounds::Since;
-use super::{LaneClaim, Param, Store};
+use super::{Call, Param, Store};
 use crate::Error;
+use crate::model::scan_bounds::Since;
 
 /// The result of one expansion pass.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,44 +21,29 @@ pub(crate) struct Expanded {
     pub(crate) head: Option<(i16, OffsetDateTime)>,
 }
 
-/// A claim of deliveries that follows an expansion in its transaction.
-pub(crate) struct DeliveryClaim {
-    pub(crate) session: Uuid,
-    /// The id of the delivery job kind.
-    pub(crate) kind: i32,
-    pub(crate) most: i64,
-    /// The scan bounds of the lanes.
-    pub(crate) from: Since,
-}
-
-impl Store {
-    /// Expands up to `events` fan-out jobs into at most `endpoints` deliveries each, scanning from
-    /// the bounds `from`. With a `claim`, one commit both creates deliveries and starts them.
-    pub(crate) async fn expand_endpoints(
-        &self,
-        (events, endpoints): (i32, i32),
-        from: &[OffsetDateTime],
-        claim: Option<&DeliveryClaim>,
-    ) -> Result<(Expanded, LaneClaim), Error> {
-        let (events, endpoints) = (i64::from(events), i64::from(endpoints));
-        let statement = &self.statements.endpoint_expand;
-        let params: &[Param<'_>] = &[&events, &endpoints, &self.clock.shift(), &from];
-        let (rows, claimed) = match claim {
-            Some(&DeliveryClaim { session, kind, most, from: [turn, call, ..] }) => {
-                let first = Some((statement, params));
-                self.claim_lanes_after(first, session, &[kind], (most, 1), (turn, call)).await?
-            }
-            None => (self.query(statement, params).await?, LaneClaim::default()),
-        };
-        let row = one(&rows)?;
+impl Expanded {
+    /// Reads the result of [`Store::expansion`].
+    pub(crate) fn of(rows: &[Row]) -> Result<Self, Error> {
+        let row = one(rows)?;
         let priority: Option<i16> = row.try_get("head_priority")?;
-        let expanded = Expanded {
+        Ok(Self {
             head: priority.zip(row.try_get("head_due_at")?),
             events: row.try_get("events")?,
             deliveries: row.try_get("deliveries")?,
             has_more: row.try_get("has_more")?,
-        };
-        Ok((expanded, claimed))
+        })
+    }
+}
+
+impl Store {
+    /// The call that expands up to `events` fan-out jobs into at most `endpoints` deliveries each,
+    /// scanning from the bounds `from`.
+    pub(crate) fn expansion(&self, (events, endpoints): (i64, i64), from: Since) -> Call<'_> {
+        let (shift, from) = (Box::new(self.clock.shift()), Box::new(from.to_vec()));
+        Call {
+            statement: &self.statements.endpoint_expand,
+            values: vec![Box::new(events), Box::new(endpoints), shift, from],
+        }
     }
 
     /// Postpones the job whose expansion fails.

@@ -33,6 +33,7 @@ impl Store {
             &via.unwrap_or(Via::Program.as_str()),
             &place,
             &counts,
+            &erasure.all_tenants,
         ];
         let row = store.only_row(&self.statements.erasure_next, params).await?;
         let place: Vec<i64> = row.try_get("place")?;
@@ -45,7 +46,32 @@ impl Store {
             next: (!is_done).then(|| cursor.text()),
             waits_for: row.try_get("waits_for")?,
             receipt: row.try_get("receipt")?,
+            mentions: Vec::new(),
         })
+    }
+
+    /// Searches the batch at `cursor` for mentions of the customer, and advances the cursor.
+    pub(crate) async fn find_mentions(
+        &self,
+        erasure: &Erasure,
+        cursor: &mut Cursor,
+    ) -> Result<Erased, Error> {
+        let params: &[Param<'_>] = &[
+            &erasure.tenant,
+            &erasure.subject,
+            &erasure.payload.as_deref().map(RawValue::get),
+            &erasure.delete,
+            &erasure.all_tenants,
+            &&cursor.place[1..3],
+        ];
+        let row = self.only_row(&self.statements.erasure_mentions, params).await?;
+        let mut next = None;
+        if let Some(&[table, after]) = row.try_get::<_, Option<Vec<i64>>>("place")?.as_deref() {
+            *cursor = Cursor::at_mentions(table, after);
+            next = Some(cursor.text());
+        }
+        let (counts, mentions) = (ErasureCounts::default(), row.try_get("mentions")?);
+        Ok(Erased { counts, next, waits_for: None, receipt: None, mentions })
     }
 
     /// The concerns about erasures that nobody is continuing.

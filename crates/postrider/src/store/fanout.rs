@@ -9,10 +9,8 @@
 //!
 //! * `fanout_batch` raises the relay's rate by about a quarter where no subscription is special.
 //! * `fanout_single` cuts the idle latency by about a third.
-//! * `fanout_start_special` cuts it by about a seventh beside special subscriptions, which is close
-//!   to the noise of the benchmark.
 //!
-//! A plain batch leaves its jobs to the workers' claims. Starting them would make a transaction of
+//! A batch leaves its jobs to the workers' claims. Starting them would make a transaction of
 //! a few events 5 % faster, but double the 99th percentile of the latency under load.
 
 use std::collections::HashMap;
@@ -21,7 +19,6 @@ use futures_util::join;
 use serde_json::value::RawValue;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
-use uuid::Uuid;
 
 use super::fanout_failure::Failure;
 use super::lease::started;
@@ -81,31 +78,13 @@ impl Store {
             Some(bounds) => (&self.statements.fanout_batch_special, bounds),
             None => (&self.statements.fanout_batch, &bound),
         };
-        Ok(self.fan_out(statement, &[bound, &batch_max, &shift], false).await?.0)
-    }
-
-    /// Fans out a batch and starts a limited number of the given subscriptions' jobs under
-    /// `session`. Also returns their lease token. Commits synchronously, like a claim.
-    pub(crate) async fn fan_out_and_start(
-        &self,
-        (bound, batch_max): (i64, i32),
-        session: Uuid,
-        (subscriptions, most): (&[i32], i64),
-        checkpoint: Vec<i64>,
-    ) -> Result<(Fanned, Option<i64>), Error> {
-        let (shift, bounds) = (self.clock.shift(), above(bound, checkpoint));
-        let statement = &self.statements.fanout_start_special;
-        let params: &[super::Param<'_>] =
-            &[&bounds, &batch_max, &shift, &session, &subscriptions, &most];
-        let (fanned, rows) = self.fan_out(statement, params, true).await?;
-        let token = rows.first().map_or(Ok(None), |row| row.try_get("lease_token"))?;
-        Ok((fanned, token))
+        self.fan_out(statement, &[bound, &batch_max, &shift]).await
     }
 
     /// Fans out the events of up to `keys` keys that no longer wait behind a failed event.
     pub(crate) async fn fan_out_behind(&self, keys: i64, batch_max: i32) -> Result<Fanned, Error> {
         let params: &[super::Param<'_>] = &[&keys, &batch_max, &self.clock.shift()];
-        Ok(self.fan_out(&self.statements.fanout_behind, params, false).await?.0)
+        self.fan_out(&self.statements.fanout_behind, params).await
     }
 
     /// Retries the fan-out of a claimed `failure` whose attempt is committed.
@@ -116,7 +95,7 @@ impl Store {
     ) -> Result<Fanned, Error> {
         let params: &[super::Param<'_>] =
             &[&failure.seq, &failure.attempt, &self.clock.shift(), &checkpoint];
-        Ok(self.fan_out(&self.statements.fanout_one, params, false).await?.0)
+        self.fan_out(&self.statements.fanout_one, params).await
     }
 
     /// Pipelines begin, lock, statement and commit in one round trip. If the statement fails, the
@@ -125,27 +104,26 @@ impl Store {
         &self,
         statement: &Statement,
         params: &[super::Param<'_>],
-        waits_for_disk: bool,
-    ) -> Result<(Fanned, Vec<Row>), Error> {
-        let mut result = self.fan_out_once(statement, params, waits_for_disk).await;
+    ) -> Result<Fanned, Error> {
+        let mut result = self.fan_out_once(statement, params).await;
         if super::is_invalidated(&result) {
-            result = self.fan_out_once(statement, params, waits_for_disk).await;
+            result = self.fan_out_once(statement, params).await;
         }
         let rows = match result {
             Err(error) if error.sqlstate() == Some(UNDECLARED_TYPES) => {
-                return Ok((undeclared(&error)?, Vec::new()));
+                return undeclared(&error);
             }
             Err(error) if error.sqlstate() == Some(SPECIAL) => {
-                return Ok((Fanned { is_special: true, ..Fanned::default() }, Vec::new()));
+                return Ok(Fanned { is_special: true, ..Fanned::default() });
             }
             result => result?,
         };
-        let Some(row) = rows.first() else { return Ok((Fanned::default(), rows)) };
+        let Some(row) = rows.first() else { return Ok(Fanned::default()) };
         let filter_errors: Option<FilterErrors> = row.try_get("filter_errors")?;
         if let Some(errors) = &filter_errors {
             self.query(&self.statements.filter_error, &[errors]).await?;
         }
-        let fanned = Fanned {
+        Ok(Fanned {
             events: row.try_get("events")?,
             jobs: row.try_get("jobs")?,
             last_seq: row.try_get("last_seq")?,
@@ -154,24 +132,22 @@ impl Store {
             held_back: row.try_get("held_back")?,
             is_special: false,
             has_special: row.try_get("has_special")?,
-        };
-        Ok((fanned, rows))
+        })
     }
 
     async fn fan_out_once(
         &self,
         statement: &Statement,
         params: &[super::Param<'_>],
-        waits_for_disk: bool,
     ) -> Result<Vec<Row>, Error> {
         let connection = &self.connection().await?;
         // Prepare first: a statement that still needed preparing would be sent after the commit.
         let share = self.ready(connection, &self.statements.routing_share).await?;
         let statement = self.ready(connection, statement).await?;
-        let disk: &[super::Param<'_>] = &[&waits_for_disk];
+        let waits_for_disk: &[super::Param<'_>] = &[&false];
         let (begun, shared, rows, committed) = join!(
             self.command(connection, self.opening()),
-            self.run_ready(connection, &share, disk),
+            self.run_ready(connection, &share, waits_for_disk),
             self.run_ready(connection, &statement, params),
             self.command(connection, super::COMMIT),
         );

@@ -128,7 +128,7 @@ impl Store {
     }
 
     /// Returns the actor and the interface, if auditing is on.
-    pub(super) fn author(&self) -> Option<(&str, &'static str)> {
+    pub(crate) fn author(&self) -> Option<(&str, &'static str)> {
         let Guard::Audited(note) = &self.guard else { return None };
         Some((note.actor.as_str(), note.via))
     }

@@ -3,14 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use postrider_core::{Backoff, Event, Payload, REPLAY_ID_HEADER};
+use postrider_core::{Backoff, Event, Payload};
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 use uuid::Uuid;
 
-use super::{InLane, Param, Store, Taken};
+use super::lane::LaneClaim;
+use super::lease::Taken;
+use super::{Call, InLane, Param, Store};
+use crate::model::scan_bounds::{Scope, Since};
 use crate::{Error, JobLease};
 
 /// A job that this session just claimed.
@@ -45,13 +48,6 @@ impl Claimed {
             },
             Ok(Found::Enqueued(job)) => job.arguments.get().len(),
             Err(_) => 0,
-        }
-    }
-
-    /// Adds the replay's id to the event's headers, which is how sinks and pull clients get it.
-    pub(crate) fn add_replay_header(&mut self) {
-        if let (Some(id), Ok(Found::Event(event))) = (self.replay_id, &mut self.found) {
-            event.headers.insert(REPLAY_ID_HEADER.to_owned(), id.to_string());
         }
     }
 
@@ -111,20 +107,79 @@ pub(crate) struct ClaimPolicy {
     pub(crate) timeout: Duration,
 }
 
+/// What to claim.
+pub(crate) struct ClaimRequest<'a> {
+    pub(crate) session: Uuid,
+    /// One of these subscriptions gets its turn.
+    pub(crate) scope: Scope<'a>,
+    /// The maximum number of jobs or, in ordered lanes, of lanes.
+    pub(crate) most: usize,
+    /// The maximum number of jobs from each ordered lane.
+    pub(crate) depth: usize,
+    /// Jobs return to pending once the payloads before them reach this size.
+    pub(crate) bytes_max: usize,
+    /// Whether another claim follows a full one, and so finds the jobs that commit out of order.
+    pub(crate) is_repeated: bool,
+    /// A statement to run first, in the same transaction and round trip.
+    pub(crate) first: Option<Call<'a>>,
+}
+
+impl<'a> ClaimRequest<'a> {
+    pub(crate) fn new(session: Uuid, scope: Scope<'a>, most: usize) -> Self {
+        Self {
+            session,
+            scope,
+            most,
+            depth: 1,
+            bytes_max: usize::MAX,
+            is_repeated: true,
+            first: None,
+        }
+    }
+}
+
+/// The answer to a claim, which has committed. Its jobs are read separately.
+pub(crate) struct ClaimAnswer {
+    /// The rows of [`ClaimRequest::first`].
+    pub(crate) first: Vec<Row>,
+    pub(crate) taken: Option<Taken>,
+    pub(crate) lanes: LaneClaim,
+}
+
 impl Store {
-    /// Claims up to `most` due jobs from one of `subscriptions`, scanning from the bounds `from`.
-    /// Returns only the lease; the jobs are read separately.
-    pub(crate) async fn claim_jobs(
+    /// Claims due jobs, scanning from the bounds `from`. In lanes, the calls are drained first.
+    pub(crate) async fn claim(
         &self,
-        session: Uuid,
-        subscriptions: &[i32],
-        most: usize,
-        from: &[OffsetDateTime],
-    ) -> Result<Option<Taken>, Error> {
-        let shift = self.clock.shift();
-        let most = i64::try_from(most).unwrap_or(i64::MAX);
-        let params: &[Param<'_>] = &[&session, &subscriptions, &most, &shift, &from];
-        Taken::of(self.query(&self.statements.claim_jobs, params).await?.first())
+        request: &ClaimRequest<'_>,
+        from: &Since,
+    ) -> Result<ClaimAnswer, Error> {
+        let ClaimRequest { session, scope: Scope { subscriptions, in_lanes }, .. } = request;
+        let most = i64::try_from(request.most).unwrap_or(i64::MAX);
+        let (depth, shift) = (i32::try_from(request.depth).unwrap_or(1), self.clock.shift());
+        let ([turn, call, ..], from) = (from, from.as_slice());
+        let plain: &[Param<'_>] = &[session, subscriptions, &most, &shift, &from];
+        let drain: &[Param<'_>] = &[subscriptions, &shift, call, turn];
+        let lanes: &[Param<'_>] = &[session, subscriptions, &most, &shift, turn, &depth];
+        let first = request.first.as_ref().map(|call| (call.statement, call.params()));
+        let mut batch = Vec::from_iter(first.as_ref().map(|(first, params)| (*first, &params[..])));
+        match in_lanes {
+            true => batch.extend([
+                (&self.statements.lanes_drain_calls, drain),
+                (&self.statements.claim_lanes, lanes),
+            ]),
+            false => batch.push((&self.statements.claim_jobs, plain)),
+        }
+        let mut answers = match batch[..] {
+            [(only, params)] => vec![self.query(only, params).await?],
+            _ => self.together(&batch).await?,
+        };
+        let mut last = || answers.pop().unwrap_or_default();
+        let claimed = last();
+        let (taken, lanes) = match in_lanes {
+            true => (Taken::in_lanes(claimed.first())?, LaneClaim::of(&last(), &claimed)?),
+            false => (Taken::of(claimed.first())?, LaneClaim::default()),
+        };
+        Ok(ClaimAnswer { first: last(), taken, lanes })
     }
 }
 

@@ -38,7 +38,7 @@ impl Store {
     }
 
     /// Frees the lane slots of emptied leases, and deletes the leases.
-    async fn let_go(&self, tokens: &[i64]) -> Result<(), Error> {
+    pub(crate) async fn let_go(&self, tokens: &[i64]) -> Result<(), Error> {
         if tokens.is_empty() {
             return Ok(());
         }

@@ -6,17 +6,12 @@
 //!
 //! `sql/README.md` explains the design, and how to put a job into a lane.
 
-use std::time::Duration;
-
 use time::OffsetDateTime;
 use tokio_postgres::Row;
-use uuid::Uuid;
 
-use super::scan_bounds::{Bounds, CALL, SLACK, Since, TURN};
-use super::{Param, PooledTransaction, Store, Taken};
+use super::{Param, PooledTransaction, Store};
 use crate::Error;
 use crate::model::count::COUNT_MAX;
-use crate::sql::Statement;
 
 /// The number of jobs scanned per statement when a lane definition changes.
 const CHANGE_BATCH: i64 = 2_000;
@@ -24,8 +19,6 @@ const CHANGE_BATCH: i64 = 2_000;
 /// The result of a claim in lanes.
 #[derive(Debug, Default)]
 pub(crate) struct LaneClaim {
-    /// The lease of the claimed jobs, which are read separately.
-    pub(crate) taken: Option<Taken>,
     /// How many lanes had their turn.
     pub(crate) lanes: i64,
     /// How many of those lanes had further due jobs.
@@ -42,7 +35,7 @@ pub(crate) struct LaneClaim {
 
 impl LaneClaim {
     /// Reads the results of `lanes_drain_calls` and `claim_lanes`.
-    fn of(drained: &[Row], rows: &[Row]) -> Result<Self, Error> {
+    pub(super) fn of(drained: &[Row], rows: &[Row]) -> Result<Self, Error> {
         let left_alone = drained.first().map_or(Ok(0), |row| row.try_get("left_alone"))?;
         let lanes = rows.first().map_or(Ok(0), |row| row.try_get("looked_at"))?;
         let next_turn_us = rows.first().map_or(Ok(None), |row| row.try_get("next_turn_us"))?;
@@ -50,15 +43,7 @@ impl LaneClaim {
         let turn_at = rows.first().map_or(Ok(None), |row| row.try_get("turn_at"))?;
         let more = rows.first().map_or(Ok(0), |row| row.try_get::<_, i64>("more"))?;
         let more = usize::try_from(more).unwrap_or(0);
-        let taken = Taken::in_lanes(rows.first())?;
-        Ok(Self { taken, lanes, more, next_turn_us, left_alone, turn_at, first_call_at })
-    }
-
-    /// Advances `bounds` after this claim, which started at `from`.
-    pub(crate) fn record_in(&self, bounds: &mut Bounds, from: Since, took: Duration) {
-        for (bound, reached) in [(TURN, self.turn_at), (CALL, self.first_call_at)] {
-            bounds.record_scan(from, took, reached.map(|at| (bound, at - SLACK)));
-        }
+        Ok(Self { lanes, more, next_turn_us, left_alone, turn_at, first_call_at })
     }
 }
 
@@ -148,41 +133,6 @@ impl Store {
             Some(_) => {}
         }
         Ok(left.is_none())
-    }
-
-    /// Drains the calls due since `call`, then claims up to `most` jobs from one subscription's
-    /// lanes whose turn came since `turn`. In ordered lanes, takes up to `depth` jobs from each of
-    /// `most` lanes.
-    pub(crate) async fn claim_lanes(
-        &self,
-        session: Uuid,
-        subscriptions: &[i32],
-        most: (i64, i32),
-        from: (OffsetDateTime, OffsetDateTime),
-    ) -> Result<LaneClaim, Error> {
-        Ok(self.claim_lanes_after(None, session, subscriptions, most, from).await?.1)
-    }
-
-    /// Like [`Store::claim_lanes`], but runs a statement `first` in the same transaction and round
-    /// trip. Returns its rows too.
-    pub(super) async fn claim_lanes_after(
-        &self,
-        first: Option<(&Statement, &[Param<'_>])>,
-        session: Uuid,
-        subscriptions: &[i32],
-        (most, depth): (i64, i32),
-        (turn, call): (OffsetDateTime, OffsetDateTime),
-    ) -> Result<(Vec<Row>, LaneClaim), Error> {
-        let shift = self.clock.shift();
-        let drain: &[Param<'_>] = &[&subscriptions, &shift, &call, &turn];
-        let claim: &[Param<'_>] = &[&session, &subscriptions, &most, &shift, &turn, &depth];
-        let mut batch = Vec::from_iter(first);
-        batch.push((&self.statements.lanes_drain_calls, drain));
-        batch.push((&self.statements.claim_lanes, claim));
-        let mut answers = self.together(&batch).await?;
-        let mut last = || answers.pop().unwrap_or_default();
-        let (claimed, drained, first) = (last(), last(), last());
-        Ok((first, LaneClaim::of(&drained, &claimed)?))
     }
 
     /// Frees the slots of jobs that are no longer running. Idempotent.

@@ -18,6 +18,7 @@ use serde_json::value::RawValue;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::{FromSql, Json, Type};
+use uuid::Uuid;
 
 use super::event::event_with;
 use super::job_claim::{AttemptBudget, EnqueuedJob, policy};
@@ -81,14 +82,6 @@ struct Read {
     unread: Vec<i64>,
 }
 
-/// Jobs that were claimed and not read, to be put back.
-#[derive(Default)]
-pub(super) struct Left {
-    pub(super) jobs: Vec<PendingAgain>,
-    /// The lanes of these jobs.
-    pub(super) lanes: Vec<i64>,
-}
-
 /// Accepts and ignores a value of any SQL type.
 struct Anything;
 
@@ -109,29 +102,27 @@ impl Store {
         Ok(())
     }
 
-    /// Reads the jobs of a claim, in execution order.
-    pub(crate) async fn read_taken(&self, taken: Option<Taken>) -> Result<Vec<Claimed>, Error> {
-        Ok(self.read_up_to(taken, usize::MAX).await?.0)
-    }
-
-    /// Reads the jobs of a claim until their payloads reach `bytes_max`, and leaves the rest.
-    pub(super) async fn read_up_to(
+    /// Reads the jobs of a claim in execution order, until their payloads reach `bytes_max`. The
+    /// rest return to pending.
+    pub(crate) async fn read_taken(
         &self,
+        session: Uuid,
         taken: Option<Taken>,
         bytes_max: usize,
-    ) -> Result<(Vec<Claimed>, Left), Error> {
-        let Some(taken) = taken else { return Ok((Vec::new(), Left::default())) };
+    ) -> Result<Vec<Claimed>, Error> {
+        let Some(taken) = taken else { return Ok(Vec::new()) };
         let statement = match taken.is_kind {
             true => &self.statements.lease_jobs_enqueued,
             false => &self.statements.lease_jobs,
         };
         let Read { rows, mut large, unread } =
             self.read_lease(statement, taken.token, false, bytes_max).await?;
-        let (mut jobs, mut left) = (Vec::with_capacity(rows.len()), Left::default());
+        let (mut jobs, mut left, mut lanes) =
+            (Vec::with_capacity(rows.len()), Vec::new(), Vec::new());
         for row in &rows {
             if unread.contains(&row.try_get("id")?) {
-                left.jobs.push(as_it_was(row)?);
-                left.lanes.extend(row.try_get::<_, Option<i64>>("lane_id")?);
+                left.push(as_it_was(row)?);
+                lanes.extend(row.try_get::<_, Option<i64>>("lane_id")?);
             } else if let Some(mut job) = claimed(row, &taken.policy, &mut large)? {
                 if taken.is_in_lanes {
                     let id = row.try_get("lane_id")?;
@@ -142,7 +133,10 @@ impl Store {
             }
         }
         self.add_replay_ids(&mut jobs).await?;
-        Ok((jobs, left))
+        if !left.is_empty() {
+            self.settle_pending(session, &left, &lanes).await?;
+        }
+        Ok(jobs)
     }
 
     /// Reads the jobs that a fan-out started, which may belong to several subscriptions.

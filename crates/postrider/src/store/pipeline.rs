@@ -2,12 +2,30 @@
 
 use futures_util::future::{join, join_all};
 use tokio_postgres::Row;
+use tokio_postgres::types::ToSql;
 
 use super::{Param, Store};
 use crate::Error;
 use crate::sql::Statement;
 
+/// A statement with its parameters, to be run in the transaction of another.
+pub(crate) struct Call<'a> {
+    pub(super) statement: &'a Statement,
+    pub(super) values: Vec<Box<dyn ToSql + Send + Sync>>,
+}
+
+impl Call<'_> {
+    pub(super) fn params(&self) -> Vec<Param<'_>> {
+        self.values.iter().map(|value| &**value as Param<'_>).collect()
+    }
+}
+
 impl Store {
+    /// Runs a call in its own transaction.
+    pub(crate) async fn call(&self, call: &Call<'_>) -> Result<Vec<Row>, Error> {
+        self.query(call.statement, &call.params()).await
+    }
+
     /// Runs statements in one transaction and one round trip. If a statement fails, the server
     /// turns the commit into a rollback.
     pub(super) async fn together(

@@ -244,6 +244,10 @@ fn waiting(row: &Row) -> Result<Option<String>, Error> {
                      version"
             .to_owned(),
         "fanout" => "waiting for earlier events to be fanned out".to_owned(),
+        "keys" => format!(
+            "replayed jobs wait behind held or retrying keys; see: postrider keys list {}",
+            text("subscription")?
+        ),
         _ => format!("waiting for `{}` to finish the replayed jobs", text("subscription")?),
     }))
 }

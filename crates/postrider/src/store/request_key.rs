@@ -11,7 +11,7 @@ use crate::model::request_key::RequestKey;
 use crate::{Enqueued, Error, ErrorKind};
 
 /// The stored result of a request.
-pub(super) struct Made {
+pub(super) struct StoredResult {
     pub(super) id: i64,
     /// How a job was enqueued.
     result: Option<String>,
@@ -23,7 +23,7 @@ impl Store {
         &self,
         transaction: &PooledTransaction<'_>,
         key: &RequestKey,
-    ) -> Result<Option<Made>, Error> {
+    ) -> Result<Option<StoredResult>, Error> {
         let (hash, request): (&[u8], &[u8]) = (&key.hash, &key.request);
         let params: &[Param<'_>] = &[&hash, &request, &self.clock.shift()];
         if !self.query_on(transaction, &self.statements.request_key_take, params).await?.is_empty()
@@ -40,7 +40,7 @@ impl Store {
             return Err(Error::new(ErrorKind::Conflict, message).with_field("idempotency-key"));
         }
         let (id, result): (Option<i64>, _) = (row.try_get("made")?, row.try_get("result")?);
-        Ok(id.map(|id| Made { id, result }))
+        Ok(id.map(|id| StoredResult { id, result }))
     }
 
     /// Stores the transaction's result under its key.
@@ -89,7 +89,7 @@ impl Store {
     /// Enqueues a job once, however often the request is repeated.
     pub(crate) async fn enqueue_once(
         &self,
-        job: &crate::NewJob,
+        job: &crate::JobRequest,
         key: &RequestKey,
     ) -> Result<Enqueued, Error> {
         let mut connection = self.connection().await?;
@@ -99,7 +99,8 @@ impl Store {
             let result = made.result.as_deref().unwrap_or("inserted");
             return Enqueued::parse(&format!("{} {result}", made.id));
         }
-        let enqueued = crate::Recorder::new(&self.schema).enqueue(&mut transaction, job).await?;
+        let enqueued =
+            crate::Recorder::new(&self.schema).enqueue_request(&mut transaction, job).await?;
         let result = match enqueued {
             Enqueued::Inserted(_) => "inserted",
             Enqueued::Exists(_) => "exists",

@@ -319,6 +319,13 @@ impl Store {
         }
     }
 
+    /// Whether the named subscriptions have no job that runs or is due. With `relays`, owed events
+    /// and replays count too.
+    pub(crate) async fn are_idle(&self, names: &[String], relays: bool) -> Result<bool, Error> {
+        let params: &[Param<'_>] = &[&names, &relays, &self.clock.shift()];
+        Ok(self.only_row(&self.statements.subscription_idle, params).await?.try_get("is_idle")?)
+    }
+
     /// The backlog of these live subscriptions by id, counted up to `count_max`.
     pub(crate) async fn lags(
         &self,

@@ -1,6 +1,7 @@
 //! An endpoint's settings as [`Values`], and the rule for updating its headers.
 //!
-//! Only a caller who knows the header values can direct them to a new server.
+//! Only a caller who knows the header values can direct them to a new URL. On a shared host,
+//! another path may be somebody else's.
 
 use std::collections::BTreeMap;
 
@@ -30,21 +31,20 @@ const TYPED: [&str; 10] = [
 pub(crate) enum Headers {
     /// The caller may read them, or has replaced them.
     Known,
-    /// The caller does not know them, so they stay tied to their server.
+    /// The caller does not know them, so they stay tied to their URL.
     Sealed,
 }
 
 impl Headers {
-    /// Rejects an update that would send header values unknown to the caller to another server.
+    /// Rejects an update that would send header values unknown to the caller to another URL.
     pub(crate) fn check(self, before: &Values, after: &Values, guard: &Guard) -> Result<(), Error> {
         let (from, to) = (before.text("url"), after.text("url"));
-        let server = |url| Target::parse(url, guard).ok().map(|target| target.origin());
+        let url = |url| Target::parse(url, guard).ok().map(|target| target.as_str().to_owned());
         let names = FieldKind::Headers.format(after.get("headers")).join(", ");
-        if self == Self::Known || names.is_empty() || from == to || server(from) == server(to) {
+        if self == Self::Known || names.is_empty() || from == to || url(from) == url(to) {
             return Ok(());
         }
-        let problem =
-            format!("the URL is on another server: re-enter all headers ({names}) or remove them");
+        let problem = format!("the URL has changed: re-enter all headers ({names}) or remove them");
         Err(refused("headers", &problem))
     }
 }
@@ -140,17 +140,22 @@ mod tests {
     }
 
     #[test]
-    fn hidden_headers_may_move_only_within_their_server() {
+    fn hidden_headers_stay_with_their_url() {
         let guard = Guard::default();
         let at = |url: &str| {
             Values::of(&ENDPOINT, &json!({ "url": url, "headers": { "authorization": "x" } }))
         };
         let before = at("https://a.example/hooks");
         let check = |access: Headers, url: &str| access.check(&before, &at(url), &guard);
-        for same in ["https://a.example/hooks", "https://a.example/v2", "https://A.example:443/"] {
+        for same in ["https://a.example/hooks", "https://A.example:443/hooks"] {
             assert!(check(Headers::Sealed, same).is_ok(), "{same}");
         }
-        for other in ["https://b.example/hooks", "http://a.example/", "https://a.example:8443/"] {
+        for other in [
+            "https://b.example/hooks",
+            "http://a.example/hooks",
+            "https://a.example/v2",
+            "https://a.example/hooks?to=me",
+        ] {
             let refused = check(Headers::Sealed, other).expect_err(other);
             assert!(refused.to_string().contains("authorization"), "{refused}");
             assert!(check(Headers::Known, other).is_ok());

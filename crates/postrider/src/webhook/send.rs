@@ -12,6 +12,7 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 
 use super::consent::REQUEST_ORIGIN;
+use super::echo::Secrets;
 use super::endpoint::BodyFormat;
 use super::{Content, Webhooks};
 
@@ -79,13 +80,18 @@ impl Webhooks {
         let called = self.client.send(target, Method::POST, headers, body, self.deadline).await;
         let took_ms = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
         let response = called.as_ref().ok();
+        let secrets = Secrets::of(&endpoint.headers);
         let report = Report {
             url: target.as_str(),
             took_ms,
             request: shown,
             status: response.map(|response| response.status),
-            response: response.map(|response| header_texts(&response.headers)).unwrap_or_default(),
-            body: response.map(|response| body_text(&response.body)).unwrap_or_default(),
+            response: response
+                .map(|response| header_texts(&response.headers, &secrets))
+                .unwrap_or_default(),
+            body: response
+                .map(|response| secrets.remove(body_text(&response.body), response.is_cut))
+                .unwrap_or_default(),
             body_is_cut: response.is_some_and(|response| response.is_cut),
             failure: called.as_ref().err().map(ToString::to_string),
         };
@@ -95,7 +101,7 @@ impl Webhooks {
 }
 
 /// Converts headers to storable text, up to a size limit.
-fn header_texts(headers: &HeaderMap) -> BTreeMap<&str, String> {
+fn header_texts<'a>(headers: &'a HeaderMap, secrets: &Secrets) -> BTreeMap<&'a str, String> {
     let mut remaining = HEADERS_BYTES_MAX;
     let mut texts = BTreeMap::new();
     for (name, value) in headers {
@@ -104,7 +110,7 @@ fn header_texts(headers: &HeaderMap) -> BTreeMap<&str, String> {
             break;
         }
         remaining -= bytes;
-        texts.insert(name.as_str(), storable_bytes(value.as_bytes()));
+        texts.insert(name.as_str(), secrets.remove(storable_bytes(value.as_bytes()), false));
     }
     texts
 }

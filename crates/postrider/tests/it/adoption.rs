@@ -2,6 +2,7 @@
 
 mod health;
 mod layouts;
+mod parts;
 
 use postrider::admin::{self, AdoptionOutcome, AdoptionState, ConcernKind, Level, Limits, Outbox};
 use postrider::{ErrorKind, Schema, migrate};
@@ -186,8 +187,10 @@ async fn changing_the_table_or_renaming_the_schema_loses_no_row() {
     fixture.sql("insert into box values ('5')").await;
     admin.adopt(&table).await.unwrap();
     assert_eq!(fixture.texts(PAYLOADS).await, ["1", "2", "3", "4", "5"]);
-    table.unsent = Some("typo is null".to_owned());
-    assert_eq!(admin.adopt(&table).await.unwrap_err().field(), Some("unsent"));
+    for unsent in ["typo is null".to_owned(), "true and ".repeat(500) + "true"] {
+        table.unsent = Some(unsent);
+        assert_eq!(admin.adopt(&table).await.unwrap_err().field(), Some("unsent"));
+    }
     assert_eq!(admin.adoption("outbox").await.unwrap_err().kind(), ErrorKind::NotFound);
 
     fixture.sql("alter schema postrider rename to bus").await;

@@ -23,7 +23,7 @@ pub(crate) const EXAMPLES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../ex
 /// The interpreter for which `cargo xtask setup` installs the examples' dependencies.
 pub(crate) const PYTHON: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/ci-tools/bin/python3");
-const CLIENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../clients");
+pub(crate) const CLIENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../clients");
 
 /// A payment service: a key that it knows is an answer and no second payment.
 struct Payments {
@@ -109,6 +109,13 @@ fn python_command() -> (PathBuf, Vec<String>) {
     (PYTHON.into(), vec![format!("{EXAMPLES}/python/consumer.py")])
 }
 
+/// Compiles the Node package into a directory.
+pub(crate) async fn compile_node_client(package: &Path) {
+    let (source, output) = (format!("{CLIENTS}/node"), format!("{}/dist", package.display()));
+    install("npm", &["run", "--prefix", &source, "prepack", "--", "--outDir", &output]).await;
+    std::fs::copy(format!("{source}/package.json"), package.join("package.json")).unwrap();
+}
+
 /// The command of the consumer in Node, with its libraries beside the build.
 async fn node_command() -> (PathBuf, Vec<String>) {
     let place = Path::new(env!("CARGO_TARGET_TMPDIR")).join("consumers");
@@ -116,9 +123,7 @@ async fn node_command() -> (PathBuf, Vec<String>) {
     // Compile the client into a project of its own, which shares the client's driver.
     let (source, client) = (format!("{CLIENTS}/node"), at("node/node_modules/postrider-client"));
     let _ = std::fs::remove_dir_all(at("node"));
-    let output = format!("{client}/dist");
-    install("npm", &["run", "--prefix", &source, "prepack", "--", "--outDir", &output]).await;
-    std::fs::copy(format!("{source}/package.json"), format!("{client}/package.json")).unwrap();
+    compile_node_client(Path::new(&client)).await;
     symlink(format!("{source}/node_modules/pg"), at("node/node_modules/pg")).unwrap();
     std::fs::copy(format!("{EXAMPLES}/node/consumer.mjs"), at("node/consumer.mjs")).unwrap();
     ("node".into(), vec![at("node/consumer.mjs")])

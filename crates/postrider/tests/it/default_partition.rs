@@ -87,3 +87,31 @@ async fn copies_that_somebody_dropped_are_made_anew() {
     engine.shutdown().await;
     assert_eq!(fixture.count("select count(*) from postrider.event").await, EVENTS);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_few_events_on_each_of_many_expired_days_get_no_partitions() {
+    let fixture = Fixture::new().await;
+    let old = "insert into postrider.event (seq, occurred_at, id, tenant, type, subject, key, data)
+        select nextval('postrider.event_seq'), now() - interval '1 day' * greatest(310 - n, 2),
+          gen_random_uuid(), '', 'a.b', n, 'k', '{}' from generate_series(1, 5400) n";
+    fixture.sql(old).await;
+    while fixture.count("select postrider.make_partitions(now(), 0)::bigint").await > 0 {}
+    let days = "select count(*) from postrider.partitions_of('event') where day < current_date";
+    assert_eq!((fixture.count(days).await, fixture.count(IN_NET).await), (6, 302));
+    assert_eq!(fixture.count("select count(distinct seq) from postrider.event").await, 5400);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
+async fn more_retained_days_than_can_leave_together_leave_in_turns() {
+    let fixture = Fixture::new().await;
+    let old =
+        "update postrider.setting set event_retention = '90 days', inbox_retention = '100 days';
+        insert into postrider.event (seq, occurred_at, id, tenant, type, subject, key, data)
+        select nextval('postrider.event_seq'), now() - interval '1 day' * (1 + n % 42),
+          gen_random_uuid(), '', 'a.b', n, 'k', '{}' from generate_series(1, 42000) n";
+    fixture.sql(old).await;
+    while fixture.count("select postrider.make_partitions(now(), 0)::bigint").await > 0 {}
+    assert_eq!(fixture.count(IN_NET).await, 0);
+    assert_eq!(fixture.count("select count(distinct seq) from postrider.event").await, 42_000);
+}

@@ -258,3 +258,17 @@ async fn a_handler_in_a_transaction_may_be_silent_as_long_as_its_job_and_keeps_t
         || (output ->> 'idle') || ' ' || (output ->> 'scans') from postrider.job_history";
     assert_eq!(fixture.texts(told).await, ["serializable 7s 105s on"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_server_is_told_to_notice_a_closed_connection_during_a_statement() {
+    let fixture = Fixture::new().await;
+    let probe = "create table public.seen (value text);
+        create function public.note() returns trigger language plpgsql as $$ begin
+          insert into public.seen values (current_setting('client_connection_check_interval'));
+          return null; end $$;
+        create trigger note after insert on postrider.queue execute function public.note()";
+    fixture.sql(probe).await;
+    fixture.admin().await.pause_queue("default", true).await.unwrap();
+    let expected = if cfg!(target_os = "linux") { "5s" } else { "0" };
+    assert_eq!(fixture.texts("select distinct value from public.seen").await, [expected]);
+}

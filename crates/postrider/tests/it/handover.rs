@@ -11,6 +11,16 @@ const STARTED: &str = "select count(*) from postrider.job j
     join postrider.lease l on l.token = j.lease_token where j.xmin = l.xmin and j.attempt = 1
       and l.job_ids @> array[j.id] and j.created_at = j.started_at";
 
+/// Makes the fan-out of a single event hang. A lock would not: it gives up on those within 25 ms.
+const HANG: &str = "
+    create function public.hang() returns trigger language plpgsql as $$
+    begin
+      perform pg_sleep(600) where current_query() like '-- Fans out the single%';
+      return new;
+    end $$;
+    create trigger hang before insert on postrider.fanout
+    for each row execute function public.hang()";
+
 /// What a fan-out does that starts its one job, without anybody hearing of it.
 const SILENT_START: &str = "
     with leased as (
@@ -114,40 +124,46 @@ async fn jobs_of_a_fan_out_whose_answer_was_lost_run_with_no_attempt_used() {
     let seen = Seen::default();
     let engine = fixture
         .engine()
+        .poll_interval(std::time::Duration::from_secs(5))
         .declare(event_type("a.b"))
-        // Only beside a filter, coalescing or lanes does a batch start jobs.
-        .subscribe(eager("s", &["a.b"], 3).filter(r#"$.subject != "none""#), seen.handler())
+        .subscribe(eager("s", &["a.b"], 3), seen.handler())
         .start()
         .await
         .unwrap();
     fixture.record("a.b", "first").await;
     fixture.wait_finished().await;
-    let other = fixture.db.client().await;
-    // Only a fan-out that may start jobs locks `lease`. Which kind runs depends on the worker.
-    let blocked = "select pid, exists (select from pg_locks l
-            where l.pid = a.pid and l.relation = 'postrider.lease'::regclass)
-        from pg_stat_activity a where datname = current_database()
-        and wait_event_type = 'Lock' and query like '-- Fan-out%'";
+    fixture.sql(HANG).await;
+    let hanging = "select pid from pg_stat_activity
+        where datname = current_database() and wait_event = 'PgSleep'";
     let mut events = 1;
+    // Only the fan-out of a single event starts jobs, and it runs only while the relay sleeps.
     let pid: i32 = loop {
-        other.batch_execute("begin; lock table postrider.fanout").await.unwrap();
+        fixture.wait_count(crate::listener::ASLEEP, 1).await;
         fixture.record("a.b", "later").await;
         events += 1;
-        let row = postrider_testkit::wait_until("a fan-out is blocked", PATIENCE, async || {
-            fixture.client.query_opt(blocked, &[]).await.unwrap().ok_or("none is".to_owned())
-        })
-        .await;
-        if row.get(1) {
+        let hung =
+            postrider_testkit::wait_until("the fan-out ends or hangs", PATIENCE, async || {
+                let hung = fixture.client.query_opt(hanging, &[]).await.unwrap();
+                (hung.is_some() || seen.runs().len() == events)
+                    .then_some(hung)
+                    .ok_or("no".to_owned())
+            });
+        if let Some(row) = hung.await {
             break row.get(0);
         }
         assert!(events < 20, "no fan-out tried to start its job");
-        other.batch_execute("rollback").await.unwrap();
-        fixture.wait_finished().await;
     };
-    // What the fan-out would have committed is there, and the relay never hears of it.
-    other.batch_execute(SILENT_START).await.unwrap();
-    fixture.client.execute("select pg_terminate_backend($1)", &[&pid]).await.unwrap();
-    other.batch_execute("commit").await.unwrap();
+    // What the fan-out would have committed is there, and the relay never hears of it. The lock
+    // holds the next fan-out and the worker's recovery back until then.
+    let other = fixture.db.client().await;
+    let silently = format!("lock table postrider.job in exclusive mode; {SILENT_START}");
+    let (started, ()) = tokio::join!(other.batch_execute(&silently), async {
+        let queued = "select count(*) from pg_stat_activity
+            where datname = current_database() and wait_event_type = 'Lock' and query like 'lock%'";
+        fixture.wait_count(queued, 1).await;
+        fixture.sql(&format!("select pg_terminate_backend({pid})")).await;
+    });
+    started.unwrap();
     seen.wait_for(events).await;
     fixture.wait_finished().await;
     engine.shutdown().await;

@@ -18,7 +18,7 @@ const LISTENERS: &str = "select pid::bigint from pg_stat_activity
       and (query like 'listen %' or query like '-- Whether the connection lives%')";
 
 /// Whether a relay sleeps on the wake lock, which it does only while it listens.
-const ASLEEP: &str = "select count(*) from pg_locks l, postrider.wake_keys() k
+pub(crate) const ASLEEP: &str = "select count(*) from pg_locks l, postrider.wake_keys() k
     where l.locktype = 'advisory' and l.granted and l.objsubid = 1 and l.mode = 'ExclusiveLock'
       and l.database = (select oid from pg_database where datname = current_database())
       and (l.classid::bigint << 32) | l.objid::bigint = k.bell";

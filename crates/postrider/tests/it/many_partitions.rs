@@ -24,9 +24,8 @@ const LOCKED: &str = "
     select count(*) from pg_locks l join pg_inherits i on i.inhrelid = l.relation
     where l.pid = pg_backend_pid() and i.inhparent = 'postrider.event'::regclass";
 
-const FREQUENT: [&str; 9] = [
+const FREQUENT: [&str; 8] = [
     "fanout_batch",
-    "fanout_start_special",
     "fanout_single",
     "fanout_one",
     "endpoint_expand",

@@ -179,11 +179,14 @@ async fn an_owner_may_migrate_and_run_an_engine_who_may_create_nothing_else_in_t
     let fixture = Fixture { db, client, recorder: postrider::Recorder::default() };
     fixture.declare(&["a.b"]).await;
     fixture.sql("select postrider.record('a.b', 'owed')").await;
-    let engine = postrider::Engine::builder(database).without_relay().start().await.unwrap();
+    // Only the rounds of this test maintain, so no statement is left running at the shutdown.
+    let engine = postrider::Engine::builder(database).without_relay().without_maintenance();
+    let engine = engine.start().await.unwrap();
     engine.advance_clock(9 * DAY);
     until_dropped(&fixture, &engine, "event").await;
     assert_eq!(fixture.count(&today_of("event")).await, 0);
     assert_eq!(fixture.count("select count(*) from postrider.event").await, 1);
     engine.shutdown().await;
-    dba.batch_execute(&format!("drop owned by {owner} cascade; drop role {owner}")).await.unwrap();
+    // This locks every partition, which can fail beside other tests. A leftover role is harmless.
+    let _ = dba.batch_execute(&format!("drop owned by {owner} cascade; drop role {owner}")).await;
 }

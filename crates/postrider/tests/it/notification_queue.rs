@@ -73,8 +73,14 @@ async fn fill(fixture: &Fixture, share: f64) {
     let notify = "select pg_notify('elsewhere', repeat('x', 7900))
         where pg_notification_queue_usage() < $1";
     for _ in 0..1_000 {
-        if fixture.client.query(notify, &[&share]).await.unwrap().is_empty() {
-            return;
+        match fixture.client.query(notify, &[&share]).await {
+            // The engine has taken the last page since the condition was evaluated.
+            Err(error) if error.code().is_some_and(|code| code.code() == "54000") => return,
+            rows => {
+                if rows.unwrap().is_empty() {
+                    return;
+                }
+            }
         }
     }
     panic!("the queue does not fill");

@@ -98,3 +98,19 @@ async fn twenty_open_requests_hold_no_connection_of_the_smallest_pool() {
     stage.fixture.wait_finished().await;
     engine.shutdown().await;
 }
+
+#[tokio::test]
+async fn a_full_pool_of_supavisor_counts_as_a_full_server() {
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    const REFUSAL: &[u8] = b"E\0\0\0\x32SFATAL\0CXX000\0M(EMAXCONNSESSION) max clients\0\0";
+    let pooler = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("postgres://a@{}/a?sslmode=disable", pooler.local_addr().unwrap());
+    let database = postrider::Database::new(&url).unwrap();
+    let (refused, _client) = tokio::join!(database.connect(), async {
+        let (mut client, _) = pooler.accept().await.unwrap();
+        assert!(client.read(&mut [0; 1024]).await.unwrap() > 0);
+        client.write_all(REFUSAL).await.unwrap();
+        client
+    });
+    assert_eq!(refused.unwrap_err().sqlstate(), Some("53300"));
+}

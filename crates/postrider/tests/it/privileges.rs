@@ -28,7 +28,7 @@ const ALL: &str = r#"
     order by 1"#;
 
 /// Privileges that no plan shows a need for.
-const BESIDE: [&str; 11] = [
+const BESIDE: [&str; 13] = [
     // For the version check, for handlers that settle in their transaction, and for a default.
     "select on table \"postrider\".migration",
     "select on table \"postrider\".function_set",
@@ -38,6 +38,9 @@ const BESIDE: [&str; 11] = [
     "execute on function \"postrider\".drop_event_day(day date, pinned_max integer)",
     // Used inside the replay functions, which run with the caller's privileges.
     "insert on table \"postrider\".replay_job",
+    "execute on function \"postrider\".is_stuck(lane_id bigint, at timestamp with time zone)",
+    "execute on function \"postrider\".replay_recount(r postrider.replay, \
+     at timestamp with time zone)",
     "execute on function \"postrider\".replay_days(r postrider.replay)",
     "execute on function \"postrider\".replay_batch_end(r postrider.replay)",
     "execute on function \"postrider\".replay_events(r postrider.replay, batch_end bigint, \
@@ -77,12 +80,13 @@ async fn explains(client: &Client, but: &[&str]) -> String {
 
 /// Those of the HTTP server are run by no engine, and those of `apply` and of watched tables only
 /// by the owner.
-const OF_SERVER: [&str; 13] = [
+const OF_SERVER: [&str; 14] = [
     "access_",
     "adoption_",
     "applied_",
     "audit_",
     "backlog_limit_put",
+    "erasure_mentions",
     "erasure_next",
     "retention_delete",
     "retention_put",

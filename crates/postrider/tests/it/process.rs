@@ -29,8 +29,11 @@ async fn part() {
         "aborts in order" => aborts_in_order(database).await,
         "keeps to a rate" => keeps_to_a_rate(database).await,
         "never finishes" => never_finishes(database).await,
-        "relays" => relays(database, 200).await,
-        "relays a few at a time" => relays(database, 10).await,
+        "relays" => take_over(&database, relay(&database)).await,
+        "relays a few at a time" => {
+            let _engine = relay(&database).relay_batch(10).start().await.unwrap();
+            std::future::pending::<()>().await;
+        }
         "skewed" => skewed(database).await,
         "takes part in order" => crate::ordering_with_crashes::takes_part(database).await,
         "works in order" => crate::ordering_with_crashes::works(database).await,
@@ -103,13 +106,11 @@ async fn keeps_to_a_rate(database: Database) {
     std::future::pending::<()>().await;
 }
 
-/// A relay alone, with so many events in a batch.
-async fn relays(database: Database, batch: i32) {
-    let engine = Engine::builder(database.clone())
+/// A relay without handlers.
+fn relay(database: &Database) -> EngineBuilder {
+    Engine::builder(database.clone())
         .poll_interval(Duration::from_millis(100))
         .relay_retry_wait(Duration::from_millis(10))
-        .relay_batch(batch);
-    take_over(&database, engine).await;
 }
 
 /// A worker and relay whose clock is not the database's: one event fails, one is held.

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use postrider::admin::{Admin, Held, KeyRef, PullRequest, Pulled, Receipt, Refusal, Release, Told};
+use postrider::admin::{
+    Admin, Held, KeyRef, PullRequest, Pulled, Receipt, ReceiptStatus, Refusal, Release,
+};
 use postrider::{
     Delivery, ErrorKind, Handle, LaneBy, Lanes, OnFailure, Settings, SinkKind, Subscription,
 };
@@ -46,8 +48,8 @@ async fn what_is_acknowledged_is_done_and_nobody_else_gets_it_meanwhile() {
     assert_eq!(subjects(&second), ["x4", "x5"]);
     assert!(admin.pull("out", &request(3)).await.unwrap().is_empty());
     let receipts: Vec<_> = first.iter().chain(&second).map(|pulled| pulled.receipt).collect();
-    assert_eq!(admin.acknowledge(&receipts).await.unwrap(), [Told::Taken; 5]);
-    assert_eq!(admin.acknowledge(&receipts).await.unwrap(), [Told::Stale; 5]);
+    assert_eq!(admin.acknowledge(&receipts).await.unwrap(), [ReceiptStatus::Taken; 5]);
+    assert_eq!(admin.acknowledge(&receipts).await.unwrap(), [ReceiptStatus::Stale; 5]);
     let completed = "select count(*) from postrider.job_history where state = 'completed'";
     assert_eq!(fixture.count(completed).await, 5);
     let left = "select (select count(*) from postrider.lease) + count(*)
@@ -62,9 +64,9 @@ async fn a_rejected_event_is_redelivered_until_it_runs_out_of_attempts_or_is_dis
     fixture.sql("update postrider.subscription set max_attempts = 2").await;
     let again = Refusal { error: "no".into(), delay: Some(Duration::ZERO), permanent: false };
     let pulled = admin.pull("out", &request(2)).await.unwrap();
-    assert_eq!(admin.refuse(&[pulled[0].receipt], &again).await.unwrap(), [Told::Taken]);
+    assert_eq!(admin.refuse(&[pulled[0].receipt], &again).await.unwrap(), [ReceiptStatus::Taken]);
     let never = Refusal { permanent: true, ..again.clone() };
-    assert_eq!(admin.refuse(&[pulled[1].receipt], &never).await.unwrap(), [Told::Taken]);
+    assert_eq!(admin.refuse(&[pulled[1].receipt], &never).await.unwrap(), [ReceiptStatus::Taken]);
     let second = admin.pull("out", &request(2)).await.unwrap();
     assert_eq!((subjects(&second), second[0].attempt), (vec!["x1"], 2));
     admin.refuse(&[second[0].receipt], &again).await.unwrap();
@@ -88,10 +90,10 @@ async fn an_unacknowledged_event_is_redelivered_and_a_late_reply_changes_nothing
     })
     .await;
     assert_eq!((again.event.id, again.attempt), (dead.event.id, 2));
-    assert_eq!(admin.extend(&[dead.receipt], long).await.unwrap(), [Told::Stale]);
-    assert_eq!(admin.acknowledge(&[dead.receipt]).await.unwrap(), [Told::Stale]);
-    assert_eq!(admin.extend(&[again.receipt], long).await.unwrap(), [Told::Taken]);
-    assert_eq!(admin.acknowledge(&[again.receipt]).await.unwrap(), [Told::Taken]);
+    assert_eq!(admin.extend(&[dead.receipt], long).await.unwrap(), [ReceiptStatus::Stale]);
+    assert_eq!(admin.acknowledge(&[dead.receipt]).await.unwrap(), [ReceiptStatus::Stale]);
+    assert_eq!(admin.extend(&[again.receipt], long).await.unwrap(), [ReceiptStatus::Taken]);
+    assert_eq!(admin.acknowledge(&[again.receipt]).await.unwrap(), [ReceiptStatus::Taken]);
     engine.shutdown().await;
 }
 
@@ -131,32 +133,32 @@ async fn subscribed(out: Subscription) -> (Fixture, Admin, Handle) {
     (fixture, admin, engine)
 }
 
-/// What clients were handed, in its order, and the keys that one of them has in hand.
+/// What clients were leased, in its order, and the keys that one of them has in hand.
 #[derive(Default)]
-struct Handed {
+struct Leased {
     subjects: Vec<String>,
     keys: BTreeSet<String>,
 }
 
 /// Pulls for ever, and refuses every third event once.
-async fn client(admin: Admin, handed: Arc<Mutex<Handed>>) {
+async fn client(admin: Admin, leased: Arc<Mutex<Leased>>) {
     let request = PullRequest { wait: Duration::from_secs(50), ..request(5) };
     let again = Refusal { error: "no".into(), delay: Some(Duration::ZERO), permanent: false };
     loop {
         let pulled = admin.pull("out", &request).await.unwrap();
         for Pulled { event, .. } in &pulled {
-            let mut handed = handed.lock().unwrap();
-            assert!(handed.keys.insert(event.key.clone()), "two of {} at once", event.key);
-            handed.subjects.push(event.subject.clone());
+            let mut leased = leased.lock().unwrap();
+            assert!(leased.keys.insert(event.key.clone()), "two of {} at once", event.key);
+            leased.subjects.push(event.subject.clone());
         }
         for Pulled { event, receipt, attempt, .. } in &pulled {
             // The next one may be handed out before the answer is here.
-            handed.lock().unwrap().keys.remove(&event.key);
-            let told = match *attempt == 1 && event.seq % 3 == 0 {
+            leased.lock().unwrap().keys.remove(&event.key);
+            let statuses = match *attempt == 1 && event.seq % 3 == 0 {
                 true => admin.refuse(&[*receipt], &again).await.unwrap(),
                 false => admin.acknowledge(&[*receipt]).await.unwrap(),
             };
-            assert_eq!(told, [Told::Taken], "{event:?}");
+            assert_eq!(statuses, [ReceiptStatus::Taken], "{event:?}");
         }
     }
 }
@@ -165,8 +167,8 @@ async fn client(admin: Admin, handed: Arc<Mutex<Handed>>) {
 async fn two_clients_get_the_events_of_each_key_in_order_and_one_at_a_time() {
     let out = eager("out", &["a.b"], 3).in_order(OnFailure::Park);
     let (fixture, admin, engine) = subscribed(out).await;
-    let handed: Arc<Mutex<Handed>> = Arc::default();
-    let clients = [(); 2].map(|()| tokio::spawn(client(admin.clone(), Arc::clone(&handed))));
+    let leased: Arc<Mutex<Leased>> = Arc::default();
+    let clients = [(); 2].map(|()| tokio::spawn(client(admin.clone(), Arc::clone(&leased))));
     for key in ["k", "l", "m"] {
         fixture.record_of_key(key, 1..=10).await;
     }
@@ -178,7 +180,7 @@ async fn two_clients_get_the_events_of_each_key_in_order_and_one_at_a_time() {
         client.abort();
     }
     engine.shutdown().await;
-    let subjects = std::mem::take(&mut handed.lock().unwrap().subjects);
+    let subjects = std::mem::take(&mut leased.lock().unwrap().subjects);
     for key in ["k", "l", "m"] {
         let of_key = subjects.iter().filter_map(|subject| subject.strip_prefix(key)?.get(1..));
         let mut numbers: Vec<i32> = of_key.map(|number| number.parse().unwrap()).collect();
@@ -197,7 +199,7 @@ async fn a_key_whose_event_clients_give_up_waits_for_a_person() {
     let pulled = admin.pull("out", &request(5)).await.unwrap();
     assert_eq!(subjects(&pulled), ["k:1"]);
     let never = Refusal { error: "no".into(), delay: None, permanent: true };
-    assert_eq!(admin.refuse(&[pulled[0].receipt], &never).await.unwrap(), [Told::Taken]);
+    assert_eq!(admin.refuse(&[pulled[0].receipt], &never).await.unwrap(), [ReceiptStatus::Taken]);
     assert!(admin.pull("out", &request(5)).await.unwrap().is_empty());
     let held = admin.held_keys(Some("out")).await.unwrap();
     assert_eq!((held[0].held, held[0].reason.as_deref()), (Held::Parked, Some("no")));
@@ -324,10 +326,10 @@ async fn a_receipt_affects_only_the_jobs_that_its_pull_holds() {
     let before = fixture.texts(all).await;
     let never = Refusal { error: "no".into(), delay: None, permanent: true };
     let day = Duration::from_secs(12 * 3600);
-    assert_eq!(admin.acknowledge(&foreign).await.unwrap(), [Told::Stale; 5]);
-    assert_eq!(admin.refuse(&foreign, &never).await.unwrap(), [Told::Stale; 5]);
-    assert_eq!(admin.return_unseen(&foreign).await.unwrap(), [Told::Stale; 5]);
-    assert_eq!(admin.extend(&foreign, day).await.unwrap(), [Told::Stale; 5]);
+    assert_eq!(admin.acknowledge(&foreign).await.unwrap(), [ReceiptStatus::Stale; 5]);
+    assert_eq!(admin.refuse(&foreign, &never).await.unwrap(), [ReceiptStatus::Stale; 5]);
+    assert_eq!(admin.return_unseen(&foreign).await.unwrap(), [ReceiptStatus::Stale; 5]);
+    assert_eq!(admin.extend(&foreign, day).await.unwrap(), [ReceiptStatus::Stale; 5]);
     assert_eq!(fixture.texts(all).await, before);
     // More time is for all of a pull, whose session this client knows.
     let extended = "select id::text from postrider.session where expires_at > now() + '1 hour'";
@@ -335,8 +337,8 @@ async fn a_receipt_affects_only_the_jobs_that_its_pull_holds() {
     assert_eq!(extended, [one[0].parse::<uuid::Uuid>().unwrap().to_string()]);
     // Beside what is another's, one's own is answered for.
     let own = receipt(&[&one[0], &one[1], &one[2]]);
-    let told = admin.acknowledge(&[foreign[0], own, foreign[1]]).await.unwrap();
-    assert_eq!(told, [Told::Stale, Told::Taken, Told::Stale]);
+    let statuses = admin.acknowledge(&[foreign[0], own, foreign[1]]).await.unwrap();
+    assert_eq!(statuses, [ReceiptStatus::Stale, ReceiptStatus::Taken, ReceiptStatus::Stale]);
     wait.add_permits(1);
     worker.shutdown().await;
     engine.shutdown().await;
@@ -355,17 +357,17 @@ async fn whatever_a_receipt_says_of_its_lane_the_next_event_of_the_key_comes() {
         let changed: Vec<&str> = known[..3].iter().map(String::as_str).chain(lane).collect();
         // Twice in one answer, it is the same event.
         let both = [receipt(&changed), pulled[0].receipt];
-        let told = match subject {
+        let statuses = match subject {
             "k:1" => admin.acknowledge(&both).await.unwrap(),
             _ => {
                 let never = Refusal { error: "no".into(), delay: None, permanent: true };
-                let told = admin.refuse(&both, &never).await.unwrap();
+                let statuses = admin.refuse(&both, &never).await.unwrap();
                 let key = KeyRef { subscription: "out", tenant: "", key: "k" };
                 admin.release_key(key, Release::Skip).await.unwrap();
-                told
+                statuses
             }
         };
-        assert_eq!(told, [Told::Taken; 2], "{subject}");
+        assert_eq!(statuses, [ReceiptStatus::Taken; 2], "{subject}");
     }
     assert_eq!(subjects(&admin.pull("out", &request(5)).await.unwrap()), ["k:4"]);
     engine.shutdown().await;
@@ -376,7 +378,7 @@ async fn an_event_returned_unseen_is_due_immediately_and_uses_no_attempt() {
     let (fixture, admin, engine) = fixture(2).await;
     let first = admin.pull("out", &request(2)).await.unwrap();
     let receipts: Vec<_> = first.iter().map(|pulled| pulled.receipt).collect();
-    assert_eq!(admin.return_unseen(&receipts).await.unwrap(), [Told::Taken; 2]);
+    assert_eq!(admin.return_unseen(&receipts).await.unwrap(), [ReceiptStatus::Taken; 2]);
     let again = admin.pull("out", &request(2)).await.unwrap();
     assert_eq!((subjects(&again), again[0].attempt), (vec!["x1", "x2"], 1));
     assert_eq!(fixture.count("select count(*) from postrider.job_attempt").await, 0);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use postrider::admin::{Admin, PullRequest, PulledJob, Refusal, Told};
+use postrider::admin::{Admin, PullRequest, PulledJob, ReceiptStatus, Refusal};
 use postrider::{ErrorKind, Kind, LaneBy, Lanes, OnFailure, Policy};
 
 use crate::fixture::Fixture;
@@ -44,7 +44,7 @@ async fn a_job_arrives_with_its_arguments_and_is_retried_until_acknowledged() {
     let second = pull(&admin).await.remove(0);
     assert_eq!((second.id, second.attempt), (first.id, 2));
     let results = admin.acknowledge(&[first.receipt, second.receipt]).await.unwrap();
-    assert_eq!(results, [Told::Stale, Told::Taken]);
+    assert_eq!(results, [ReceiptStatus::Stale, ReceiptStatus::Taken]);
     assert_eq!(fixture.texts("select state::text from postrider.job_history").await, ["completed"]);
 }
 
@@ -92,7 +92,7 @@ async fn a_cancelled_job_cannot_be_extended_and_holds_its_lane_until_it_is_refus
     let first = pull(&admin).await;
     assert_eq!(ids(&first), [1]);
     admin.cancel_job(1).await.unwrap();
-    assert_eq!(admin.extend(&[first[0].receipt], 2 * HOUR).await.unwrap(), [Told::Stale]);
+    assert_eq!(admin.extend(&[first[0].receipt], 2 * HOUR).await.unwrap(), [ReceiptStatus::Stale]);
     assert_eq!((fixture.count(LEASE).await, pull(&admin).await.len()), (3600, 0));
     admin.refuse(&[first[0].receipt], &Refusal::default()).await.unwrap();
     assert_eq!(fixture.texts("select state::text from postrider.job_history").await, ["cancelled"]);
@@ -106,12 +106,12 @@ async fn no_lease_outlasts_the_timeout_by_more_than_five_seconds() {
     let [done, slow] = pull(&admin).await.try_into().unwrap();
     assert_eq!((slow.timeout_ms, fixture.count(LEASE).await), (600_000, 605));
     admin.acknowledge(&[done.receipt]).await.unwrap();
-    for (job, result) in [(&slow, Told::Taken), (&done, Told::Stale)] {
+    for (job, result) in [(&slow, ReceiptStatus::Taken), (&done, ReceiptStatus::Stale)] {
         assert_eq!(admin.extend(&[job.receipt], HOUR).await.unwrap(), [result]);
         assert_eq!(fixture.count(LEASE).await, 605);
     }
     fixture.sql("update postrider.session set started_at = started_at - interval '601 s'").await;
-    assert_eq!(admin.extend(&[slow.receipt], HOUR).await.unwrap(), [Told::Stale]);
+    assert_eq!(admin.extend(&[slow.receipt], HOUR).await.unwrap(), [ReceiptStatus::Stale]);
     assert_eq!(fixture.count(LEASE).await, 605);
 }
 
@@ -123,9 +123,37 @@ async fn a_snooze_uses_no_attempt_and_lasts_at_most_a_year() {
     let second = pull(&admin).await.remove(0);
     assert_eq!(second.attempt, 1);
     let results = admin.snooze(&[first.receipt, second.receipt], Duration::MAX).await.unwrap();
-    assert_eq!(results, [Told::Stale, Told::Taken]);
+    assert_eq!(results, [ReceiptStatus::Stale, ReceiptStatus::Taken]);
     let days = "select (extract(epoch from due_at - now()) / 86400)::bigint from postrider.job";
     assert_eq!(fixture.count(days).await, 365);
     let outcomes = fixture.texts("select outcome::text from postrider.job_attempt").await;
     assert_eq!(outcomes, ["snoozed", "snoozed"]);
+}
+
+/// The pull runs on a clock that stands still, so it never polls.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_waiting_pull_is_woken_by_the_notification_of_a_new_job() {
+    let (fixture, admin) = with_jobs(Policy::default(), &[]).await;
+    let engine = fixture.engine().poll_interval(crate::fixture::PATIENCE).start().await.unwrap();
+    fixture.wait_count(crate::listener::ASLEEP, 1).await;
+    let (database, observer) =
+        (fixture.database().with_application_name("pull"), engine.observer());
+    let (sender, pulled) = tokio::sync::oneshot::channel();
+    std::thread::spawn(move || {
+        let mut runtime = tokio::runtime::Builder::new_current_thread();
+        runtime.enable_all().start_paused(true).build().unwrap().block_on(async {
+            // A paused clock jumps ahead when nothing runs, unless a blocking task does.
+            let (_running, until_done) = std::sync::mpsc::channel::<()>();
+            tokio::task::spawn_blocking(move || until_done.recv());
+            let admin = Admin::connect(&database, &postrider::Schema::default()).await.unwrap();
+            let request = PullRequest { wait: Duration::from_secs(50), ..PullRequest::default() };
+            let _ = sender.send(admin.woken_by(&observer).pull_jobs("mail", &request).await);
+        });
+    });
+    let has_looked = "select count(*) from pg_stat_activity where datname = current_database()
+        and application_name = 'pull' and state = 'idle' and lower(query) = 'commit'";
+    fixture.wait_count(has_looked, 1).await;
+    admin.enqueue(&postrider::NewJob::new("mail").unwrap()).await.unwrap();
+    let pulled = tokio::time::timeout(crate::fixture::PATIENCE, pulled).await.expect("not woken");
+    assert_eq!(pulled.unwrap().unwrap().len(), 1);
 }

@@ -182,3 +182,28 @@ async fn the_jobs_of_a_deleted_subscription_are_cancelled_the_running_ones_too()
     let log = "select outcome from postrider.job_attempt";
     assert_eq!(fixture.texts(log).await, ["cancelled"], "the one that ran has its attempt kept");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn claims_that_keep_failing_in_one_queue_hold_up_no_other() {
+    let (fixture, seen) = (Fixture::new().await, crate::support::Seen::default());
+    let broken = "create function public.refuse() returns trigger language plpgsql as $$
+          begin raise 'no claim'; end $$;
+        create trigger refuse before update on postrider.job for each row
+          when (new.state = 'running' and new.tenant = 'broken') execute function public.refuse()";
+    fixture.sql(broken).await;
+    let in_queue = |name: &str, glob| {
+        let mut subscription = eager(name, &[glob], 3).coalesce();
+        subscription.policy.queue = name.to_owned();
+        subscription
+    };
+    let engine = fixture.engine().declare(event_type("a.b")).declare(event_type("a.c"));
+    let engine = engine.subscribe(in_queue("broken", "a.b"), seen.handler());
+    let engine = engine.subscribe(in_queue("well", "a.c"), seen.handler()).start().await.unwrap();
+    fixture.sql("select postrider.record('a.b', 'x', tenant => 'broken')").await;
+    for round in 1..=3 {
+        fixture.record_many("a.c", &format!("y{round}"), 1).await;
+        seen.wait_for(round).await;
+    }
+    assert!(seen.subjects("broken").is_empty());
+    engine.shutdown().await;
+}

@@ -155,9 +155,8 @@ async fn relays_of_five_processes_make_exactly_one_job_for_each_event_and_subscr
         }
     });
     futures_util::future::join_all(writers).await;
-    fixture.wait_fanned_out().await;
+    fixture.wait_count("select count(*) from postrider.fanout", 2000).await;
     drop(relays);
-    assert_eq!(fixture.count("select count(*) from postrider.fanout").await, 2000);
     assert_eq!(fixture.count("select count(*) from postrider.job").await, 6000);
     let pairs = "select count(distinct (event_seq, subscription_id)) from postrider.job";
     assert_eq!(fixture.count(pairs).await, 6000);

@@ -1,6 +1,7 @@
 //! Replays: selection, limits, operator actions, crashes and retention.
 
 mod backfill;
+mod obstacles;
 
 use std::time::Duration;
 

@@ -12,7 +12,7 @@ use postrider_core::{Answers, BoxFuture, Outgoing, Setting, SettingKind, Sink};
 use postrider_testkit::wait_until;
 
 use crate::fixture::{Fixture, PATIENCE, event_type};
-use crate::support::eager;
+use crate::support::{Seen, eager};
 
 /// What sinks took: the place that their settings name, and the subject.
 type Taken = Arc<Mutex<Vec<(String, String)>>>;
@@ -121,8 +121,9 @@ async fn subscriptions_that_come_change_and_go_are_served_without_a_restart() {
         found.then_some(()).ok_or_else(|| "none yet".to_owned())
     })
     .await;
+    // A claim that began before the pause would still deliver its jobs.
+    fixture.wait_finished().await;
     admin.pause_subscription("out").await.unwrap();
-    fixture.wait_count("select count(*) from postrider.job where state = 'running'", 0).await;
     let before = taken.lock().unwrap().len();
     fixture.record_many("a.b", "z", 3).await;
     fixture.wait_fanned_out().await;
@@ -274,4 +275,32 @@ async fn sink_secrets_are_rewrapped_with_endpoint_secrets_and_the_old_key_can_be
     let after = before.clone().with_master_keys(Some(keys(&new)));
     assert_eq!(after.check_sink("out").await.unwrap(), "here is there");
     assert!(before.check_sink("out").await.is_err(), "the old key opens nothing any more");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_handler_gets_its_subscription_back_after_a_sink_had_it() {
+    let (fixture, taken, seen) = (Fixture::new().await, Taken::default(), Seen::default());
+    admin(&fixture, &taken).await;
+    let engine = fixture.engine().without_relay().sink(obedient(&taken));
+    let engine = engine.subscribe(eager("s", &["a.b"], 3), seen.handler()).start().await.unwrap();
+    let relay = fixture.engine().start().await.unwrap();
+    let give = |to: &str| {
+        let bump = "update postrider.routing set version = version + 1";
+        format!("update postrider.subscription set {to}; {bump}")
+    };
+    fixture.sql(&give(r#"sink = 'mqtt', settings = '{"place": "here"}'"#)).await;
+    wait_until("the sink gets events", PATIENCE, async || {
+        fixture.record_many("a.b", "x", 1).await;
+        (!taken.lock().unwrap().is_empty()).then_some(()).ok_or("none yet".to_owned())
+    })
+    .await;
+    fixture.wait_finished().await;
+    fixture.sql(&give("sink = 'handler', settings = '{}'")).await;
+    let before = seen.runs().len();
+    wait_until("the handler gets events", PATIENCE, async || {
+        fixture.record_many("a.b", "y", 1).await;
+        (seen.runs().len() > before).then_some(()).ok_or("none yet".to_owned())
+    })
+    .await;
+    tokio::join!(engine.shutdown(), relay.shutdown());
 }

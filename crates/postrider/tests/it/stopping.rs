@@ -10,7 +10,7 @@ use crate::gate::Gate;
 use crate::support::{Seen, eager};
 use crate::suspects::INSIDE;
 
-const LEADERSHIP: &str = "select count(*) from pg_locks l, postrider.wake_keys() k
+pub(crate) const LEADERSHIP: &str = "select count(*) from pg_locks l, postrider.wake_keys() k
     where l.locktype = 'advisory' and l.granted and l.objsubid = 1
       and l.database = (select oid from pg_database where datname = current_database())
       and (l.classid::bigint << 32) | l.objid::bigint = k.duty";
@@ -51,7 +51,7 @@ async fn a_stop_ends_the_relay_first_and_waits_for_handlers_while_the_lease_is_r
 async fn a_blocked_relay_does_not_delay_the_drain_and_its_late_jobs_keep_their_attempts() {
     let mut fixture = Fixture::new().await;
     let (seen, gate) = (Seen::default(), Gate::closed());
-    // Beside a subscription that coalesces, every fan-out starts the jobs of an idle worker.
+    // Coalescing leaves every event to a batch, which waits for the database without a limit.
     let engine = fixture
         .engine()
         .lease(PATIENCE)

@@ -92,16 +92,20 @@ impl Fixture {
         })
     }
 
-    /// Waits until nothing is owed.
+    /// Waits until nothing is owed, also no event that a relay has set aside to try it singly.
     #[track_caller]
     pub(crate) fn wait_fanned_out(&self) -> impl Future<Output = ()> {
-        self.wait_count("select count(*) from postrider.owed", 0)
+        let sql = "select (select count(*) from postrider.owed) + count(*)
+            from postrider.fanout_failure where attempts = 1 and last_error is null";
+        self.wait_count(sql, 0)
     }
 
     /// Waits until every job is finished.
     #[track_caller]
     pub(crate) fn wait_finished(&self) -> impl Future<Output = ()> {
-        let sql = "select (select count(*) from postrider.owed) + count(*) from postrider.job";
+        let sql = "select (select count(*) from postrider.owed) + (select count(*)
+              from postrider.fanout_failure where attempts = 1 and last_error is null)
+            + count(*) from postrider.job";
         self.wait_count(sql, 0)
     }
 

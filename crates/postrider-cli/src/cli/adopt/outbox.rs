@@ -2,11 +2,12 @@
 
 use std::process::ExitCode;
 
-use postrider::admin::{Admin, AdoptionPlan, Outbox};
+use postrider::admin::{Admin, AdoptionPlan, AdoptionStep, Outbox};
 
+use super::losses;
 use crate::cli::context::Context;
 use crate::cli::failure::Failure;
-use crate::cli::output::{counted, name_list};
+use crate::cli::output::{counted, name_list, safe};
 
 const HELP: &str = "\
 Changes nothing without --apply. The table's rows stay as they are, so the old
@@ -30,9 +31,12 @@ pub(in crate::cli) struct Args {
     /// Install the trigger and take over the unsent rows.
     #[arg(long)]
     apply: bool,
-    /// Apply even if some rows would be set aside or reach no subscription.
+    /// Apply even if some rows would be set aside, be misread or reach no subscription.
     #[arg(long, requires = "apply")]
     force: bool,
+    /// Apply even if this column or partition key would be misread; repeat for more.
+    #[arg(long, value_name = "NAME", requires = "apply")]
+    accept: Vec<String>,
     /// The library that writes the table, if it is not recognized.
     #[arg(long, value_parser = ["debezium", "wolverine", "masstransit", "modulith", "custom"])]
     layout: Option<String>,
@@ -66,6 +70,9 @@ pub(in crate::cli) struct Args {
     /// The payload: JSON, text or bytes.
     #[arg(long, value_name = "COLUMN")]
     payload: Option<String>,
+    /// Send JSON as the bytes that were stored, which keeps the order of its keys.
+    #[arg(long)]
+    verbatim: bool,
     /// The media type of the payload.
     #[arg(long, value_name = "TEMPLATE")]
     content_type: Option<String>,
@@ -96,6 +103,7 @@ impl Args {
         outbox.tenant = self.tenant;
         outbox.time = self.time;
         outbox.payload = self.payload;
+        outbox.verbatim = self.verbatim;
         outbox.content_type = self.content_type;
         outbox.headers = self.headers;
         outbox.named_headers = self.header;
@@ -104,7 +112,7 @@ impl Args {
 }
 
 pub(super) async fn run(args: Args, admin: &Admin, context: &Context) -> Result<ExitCode, Failure> {
-    let (apply, force) = (args.apply, args.force);
+    let (apply, force, accepted) = (args.apply, args.force, args.accept.clone());
     let outbox = args.into_outbox();
     let plan = admin.adoption_plan(&outbox).await?;
     if !apply {
@@ -116,6 +124,10 @@ pub(super) async fn run(args: Args, admin: &Admin, context: &Context) -> Result<
         let failure =
             Failure::operation("some rows would not be delivered, so nothing was changed");
         return Err(warnings.iter().fold(failure, Failure::hint).hint("or pass --force"));
+    }
+    losses::check(&plan.parts, AdoptionStep::Apply, &accepted, force)?;
+    for part in plan.parts.iter().filter(|part| part.stops == Some(AdoptionStep::Finish)) {
+        eprintln!("warning: {}; this stops `adopt finish`", safe(&losses::describe(part)));
     }
     let adoption = admin.adopt(&outbox).await.map_err(|error| {
         Failure::from(error)
@@ -148,6 +160,14 @@ fn describe(plan: &AdoptionPlan, context: &Context) -> String {
         format!("{};\n", plan.statements.join(";\n")),
         format!("{}\n", context.output.fields(&mapping).trim_end()),
     ];
+    lines.extend(plan.parts.iter().map(|part| match part.stops {
+        Some(AdoptionStep::Apply) => {
+            format!("warning: {}; this stops --apply", losses::describe(part))
+        }
+        Some(_) => format!("warning: {}; this stops `adopt finish`", losses::describe(part)),
+        None => losses::describe(part),
+    }));
+    lines.push(String::new());
     lines.extend(warnings(plan).iter().map(|text| format!("warning: {text}")));
     lines.push(format!(
         "Nothing was changed. --apply runs this SQL, takes over {}, then forwards inserts.",

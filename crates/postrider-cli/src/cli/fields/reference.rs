@@ -1,6 +1,7 @@
 //! Generates the tables of `docs/reference.md`.
 
-use postrider::fields::{Access, ENDPOINT, Field, KIND, PERIODIC, SUBSCRIPTION};
+use postrider::JobRequest;
+use postrider::fields::{Access, Described as _, ENDPOINT, Field, KIND, PERIODIC, SUBSCRIPTION};
 
 /// The text above this line is written by hand.
 const MARK: &str = "<!-- Generated from crates/postrider/src/fields/tables.rs. -->\n";
@@ -31,10 +32,11 @@ fn the_reference_has_every_setting() {
     let stored = std::fs::read_to_string(path).unwrap();
     let mut text = stored.split_once(MARK).unwrap().0.to_owned() + MARK;
     for (title, description) in [
-        ("Endpoints", ENDPOINT),
-        ("Subscriptions", SUBSCRIPTION),
-        ("Job kinds", KIND),
-        ("Periodic jobs", PERIODIC),
+        ("Endpoints", &ENDPOINT),
+        ("Subscriptions", &SUBSCRIPTION),
+        ("Job kinds", &KIND),
+        ("Jobs", JobRequest::DESCRIPTION),
+        ("Periodic jobs", &PERIODIC),
     ] {
         let has_portal = description.fields().any(|field| field.portal != Access::Hidden);
         let (head, rule) = if has_portal { (" Portal |", "---|") } else { ("", "") };

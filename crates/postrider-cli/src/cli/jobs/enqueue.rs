@@ -7,17 +7,16 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use postrider::admin::Admin;
-use postrider::fields::parse_duration;
-use postrider::input::{JsonRecord, timestamp};
-use postrider::{Awaited, Enqueued, Error, JobState, NewJob, Priority, Recorder, Transaction};
-use postrider_http::NewJobBody;
+use postrider::fields::Given;
+use postrider::input::JsonRecord;
+use postrider::{Awaited, Enqueued, Error, JobRequest, JobState, Recorder, Transaction};
 use serde::Serialize;
 use serde_json::value::RawValue;
-use time::OffsetDateTime;
 
 use crate::cli::context::Context;
 use crate::cli::events::print_outcome;
 use crate::cli::failure::Failure;
+use crate::cli::fields::Flags;
 use crate::cli::files::json_argument;
 use crate::cli::ndjson::{self, Item};
 use crate::cli::output::safe;
@@ -37,9 +36,8 @@ Examples:
   jq -c '{kind: \"mail.receipt\", arguments: {order_id: .id}}' orders.json |
     postrider jobs enqueue --ndjson
 
-Each NDJSON line is an object with kind, and optionally arguments, run_at or
-delay_ms, priority, max_attempts, tenant, key, unique_by, unique_states,
-unique_for_ms, debounce_ms and debounce_max_ms, as in the HTTP API. Each batch
+Each NDJSON line is an object with kind, and optionally arguments and the other
+fields of the HTTP API, such as delay_ms, priority, key and unique_by. Each batch
 is one transaction: an invalid line is reported by number, and nothing in its
 batch is enqueued. Pretty-printed objects and an array of objects work too.";
 
@@ -57,52 +55,15 @@ pub(in crate::cli) struct Args {
     /// The arguments: JSON, or @FILE, or - for standard input.
     #[arg(long, value_name = "JSON", default_value = "{}", allow_hyphen_values = true)]
     arguments: String,
-    /// The earliest time to run, such as 2027-01-31T06:00:00Z. [default: now]
-    #[arg(long, value_name = "TIME", value_parser = timestamp::parse)]
-    run_at: Option<OffsetDateTime>,
-    /// The minimum delay before the job runs, such as 90s, 10m or 2h.
-    #[arg(long, value_name = "TIME", value_parser = parse_duration)]
-    delay: Option<Duration>,
-    /// The priority: high, normal, low or bulk. [default: set by the job kind]
-    #[arg(long)]
-    priority: Option<Priority>,
-    /// Maximum number of attempts, 1 to 1000. [default: set by the job kind]
-    #[arg(long, value_name = "N")]
-    max_attempts: Option<i32>,
-    /// The tenant that owns the job.
-    #[arg(long)]
-    tenant: Option<String>,
-    /// The key that identifies what the job is about, such as order:42.
-    #[arg(long)]
-    key: Option<String>,
-    /// Do not enqueue if a waiting job has the same value for this argument; repeatable, or * for
-    /// all arguments.
-    #[arg(long, value_name = "NAME")]
-    unique_by: Vec<String>,
-    /// A state in which an existing job counts as a duplicate: pending, running, completed,
-    /// discarded or cancelled; repeatable. [default: pending]
-    #[arg(long = "unique-state", value_name = "STATE", requires = "unique_by")]
-    #[arg(value_parser = parse_state)]
-    unique_states: Vec<JobState>,
-    /// Only count jobs enqueued within this period as duplicates. [default: any]
-    #[arg(long, value_name = "TIME", value_parser = parse_duration, requires = "unique_by")]
-    unique_for: Option<Duration>,
-    /// Replace the waiting job's arguments, and run it once no duplicate has arrived for this long.
-    #[arg(long, value_name = "TIME", value_parser = parse_duration)]
-    #[arg(requires = "unique_by", requires = "debounce_max")]
-    debounce: Option<Duration>,
-    /// The maximum delay of a debounced job, counted from when it was first enqueued.
-    #[arg(long, value_name = "TIME", value_parser = parse_duration, requires = "debounce")]
-    debounce_max: Option<Duration>,
+    #[command(flatten)]
+    options: Flags<JobRequest>,
     /// Wait up to this long (at most a day) for the job to finish, and print the result.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(..=86_400))]
     wait: Option<u64>,
     /// Enqueue one job per line of FILE, or of standard input if FILE is - or omitted.
     #[arg(long, value_name = "FILE", num_args = 0..=1, default_missing_value = "-")]
-    #[arg(conflicts_with_all = [
-        "kind", "arguments", "run_at", "delay", "priority", "max_attempts", "tenant", "key",
-        "unique_by", "wait",
-    ])]
+    #[arg(conflicts_with_all = ["kind", "arguments", "wait"])]
+    #[arg(conflicts_with_all = Flags::<JobRequest>::ids())]
     ndjson: Option<String>,
     /// The number of NDJSON lines per transaction, 1 to 10000.
     #[arg(long, value_name = "N", default_value_t = 1000, requires = "ndjson")]
@@ -121,7 +82,7 @@ struct WaitResult {
     error: Option<String>,
 }
 
-impl Item for NewJob {
+impl Item for JobRequest {
     const NAME: &'static str = "job";
     const DONE: &'static str = "enqueued";
 
@@ -130,7 +91,7 @@ impl Item for NewJob {
         to: &mut T,
         batch: &[Self],
     ) -> Result<usize, Error> {
-        let enqueued = recorder.enqueue_many(to, batch).await?;
+        let enqueued = recorder.enqueue_requests(to, batch).await?;
         Ok(enqueued.iter().filter(|job| matches!(job, Enqueued::Inserted(_))).count())
     }
 }
@@ -140,9 +101,9 @@ pub(in crate::cli) async fn run(args: Args, context: &Context) -> Result<ExitCod
         return ndjson::run(source, read_job, usize::from(args.batch), context).await;
     }
     let wait = args.wait.map(Duration::from_secs);
-    let job = job(args)?;
+    let job = job(&args)?;
     let admin = context.admin().await?;
-    let enqueued = admin.enqueue(&job).await?;
+    let enqueued = admin.enqueue_request(&job, None).await?;
     if let Some(wait) = wait {
         return wait_for(enqueued, wait, &admin, context).await;
     }
@@ -154,31 +115,18 @@ pub(in crate::cli) async fn run(args: Args, context: &Context) -> Result<ExitCod
     Ok(ExitCode::SUCCESS)
 }
 
-fn read_job(record: &JsonRecord<'_>) -> Result<NewJob, Failure> {
-    record.parse::<NewJobBody>().map_err(Failure::operation)?.job().map_err(Failure::operation)
+fn read_job(record: &JsonRecord<'_>) -> Result<JobRequest, Failure> {
+    let given = record.parse::<Given<JobRequest>>().map_err(Failure::operation)?;
+    given.values.into_job().map_err(Failure::operation)
 }
 
 /// Builds a job from the options.
-fn job(args: Args) -> Result<NewJob, Failure> {
-    let ms = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
-    let new = NewJobBody {
-        // clap guarantees that the kind is present.
-        kind: args.kind.unwrap_or_default(),
-        arguments: Some(json_argument("--arguments", &args.arguments)?),
-        run_at: args.run_at,
-        delay_ms: args.delay.map(ms),
-        priority: args.priority,
-        max_attempts: args.max_attempts,
-        tenant: args.tenant,
-        key: args.key,
-        unique_by: Some(args.unique_by).filter(|names| !names.is_empty()),
-        unique_states: Some(args.unique_states).filter(|states| !states.is_empty()),
-        unique_for_ms: args.unique_for.map(ms),
-        debounce_ms: args.debounce.map(ms),
-        debounce_max_ms: args.debounce_max.map(ms),
-    };
-    // Duration flags have the unit in their value, so drop `_ms` from the field name.
-    new.job().map_err(|error| Failure::usage(error.to_string().replacen("_ms: ", ": ", 1)))
+fn job(args: &Args) -> Result<JobRequest, Failure> {
+    let mut values = args.options.values()?;
+    // clap guarantees that the kind is present.
+    values.set("kind", args.kind.clone());
+    values.set("arguments", json_argument("--arguments", &args.arguments)?.get());
+    values.into_job().map_err(|error| Failure::usage(Flags::<JobRequest>::explain(&error)))
 }
 
 /// Waits for a job to finish and prints the result.
@@ -219,13 +167,4 @@ async fn wait_for(
         }
     };
     print_outcome(context, &waited, outcome)
-}
-
-/// Parses a stored job state.
-fn parse_state(word: &str) -> Result<JobState, String> {
-    let found = JobState::ALL.into_iter().find(|state| state.as_str().eq_ignore_ascii_case(word));
-    found.ok_or_else(|| {
-        let known = JobState::ALL.map(JobState::as_str).join(", ");
-        format!("`{word}` is not one of {known}")
-    })
 }

@@ -9,7 +9,8 @@ use postrider::fields::{ENDPOINT, Values};
 use postrider::webhook::Endpoint;
 use serde_json::Value;
 
-use super::file::{Entry, File, Section, invalid_entry, values};
+use super::entry::{Entry, Section, invalid_entry, values};
+use super::file::File;
 use super::instance::Instance;
 use super::step::{Change, Step};
 use crate::cli::endpoints::warn_about_types;

@@ -7,7 +7,8 @@ use postrider::Periodic;
 use postrider::admin::PeriodicDeclared;
 use serde_json::Value;
 
-use super::file::{Entry, File, Section, invalid_entry, values, with_version};
+use super::entry::{Entry, Section, invalid_entry, values, with_version};
+use super::file::File;
 use super::instance::Instance;
 use super::step::{Change, Step};
 use crate::cli::failure::Failure;

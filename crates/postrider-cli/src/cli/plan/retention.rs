@@ -8,7 +8,7 @@ use postrider::admin::RetentionRule;
 use postrider::fields::{format_millis, parse_duration};
 use serde_json::json;
 
-use super::file::{Section, invalid_entry};
+use super::entry::{Section, invalid_entry};
 use super::instance::Instance;
 use super::step::{Change, Step};
 use crate::cli::failure::Failure;

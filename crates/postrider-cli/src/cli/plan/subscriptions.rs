@@ -6,10 +6,12 @@
 use postrider::admin::Since;
 use postrider::{Source, Subscription, TypeName};
 
-use super::file::{Entry, File, invalid_entry, values, with_version};
+use super::entry::{Entry, Section, invalid_entry, values, with_version};
+use super::file::File;
 use super::instance::Instance;
 use super::step::{Change, Step};
 use crate::cli::failure::Failure;
+use crate::cli::output::name_list;
 use crate::cli::subscriptions::{parse_from, start_notice};
 
 pub(super) const SECTION: &str = "subscriptions";
@@ -52,7 +54,7 @@ async fn compared(
 ) -> Result<Vec<(Subscription, Option<Subscription>)>, Failure> {
     let known = instance.admin.subscriptions_at_a_glance().await?;
     let mut all = Vec::new();
-    for (name, entry) in file.subscription_section(section) {
+    for (name, entry) in entries(file, section) {
         let now = known.iter().find(|info| info.declared.name == *name);
         let now = now.map(|info| instance.admin.canonical_subscription(&info.declared));
         let mut entry = entry.clone();
@@ -138,5 +140,28 @@ pub(super) async fn apply(
             }
         }
     }
+    warn_of_withheld_types(&desired, instance).await
+}
+
+/// Says which internal types the subscriptions match, but do not receive.
+async fn warn_of_withheld_types(
+    desired: &[Subscription],
+    instance: &Instance,
+) -> Result<(), Failure> {
+    for info in instance.admin.subscriptions_at_a_glance().await? {
+        let name = &info.declared.name;
+        // Postrider's own types are meant to be internal, and every `**` matches them.
+        let withheld = info.left_out.iter().filter(|name| !name.starts_with("postrider."));
+        let withheld: Vec<String> = withheld.cloned().collect();
+        if !withheld.is_empty() && desired.iter().any(|own| own.name == *name) {
+            let types = name_list(&withheld);
+            eprintln!("warning: `{name}` does not receive these internal types: {types}");
+        }
+    }
     Ok(())
+}
+
+/// Returns the `subscriptions` or `kinds` section.
+fn entries<'a>(file: &'a File, section: &str) -> &'a Section<Entry> {
+    if section == KINDS { &file.kinds } else { &file.subscriptions }
 }

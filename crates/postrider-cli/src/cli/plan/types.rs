@@ -11,7 +11,7 @@ use postrider::{Check, EventType, Exposure, TypeSchema};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::file::{Section, invalid_entry};
+use super::entry::{Section, invalid_entry};
 use super::step::Step;
 use crate::cli::failure::Failure;
 use crate::cli::files;
@@ -26,7 +26,7 @@ pub(super) struct Declared {
     exposure: Exposure,
     version: Option<i32>,
     /// The payload's JSON Schema: a table, or a path relative to the plan file.
-    #[serde(deserialize_with = "super::file::json")]
+    #[serde(deserialize_with = "super::entry::json")]
     schema: Option<Value>,
     check: Check,
 }

@@ -9,7 +9,7 @@ use std::path::Path;
 use postrider_http::Listen;
 use serde::{Deserialize, Serialize};
 
-use super::discovery;
+use crate::cli::discovery;
 
 /// The panel's preferred port.
 const HTTP_DEFAULT: u16 = 8340;

@@ -1,7 +1,7 @@
 -- Sessions that are live, overdue, ended but still holding leases, or lost within the last hour.
 -- Indexes: session_live, lease_of_session. Ended sessions are kept for two weeks and are few.
 select * from (
-  select s.name, s.version, s.runs_relay, s.started_at,
+  select s.name, coalesce(s.client, s.version) as version, s.version <> 'pull' as is_engine, s.runs_relay, s.started_at,
     case
       when s.ended_at is null and s.expires_at >= clock_timestamp() then 'lives'
       when s.ended_at is null then 'late'
@@ -9,7 +9,8 @@ select * from (
       when s.end_reason = 'lost' and s.ended_at > clock_timestamp() - interval '1 hour' then 'lost'
     end as state,
     (extract(epoch from clock_timestamp() - coalesce(s.ended_at, s.expires_at)) * 1000)::bigint as over_ms
-  from {schema}.session s) known
+  from {schema}.session s
+  where s.worker_id is null or s.worker_id = s.id) known
 where known.state is not null
 order by known.started_at desc
 limit 1000

@@ -1,4 +1,4 @@
--- The JSON payloads of jobs. $1 job ids, $2 maximum stored size of a payload in bytes.
+-- The JSON payloads of jobs. $1 job ids, $2 maximum size of a payload's text in bytes.
 -- Indexes: the primary keys of job, job_history and event, one probe per job.
 select w.id, w.arguments, e.data, e.headers
 from (
@@ -9,4 +9,6 @@ from (
   where h.id = any($1)) w
 left join {schema}.event_at(w.event_seq, w.event_occurred_at) e on true
 where (w.event_seq is null or e.seq is not null and e.body is null)
-  and coalesce(pg_column_size(w.arguments), 0) + coalesce(pg_column_size(e.data), 0) <= $2
+  -- The stored size is cheap to know, but may be that of a compressed value.
+  and case when coalesce(pg_column_size(w.arguments), 0) + coalesce(pg_column_size(e.data), 0) <= $2
+    then octet_length(concat(w.arguments, e.data)) <= $2 end

@@ -1,11 +1,12 @@
 -- Finds a subscription and checks whether a pull would get a job now.
 -- $1 name, $2 clock shift in microseconds, $3 scan bounds: per priority or, with lanes, for turns
--- and calls.
+-- and calls, $4 the worker that pulls or null.
 -- Indexes: job_next, one probe per priority; with lanes, one probe each of lane_turn and
--- lane_call_due. No row: not found.
+-- lane_call_due; session_pkey. No row: not found.
 select s.id, coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   s.queue, s.lane_by is not null as has_lanes, s.lanes_change_up_to,
   q.running_max is not null as has_limit,
+  (select w.name from {schema}.session w where w.id = $4 and w.worker_id = $4 and w.ended_at is null) as worker_name,
   case when s.source = 'enqueue' then s.timeout_ms end as job_timeout_ms,
   s.paused_at is null and q.paused_at is null and case when s.lane_by is null then exists (
     select from generate_series(1, 4) p(priority)

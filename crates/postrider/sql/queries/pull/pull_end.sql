@@ -1,5 +1,5 @@
 -- Deletes pull sessions that hold no jobs; their work is recorded in the history. Shrinks the other
--- sessions' queue shares to the jobs that they hold.
+-- sessions' queue shares to the jobs that they hold. A worker's own session stays.
 -- $1 sessions. Indexes: session_pkey, lease_of_session, job_pkey; queue_share is small.
 with left_over as (
   update {schema}.queue_share h set places = least(h.places, (
@@ -10,4 +10,5 @@ with left_over as (
     and exists (select from {schema}.lease l where l.session_id = h.session_id)
 )
 delete from {schema}.session s
-where s.id = any($1) and not exists (select from {schema}.lease l where l.session_id = s.id)
+where s.id = any($1) and s.id is distinct from s.worker_id
+  and not exists (select from {schema}.lease l where l.session_id = s.id)

@@ -4,7 +4,7 @@
 -- Indexes: the primary keys of job, lease and session. A missing job is stale or held elsewhere.
 select j.id, l.token, l.session_id, j.attempt, j.extra_attempts, j.attempts_before, j.lane_id,
   s.lane_on_failure, s.max_attempts, s.backoff, s.timeout_ms,
-  s.source = 'enqueue' and j.cancel_requested_at is not null as is_cancelled,
+  j.cancel_requested_at is not null as is_cancelled,
   s.source = 'enqueue' and now() > p.started_at + s.timeout_ms * interval '1 millisecond' as has_timed_out
 from {schema}.job j
 join {schema}.lease l on l.token = j.lease_token

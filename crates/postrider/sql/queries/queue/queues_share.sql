@@ -73,7 +73,10 @@ with clients as materialized (
 ), serving as materialized (
   select l.queue, l.session_id, case when l.session_id = (select id from clients) then array(
       select s.id from {schema}.subscription s
-      where s.queue = l.queue and s.sink = 'pull' and s.deleted_at is null order by s.id)
+      where s.queue = l.queue and s.deleted_at is null and (s.sink = 'pull' or s.id in (
+        select r.subscription_id from {schema}.session w join {schema}.registration r on r.session_id = w.id
+        where w.worker_id = w.id and w.ended_at is null))
+      order by s.id)
     else array(
       select s.id from {schema}.registration r
       join {schema}.subscription s on s.id = r.subscription_id and s.queue = l.queue

@@ -6,4 +6,9 @@ with scanned as materialized (
   order by j.id limit $3
 ), picked as (
   select id from scanned
+), noted as (
+  update {schema}.replay_job m set is_cancelled = true
+  where m.replay_id + 0 = $1 and m.event_seq = any(array(
+    select j.event_seq from {schema}.job j
+    where j.id = any(array(select id from picked)) and j.state = 'pending'))
 )

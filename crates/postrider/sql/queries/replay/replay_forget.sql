@@ -1,11 +1,14 @@
 -- Deletes a batch of the records of a replay that ended 30 days ago, and at last the replay itself.
--- A backfill stays while its subscription has unfinished replayed jobs.
+-- It stays while its events may be retained, or they would count as missed. A backfill also stays
+-- while its subscription has unfinished replayed jobs.
 -- $1 maximum rows, $2 clock shift in microseconds. Index: replay_job_of_replay.
 -- Always one row; `looked_at` is $1 if there may be more.
 with expired as materialized (
   select r.id from {schema}.replay r
   join {schema}.subscription s on s.id = r.subscription_id
   where case when coalesce(r.finished_at, s.deleted_at) < now() + $2 * interval '1 microsecond' - interval '30 days'
+      and coalesce(r.newest_at + ({schema}.retention_range()).longest + interval '1 day'
+        < now() + $2 * interval '1 microsecond', true)
     then not r.is_backfill or (
       select j.id from {schema}.job j where j.subscription_id = s.id and j.origin = 'replay' limit 1) is null end
   order by r.id limit 1 for update of r skip locked

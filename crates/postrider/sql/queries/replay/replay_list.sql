@@ -18,6 +18,7 @@ select r.id, s.name as subscription, r.is_backfill, r.since, r.since_seq, r.unti
       then 'engine'
     when r.advanced_at > m.at - interval '5 seconds' then null
     when r.is_backfill and r.after_seq >= r.last_seq then 'fanout'
+    when r.stuck > 0 then 'keys'
     when r.backlog > 0 then 'jobs' end as waits_for
 from {schema}.replay r
 join {schema}.subscription s on s.id = r.subscription_id

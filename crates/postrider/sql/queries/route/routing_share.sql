@@ -3,10 +3,9 @@
 -- fan-out that the lock is held. The server aborts the transaction after five idle seconds, so a
 -- frozen process keeps neither the lock nor its claimed events.
 --
--- $1 whether to commit synchronously. A fan-out that starts no job need not: if a server crash
--- undoes it, the events are owed again, and none of their jobs has run, because a claim commits
--- synchronously and later in the WAL. Starting a job does require it, since after a crash the
--- sequence could issue the same lease token again.
+-- $1 whether to commit synchronously. A batch of fan-outs need not: if a server crash undoes it, the
+-- events are owed again, and none of their jobs has run, because a claim commits synchronously and
+-- later in the WAL.
 --
 -- Always one row.
 select set_config('idle_in_transaction_session_timeout', '5s', true),

@@ -6,5 +6,6 @@ with unregistered as (
     - (select t.alert_owed_age_max_s from {schema}.setting t) * interval '1 second'
 )
 delete from {schema}.session s
-where s.ended_at < clock_timestamp() - case s.version when 'pull' then interval '1 hour' else interval '14 days' end
+where s.ended_at < clock_timestamp() - case when s.version = 'pull' and s.id is distinct from s.worker_id
+    then interval '1 hour' else interval '14 days' end
   and not exists (select from {schema}.lease l where l.session_id = s.id)

@@ -2,5 +2,5 @@
 -- $5 lease in microseconds, $6 master key ids. Index: session_pkey. Always one row: when that was,
 -- and when the server was started.
 insert into {schema}.session (id, name, version, runs_relay, started_at, expires_at, master_key_ids)
-values ($1, $2, $3, $4, clock_timestamp(), clock_timestamp() + $5 * interval '1 microsecond', $6)
+values ($1, left($2, 255), $3, $4, clock_timestamp(), clock_timestamp() + $5 * interval '1 microsecond', $6)
 returning started_at as at, pg_postmaster_start_time() as server_started_at

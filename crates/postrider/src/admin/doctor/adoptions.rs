@@ -79,6 +79,9 @@ fn replaced(adoption: &Adoption) -> Finding {
     } else if !["wolverine", "modulith"].contains(&adoption.layout.as_str()) {
         found = format!("{found}: postrider adopt finish '{table}'");
     }
+    if adoption.layout == "masstransit" {
+        found = found.replace("can stop", "is needed only for responses and commands");
+    }
     if !adoption.slots.is_empty() {
         let slots = short_list(&adoption.slots, ", ");
         found = format!("{found}; drop Debezium's replication slot if it is among: {slots}");

@@ -67,10 +67,11 @@ fn finding(check: &'static str, concern: &Concern) -> Finding {
         _ => format!("jobs list --state pending --subscription {about}"),
     };
     let mut found = concern.found.clone();
-    if let Some(line) = concern.error.as_deref().and_then(|error| error.lines().next()) {
-        found.push_str(": ");
-        found.extend(line.chars().take(ERROR_SHOWN));
-    }
     let advice = format!("{}: postrider {command}", concern.advice);
-    Finding::warning(check, found, advice).number("about", about)
+    let Some(line) = concern.error.as_deref().and_then(|error| error.lines().next()) else {
+        return Finding::warning(check, found, advice).number("about", about);
+    };
+    let error: String = line.chars().take(ERROR_SHOWN).collect();
+    found.push_str(&format!(": {error}"));
+    Finding::warning(check, found, advice).number("about", about).number("error", error)
 }

@@ -12,8 +12,13 @@ const OLD_BACKLOG_MS: i64 = 5 * 60 * 1000;
 const LARGE_BACKLOG: i64 = 1_000;
 /// Running engines should have rescued the jobs of a lease that expired this long ago.
 const RESCUE_IS_LATE_MS: i64 = 60 * 1000;
+
 fn in_state(sessions: &[SessionInfo], states: &[SessionState]) -> Vec<SessionInfo> {
     sessions.iter().filter(|session| states.contains(&session.state)).cloned().collect()
+}
+
+fn has_engine(sessions: &[SessionInfo]) -> bool {
+    sessions.iter().any(|session| session.is_engine && session.state == SessionState::Lives)
 }
 
 pub(super) fn processes(sessions: &[SessionInfo]) -> Finding {
@@ -24,7 +29,7 @@ pub(super) fn processes(sessions: &[SessionInfo]) -> Finding {
             format!("{} (version {}{relay})", session.name, session.version)
         })
         .collect();
-    let finding = if live.is_empty() {
+    let finding = if !has_engine(sessions) {
         let advice = "events are not fanned out until an engine runs: postrider serve";
         Finding::warning("processes", "no engine is running", advice)
     } else {
@@ -38,13 +43,12 @@ pub(super) fn dead_processes(sessions: &[SessionInfo]) -> Finding {
     let dead = in_state(sessions, &[SessionState::Late, SessionState::Holds]);
     let names: Vec<String> = dead.iter().map(|session| session.name.clone()).collect();
     let oldest = dead.iter().map(|session| session.over_ms).max().unwrap_or(0);
-    let live = in_state(sessions, &[SessionState::Lives]).len();
     let finding = if dead.is_empty() {
         Finding::ok("dead processes", "none with jobs to rescue")
     } else {
         let since = duration(oldest);
         let found = format!("not rescued yet, for up to {since}: {}", short_list(&names, ", "));
-        if live == 0 {
+        if !has_engine(sessions) {
             let advice = "start an engine: it will rescue their jobs within 30 seconds";
             Finding::problem("dead processes", found, advice)
         } else if oldest > RESCUE_IS_LATE_MS {
@@ -182,7 +186,8 @@ pub(super) fn left_out(subscriptions: &[SubscriptionInfo]) -> Finding {
     }
     let found =
         format!("internal types withheld from a subscription: {}", short_list(&left_out, "; "));
-    let advice = "declare the type with --external if it may leave the instance";
+    let advice = "declare the type with --external if it may leave the instance; your own worker \
+                  gets internal types through a subscription whose sink is `handler`";
     Finding::warning("exposure", found, advice)
 }
 

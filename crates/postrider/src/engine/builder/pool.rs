@@ -5,6 +5,7 @@
 use postrider_core::{SinkKind, Subscription};
 
 use super::EngineBuilder;
+use crate::engine::session::QUEUE_LIMIT_DEFAULT;
 use crate::{Error, ErrorKind};
 
 /// Connections that the engine's loops may hold at once; [`OWN_HOLDERS`] lists them.
@@ -24,9 +25,7 @@ impl EngineBuilder {
             .filter(|(_, handler)| handler.holds_connection())
             .map(|(subscription, _)| queue_of(subscription))
             .collect();
-        let limit = |queue: &String| {
-            self.queues.get(queue).copied().unwrap_or(crate::engine::QUEUE_LIMIT_DEFAULT)
-        };
+        let limit = |queue: &String| self.queues.get(queue).copied().unwrap_or(QUEUE_LIMIT_DEFAULT);
         let handlers: usize = holding.iter().map(limit).sum();
         let calls = usize::from(self.sinks.iter().any(|sink| sink.kind == SinkKind::Sql));
         let (needed, size) = (OWN_CONNECTIONS + handlers + calls, self.database.pool_size_max());

@@ -153,7 +153,7 @@ impl Relay {
         while !*stop.borrow() {
             match self.store.fan_out_behind(BEHIND_KEYS_MAX, self.config.batch_max).await {
                 Ok(fanned) if fanned.events == 0 => break,
-                Ok(_) => self.wakes.fanned(),
+                Ok(_) => self.signals.wakes.fanned(),
                 Err(error) if is_database_fault(&error) => return Err(error),
                 Err(error) => {
                     tracing::warn!(%error, "fanning out waiting events failed; retrying singly");
@@ -173,8 +173,8 @@ impl Relay {
                     // Waiting for an earlier event of the same key is not a failure.
                     self.refunds.push(failure.seq);
                 }
-                self.wakes.fanned();
-                self.wakes.counters.fanned_out(fanned.events);
+                self.signals.wakes.fanned();
+                self.signals.counters.fanned_out(fanned.events);
             }
             Err(error) => round.push((failure, error)),
         }
@@ -285,7 +285,7 @@ fn cause(error: &Error) -> Cause {
 
 /// Formats an error and its causes for storage.
 fn describe(error: &Error) -> String {
-    postrider_core::text::storable(&super::super::chain(error))
+    postrider_core::text::storable(&error.chain())
 }
 
 #[cfg(test)]

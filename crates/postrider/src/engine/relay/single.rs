@@ -15,19 +15,18 @@ impl Relay {
         if self.special_for > 0 {
             return Ok(false);
         }
-        let Some(offer) = self.wakes.handover.offer() else { return Ok(false) };
-        if !offer.has_capacity_for_an_event() {
-            offer.hand_over(Vec::new());
-            return Ok(false);
-        }
+        let Some(offer) = self.handover.offer() else { return Ok(false) };
+        let (session, subscriptions) = (offer.session(), offer.subscriptions());
         let shift = self.store.clock.shift();
-        let params: [Param<'_>; 4] = [&bound, &shift, &offer.session, &offer.subscriptions];
+        let params: [Param<'_>; 4] = [&bound, &shift, &session, &subscriptions];
         let rows = match self.wake_lock.fan_out(&params).await {
             Ok(rows) => rows,
             Err(error) => {
-                // The commit is in doubt. Dropping the offer tells the worker, and after a rollback
-                // the next batch finds the event.
+                // The commit is in doubt. The worker returns the jobs, and after a rollback the
+                // next batch finds the event.
                 tracing::debug!(%error, "the lock connection broke in a fan-out");
+                drop(offer);
+                self.signals.wakes.work.notify_one();
                 return Ok(false);
             }
         };
@@ -38,17 +37,23 @@ impl Relay {
         };
         let is_all =
             started.as_ref().is_ok_and(|jobs| i64::try_from(jobs.len()) == Ok(fanned.jobs));
-        offer.hand_over_read(started);
+        match started {
+            Ok(started) => offer.hand_over(started),
+            Err(error) => {
+                tracing::debug!(%error, "could not read the jobs that a fan-out started");
+                drop(offer);
+            }
+        }
         if fanned.events == 0 {
             return Ok(false);
         }
         match is_all {
-            true => self.wakes.fanned_and_started(),
-            false => self.wakes.fanned(),
+            true => self.signals.wakes.fanned_and_started(),
+            false => self.signals.wakes.fanned(),
         }
         // Let the handler start before any bookkeeping.
         tokio::task::yield_now().await;
-        self.wakes.counters.fanned_out(fanned.events);
+        self.signals.counters.fanned_out(fanned.events);
         self.succeeded += 1;
         self.wake_lock_refused = false;
         tracing::debug!(events = fanned.events, jobs = fanned.jobs, "fanned out");

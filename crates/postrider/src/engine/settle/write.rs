@@ -5,87 +5,85 @@
 
 use std::collections::HashSet;
 
-use super::Settler;
-use super::sorted::Sorted;
+use uuid::Uuid;
+
+use super::batch::Batch;
+use crate::store::Store;
 use crate::{Error, ErrorKind, JobLease};
 
 /// The SQLSTATE of a statement that timed out or was cancelled.
 const QUERY_CANCELED: &str = "57014";
 
-impl Settler {
-    /// Writes the outcomes that remain in `sorted`.
-    pub(super) async fn write(&self, sorted: &mut Sorted) -> Result<(), Error> {
-        match self.write_together(sorted).await {
-            Err(error) if is_refusal(&error) => self.write_singly(sorted).await?,
-            written => written?,
-        }
-        if sorted.frees_lanes {
-            self.store.free_lanes(&sorted.lanes).await?;
-            sorted.frees_lanes = false;
-        }
-        Ok(())
+/// Writes the outcomes that remain in `batch`.
+pub(crate) async fn write(store: &Store, session: Uuid, batch: &mut Batch) -> Result<(), Error> {
+    match write_together(store, session, batch).await {
+        Err(error) if is_refusal(&error) => write_singly(store, session, batch).await?,
+        written => written?,
     }
+    if batch.frees_lanes {
+        store.free_lanes(&batch.lanes).await?;
+        batch.frees_lanes = false;
+    }
+    Ok(())
+}
 
-    async fn write_together(&self, sorted: &mut Sorted) -> Result<(), Error> {
-        let (session, lanes) = (self.session, &sorted.lanes);
-        if !sorted.completed.is_empty() {
-            // The usual batch has nothing else to settle, so its leases go in the same statement.
-            let is_all = sorted.pending.is_empty() && sorted.ended.is_empty();
-            let over: &[i64] = if is_all { &sorted.over } else { &[] };
-            let settled =
-                self.store.settle_completed(session, &sorted.completed, over, lanes).await?;
-            let leases = sorted.completed.iter().map(|(lease, _)| lease);
-            sorted.stale.extend(warn_stale(&settled, leases));
-            sorted.completed.clear();
-            if is_all {
-                sorted.over.clear();
-            }
+async fn write_together(store: &Store, session: Uuid, batch: &mut Batch) -> Result<(), Error> {
+    let lanes = &batch.lanes;
+    if !batch.completed.is_empty() {
+        // The usual batch has nothing else to settle, so its leases go in the same statement.
+        let is_all = batch.pending.is_empty() && batch.ended.is_empty();
+        let over: &[i64] = if is_all { &batch.over } else { &[] };
+        let settled = store.settle_completed(session, &batch.completed, over, lanes).await?;
+        let leases = batch.completed.iter().map(|(lease, _)| lease);
+        batch.stale.extend(warn_stale(&settled, leases));
+        batch.completed.clear();
+        if is_all {
+            batch.over.clear();
         }
-        if !sorted.pending.is_empty() {
-            let settled = self.store.settle_pending(session, &sorted.pending, lanes).await?;
-            let expected = sorted.pending.iter().filter(|job| !job.may_be_settled);
-            warn_stale(&settled, expected.map(|job| &job.lease));
-            sorted.pending.clear();
-        }
-        if !sorted.ended.is_empty() {
-            let settled = self.store.settle_ended(session, &sorted.ended, lanes).await?;
-            let expected = sorted.ended.iter().filter(|job| !job.may_be_settled);
-            warn_stale(&settled, expected.map(|job| &job.lease));
-            sorted.ended.clear();
-        }
-        Ok(())
     }
+    if !batch.pending.is_empty() {
+        let settled = store.settle_pending(session, &batch.pending, lanes).await?;
+        let expected = batch.pending.iter().filter(|job| !job.may_be_settled);
+        batch.stale.extend(warn_stale(&settled, expected.map(|job| &job.lease)));
+        batch.pending.clear();
+    }
+    if !batch.ended.is_empty() {
+        let settled = store.settle_ended(session, &batch.ended, lanes).await?;
+        let expected = batch.ended.iter().filter(|job| !job.may_be_settled);
+        batch.stale.extend(warn_stale(&settled, expected.map(|job| &job.lease)));
+        batch.ended.clear();
+    }
+    Ok(())
+}
 
-    /// Writes each outcome in a transaction of its own.
-    async fn write_singly(&self, sorted: &mut Sorted) -> Result<(), Error> {
-        let mut left = sorted.singles();
-        while let Some(mut single) = left.pop() {
-            let job = single.jobs().next();
-            let mut written = self.write_together(&mut single).await;
-            if let Err(refusal) = &written
-                && is_refusal(refusal)
-            {
-                tracing::warn!(job, error = %refusal, "cannot store the handler's result");
-                let mut noted = single.noted(refusal);
-                written = self.write_together(&mut noted).await;
-                single.stale = noted.stale;
+/// Writes each outcome in a transaction of its own.
+async fn write_singly(store: &Store, session: Uuid, batch: &mut Batch) -> Result<(), Error> {
+    let mut left = batch.singles();
+    while let Some(mut single) = left.pop() {
+        let job = single.jobs().next();
+        let mut written = write_together(store, session, &mut single).await;
+        if let Err(refusal) = &written
+            && is_refusal(refusal)
+        {
+            tracing::warn!(job, error = %refusal, "cannot store the handler's result");
+            let mut noted = single.noted(refusal);
+            written = write_together(store, session, &mut noted).await;
+            single.stale = noted.stale;
+        }
+        match written {
+            Ok(()) => batch.stale.append(&mut single.stale),
+            Err(error) if is_refusal(&error) => {
+                tracing::warn!(job, %error, "the database rejected an outcome");
+                batch.refused.extend(job.map(|job| (job, error)));
             }
-            match written {
-                Ok(()) => sorted.stale.append(&mut single.stale),
-                Err(error) if is_refusal(&error) => {
-                    tracing::warn!(job, %error, "the database rejected an outcome; will retry");
-                    self.wakes.health.failed(super::Part::Settles, &error);
-                    sorted.refused.extend(job);
-                }
-                Err(error) => {
-                    left.push(single);
-                    left.into_iter().for_each(|single| sorted.take_back(single));
-                    return Err(error);
-                }
+            Err(error) => {
+                left.push(single);
+                left.into_iter().for_each(|single| batch.take_back(single));
+                return Err(error);
             }
         }
-        Ok(())
     }
+    Ok(())
 }
 
 /// Whether the database is healthy and rejected the data itself.

@@ -69,14 +69,14 @@ async fn an_update_keeps_omitted_fields_and_pending_deliveries_use_the_new_url()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn encrypted_headers_go_to_another_server_only_if_supplied_again() {
+async fn encrypted_headers_go_to_another_url_only_if_supplied_again() {
     let mut stage = Stage::new().await;
     let [own, other] = [Receiver::answering(|_| 200).await, Receiver::answering(|_| 200).await];
     let secret = |settings: &mut EndpointSettings| {
         settings.headers.insert("x-secret".into(), "of-the-operator".into());
     };
     let id = stage.endpoint_with(&own, secret).await.endpoint.id;
-    let (away, home) = (other.url(), format!("{}v2", own.url()));
+    let (away, beside) = (other.url(), format!("{}v2", own.url()));
     let endpoints = &stage.endpoints;
     let moved = |url: &str| {
         let url = url.to_owned();
@@ -88,8 +88,7 @@ async fn encrypted_headers_go_to_another_server_only_if_supplied_again() {
     let refused = endpoints.update_sealed(id, None, moved(&away)).await.unwrap_err();
     assert_eq!((refused.kind(), refused.field()), (ErrorKind::Invalid, Some("headers")));
     assert!(!refused.to_string().contains("of-the-operator"), "{refused}");
-    let changed = endpoints.update_sealed(id, None, moved(&home)).await.unwrap();
-    assert_eq!((changed.url, changed.header_names), (home, vec!["x-secret".to_owned()]));
+    assert!(endpoints.update_sealed(id, None, moved(&beside)).await.is_err());
     let engine = stage.engine().await;
     stage.fixture.record("a.b", "x").await;
     stage.fixture.wait_finished().await;

@@ -99,7 +99,12 @@ impl Receiver {
                 seen.push(request.clone());
                 seen.len() - 1
             };
-            let bytes = answer(nth, request).await;
+            let bytes = tokio::select! {
+                biased;
+                bytes = answer(nth, request) => bytes,
+                // The sender has hung up.
+                Ok([]) | Err(_) = stream.fill_buf() => return,
+            };
             if bytes.is_empty() || stream.write_all(&bytes).await.is_err() {
                 return;
             }

@@ -99,3 +99,28 @@ async fn why_a_delivery_cannot_be_sent_again_is_the_same_with_a_key_and_without(
     let key = RequestKey { hash: [1; 32], request: [2; 32] };
     assert_eq!(stage.endpoints.redeliver_once(log[0].id, &key).await.unwrap(), expected);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_redelivery_counts_what_it_cannot_verify_and_leaves_out_what_a_replay_would() {
+    let stage = Stage::new().await;
+    let receiver = Receiver::answering(|_| 200).await;
+    let id = stage.endpoint(&receiver).await.endpoint.id;
+    let engine = stage.engine().await;
+    stage.fixture.record_many("a.b", "had", 4).await;
+    stage.wait_settled().await;
+    engine.shutdown().await;
+    // Two records have expired, one event was missed today, one skipped, and one is still owed.
+    let history = "delete from postrider.job_history;
+        update postrider.fanout set fanned_out_at = now() - interval '3 days' where seq <= 2;
+        update postrider.fanout set skipped = true, job_ids = '{}', subscription_ids = '{}',
+          coalesced_into = null where seq = 4;
+        select postrider.record('a.b', 'owed')";
+    stage.fixture.sql(history).await;
+    let since = OffsetDateTime::now_utc() - Duration::from_secs(3600);
+    let recovery = Recovery::new(Recovered::Missing, since);
+    let resent = stage.endpoints.resend(id, &recovery, |_| ()).await.unwrap();
+    assert_eq!((resent.events, resent.unverified), (3, 2));
+    assert!(resent.warning().unwrap().starts_with("2 of them"));
+    let behind_live = "select count(*) from postrider.job where priority = 4";
+    assert_eq!(stage.fixture.count(behind_live).await, 3);
+}

@@ -72,7 +72,7 @@ async fn a_delivery_without_an_event_ends_with_its_first_attempt() {
     stage.fixture.wait_finished().await;
     engine.shutdown().await;
     let ended = "select state || ' ' || attempt || ' ' || last_error from postrider.job_history";
-    let expected = "discarded 1 wrong type of job for this handler; expected: delivery";
+    let expected = "discarded 1 the job has no event to send";
     assert_eq!(stage.fixture.texts(ended).await, [expected]);
     assert!(receiver.seen().is_empty());
 }

@@ -1,0 +1,136 @@
+//! `postrider pipe`: the engine of a worker in another language, as its child process.
+//!
+//! Standard output belongs to the protocol. A failure is its last line, so that the worker can
+//! raise it.
+
+use std::io::Write as _;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::{Pid, getppid};
+use postrider::{Engine, EngineBuilder, ErrorKind, Pipe};
+
+use super::context::Context;
+use super::failure::Failure;
+use super::serve::EngineArgs;
+use super::signals::Signals;
+use super::webhooks::WebhookArgs;
+
+const AFTER_HELP: &str = "\
+The Python and Node packages start this command for you. A worker sends its
+declarations and results as JSON lines on standard input, and reads its jobs
+from standard output; the manual describes them under \"The worker protocol\".
+The command ends when the worker does.
+
+Example:
+  echo '{\"type\": \"start\", \"protocol\": 1, \"kinds\": [{\"name\": \"mail.receipt\"}]}' |
+    postrider pipe --declare-only";
+
+/// How often to check that the worker is alive. A process that it forked may keep the input open.
+const CHECK_EVERY: Duration = Duration::from_millis(250);
+/// How long a stuck worker has to exit by itself.
+const EXIT_WITHIN: Duration = Duration::from_secs(5);
+
+/// Arguments of `pipe`.
+#[derive(Debug, clap::Args)]
+#[command(after_help = AFTER_HELP)]
+#[command(mut_arg("listen", |listen| listen.hide(true).env(None)))]
+#[expect(clippy::struct_excessive_bools, reason = "these are independent flags")]
+pub(super) struct Args {
+    /// Bring the schema up to date first.
+    #[arg(long)]
+    migrate: bool,
+    /// Store the worker's declarations, and exit.
+    #[arg(long)]
+    declare_only: bool,
+    /// Exit once no job is due. Works only in a database with the word "test" in its name.
+    #[arg(long, conflicts_with_all = ["declare_only", "sinks"])]
+    until_idle: bool,
+    /// Leave fan-out, periodic jobs, retention and alerts to other processes.
+    #[arg(long)]
+    no_relay: bool,
+    /// Also deliver to brokers, SQL functions and webhook endpoints, as `serve` does.
+    #[arg(long)]
+    pub(super) sinks: bool,
+    /// Kill the parent process if a handler ignores its interruption and the parent does not exit.
+    #[arg(long)]
+    kill_stuck_parent: bool,
+    #[command(flatten)]
+    engine: EngineArgs,
+    #[command(flatten)]
+    webhooks: WebhookArgs,
+}
+
+pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    let (parent, mut is_stuck) = (getppid(), false);
+    let Err(failure) = serve(&args, context, parent, &mut is_stuck).await else {
+        return Ok(ExitCode::SUCCESS);
+    };
+    let failure = context.config.with_origin(failure).in_schema(&context.schema);
+    let line = failure.to_line();
+    // A worker that reads nothing would block this write.
+    let told = tokio::task::spawn_blocking(move || writeln!(std::io::stdout(), "{line}"));
+    if is_stuck && args.kill_stuck_parent {
+        if tokio::time::timeout(EXIT_WITHIN, exit_of(parent)).await.is_ok() {
+            return Ok(failure.exit_code());
+        }
+        let _ = kill(parent, Signal::SIGKILL);
+        return Err(failure.hint("the worker did not exit, and was killed"));
+    }
+    match tokio::time::timeout(EXIT_WITHIN, told).await {
+        Ok(Ok(Ok(()))) => Ok(failure.exit_code()),
+        _ => Err(failure),
+    }
+}
+
+async fn serve(
+    args: &Args,
+    context: &Context,
+    parent: Pid,
+    is_stuck: &mut bool,
+) -> Result<(), Failure> {
+    let mut signals = Signals::new();
+    let pipe = tokio::select! {
+        pipe = Pipe::open(tokio::io::stdin(), tokio::io::stdout()) => pipe?,
+        () = signals.next() => return Ok(()),
+    };
+    let builder = builder(args, context)?;
+    if args.declare_only {
+        return Ok(pipe.configure(builder).declare_only().await?);
+    }
+    let on_exit = pipe.on_exit();
+    tokio::spawn(async move {
+        exit_of(parent).await;
+        on_exit();
+    });
+    // A second signal is meant for the worker, whose exit ends the drain.
+    let ended = match args.until_idle {
+        true => pipe.run_due(builder).await,
+        false => pipe.run(builder, signals.next()).await,
+    };
+    Ok(ended.inspect_err(|error| *is_stuck = error.kind() == ErrorKind::Stuck)?)
+}
+
+fn builder(args: &Args, context: &Context) -> Result<EngineBuilder, Failure> {
+    let mut builder =
+        Engine::builder(args.engine.database(context)?).schema(context.schema.clone());
+    if args.migrate {
+        builder = builder.migrate_on_start();
+    }
+    if args.no_relay {
+        builder = builder.without_relay().without_maintenance();
+    }
+    if args.sinks {
+        builder = postrider_sinks::all().into_iter().fold(builder, EngineBuilder::sink);
+        builder = builder.webhooks(args.webhooks.webhooks()?);
+    }
+    args.engine.with_session_mode(builder)
+}
+
+/// Resolves when this process has got another parent.
+async fn exit_of(parent: Pid) {
+    while getppid() == parent {
+        tokio::time::sleep(CHECK_EVERY).await;
+    }
+}

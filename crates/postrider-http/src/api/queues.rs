@@ -1,0 +1,127 @@
+//! `/v1/queues`: list, limit, pause and resume queues, and wait until their work is done.
+//!
+//! A queue needs no declaration, so a valid name is never unknown. Returns 400 for an invalid name
+//! or limit.
+
+use std::time::Duration;
+
+use axum::Json;
+use axum::http::StatusCode;
+use postrider::admin::{Left, QueueInfo};
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::{Administrator, As, Body, Operator, Path, Problem, Query, Viewer, Web};
+
+/// The longest wait for a drain, in seconds. It is shorter than the request timeout.
+const WAIT_MAX_S: u64 = 30;
+
+pub(super) fn router() -> OpenApiRouter<Web> {
+    OpenApiRouter::new()
+        .routes(routes!(list))
+        .routes(routes!(limit, unlimit))
+        .routes(routes!(pause))
+        .routes(routes!(resume))
+        .routes(routes!(drain))
+}
+
+/// All queues.
+#[derive(Debug, Serialize, ToSchema)]
+struct Queues {
+    /// The queues that a subscription uses or that have a setting, by name.
+    queues: Vec<QueueInfo>,
+}
+
+/// A queue's limit.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct QueueLimit {
+    /// The maximum number of jobs that run at once, across all processes.
+    #[schema(minimum = 1, maximum = 100_000)]
+    running_max: i32,
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+struct Wait {
+    /// How many seconds to wait for the work to finish.
+    #[param(minimum = 0, maximum = 30)]
+    wait: Option<u64>,
+}
+
+/// List the queues
+#[utoipa::path(get, path = "/queues", tag = "queues", responses(
+    (status = 200, description = "The queues with their limits.", body = Queues),
+))]
+async fn list(caller: As<Viewer>) -> Result<Json<Queues>, Problem> {
+    Ok(Json(Queues { queues: caller.admin().queues().await? }))
+}
+
+/// Limit a queue
+///
+/// The limit takes effect within a few seconds, and interrupts no running job.
+#[utoipa::path(put, path = "/queues/{name}/limit", tag = "queues",
+    params(("name" = String, Path)), request_body = QueueLimit,
+    responses((status = 204, description = "Limited.")))]
+async fn limit(
+    caller: As<Administrator>,
+    Path(name): Path<String>,
+    Body(body): Body<QueueLimit>,
+) -> Result<StatusCode, Problem> {
+    caller.admin().limit_queue(&name, Some(body.running_max)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Remove a queue's limit
+#[utoipa::path(delete, path = "/queues/{name}/limit", tag = "queues",
+    params(("name" = String, Path)),
+    responses((status = 204, description = "The queue has no limit.")))]
+async fn unlimit(
+    caller: As<Administrator>,
+    Path(name): Path<String>,
+) -> Result<StatusCode, Problem> {
+    caller.admin().limit_queue(&name, None).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Pause a queue
+///
+/// No new jobs start. Running jobs continue.
+#[utoipa::path(post, path = "/queues/{name}/pause", tag = "queues",
+    params(("name" = String, Path)),
+    responses((status = 204, description = "Paused.")))]
+async fn pause(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
+    caller.admin().pause_queue(&name, true).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Resume a queue
+#[utoipa::path(post, path = "/queues/{name}/resume", tag = "queues",
+    params(("name" = String, Path)),
+    responses((status = 204, description = "Resumed.")))]
+async fn resume(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
+    caller.admin().pause_queue(&name, false).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Wait until a queue's work is done
+///
+/// Work that arrives after the request is ignored. Nothing is changed.
+#[utoipa::path(get, path = "/queues/{name}/drain", tag = "queues",
+    params(("name" = String, Path), Wait),
+    responses((status = 200, description = "The work that is left.", body = Left)))]
+async fn drain(
+    caller: As<Viewer>,
+    Path(name): Path<String>,
+    Query(Wait { wait }): Query<Wait>,
+) -> Result<Json<Left>, Problem> {
+    let seconds = wait.unwrap_or(0);
+    if seconds > WAIT_MAX_S {
+        return Err(Problem::invalid("wait", format!("wait: at most {WAIT_MAX_S} seconds")));
+    }
+    let draining = caller.admin().drain(None, Some(&name), Duration::from_secs(seconds));
+    Ok(Json(caller.wait(Box::pin(draining)).await??))
+}

@@ -1,0 +1,108 @@
+//! `/v1/workers`: the sessions of processes that pull.
+//!
+//! A session that has ended gives 404 with the field `worker`. Invariant: a consumer stands in for
+//! a handler, and so receives internal types, only if its token names that handler.
+
+use axum::Json;
+use axum::http::StatusCode;
+use postrider::Uuid;
+use postrider::admin::{NewPullWorker, ReceiptStatus};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use super::pull::{lease, parse_receipts};
+use crate::{As, Body, Consumer, Path, Problem, Web};
+
+pub(super) fn router() -> OpenApiRouter<Web> {
+    OpenApiRouter::new().routes(routes!(open)).routes(routes!(renew)).routes(routes!(close))
+}
+
+/// A worker that is about to start.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct OpenWorker {
+    /// Its name in the panel and in attempts, such as the host and process id.
+    #[schema(min_length = 1, max_length = 255)]
+    name: String,
+    /// The name and version of its package.
+    #[schema(min_length = 1, max_length = 255)]
+    client: String,
+    /// The subscriptions that it pulls.
+    #[serde(default)]
+    subscriptions: Vec<String>,
+    /// The job kinds that it pulls.
+    #[serde(default)]
+    kinds: Vec<String>,
+    /// How long its session lasts without a renewal, in milliseconds.
+    #[schema(minimum = 1000, maximum = 43_200_000)]
+    lease_ms: u64,
+}
+
+/// A worker's new session.
+#[derive(Debug, Serialize, ToSchema)]
+struct OpenedWorker {
+    /// The id to send as `worker` with each pull.
+    id: Uuid,
+}
+
+/// A worker's sign of life.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct WorkerRenewal {
+    /// The new lease duration, in milliseconds from now.
+    #[schema(minimum = 1000, maximum = 43_200_000)]
+    lease_ms: u64,
+    /// All receipts that the worker holds. The attempts of its other jobs fail once their pull is
+    /// 30 s old. Without this field, only the session is renewed.
+    #[schema(max_items = 100_000)]
+    receipts: Option<Vec<String>>,
+}
+
+/// Open a worker's session
+///
+/// The worker can pull what has the sink `pull`, and what has the sink `handler` if the token
+/// names it in `handles` or is an operator's.
+#[utoipa::path(post, path = "/workers", tag = "workers", request_body = OpenWorker, responses(
+    (status = 201, description = "The session.", body = OpenedWorker),
+))]
+async fn open(
+    caller: As<Consumer>,
+    Body(body): Body<OpenWorker>,
+) -> Result<(StatusCode, Json<OpenedWorker>), Problem> {
+    let mut new = NewPullWorker::new(body.name, body.client);
+    (new.subscriptions, new.kinds, new.lease) =
+        (body.subscriptions, body.kinds, lease(body.lease_ms)?);
+    let id = caller.admin().open_worker(&new, caller.may_handle().await?).await?;
+    Ok((StatusCode::CREATED, Json(OpenedWorker { id })))
+}
+
+/// Renew a worker's session
+///
+/// `stale` means that the job was cancelled or is not the worker's: stop it, then refuse it.
+#[utoipa::path(post, path = "/workers/{id}/renew", tag = "workers", params(("id" = Uuid, Path)),
+    request_body = WorkerRenewal, responses(
+    (status = 200, description = "The result for each receipt.", body = Vec<ReceiptStatus>),
+))]
+async fn renew(
+    caller: As<Consumer>,
+    Path(id): Path<Uuid>,
+    Body(body): Body<WorkerRenewal>,
+) -> Result<Json<Vec<ReceiptStatus>>, Problem> {
+    let (worker, lease) = (caller.admin().worker(id), lease(body.lease_ms)?);
+    Ok(Json(match body.receipts {
+        Some(receipts) => worker.renew(&parse_receipts(&receipts)?, lease).await?,
+        None => worker.keep_alive(lease).await.map(|()| Vec::new())?,
+    }))
+}
+
+/// End a worker's session
+///
+/// The jobs that it still holds are due at once, and their attempts do not count.
+#[utoipa::path(delete, path = "/workers/{id}", tag = "workers", params(("id" = Uuid, Path)),
+    responses((status = 204, description = "The session has ended.")))]
+async fn close(caller: As<Consumer>, Path(id): Path<Uuid>) -> Result<StatusCode, Problem> {
+    caller.admin().worker(id).close().await?;
+    Ok(StatusCode::NO_CONTENT)
+}

@@ -1,0 +1,1 @@
+select {schema}.require_test_database()::text

@@ -1,0 +1,68 @@
+-- What replays to a subscription and redeliveries to an endpoint share: which past events can be sent
+-- again, and that live events do not suffer for it.
+
+-- Returns the events with `after` < seq <= `up_to` that a recipient with these `types`, `of_tenant`
+-- and `filter` can get again. Null means any. An event that awaits fan-out will be delivered live, and
+-- one that was skipped or erased never. `verdict` is that of `filter_verdict`.
+-- The planner inlines this, so the caller's settings and limit apply.
+create or replace function {schema}.past_events(after bigint, up_to bigint, since timestamptz, until timestamptz,
+    types text[], of_tenant text, filter jsonpath)
+  returns table (seq bigint, occurred_at timestamptz, tenant text, subject text, key text,
+    fanned_out_at timestamptz, routing_version bigint, subscription_ids integer[], verdict text)
+  language sql stable as $$
+  select e.seq, e.occurred_at, e.tenant::text, e.subject::text, e.key::text,
+    f.fanned_out_at, f.routing_version, f.subscription_ids,
+    case when filter is not null then
+      {schema}.filter_verdict(filter, jsonb_build_object('id', e.id, 'type', e.type,
+        'tenant', e.tenant, 'subject', e.subject, 'key', e.key, 'occurred_at', e.occurred_at,
+        'data', e.data, 'headers', coalesce(e.headers, '{}'))) end
+  from {schema}.event e
+  join {schema}.fanout f on f.seq = e.seq and f.seq > after and f.seq <= up_to
+    and f.occurred_at >= since and f.occurred_at < until
+  where e.seq > after and e.seq <= up_to and e.occurred_at >= since and e.occurred_at < until
+    and e.type = any(types) and (of_tenant is null or e.tenant = of_tenant)
+    and not f.skipped and e.headers -> 'postrider-erased' is null
+$$;
+
+-- Returns whether a lane's jobs wait for an operator, or for the retry of an earlier job.
+create or replace function {schema}.is_stuck(lane_id bigint, at timestamptz) returns boolean
+  language plpgsql stable set enable_seqscan = off set jit = off as $$
+begin
+  return exists (select from {schema}.lane l where l.id = $1 and l.held is not null) or coalesce((
+    select j.state = 'pending' and j.attempt > 0 and j.due_at > $2 from {schema}.job j
+    where j.lane_id = $1 and j.place is not null order by j.place, j.id limit 1), false);
+end
+$$;
+
+-- Returns an object from subscription id to the last of its live jobs that count towards no backlog
+-- limit. While a consumer works its way through a replay, that is all of them. Otherwise their number
+-- can only shrink, so a consumer that stops or falls behind again causes refusals as usual.
+create or replace function {schema}.excuse_backlogs() returns jsonb
+  language plpgsql set enable_seqscan = off set jit = off as $$
+declare
+  r record;
+  live record;
+  last_ids jsonb := '{}';
+begin
+  for r in
+    select o.id, o.subscription_id, w.jobs, case
+        when w.jobs <> greatest(o.unstarted, 0) or o.is_backfill and num_nonnulls(o.finished_at, o.paused_at) = 0
+        then 2000000 else o.excused end as excused
+    from {schema}.replay o join {schema}.subscription s on s.id = o.subscription_id
+    cross join lateral (select count(*) from {schema}.job j
+      where j.subscription_id = s.id and j.origin = 'replay' and j.attempt = 0) w(jobs)
+    -- Without lanes, live jobs overtake those of any replay but a backfill.
+    where (o.is_backfill or s.lane_by is not null)
+      and (o.finished_at is null or o.unstarted <> 0 or o.excused <> 0)
+    order by 4
+  loop
+    select count(*) as jobs, max(j.id) as last_id into live from (
+      select j.id from {schema}.job j where j.subscription_id = r.subscription_id and j.origin = 'fanout'
+      order by j.id limit r.excused) j;
+    last_ids := last_ids || jsonb_build_object(r.subscription_id, live.last_id);
+    update {schema}.replay o set excused = live.jobs, unstarted = r.jobs
+      where o.id = (select l.id from {schema}.replay l where l.id = r.id for no key update skip locked);
+  end loop;
+  return last_ids;
+end
+$$;

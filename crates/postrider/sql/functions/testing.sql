@@ -1,0 +1,78 @@
+-- Helpers for the tests of applications. Those that change anything work only in a test database.
+
+-- Returns all events that the caller sees, oldest first, as `postrider tail` prints them.
+create or replace function {schema}.recorded() returns jsonb
+  language sql stable set search_path = pg_catalog, pg_temp as $$
+  select coalesce(jsonb_agg(jsonb_build_object(
+      'id', e.id, 'seq', e.seq, 'type', e.type, 'subject', e.subject, 'key', e.key, 'tenant', e.tenant,
+      'occurred_at', e.occurred_at, 'headers', coalesce(e.headers::jsonb, '{}'))
+    || case when e.body is null then jsonb_build_object('data', e.data)
+       else jsonb_build_object('body', encode(e.body, 'hex'), 'content_type', e.content_type) end
+    order by e.seq), '[]')
+  from {schema}.event e
+$$;
+
+-- Returns the application's jobs that the caller sees, finished or not, oldest first.
+create or replace function {schema}.enqueued() returns jsonb
+  language sql stable set search_path = pg_catalog, pg_temp as $$
+  select coalesce(jsonb_agg(jsonb_build_object(
+      'id', j.id, 'kind', s.name, 'arguments', j.arguments, 'tenant', j.tenant, 'key', j.key,
+      'state', j.state, 'due_at', j.due_at, 'output', j.output) order by j.id), '[]')
+  from (
+    select w.id, w.subscription_id, w.arguments, w.tenant, w.key, w.state, w.due_at, null::jsonb as output
+    from {schema}.job w
+    union all
+    select h.id, h.subscription_id, h.arguments, h.tenant, h.key, h.state, null, h.output
+    from {schema}.job_history h) j
+  join {schema}.subscription s on s.id = j.subscription_id
+  where s.source = 'enqueue' and not {schema}.is_own(s.name)
+$$;
+
+-- Refuses a database unless a word of its name is `test`, or the test kit has made it.
+create or replace function {schema}.require_test_database() returns void
+  language plpgsql set search_path = pg_catalog, pg_temp as $$
+begin
+  if current_database() !~* '(^|[^a-z])test(s|ing)?([^a-z]|$)|^t_[0-9a-f]{16}$' then
+    perform {schema}.refuse('PR002', 'database', format('%I is not a test database', current_database()),
+      'Use a database with the word "test" in its name, such as shop_test.');
+  end if;
+end
+$$;
+
+-- Lets time pass for waiting work, by moving its times back. Later delays thus count from now, which
+-- a clock that runs ahead could not offer.
+create or replace function {schema}.advance_time(span interval) returns void
+  language plpgsql set search_path = pg_catalog, pg_temp as $$
+begin
+  perform {schema}.require_test_database();
+  if span is null or span < interval '0' or span > interval '3650 days' then
+    perform {schema}.refuse('PR002', 'span', 'span: must be between zero and ten years');
+  end if;
+  update {schema}.job set due_at = due_at - span, created_at = created_at - span;
+  update {schema}.lane set next_due_at = next_due_at - span, served_at = served_at - span,
+    token_at = token_at - span, bucket_full_at = bucket_full_at - span, held_until = held_until - span;
+  update {schema}.lane_call set due_at = due_at - span;
+  update {schema}.unique_key set enqueued_at = enqueued_at - span, kept_until = kept_until - span;
+  update {schema}.fanout_failure set retry_at = retry_at - span;
+  update {schema}.periodic set next_due_at = next_due_at - span;
+  -- A tick can now come again.
+  delete from {schema}.periodic_tick;
+end
+$$;
+
+-- Deletes all events and jobs, and what remembers them. Declarations stay, except for periodic jobs,
+-- whose next tick is part of the work.
+create or replace function {schema}.clear_work() returns void
+  language plpgsql set search_path = pg_catalog, pg_temp as $$
+declare
+  name text;
+begin
+  perform {schema}.require_test_database();
+  foreach name in array array['owed', 'fanout_failure', 'fanout', 'endpoint_fanout', 'replay_job', 'replay',
+    'job', 'job_history', 'job_attempt', 'lease', 'lane_call', 'lane', 'unique_key', 'record_key',
+    'request_key', 'inbox', 'periodic', 'alert', 'event']
+  loop
+    execute format('delete from %s.%I', {schema_literal}, name);
+  end loop;
+end
+$$;

@@ -1,0 +1,20 @@
+-- Whether subscriptions and job kinds have nothing that runs or could start now. It is one statement,
+-- so that work cannot slip from a place not yet read to one already read. For tests: it uses no bounds.
+-- $1 names, $2 whether owed events count, $3 clock shift in microseconds. Always one row.
+with own as materialized (
+  select s.id, s.paused_at is null and q.paused_at is null as is_active, s.lane_by is not null as has_lanes,
+    now() + $3 * interval '1 microsecond' as now
+  from {schema}.subscription s left join {schema}.queue q on q.name = s.queue collate "C"
+  where s.name = any($1) and s.deleted_at is null
+)
+select not ($2 and exists (
+    select from {schema}.owed o where not exists (select from {schema}.fanout_failure f where f.seq = o.seq)))
+  and not exists (
+    select from own s
+    where exists (select from {schema}.job j where j.subscription_id = s.id and (j.state = 'running'
+        or s.is_active and not s.has_lanes and j.due_at <= s.now))
+      or exists (select from {schema}.lane l where l.subscription_id = s.id
+        and (l.running <> '{}' or s.is_active and l.turn_at <= s.now))
+      or s.is_active and exists (select from {schema}.lane_call c where c.subscription_id = s.id and c.due_at <= s.now)
+      or $2 and exists (select from {schema}.replay r where r.subscription_id = s.id
+        and r.finished_at is null and r.paused_at is null)) as is_idle

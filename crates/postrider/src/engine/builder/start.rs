@@ -1,0 +1,197 @@
+//! Starts the engine that a builder describes.
+//!
+//! An unworkable configuration fails here, before any loop runs. A started engine has a current
+//! schema, stored declarations and a sufficiently large pool.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use postrider_core::{SinkKind, Subscription};
+
+use super::EngineBuilder;
+use crate::connect::Pooling;
+use crate::engine::consume::Handler;
+use crate::engine::lifecycle::{self, Handle, Parts};
+use crate::engine::session::{Config, Declared};
+use crate::store::Store;
+use crate::{Error, ErrorKind, Recorder, admin, migrate};
+
+/// The warning for a database that is behind a pooler in transaction mode.
+const POOLED: &str = "connected through a pooler in transaction mode, so events are found by \
+    polling; set session_database (--session-url) to a direct connection, or set poll_only \
+    (--poll-only)";
+
+/// How long startup waits for a server that has no free connections.
+const START_WAIT: Duration = Duration::from_secs(5 * 60);
+
+impl EngineBuilder {
+    /// Validates the configuration, declares types and subscriptions, and starts the loops.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Configuration`] for an unworkable setup, such as two handlers for one
+    /// subscription or too small a pool; [`ErrorKind::Schema`] for a missing or incompatible
+    /// schema; [`ErrorKind::Unreachable`] if the database does not respond.
+    pub async fn start(self) -> Result<Handle, Error> {
+        lifecycle::start(self.prepare().await?).await
+    }
+
+    /// Does what [`EngineBuilder::start`] does, but starts nothing. Use this in a deployment, so
+    /// that events can be recorded and jobs enqueued before the first engine runs.
+    ///
+    /// # Errors
+    /// See [`EngineBuilder::start`].
+    pub async fn declare_only(self) -> Result<(), Error> {
+        self.prepare().await.map(drop)
+    }
+
+    async fn prepare(mut self) -> Result<Parts, Error> {
+        if let Some(problem) = self.problem.take() {
+            return Err(problem);
+        }
+        self.check_subscriptions()?;
+        let function_slots = self.check_pool()?;
+        self.check_schema().await?;
+        // One connection is reserved for the heartbeat.
+        let shared = self.database.clone().pool_size(self.database.pool_size_max() - 1);
+        let mut store = Store::new(&shared, &self.schema)?.with_keys(self.keys.clone());
+        if self.poll_only || self.sessions.is_some() {
+            store = store.unnamed_statements();
+        }
+        store.check_privileges("engine").await?;
+        store.check_not_moved().await?;
+        let master_key_ids = self.check_master_keys(&store).await?;
+        let recorder = Arc::new(Recorder::new(&self.schema));
+        let declare = |(subscription, handler): (Subscription, Handler)| Declared {
+            subscription,
+            holds_connection: handler.holds_connection(),
+            consumer: handler.consumer(&store, &recorder),
+        };
+        let deliveries = self.add_webhooks(&store).await?;
+        let has_deliveries = deliveries.is_some();
+        let own = self.subscriptions.into_iter().map(declare).chain(deliveries);
+        let own: Vec<Declared> = own.collect();
+        let subscriptions: Vec<_> = own.iter().map(|own| own.subscription.clone()).collect();
+        let declared =
+            store.declare_from(&self.types, &subscriptions, &self.backfills, None).await?;
+        for (name, glob) in &declared.unmatched {
+            tracing::warn!(subscription = name, glob, "a glob matches no declared type");
+        }
+        for periodic in &self.periodic {
+            admin::periodic::declare(&store, periodic).await?;
+        }
+        let config = Config {
+            declared: own,
+            sinks: self.sinks,
+            function_slots,
+            queues: self.queues,
+            name: self.name.unwrap_or_else(process_name),
+            master_key_ids,
+            runs_relay: self.relay.is_some(),
+            poll: self.poll,
+            drain_limit: self.drain_limit,
+        };
+        Ok(Parts {
+            store,
+            direct: self.sessions.unwrap_or(self.database.clone()).marked_as(&self.database),
+            config,
+            relay: self.relay,
+            maintains: self.maintains,
+            listens: !self.poll_only,
+            lease: self.lease,
+            waiters_max: self.waiters_max,
+            delivery_kind: declared.subscription_ids.last().copied().filter(|_| has_deliveries),
+        })
+    }
+
+    /// Adds the handler for alerts, and returns the consumer of deliveries to endpoints, if any.
+    #[cfg(feature = "webhook")]
+    async fn add_webhooks(&mut self, store: &Store) -> Result<Option<Declared>, Error> {
+        use crate::engine::consume::alert;
+        use crate::engine::consume::webhook::Deliverer;
+        use crate::webhook;
+        let Some(webhooks) = self.webhooks.take() else { return Ok(None) };
+        if let Some(listener) = webhooks.listener.clone() {
+            let handler = alert::handler(webhooks.clone(), listener);
+            self.subscriptions.push((alert::kind().into_subscription(), handler));
+        }
+        if webhooks.keys.is_none() {
+            return Ok(None);
+        }
+        store.restore_endpoints().await?;
+        let slots = *self.queues.entry(webhook::QUEUE.to_owned()).or_insert(webhook::SLOTS_DEFAULT);
+        let consumer = Arc::new(Deliverer::new(store.clone(), webhooks, slots));
+        let subscription = webhook::policy::kind().into_subscription();
+        Ok(Some(Declared { subscription, consumer, holds_connection: false }))
+    }
+
+    #[cfg(not(feature = "webhook"))]
+    async fn add_webhooks(&mut self, _: &Store) -> Result<Option<Declared>, Error> {
+        Ok(None)
+    }
+
+    fn check_subscriptions(&self) -> Result<(), Error> {
+        let mut names = std::collections::HashSet::new();
+        for (subscription, _) in &self.subscriptions {
+            subscription.check()?;
+            admin::reserved::reject("name", &subscription.name)?;
+            if subscription.sink != SinkKind::Handler {
+                let message =
+                    format!("`{}` has a handler, so its sink must be `handler`", subscription.name);
+                return Err(Error::new(ErrorKind::Configuration, message).with_field("sink"));
+            }
+            if !names.insert(&subscription.name) {
+                let message = format!("two handlers for the subscription `{}`", subscription.name);
+                return Err(Error::new(ErrorKind::Configuration, message));
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks the schema version and detects a pooler.
+    pub(super) async fn check_schema(&mut self) -> Result<(), Error> {
+        let mut client = self.database.clone().full_wait(START_WAIT).connect_when_free().await?;
+        if self.migrate {
+            let steps = migrate::apply(&mut client, &self.schema).await?;
+            if !steps.is_empty() {
+                tracing::info!(?steps, schema = self.schema.name(), "migrated");
+            }
+        }
+        self.database.in_time(migrate::require_current(&client, &self.schema)).await?;
+        if !self.poll_only {
+            let (direct, client) = match &self.sessions {
+                Some(sessions) => (sessions, sessions.connect_when_free().await?),
+                None => (&self.database, client),
+            };
+            let (pooling, place) = (direct.pooling(&client).await?, direct.place());
+            self.poll_only = match pooling {
+                Pooling::Session => false,
+                Pooling::Transaction => {
+                    tracing::warn!(place, "{POOLED}");
+                    true
+                }
+                Pooling::Statement => {
+                    let message = format!("the pooler at {place} does not allow transactions");
+                    return Err(Error::new(ErrorKind::Configuration, message).with_hint(
+                        "set its pool_mode to transaction, or connect directly to the server",
+                    ));
+                }
+            };
+        }
+        if let Some(relay) = &mut self.relay {
+            relay.uses_sessions = !self.poll_only;
+        }
+        Ok(())
+    }
+}
+
+/// The default name of this process: host and process id.
+fn process_name() -> String {
+    let host = std::env::var("HOSTNAME")
+        .ok()
+        .filter(|name| !name.trim().is_empty())
+        .or_else(|| std::fs::read_to_string("/etc/hostname").ok())
+        .map(|name| name.trim().to_owned())
+        .filter(|name| !name.is_empty())
+        .unwrap_or_else(|| "localhost".to_owned());
+    format!("{host}:{}", std::process::id())
+}

@@ -1,0 +1,300 @@
+//! Limits on the number of jobs that a process runs at once.
+//!
+//! A [`Capacity`] belongs to one queue's handlers or to one subscription's sink. It also draws on
+//! the [`QueueSlots`] of its queue, so handlers and sinks share the process's part of a global
+//! limit.
+//!
+//! A slot is taken before its job is claimed and released when the job is settled. Neither limit is
+//! ever exceeded.
+
+use std::collections::HashMap;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use super::prefetch::Prefetch;
+
+/// No limit: more than a process ever runs.
+const UNLIMITED: usize = u32::MAX as usize;
+
+/// A limit and the number of slots in use.
+#[derive(Debug)]
+struct Slots {
+    /// The limit (upper half) and the slots in use (lower half), packed so that taking a slot
+    /// cannot race with a change of the limit.
+    state: AtomicU64,
+}
+
+/// Splits the state into the limit and the slots in use.
+fn parts(state: u64) -> (usize, usize) {
+    let half = |half: u64| usize::try_from(half & u64::from(u32::MAX)).unwrap_or(UNLIMITED);
+    (half(state >> 32), half(state))
+}
+
+fn joined(limit: usize, taken: usize) -> u64 {
+    let half = |half: usize| u64::from(u32::try_from(half).unwrap_or(u32::MAX));
+    half(limit) << 32 | half(taken)
+}
+
+impl Slots {
+    fn new(limit: usize) -> Self {
+        Self { state: AtomicU64::new(joined(limit, 0)) }
+    }
+
+    /// The limit and the slots in use.
+    fn load(&self) -> (usize, usize) {
+        parts(self.state.load(Ordering::Acquire))
+    }
+
+    fn free(&self) -> usize {
+        let (limit, taken) = self.load();
+        limit.saturating_sub(taken)
+    }
+
+    /// Takes `share(free)` slots and returns that number.
+    fn take_of(&self, share: impl Fn(usize) -> usize) -> usize {
+        let mut got = 0;
+        // The closure may rerun; `got` comes from the run whose result is stored.
+        let taking = |state: u64| {
+            let (limit, taken) = parts(state);
+            got = share(limit.saturating_sub(taken));
+            Some(joined(limit, taken + got))
+        };
+        let _ = self.state.fetch_update(Ordering::AcqRel, Ordering::Acquire, taking);
+        got
+    }
+
+    fn release(&self, slots: usize) {
+        let giving = |state: u64| {
+            let (limit, taken) = parts(state);
+            Some(joined(limit, taken.saturating_sub(slots)))
+        };
+        let _ = self.state.fetch_update(Ordering::AcqRel, Ordering::Acquire, giving);
+    }
+
+    /// Sets the limit. Returns the slots in use, which may exceed the new limit.
+    fn set_limit(&self, limit: usize) -> usize {
+        let change = |state| Some(joined(limit, parts(state).1));
+        let before = self.state.fetch_update(Ordering::AcqRel, Ordering::Acquire, change);
+        parts(before.unwrap_or_else(|state| state)).1
+    }
+}
+
+/// A process's slots in one queue, shared by handlers and sinks. Without a global limit, slots are
+/// only counted.
+#[derive(Debug)]
+pub(crate) struct QueueSlots {
+    slots: Slots,
+    has_limit: AtomicBool,
+}
+
+impl Default for QueueSlots {
+    fn default() -> Self {
+        Self { slots: Slots::new(UNLIMITED), has_limit: AtomicBool::new(false) }
+    }
+}
+
+impl QueueSlots {
+    /// Starts with no slots, until the process's share is known.
+    fn unknown() -> Self {
+        Self { slots: Slots::new(0), ..Self::default() }
+    }
+
+    /// Sets the number of slots; `None` means unlimited. Returns the slots in use.
+    pub(crate) fn set(&self, slots: Option<usize>) -> usize {
+        self.slots.set_limit(slots.unwrap_or(UNLIMITED))
+    }
+
+    /// Records whether the queue has a global limit.
+    pub(crate) fn set_has_limit(&self, has_limit: bool) {
+        self.has_limit.store(has_limit, Ordering::Release);
+    }
+
+    /// Returns the slots in use. A bounded queue grants no more until the next [`Self::set`].
+    pub(crate) fn freeze(&self) -> usize {
+        if self.is_bounded() { self.set(Some(0)) } else { self.slots.load().1 }
+    }
+
+    /// Whether the queue is limited or paused.
+    fn is_bounded(&self) -> bool {
+        self.slots.load().0 < UNLIMITED
+    }
+}
+
+/// The queues that a process serves.
+#[derive(Debug, Default)]
+pub(crate) struct Queues {
+    by_name: HashMap<Arc<str>, Arc<QueueSlots>>,
+}
+
+impl Queues {
+    /// The slots of a queue. A new queue has none until its share is known.
+    pub(crate) fn of(&mut self, name: &str) -> Arc<QueueSlots> {
+        Arc::clone(self.by_name.entry(name.into()).or_insert_with(|| QueueSlots::unknown().into()))
+    }
+
+    /// The names and slots of all queues.
+    pub(crate) fn all(&self) -> (Vec<Arc<str>>, Vec<Arc<QueueSlots>>) {
+        self.by_name.iter().map(|(name, slots)| (Arc::clone(name), Arc::clone(slots))).unzip()
+    }
+
+    /// The queues that no handler or sink uses any more.
+    pub(crate) fn unused(&self) -> Vec<Arc<str>> {
+        let unused = self.by_name.iter().filter(|(_, slots)| Arc::strong_count(slots) == 1);
+        unused.map(|(name, _)| Arc::clone(name)).collect()
+    }
+
+    pub(crate) fn forget(&mut self, names: &[Arc<str>]) {
+        self.by_name.retain(|name, _| !names.contains(name));
+    }
+}
+
+/// The slots available to a queue's handlers or to a subscription's sink.
+#[derive(Debug)]
+pub(crate) struct Capacity {
+    own: Slots,
+    queue: Arc<QueueSlots>,
+    /// Whether the last claim found nothing that was due.
+    is_drained: AtomicBool,
+    prefetch: Mutex<Prefetch>,
+}
+
+/// Slots in use, which are released when this is dropped.
+#[derive(Debug)]
+pub(crate) struct Reserved {
+    capacity: Arc<Capacity>,
+    count: usize,
+}
+
+impl Reserved {
+    pub(crate) fn count(&self) -> usize {
+        self.count
+    }
+
+    /// Whether the queue has a global limit.
+    pub(crate) fn is_shared(&self) -> bool {
+        self.capacity.queue.has_limit.load(Ordering::Acquire)
+    }
+}
+
+impl Drop for Reserved {
+    fn drop(&mut self) {
+        self.capacity.own.release(self.count);
+        self.capacity.queue.slots.release(self.count);
+    }
+}
+
+impl Capacity {
+    pub(crate) fn new(limit: usize, queue: Arc<QueueSlots>) -> Arc<Self> {
+        let (is_drained, prefetch) = Default::default();
+        Arc::new(Self { own: Slots::new(limit), queue, is_drained, prefetch })
+    }
+
+    /// Takes up to `most` of the free slots.
+    pub(super) fn reserve(self: &Arc<Self>, most: usize) -> Reserved {
+        let most = most.min(self.queue.slots.free());
+        let got = self.own.take_of(|free| free.min(most));
+        let count = self.queue.slots.take_of(|free| free.min(got));
+        self.own.release(got - count);
+        Reserved { capacity: Arc::clone(self), count }
+    }
+
+    /// Takes the slot of a claimed job, in exchange for a reservation that is about to be dropped.
+    pub(super) fn occupy(self: &Arc<Self>) -> Reserved {
+        self.own.take_of(|_| 1);
+        self.queue.slots.take_of(|_| 1);
+        Reserved { capacity: Arc::clone(self), count: 1 }
+    }
+
+    /// How deep the claims for these slots prefetch.
+    pub(crate) fn prefetch(&self) -> MutexGuard<'_, Prefetch> {
+        // A panic cannot leave the value inconsistent.
+        self.prefetch.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The number of free slots.
+    pub(crate) fn free(&self) -> usize {
+        self.own.free().min(self.queue.slots.free())
+    }
+
+    /// The number of slots in use.
+    pub(crate) fn in_use(&self) -> usize {
+        self.own.load().1
+    }
+
+    /// The number of slots, free or not.
+    pub(crate) fn limit(&self) -> usize {
+        self.own.load().0.min(self.queue.slots.load().0)
+    }
+
+    /// Whether at least half of the slots are free.
+    pub(crate) fn is_half_free(&self) -> bool {
+        self.free() * 2 >= self.limit()
+    }
+
+    /// Whether this capacity draws on `queue`.
+    pub(crate) fn is_in(&self, queue: &Arc<QueueSlots>) -> bool {
+        Arc::ptr_eq(&self.queue, queue)
+    }
+
+    /// Identifies the queue if it is limited or paused.
+    pub(super) fn bounded_queue(&self) -> Option<usize> {
+        self.queue.is_bounded().then(|| Arc::as_ptr(&self.queue).addr())
+    }
+
+    /// Notes whether the last claim found nothing that was due.
+    pub(crate) fn set_drained(&self, is_drained: bool) {
+        self.is_drained.store(is_drained, Ordering::Release);
+    }
+
+    /// Whether the last claim found nothing that was due.
+    pub(super) fn is_drained(&self) -> bool {
+        self.is_drained.load(Ordering::Acquire)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn capacity_is_reserved_up_to_the_limit_and_given_back() {
+        let capacity = Capacity::new(5, Arc::default());
+        let reserved = [3, 3, 3].map(|most| capacity.reserve(most));
+        assert_eq!(reserved.each_ref().map(Reserved::count), [3, 2, 0]);
+        let job = capacity.occupy();
+        assert!(capacity.free() == 0 && !capacity.is_half_free());
+        drop(reserved);
+        assert_eq!((capacity.free(), capacity.in_use()), (4, job.count()));
+    }
+
+    #[test]
+    fn the_capacities_of_a_queue_share_its_slots() {
+        let mut queues = Queues::default();
+        let queue = queues.of("mail");
+        let (handlers, sink) =
+            (Capacity::new(50, queues.of("mail")), Capacity::new(10, Arc::clone(&queue)));
+        assert_eq!((handlers.free(), sink.reserve(99).count()), (0, 0), "nothing is known yet");
+        queue.set(None);
+        let (handling, sending) = (handlers.reserve(4), sink.reserve(99));
+        assert_eq!((handling.count(), sending.count()), (4, 10), "without a limit");
+        assert_eq!(queue.set(Some(15)), 14, "what is taken says how much this process needs");
+        assert_eq!((handlers.reserve(9).count(), sink.free()), (1, 0));
+        drop(sending);
+        assert_eq!(sink.reserve(99).count(), 10, "its own limit holds, too");
+        queue.set(Some(2));
+        assert_eq!((sink.free(), handlers.free()), (0, 0), "more are taken than there are");
+        drop(handling);
+        assert_eq!((sink.free(), handlers.free()), (2, 2));
+    }
+
+    #[test]
+    fn a_queue_in_which_nobody_has_capacity_is_forgotten() {
+        let mut queues = Queues::default();
+        let kept = Capacity::new(1, queues.of("kept"));
+        drop(queues.of("left"));
+        let unused = queues.unused();
+        assert_eq!(unused, [Arc::from("left")]);
+        queues.forget(&unused);
+        assert!(queues.unused().is_empty() && kept.is_in(&queues.of("kept")));
+    }
+}

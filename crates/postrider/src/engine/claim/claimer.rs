@@ -1,0 +1,62 @@
+//! One claim: the statement, its scan bounds, and the reading of its jobs.
+//!
+//! After an error the claim may have committed anyway, so the caller must return whatever its
+//! session holds under an unknown token.
+
+use std::time::Duration;
+
+use tokio::time::Instant;
+use tokio_postgres::Row;
+
+use crate::Error;
+use crate::model::scan_bounds::{CALL, SLACK, ScanBounds, TURN};
+use crate::store::{ClaimRequest, Claimed, Store};
+
+/// The retry delay for lane calls that could not be drained yet.
+const CALL_AGAIN: Duration = Duration::from_millis(5);
+/// The shortest wait for a lane's turn.
+const TURN_WAIT_MIN: Duration = Duration::from_millis(1);
+
+/// The result of a claim.
+pub(crate) struct Claim {
+    /// The jobs, all of one subscription, in execution order.
+    pub(crate) jobs: Vec<Claimed>,
+    /// When more jobs may be due without a notification: zero, later, or `Duration::MAX`.
+    pub(crate) again_in: Duration,
+    /// How many of the ordered lanes had further due jobs.
+    pub(crate) lanes_with_more: usize,
+    /// The rows of [`ClaimRequest::first`].
+    #[cfg_attr(not(feature = "webhook"), allow(dead_code, reason = "only webhooks read them"))]
+    pub(crate) first: Vec<Row>,
+}
+
+/// Claims and reads jobs, and advances `known`.
+pub(crate) async fn claim(
+    store: &Store,
+    known: &ScanBounds,
+    request: &ClaimRequest<'_>,
+) -> Result<Claim, Error> {
+    let mut bounds = known.of(request.scope);
+    let (from, sent_at) = (bounds.next(), Instant::now());
+    let answer = store.claim(request, &from).await.inspect_err(|_| known.forget())?;
+    let first_due_at = answer.taken.as_ref().and_then(|taken| taken.first_due_at);
+    let jobs = store.read_taken(request.session, answer.taken, request.bytes_max).await?;
+    let (lanes, took) = (answer.lanes, sent_at.elapsed());
+    // Under a backlog, jobs that commit out of order can wait for a full scan.
+    let has_backlog = request.is_repeated && jobs.len() >= request.most;
+    let slack = if has_backlog { Duration::ZERO } else { SLACK };
+    let head = jobs.first().zip(first_due_at).map(|(job, at)| (job.priority, at - slack));
+    bounds.record_scan(from, took, head);
+    for (bound, reached) in [(TURN, lanes.turn_at), (CALL, lanes.first_call_at)] {
+        bounds.record_scan(from, took, reached.map(|at| (bound, at - SLACK)));
+    }
+    known.keep(request.scope, bounds);
+    let turn = |us: i64| Duration::from_micros(us.max(0).unsigned_abs()).max(TURN_WAIT_MIN);
+    let waits = [
+        (!jobs.is_empty() || lanes.lanes > 0).then_some(Duration::ZERO),
+        (lanes.left_alone > 0).then_some(CALL_AGAIN),
+        lanes.next_turn_us.map(turn),
+    ];
+    let again_in = waits.into_iter().flatten().fold(bounds.rest_after(&from), Duration::min);
+    Ok(Claim { jobs, again_in, lanes_with_more: lanes.more, first: answer.first })
+}

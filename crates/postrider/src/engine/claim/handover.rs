@@ -1,0 +1,228 @@
+//! Passes jobs from a fan-out directly to the handlers of the same process.
+//!
+//! If the local worker is idle, the fan-out of a single event inserts its jobs as already running,
+//! under a lease of the local session. That saves a wake-up and a claim between an event's commit
+//! and its handler. Only queues whose last claim found nothing take part, so no older job is
+//! overtaken. The fan-out to webhook endpoints makes an ordinary claim in its transaction instead.
+//!
+//! Slots are reserved before the fan-out. A lost response is recovered from like a lost claim.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use tokio::sync::OwnedRwLockReadGuard;
+use uuid::Uuid;
+
+use super::capacity::{Capacity, Reserved};
+use super::holdings::Holdings;
+use super::taker::Takers;
+use crate::store::Claimed;
+
+/// The maximum number of jobs that one fan-out starts. Larger numbers are claimed just as
+/// efficiently.
+const START_MAX: usize = 64;
+
+/// Where the fan-outs of a process find its worker.
+#[derive(Default)]
+pub(crate) struct Handover(Mutex<Option<Arc<Recipient>>>);
+
+/// The worker that currently accepts jobs.
+struct Recipient {
+    holdings: Arc<Holdings>,
+    takers: Takers,
+    /// The capacities of the takers, each with the subscriptions that share it.
+    queues: Vec<(Arc<Capacity>, Vec<i32>)>,
+}
+
+impl Handover {
+    /// Lets fan-outs start the jobs of `takers`.
+    pub(crate) fn open(&self, holdings: Arc<Holdings>, takers: Takers) {
+        let mut queues: Vec<(Arc<Capacity>, Vec<i32>)> = Vec::new();
+        for (id, taker) in &takers {
+            match queues.iter_mut().find(|(known, _)| Arc::ptr_eq(known, taker.capacity())) {
+                Some((_, subscriptions)) => subscriptions.push(*id),
+                None => queues.push((Arc::clone(taker.capacity()), vec![*id])),
+            }
+        }
+        *self.recipient() = Some(Arc::new(Recipient { holdings, takers, queues }));
+    }
+
+    /// Makes no more offers until it is opened again.
+    pub(crate) fn close(&self) {
+        *self.recipient() = None;
+    }
+
+    /// The session of the worker that accepts jobs.
+    pub(crate) fn session(&self) -> Option<Uuid> {
+        self.recipient().as_ref().map(|recipient| recipient.holdings.session)
+    }
+
+    /// Reserves slots for the jobs of one event, in the queues that are waiting for jobs. `None`
+    /// unless each queue has room for an event that matches every subscription.
+    pub(crate) fn offer(&self) -> Option<Offer> {
+        self.offer_of(|capacity, _| capacity.is_drained())
+    }
+
+    /// Reserves slots for a claim from `subscription` if a quarter of its queue's slots are free.
+    /// An idle worker reserves half of them whenever it looks for jobs.
+    #[cfg(feature = "webhook")]
+    pub(crate) fn offer_to_claim(&self, subscription: i32) -> Option<Offer> {
+        let mut offer = self.offer_of(|capacity, served| {
+            served.contains(&subscription) && capacity.free() * 4 >= capacity.limit()
+        })?;
+        offer.subscriptions = vec![subscription];
+        Some(offer)
+    }
+
+    fn offer_of(&self, takes_part: impl Fn(&Capacity, &[i32]) -> bool) -> Option<Offer> {
+        let recipient = self.recipient().clone()?;
+        let admitted = recipient.holdings.admit()?;
+        let (mut reserved, mut subscriptions) = (Vec::new(), Vec::new());
+        for (capacity, served) in &recipient.queues {
+            // The other half stays available, so that a hung fan-out cannot block claims.
+            let most = if takes_part(capacity, served) { capacity.free() / 2 } else { 0 };
+            let slots = capacity.reserve(most.min(START_MAX));
+            if slots.count() > 0 {
+                reserved.push(slots);
+                subscriptions.extend(served);
+            }
+        }
+        let has_room = reserved.iter().map(Reserved::count).min()? >= subscriptions.len();
+        has_room.then(|| Offer { recipient, subscriptions, reserved, is_answered: false, admitted })
+    }
+
+    fn recipient(&self) -> MutexGuard<'_, Option<Arc<Recipient>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Slots for the jobs that a fan-out may start. An offer that is dropped without
+/// [`Offer::hand_over`] counts as a lost response.
+pub(crate) struct Offer {
+    recipient: Arc<Recipient>,
+    subscriptions: Vec<i32>,
+    reserved: Vec<Reserved>,
+    is_answered: bool,
+    #[expect(dead_code, reason = "held until the offer is dropped")]
+    admitted: OwnedRwLockReadGuard<()>,
+}
+
+impl Offer {
+    /// The session under which to start jobs.
+    pub(crate) fn session(&self) -> Uuid {
+        self.recipient.holdings.session
+    }
+
+    /// The subscriptions whose jobs may start.
+    pub(crate) fn subscriptions(&self) -> Vec<i32> {
+        self.subscriptions.clone()
+    }
+
+    /// Passes the started jobs, if any, to their consumers and releases the unused slots.
+    pub(crate) fn hand_over(mut self, started: Vec<Claimed>) {
+        let Recipient { holdings, takers, .. } = &*self.recipient;
+        holdings.hand_out(started, takers, std::mem::take(&mut self.reserved));
+        self.is_answered = true;
+    }
+
+    /// Runs `first`, claims in lanes in the same transaction, and hands the jobs over. Returns the
+    /// rows of `first`, and whether more jobs may be due.
+    #[cfg(feature = "webhook")]
+    pub(crate) async fn claim_after(
+        self,
+        first: crate::store::Call<'_>,
+    ) -> Result<(Vec<tokio_postgres::Row>, bool), crate::Error> {
+        use crate::model::scan_bounds::Scope;
+        use crate::store::ClaimRequest;
+        let Holdings { store, session, bounds, .. } = &*self.recipient.holdings;
+        let scope = Scope { subscriptions: &self.subscriptions, in_lanes: true };
+        let request = ClaimRequest::new(*session, scope, self.reserved[0].count());
+        let request = ClaimRequest { first: Some(first), ..request };
+        let claim = super::claimer::claim(store, bounds, &request).await?;
+        drop(request);
+        self.hand_over(claim.jobs);
+        Ok((claim.first, claim.again_in.is_zero()))
+    }
+}
+
+impl Drop for Offer {
+    fn drop(&mut self) {
+        if !self.is_answered {
+            self.recipient.holdings.doubt();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::taker::{Held, Room, Taker};
+    use super::*;
+    use crate::store::Store;
+    use crate::{Database, Schema};
+
+    impl Taker for Arc<Capacity> {
+        fn capacity(&self) -> &Arc<Capacity> {
+            self
+        }
+
+        fn room(&self) -> Room {
+            Room::FreeSlots
+        }
+
+        fn take(&self, _: Vec<Held>) {}
+    }
+
+    fn queue(limit: usize, is_drained: bool) -> Arc<Capacity> {
+        let capacity = Capacity::new(limit, Arc::default());
+        capacity.set_drained(is_drained);
+        capacity
+    }
+
+    /// Opens a handover whose subscriptions, numbered from 1, have these capacities.
+    fn open(capacities: &[&Arc<Capacity>]) -> (Handover, Arc<Holdings>) {
+        let database = Database::new("postgres://nobody@127.0.0.1:1/none").expect("a URL");
+        let store = Store::new(&database, &Schema::default()).expect("nothing is connected yet");
+        let (handover, holdings) = (Handover::default(), Holdings::new(store, Uuid::nil()));
+        let taker = |capacity: &&Arc<Capacity>| Arc::new(Arc::clone(capacity)) as Arc<dyn Taker>;
+        handover.open(Arc::clone(&holdings), (1..).zip(capacities.iter().map(taker)).collect());
+        (handover, holdings)
+    }
+
+    #[test]
+    fn an_offer_takes_half_of_each_waiting_queue_and_gives_back_what_is_not_used() {
+        let (wide, narrow, busy) = (queue(100, true), queue(7, true), queue(9, false));
+        let (handover, holdings) = open(&[&wide, &wide, &narrow, &busy]);
+        let offer = handover.offer().expect("two queues wait");
+        assert_eq!(offer.subscriptions(), [1, 2, 3]);
+        assert_eq!((wide.free(), narrow.free(), busy.free()), (50, 4, 9));
+        assert!(handover.offer().is_none(), "two slots are too few for three subscriptions");
+        offer.hand_over(Vec::new());
+        assert_eq!((wide.free(), narrow.free(), holdings.is_in_doubt()), (100, 7, false));
+        drop(handover.offer());
+        assert_eq!((wide.free(), narrow.free(), holdings.is_in_doubt()), (100, 7, true));
+        handover.close();
+        assert!(handover.offer().is_none());
+    }
+
+    #[tokio::test]
+    async fn a_recovery_waits_for_an_outstanding_offer_and_goes_before_the_next() {
+        let (handover, holdings) = open(&[&queue(100, true)]);
+        let offer = handover.offer().expect("the queue waits");
+        holdings.doubt();
+        holdings.return_lost().await.expect("the database is not asked");
+        offer.hand_over(Vec::new());
+        assert!(holdings.is_in_doubt() && handover.offer().is_none());
+    }
+
+    #[test]
+    #[cfg(feature = "webhook")]
+    fn a_claim_is_offered_slots_beside_the_relay_but_not_of_a_busy_queue() {
+        let (plain, lanes) = (queue(10, true), queue(20, false));
+        let (handover, _) = open(&[&plain, &lanes]);
+        let offers = (handover.offer(), handover.offer_to_claim(2));
+        assert_eq!((plain.free(), lanes.free()), (5, 10));
+        drop(offers);
+        let _running = lanes.reserve(16);
+        assert!(handover.offer_to_claim(2).is_none(), "most slots are in use");
+        assert!(handover.offer_to_claim(3).is_none(), "the worker does not serve it");
+    }
+}

@@ -1,0 +1,89 @@
+//! The settings that operators or newer code can change at runtime: which subscriptions have
+//! lanes, and which queues are paused or globally limited.
+//!
+//! A queue's shares never add up to more than its limit, and each session stays within its share. A
+//! session takes no slots while it reports its usage, so after a failed reload, limited queues
+//! start no jobs until a retry succeeds.
+
+use std::collections::HashSet;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use super::capacity::Queues;
+use super::holdings::Holdings;
+use super::taker::{Room, Takers};
+use crate::Error;
+
+/// The reload interval when no change is notified.
+const REFRESH_EVERY: Duration = Duration::from_secs(5);
+/// The reload interval while shares are being rebalanced or jobs are moving between lanes.
+const REFRESH_SOON: Duration = Duration::from_secs(1);
+
+/// The settings as a session last read them.
+#[derive(Debug, Default)]
+pub(super) struct Rules {
+    pub(super) queues: Queues,
+    /// The subscriptions that have lanes.
+    pub(super) with_lanes: HashSet<i32>,
+    /// When to reload; `None` for at once.
+    pub(super) refresh_at: Option<Instant>,
+    /// Whether the session has served a sink, and must keep that registration current.
+    has_served_sinks: bool,
+}
+
+impl Rules {
+    /// Reloads the settings if that is due.
+    pub(super) async fn refresh(&mut self, of: &Holdings, takers: &Takers) -> Result<(), Error> {
+        if self.refresh_at.is_some_and(|at| at > Instant::now()) {
+            return Ok(());
+        }
+        let is_stable =
+            self.refresh_lanes(of, takers).await? & self.refresh_shares(of, takers).await?;
+        let wait = if is_stable { REFRESH_EVERY } else { REFRESH_SOON };
+        self.refresh_at = Some(Instant::now() + wait);
+        Ok(())
+    }
+
+    /// Reloads which subscriptions have lanes, and moves jobs whose lane definition changed.
+    /// Returns whether all moves are complete.
+    async fn refresh_lanes(&mut self, of: &Holdings, takers: &Takers) -> Result<bool, Error> {
+        let served: Vec<i32> = takers.keys().copied().collect();
+        let with_lanes = of.store.with_lanes(&served).await?;
+        let mut is_stable = true;
+        for (subscription, change) in &with_lanes {
+            if let Some(up_to) = change {
+                is_stable &= of.store.change_lanes(*subscription, *up_to).await?;
+            }
+        }
+        self.with_lanes = with_lanes.into_iter().map(|(id, _)| id).collect();
+        Ok(is_stable)
+    }
+
+    /// Updates the session's shares of limited queues. Returns whether the shares are stable.
+    async fn refresh_shares(&mut self, of: &Holdings, takers: &Takers) -> Result<bool, Error> {
+        let unused = self.queues.unused();
+        if !unused.is_empty() {
+            of.store.leave_queues(of.session, &unused).await?;
+            self.queues.forget(&unused);
+        }
+        let (names, queues) = self.queues.all();
+        // Usage must not grow while it is being reported.
+        let taken = queues.iter().map(|slots| i32::try_from(slots.freeze()).unwrap_or(i32::MAX));
+        let taken: Vec<i32> = taken.collect();
+        // Handlers are registered when the session opens; sinks come and go.
+        let sinks = takers.iter().filter(|(_, taker)| taker.room() != Room::FreeSlots);
+        let sinks: Vec<i32> = sinks.map(|(id, _)| *id).collect();
+        self.has_served_sinks |= !sinks.is_empty();
+        let sinks = self.has_served_sinks.then_some(&sinks[..]);
+        let shares = of.store.queue_shares(of.session, &names, &taken, sinks).await?;
+        let mut is_stable = true;
+        for ((name, slots), taken) in names.iter().zip(queues).zip(taken) {
+            let share = shares.get(&**name);
+            is_stable &= share.is_none_or(|share| i32::try_from(share.slots).unwrap_or(0) >= taken);
+            slots.set_has_limit(share.is_some_and(|share| share.has_limit));
+            slots.set(share.map(|share| share.slots));
+        }
+        Ok(is_stable)
+    }
+}

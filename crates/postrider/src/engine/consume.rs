@@ -1,0 +1,34 @@
+//! From a claimed job to the end of its attempt.
+//!
+//! A [`Consumer`] says how many jobs it takes and reports how they ended: [`handler`], [`pipe`],
+//! [`sink`], [`sql`] and `webhook`. The [`supervisor`] runs every attempt under its timeout, its
+//! cancellation and the session's lease. [`concurrent`] and [`serial`] are the two ways to line
+//! attempts up. One more consumer, [`pull`], runs in its client, so the lease in the database
+//! supervises it.
+
+#[cfg(feature = "webhook")]
+pub(super) mod alert;
+mod concurrent;
+mod consumer;
+mod delivery;
+mod handler;
+mod job;
+pub(super) mod pipe;
+pub(super) mod pull;
+mod serial;
+mod sink;
+mod sinks;
+mod sql;
+mod supervisor;
+mod trace;
+mod transaction;
+#[cfg(feature = "webhook")]
+pub(super) mod webhook;
+
+pub(super) use concurrent::Concurrent;
+pub(super) use consumer::Consumer;
+pub use delivery::Delivery;
+pub(super) use handler::Handler;
+pub use job::Job;
+pub(super) use sinks::Sinks;
+pub(super) use supervisor::{STOP_GRACE, Supervision};

@@ -1,0 +1,105 @@
+//! Gives each job an attempt of its own, as soon as it is claimed.
+//!
+//! The prefetched jobs of an ordered lane follow their head one by one, each after its
+//! predecessor's completion has committed. Anything but a fast success returns them unstarted.
+
+use std::sync::Arc;
+
+use postrider_core::Outcome;
+use tokio::sync::oneshot;
+
+use super::consumer::Consumer;
+use super::supervisor::{Charge, Supervision, Supervisor};
+use crate::engine::claim::{Capacity, Held, Room, Taker};
+use crate::engine::lease::{Phase, Status};
+use crate::engine::settle::{End, Then};
+
+/// Takes a subscription's jobs while its queue has free slots.
+pub(crate) struct Concurrent {
+    supervisor: Arc<Supervisor>,
+    capacity: Arc<Capacity>,
+}
+
+impl Concurrent {
+    pub(crate) fn new(
+        name: &str,
+        consumer: Arc<dyn Consumer>,
+        capacity: Arc<Capacity>,
+        session: Supervision,
+    ) -> Self {
+        let supervisor = Supervisor { name: name.into(), consumer, session, is_serial: false };
+        Self { supervisor: Arc::new(supervisor), capacity }
+    }
+}
+
+impl Taker for Concurrent {
+    fn capacity(&self) -> &Arc<Capacity> {
+        &self.capacity
+    }
+
+    fn room(&self) -> Room {
+        Room::FreeSlots
+    }
+
+    fn take(&self, jobs: Vec<Held>) {
+        for Held { job, prefetched, slot, unsettled } in jobs {
+            let charge = |job, slot| self.supervisor.charge(job, &unsettled, slot);
+            let rest = prefetched.into_iter().map(|job| charge(job, None)).collect();
+            let (supervisor, capacity) = (Arc::clone(&self.supervisor), Arc::clone(&self.capacity));
+            tokio::spawn(run(supervisor, capacity, charge(job, Some(slot)), rest));
+        }
+    }
+}
+
+/// Runs a job, and then the prefetched `rest` in its slot.
+async fn run(
+    supervisor: Arc<Supervisor>,
+    capacity: Arc<Capacity>,
+    mut job: Charge,
+    mut rest: Vec<Charge>,
+) {
+    let status = &supervisor.session.status;
+    loop {
+        let took = tokio::select! {
+            biased;
+            took = supervisor.run(std::slice::from_mut(&mut job)) => took,
+            never = return_unwanted(&supervisor, &mut rest) => match never {},
+        };
+        let is_quick = capacity.prefetch().note(took, job.ending.may_be_settled);
+        let is_done = matches!(job.ending.end, End::Outcome(Outcome::Done(_)));
+        if rest.is_empty() || !is_quick || !is_done {
+            return supervisor.settle(std::iter::once(job).chain(rest));
+        }
+        let (pass_on, passed) = oneshot::channel();
+        rest[0].then = std::mem::replace(&mut job.then, Then::PassOn(pass_on));
+        supervisor.settle([job]);
+        let may_start = |status: &Status| {
+            status.phase == Phase::Working && !Supervisor::holds_back(&rest[0], status)
+        };
+        // A stop does not wait for the database.
+        let is_passed = tokio::select! {
+            passed = passed => passed.is_ok(),
+            () = status.until(|status| status.phase != Phase::Working) => false,
+        };
+        if !is_passed || !status.read(may_start) {
+            return supervisor.settle(rest);
+        }
+        job = rest.remove(0);
+    }
+}
+
+/// Returns prefetched jobs as soon as they are cancelled or the session drains. Never resolves.
+async fn return_unwanted(
+    supervisor: &Supervisor,
+    rest: &mut Vec<Charge>,
+) -> std::convert::Infallible {
+    let status = &supervisor.session.status;
+    let is_unwanted =
+        |job: &Charge, status: &Status| status.phase != Phase::Working || job.is_cancelled(status);
+    while !rest.is_empty() {
+        status.until(|status| rest.iter().any(|job| is_unwanted(job, status))).await;
+        supervisor
+            .settle(rest.extract_if(.., |job| status.read(|status| is_unwanted(job, status))));
+    }
+    std::future::pending().await
+}

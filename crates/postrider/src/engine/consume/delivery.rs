@@ -1,0 +1,94 @@
+//! The value passed to the handler of a subscription.
+//!
+//! An error, panic or timeout ends one attempt. Writes committed together with
+//! [`Delivery::complete`] happen exactly once.
+
+use std::sync::Arc;
+
+use postrider_core::Event;
+use serde_json::value::RawValue;
+
+use super::consumer::Attempt;
+use crate::{Error, JobLease, Recorder, Transaction};
+
+/// An event delivered to a subscription's handler.
+#[derive(Debug, Clone)]
+pub struct Delivery {
+    /// The event.
+    pub event: Event,
+    /// The name of the subscription.
+    pub subscription: Arc<str>,
+    /// The number of this attempt, 1 for the first.
+    pub attempt: i32,
+    /// Whether this is a replay or a manual redelivery.
+    pub is_replay: bool,
+    /// The job and the token under which it is held.
+    pub lease: JobLease,
+    pub(super) replay_id: Option<i64>,
+    pub(super) recorder: Arc<Recorder>,
+    pub(super) running: Arc<Attempt>,
+}
+
+impl Delivery {
+    /// Returns the id of the replay that this delivery belongs to. Pass it to
+    /// [`crate::Received::replay_id`] to apply an event once more in each replay.
+    #[must_use]
+    pub fn replay_id(&self) -> Option<i64> {
+        self.replay_id
+    }
+
+    /// Resolves when the attempt should end early, because the job was cancelled or the drain limit
+    /// of a shutdown has passed. A handler that awaits this signal has 5 s to clean up and return,
+    /// and a success still counts. Other handlers are aborted at their next `await`.
+    ///
+    /// ```no_run
+    /// # async fn work() {}
+    /// # async fn clean_up() {}
+    /// async fn handle(delivery: postrider::Delivery) {
+    ///     tokio::select! {
+    ///         () = work() => {}
+    ///         () = delivery.stop_requested() => clean_up().await,
+    ///     }
+    /// }
+    /// ```
+    pub async fn stop_requested(&self) {
+        self.running.stop_requested().await;
+    }
+
+    /// Settles this delivery inside the handler's `transaction`, so that the work and the
+    /// completion commit atomically. Call this last, then commit and return; the returned outcome
+    /// no longer matters.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Stale`] if the lease was lost. The transaction is then aborted and
+    /// cannot commit; return the error.
+    ///
+    /// ```no_run
+    /// # async fn example(delivery: postrider::Delivery, client: &mut tokio_postgres::Client)
+    /// # -> Result<(), postrider::HandlerError> {
+    /// let mut transaction = client.transaction().await?;
+    /// let statement = "insert into ledger (event_id) values ($1)";
+    /// transaction.execute(statement, &[&delivery.event.id]).await?;
+    /// delivery.complete(&mut transaction).await?;
+    /// transaction.commit().await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn complete<T: Transaction>(&self, transaction: &mut T) -> Result<(), Error> {
+        self.complete_with(transaction, None).await
+    }
+
+    /// Settles this delivery like [`Delivery::complete`] and stores `output` with the job.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Stale`] if the lease was lost.
+    pub async fn complete_with<T: Transaction>(
+        &self,
+        transaction: &mut T,
+        output: Option<&RawValue>,
+    ) -> Result<(), Error> {
+        self.recorder.complete(transaction, self.lease, output).await?;
+        self.running.note_settled();
+        Ok(())
+    }
+}

@@ -1,0 +1,207 @@
+//! The consumer that calls a function of the program. Each attempt has one job.
+
+use std::future::Future;
+use std::sync::Arc;
+
+use futures_util::FutureExt as _;
+use postrider_core::{BoxFuture, HandlerError, IntoOutcome, Outcome};
+use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
+use tokio_postgres::Transaction as PgTransaction;
+
+use super::consumer::{Attempt, Consumer, Input};
+use super::delivery::Delivery;
+use super::job::Job;
+use super::transaction::in_transaction;
+use crate::Recorder;
+use crate::engine::settle::End;
+use crate::store::{Found, Store};
+
+/// The input of a handler.
+pub(crate) enum Work {
+    /// An event for a subscription.
+    Delivery(Delivery),
+    /// A job that an application enqueued.
+    Job(Job<Box<RawValue>>),
+}
+
+/// A handler, with what it needs of the engine.
+struct Handling {
+    function: Function,
+    store: Store,
+    recorder: Arc<Recorder>,
+}
+
+impl Consumer for Handling {
+    fn consume(self: Arc<Self>, jobs: Vec<Input>, attempt: Arc<Attempt>) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            let Some(job) = jobs.into_iter().next() else { return };
+            let (lease, timeout) = (job.lease, job.policy.timeout);
+            let work = self.work(job, Arc::clone(&attempt));
+            let outcome = match &self.function {
+                Function::Plain(function) => function(work).await,
+                Function::InTransaction(function) => {
+                    let done = in_transaction(&self.store, timeout, async |transaction| {
+                        let output = function(work, transaction).await?;
+                        self.recorder
+                            .complete(&mut &*transaction, lease, output.as_deref())
+                            .await?;
+                        attempt.note_settled();
+                        Ok(())
+                    });
+                    // Boxed, so that other handlers do not allocate room for a transaction.
+                    Box::pin(done).await.into_outcome()
+                }
+            };
+            attempt.set(0, End::Outcome(outcome));
+        })
+    }
+}
+
+impl Handling {
+    fn work(&self, job: Input, running: Arc<Attempt>) -> Work {
+        let Input { found, subscription, attempt, is_replay, replay_id, lease, .. } = job;
+        let recorder = Arc::clone(&self.recorder);
+        match found {
+            Found::Event(event) => Work::Delivery(Delivery {
+                event,
+                subscription,
+                attempt,
+                is_replay,
+                lease,
+                replay_id,
+                recorder,
+                running,
+            }),
+            Found::Enqueued(job) => Work::Job(Job {
+                arguments: job.arguments,
+                kind: subscription,
+                tenant: job.tenant,
+                key: job.key,
+                tick_at: job.tick_at,
+                attempt,
+                lease,
+                recorder,
+                running,
+            }),
+        }
+    }
+}
+
+/// What handles the jobs of a subscription that the program declares.
+pub(crate) enum Handler {
+    /// A function of this program.
+    Function(Function),
+    /// A consumer that needs nothing of the engine.
+    Consumer(Arc<dyn Consumer>),
+}
+
+/// A type-erased function.
+pub(crate) enum Function {
+    /// Takes the work and returns an outcome.
+    Plain(Box<dyn Fn(Work) -> BoxFuture<'static, Outcome> + Send + Sync>),
+    /// Works in a transaction of the engine, which settles the job and commits.
+    InTransaction(Box<TransactionHandler>),
+}
+
+/// The result of a transactional handler: an optional output, or an error.
+pub(crate) type InTransactionEnd = Result<Option<Box<RawValue>>, HandlerError>;
+
+/// The function of a handler that works in a transaction of the engine.
+pub(crate) type TransactionHandler =
+    dyn for<'a> Fn(Work, &'a PgTransaction<'a>) -> BoxFuture<'a, InTransactionEnd> + Send + Sync;
+
+/// The permanent error for a delivery passed to a job handler, or the reverse.
+fn misplaced(what: &str) -> HandlerError {
+    HandlerError::permanent(format!("wrong type of job for this handler; expected: {what}"))
+}
+
+impl Handler {
+    /// Wraps an async function.
+    pub(crate) fn plain<F, Fut>(function: F) -> Self
+    where
+        F: Fn(Delivery) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output: IntoOutcome> + Send + 'static,
+    {
+        Self::Function(Function::Plain(Box::new(move |work| match work {
+            Work::Delivery(delivery) => boxed(function(delivery)),
+            Work::Job(_) => Box::pin(async { Err::<(), _>(misplaced("delivery")).into_outcome() }),
+        })))
+    }
+
+    /// Wraps a function that works in a transaction of the engine.
+    pub(crate) fn in_transaction<F>(function: F) -> Self
+    where
+        F: for<'a> Fn(Delivery, &'a PgTransaction<'a>) -> BoxFuture<'a, InTransactionEnd>
+            + Send
+            + Sync
+            + 'static,
+    {
+        Self::Function(Function::InTransaction(Box::new(move |work, transaction| match work {
+            Work::Delivery(delivery) => function(delivery, transaction),
+            Work::Job(_) => Box::pin(async { Err(misplaced("delivery")) }),
+        })))
+    }
+
+    /// Wraps an async function over typed jobs.
+    pub(crate) fn job<A, F, Fut>(function: F) -> Self
+    where
+        A: DeserializeOwned,
+        F: Fn(Job<A>) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output: IntoOutcome> + Send + 'static,
+    {
+        Self::Function(Function::Plain(Box::new(move |work| match typed(work) {
+            Ok(job) => boxed(function(job)),
+            Err(error) => Box::pin(async { Err::<(), _>(error).into_outcome() }),
+        })))
+    }
+
+    /// Wraps a function over typed jobs that works in a transaction of the engine.
+    pub(crate) fn job_in_transaction<A, F>(function: F) -> Self
+    where
+        A: DeserializeOwned,
+        F: for<'a> Fn(Job<A>, &'a PgTransaction<'a>) -> BoxFuture<'a, InTransactionEnd>
+            + Send
+            + Sync
+            + 'static,
+    {
+        Self::Function(Function::InTransaction(Box::new(move |work, transaction| {
+            match typed(work) {
+                Ok(job) => function(job, transaction),
+                Err(error) => Box::pin(async { Err(error) }),
+            }
+        })))
+    }
+
+    /// Whether the handler holds a pooled connection while it runs.
+    pub(crate) fn holds_connection(&self) -> bool {
+        matches!(self, Self::Function(Function::InTransaction(_)))
+    }
+
+    /// Makes the handler a consumer of the engine that has this store and recorder.
+    pub(crate) fn consumer(self, store: &Store, recorder: &Arc<Recorder>) -> Arc<dyn Consumer> {
+        match self {
+            Self::Function(function) => Arc::new(Handling {
+                function,
+                store: store.clone(),
+                recorder: Arc::clone(recorder),
+            }),
+            Self::Consumer(consumer) => consumer,
+        }
+    }
+}
+
+/// Boxes a handler's future. An `async` block around it would store it twice.
+fn boxed(future: impl Future<Output: IntoOutcome> + Send + 'static) -> BoxFuture<'static, Outcome> {
+    Box::pin(future.map(IntoOutcome::into_outcome))
+}
+
+/// Deserializes the job's arguments. A mismatch is retryable, because during a deployment another
+/// process may understand them.
+fn typed<A: DeserializeOwned>(work: Work) -> Result<Job<A>, HandlerError> {
+    let Work::Job(job) = work else { return Err(misplaced("enqueued job")) };
+    let arguments = serde_json::from_str(job.arguments.get()).map_err(|error| {
+        HandlerError::retry(format!("invalid arguments for `{}`: {error}", job.kind))
+    })?;
+    Ok(job.with(arguments))
+}

@@ -1,0 +1,106 @@
+//! The value passed to the handler of an enqueued job.
+//!
+//! An error, panic or timeout ends one attempt. Writes committed together with [`Job::complete`]
+//! happen exactly once.
+
+use std::sync::Arc;
+
+use serde_json::value::RawValue;
+use time::OffsetDateTime;
+
+use super::consumer::Attempt;
+use crate::{Error, JobLease, Recorder, Transaction};
+
+/// One job that an application or a periodic job enqueued, with arguments of the type `A`.
+#[derive(Debug, Clone)]
+pub struct Job<A> {
+    /// The arguments.
+    pub arguments: A,
+    /// The kind.
+    pub kind: Arc<str>,
+    /// The owning tenant; empty in a single-tenant application.
+    pub tenant: String,
+    /// The key given when the job was enqueued, if any.
+    pub key: Option<String>,
+    /// The scheduled time, if a periodic job enqueued this job.
+    pub tick_at: Option<OffsetDateTime>,
+    /// The number of this attempt, 1 for the first.
+    pub attempt: i32,
+    /// The job and the token under which it is held.
+    pub lease: JobLease,
+    pub(super) recorder: Arc<Recorder>,
+    pub(super) running: Arc<Attempt>,
+}
+
+impl<A> Job<A> {
+    /// The id.
+    #[must_use]
+    pub fn id(&self) -> i64 {
+        self.lease.job_id
+    }
+
+    /// Resolves when the attempt should end early; see [`crate::Delivery::stop_requested`].
+    pub async fn stop_requested(&self)
+    where
+        A: Sync,
+    {
+        self.running.stop_requested().await;
+    }
+
+    /// Settles this job inside the handler's `transaction`, so that the work and the completion
+    /// commit atomically. Call this last, then commit and return; the returned outcome no longer
+    /// matters.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Stale`] if the lease was lost. The transaction is then aborted and
+    /// cannot commit; return the error.
+    ///
+    /// ```no_run
+    /// # async fn example(job: postrider::Job<i64>, client: &mut tokio_postgres::Client)
+    /// # -> Result<(), postrider::HandlerError> {
+    /// let mut transaction = client.transaction().await?;
+    /// transaction.execute("update account set balance = balance + $1", &[&job.arguments]).await?;
+    /// job.complete(&mut transaction).await?;
+    /// transaction.commit().await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn complete<T: Transaction>(&self, transaction: &mut T) -> Result<(), Error>
+    where
+        A: Sync,
+    {
+        self.complete_with(transaction, None).await
+    }
+
+    /// Settles this job like [`Job::complete`] and stores `output` with the job.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Stale`] if the lease was lost.
+    pub async fn complete_with<T: Transaction>(
+        &self,
+        transaction: &mut T,
+        output: Option<&RawValue>,
+    ) -> Result<(), Error>
+    where
+        A: Sync,
+    {
+        self.recorder.complete(transaction, self.lease, output).await?;
+        self.running.note_settled();
+        Ok(())
+    }
+
+    /// Replaces the arguments.
+    pub(super) fn with<B>(self, arguments: B) -> Job<B> {
+        Job {
+            arguments,
+            kind: self.kind,
+            tenant: self.tenant,
+            key: self.key,
+            tick_at: self.tick_at,
+            attempt: self.attempt,
+            lease: self.lease,
+            recorder: self.recorder,
+            running: self.running,
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! The consumer that passes each job to a worker in another process.
+//!
+//! The engine cannot end a handler there. It asks for a stop, and holds the job until the worker
+//! answers, so that the job starts nowhere else meanwhile. A handler that never answers ends the
+//! worker.
+
+mod link;
+mod message;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use postrider_core::{BoxFuture, DATA_BYTES_MAX, Outcome};
+
+pub(crate) use self::link::{Closed, Link, read_line};
+use self::link::{Refused, Sent};
+pub(crate) use self::message::ToWorker;
+use self::message::{Answer, Said};
+use super::consumer::{Attempt, Consumer, Input, Silence, Stop};
+use super::supervisor::STOP_GRACE;
+use crate::engine::settle::{End, not_stored};
+
+/// The time that a stuck worker needs to end, besides the drain.
+const EXIT_WITHIN: Duration = STOP_GRACE.saturating_mul(6);
+
+/// A worker's handlers.
+pub(crate) struct Piped {
+    pub(crate) link: Arc<Link>,
+    /// How long a handler may go on after it was asked to stop.
+    pub(crate) stuck_after: Duration,
+    /// How long handlers may go on when the worker stops.
+    pub(crate) drain_limit: Duration,
+}
+
+impl Consumer for Piped {
+    fn consume(self: Arc<Self>, jobs: Vec<Input>, attempt: Arc<Attempt>) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            let Some(job) = jobs.first() else { return };
+            let end = match self.send(job, &attempt).await {
+                Some(sent) => self.await_answer(job, sent, &attempt).await,
+                None => End::Stopped(None),
+            };
+            attempt.set(0, end);
+        })
+    }
+
+    fn outlives_its_future(&self) -> bool {
+        true
+    }
+}
+
+impl Piped {
+    /// Sends a job, once the worker has ended any attempt at it from a session that was lost.
+    async fn send(&self, job: &Input, attempt: &Attempt) -> Option<Sent> {
+        loop {
+            match self.link.send_job(job) {
+                Ok(sent) => return Some(sent),
+                Err(Refused::Gone) => return None,
+                Err(Refused::StillRunning(ended)) => tokio::select! {
+                    _ = ended => {}
+                    _ = attempt.stop_requested() => return None,
+                },
+            }
+        }
+    }
+
+    async fn await_answer(&self, job: &Input, mut sent: Sent, attempt: &Attempt) -> End {
+        let (id, name) = (job.lease.job_id, &*job.subscription);
+        let reason = tokio::select! {
+            biased;
+            answer = &mut sent => return end(answer.ok(), None, attempt),
+            reason = attempt.stop_requested() => reason,
+        };
+        self.link.send(&ToWorker::Interrupt { id, reason });
+        let timeout =
+            (reason == Stop::Timeout).then(|| self.explain(&Silence::Timeout(job.policy.timeout)));
+        if let Ok(answer) = tokio::time::timeout(self.stuck_after, sent).await {
+            return end(answer.ok(), timeout, attempt);
+        }
+        let stuck = format!("did not stop within {} ms", self.stuck_after.as_millis());
+        self.link.close(Closed::Stuck(format!(
+            "the handler of `{name}` was interrupted in job {id}, and {stuck}"
+        )));
+        // Other interruptions are no failures, so the job returns with the rest of the shutdown.
+        let Some(timeout) = timeout else { return std::future::pending().await };
+        let error = format!("{timeout}, and {stuck}; its worker was ended");
+        End::Failed { error, delay: self.drain_limit + EXIT_WITHIN, is_permanent: false }
+    }
+}
+
+/// Converts a worker's answer. `timeout` describes the timeout, if the answer came after it.
+fn end(answer: Option<Answer>, timeout: Option<String>, attempt: &Attempt) -> End {
+    let explained = |error: &str| match &timeout {
+        Some(timeout) => format!("{timeout}\n{error}").trim_end().to_owned(),
+        None => error.to_owned(),
+    };
+    let Some(answer) = answer else {
+        return End::Outcome(Outcome::Retry(explained("the worker exited during this attempt")));
+    };
+    if answer.in_transaction {
+        attempt.note_settled();
+    }
+    let delay = answer.delay_ms.map(Duration::from_millis);
+    End::Outcome(match (answer.said, delay) {
+        (Said::Done, _) => Outcome::Done(match answer.output {
+            Some(output) if output.get().len() > DATA_BYTES_MAX => {
+                not_stored(&format!("it is longer than {DATA_BYTES_MAX} bytes"))
+            }
+            output => output,
+        }),
+        (Said::Snoozed, delay) => Outcome::Snooze(delay.unwrap_or_default()),
+        (_, Some(delay)) => {
+            let (error, is_permanent) = (explained(&answer.error), answer.permanent);
+            return End::Failed { error, delay, is_permanent };
+        }
+        _ if answer.permanent => Outcome::Discard(explained(&answer.error)),
+        _ => Outcome::Retry(explained(&answer.error)),
+    })
+}

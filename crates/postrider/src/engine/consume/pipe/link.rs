@@ -1,0 +1,195 @@
+//! The two streams between the engine and a worker, and the jobs that the worker has.
+//!
+//! Neither direction waits for the other, so a worker that reads nothing holds up no heartbeat. Its
+//! unread lines are bounded by its slots.
+
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use tokio::io::{
+    AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _,
+};
+use tokio::sync::{Notify, oneshot, watch};
+
+use super::message::{Answer, Said, ToWorker};
+use crate::engine::consume::consumer::Input;
+
+/// The longest line from a worker. The first holds all of its declarations.
+const LINE_BYTES_MAX: u64 = 16 * 1024 * 1024;
+
+/// Why the engine should stop.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Closed {
+    /// The worker asked for it, or has exited.
+    ByWorker,
+    /// The worker sent something that the protocol does not allow.
+    Invalid(String),
+    /// A handler ignores its interruption.
+    Stuck(String),
+}
+
+/// The answer to a job. It fails if the worker exits first.
+pub(super) type Sent = oneshot::Receiver<Answer>;
+
+/// Why a job was not sent.
+pub(super) enum Refused {
+    Gone,
+    /// The worker runs an earlier attempt, until this resolves.
+    StillRunning(oneshot::Receiver<()>),
+}
+
+/// The engine's side of the connection to a worker.
+#[derive(Default)]
+pub(crate) struct Link {
+    state: Mutex<State>,
+    has_unsent: Notify,
+    closed: watch::Sender<Option<Closed>>,
+}
+
+#[derive(Default)]
+struct State {
+    unsent: Vec<u8>,
+    /// By job id.
+    running: HashMap<i64, Running>,
+    is_gone: bool,
+}
+
+struct Running {
+    answer: oneshot::Sender<Answer>,
+    /// Later attempts at the job, which wake when this is dropped.
+    waiting: Vec<oneshot::Sender<()>>,
+}
+
+impl Link {
+    pub(crate) fn send(&self, message: &ToWorker<'_>) {
+        self.queue(&mut self.state(), message);
+    }
+
+    pub(super) fn send_job(&self, job: &Input) -> Result<Sent, Refused> {
+        let mut state = self.state();
+        if state.is_gone {
+            return Err(Refused::Gone);
+        }
+        let (answer, sent) = oneshot::channel();
+        match state.running.entry(job.lease.job_id) {
+            Entry::Vacant(free) => free.insert(Running { answer, waiting: Vec::new() }),
+            Entry::Occupied(mut earlier) => {
+                let (waiter, ended) = oneshot::channel();
+                earlier.get_mut().waiting.retain(|waiter| !waiter.is_closed());
+                earlier.get_mut().waiting.push(waiter);
+                return Err(Refused::StillRunning(ended));
+            }
+        };
+        self.queue(&mut state, &job.into());
+        Ok(sent)
+    }
+
+    fn queue(&self, state: &mut State, message: &ToWorker<'_>) {
+        // Writing these types to memory cannot fail.
+        let _ = serde_json::to_writer(&mut state.unsent, message);
+        state.unsent.push(b'\n');
+        self.has_unsent.notify_one();
+    }
+
+    /// Asks the engine to stop. A failure replaces a worker's own request.
+    pub(crate) fn close(&self, reason: Closed) {
+        self.closed.send_modify(|closed| {
+            if matches!(closed, None | Some(Closed::ByWorker)) {
+                *closed = Some(reason);
+            }
+        });
+    }
+
+    /// Waits until the engine should stop.
+    pub(crate) async fn until_closed(&self) {
+        // The sender lives as long as `self`.
+        let _ = self.closed.subscribe().wait_for(Option::is_some).await;
+    }
+
+    pub(crate) fn closed(&self) -> Option<Closed> {
+        self.closed.borrow().clone()
+    }
+
+    /// Notes that the worker will answer no more, which fails the jobs that it has.
+    pub(crate) fn hang_up(&self, reason: Closed) {
+        self.close(reason);
+        let mut state = self.state();
+        state.is_gone = true;
+        state.running.clear();
+        self.has_unsent.notify_one();
+    }
+
+    /// Writes all lines that have gathered at once, until the link is hung up.
+    pub(crate) async fn write(&self, mut output: impl AsyncWrite + Unpin) {
+        loop {
+            self.has_unsent.notified().await;
+            // Lets the other jobs of a claim join the first.
+            tokio::task::yield_now().await;
+            let (lines, is_gone) = {
+                let mut state = self.state();
+                (std::mem::take(&mut state.unsent), state.is_gone)
+            };
+            if output.write_all(&lines).await.is_err() || output.flush().await.is_err() {
+                // The worker's last answers may still be unread.
+                return self.close(Closed::ByWorker);
+            }
+            if is_gone {
+                return;
+            }
+        }
+    }
+
+    /// Passes on the worker's answers until its stream ends.
+    pub(crate) async fn read(&self, mut input: impl AsyncBufRead + Unpin) {
+        let mut line = Vec::new();
+        let reason = loop {
+            let taken = match read_line(&mut input, &mut line).await {
+                Ok(true) => self.take(&line),
+                Ok(false) => break Closed::ByWorker,
+                Err(problem) => Err(problem),
+            };
+            if let Err(problem) = taken {
+                break Closed::Invalid(problem);
+            }
+        };
+        self.hang_up(reason);
+    }
+
+    fn take(&self, line: &[u8]) -> Result<(), String> {
+        let answer: Answer = serde_json::from_slice(line).map_err(|error| error.to_string())?;
+        if answer.said == Said::Stop {
+            self.close(Closed::ByWorker);
+            return Ok(());
+        }
+        let id = answer.id.ok_or("missing field `id`")?;
+        let mut state = self.state();
+        match state.running.remove(&id) {
+            // The attempt is over already if the engine gave up on it.
+            Some(running) => drop(running.answer.send(answer)),
+            None if state.is_gone => {}
+            None => return Err(format!("job {id} is not running")),
+        }
+        Ok(())
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        // A panic cannot leave the state inconsistent.
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Reads the next line. Returns false at the end of the stream, and for a line that it cuts off.
+pub(crate) async fn read_line(
+    input: &mut (impl AsyncBufRead + Unpin),
+    line: &mut Vec<u8>,
+) -> Result<bool, String> {
+    line.clear();
+    match input.take(LINE_BYTES_MAX).read_until(b'\n', line).await {
+        Ok(_) if line.ends_with(b"\n") => Ok(true),
+        Ok(length) if length as u64 == LINE_BYTES_MAX => {
+            Err(format!("it is longer than {LINE_BYTES_MAX} bytes"))
+        }
+        _ => Ok(false),
+    }
+}

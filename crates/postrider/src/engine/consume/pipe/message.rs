@@ -1,0 +1,99 @@
+//! The lines that follow a worker's first; `docs/worker-protocol.md` describes them.
+
+use postrider_core::Event;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use time::OffsetDateTime;
+
+use crate::engine::consume::consumer::{Input, Stop};
+use crate::store::Found;
+
+/// A line from the engine. `type` and `id` come first, so that a worker whose parser rejects a
+/// payload can still fail its job.
+#[derive(Serialize)]
+#[serde(tag = "type", rename_all = "snake_case")]
+pub(crate) enum ToWorker<'a> {
+    Ready {
+        version: &'static str,
+    },
+    Job {
+        id: i64,
+        /// As text, because not every parser keeps 64 bits.
+        token: String,
+        attempt: i32,
+        kind: &'a str,
+        tenant: &'a str,
+        key: Option<&'a str>,
+        #[serde(with = "time::serde::rfc3339::option")]
+        tick_at: Option<OffsetDateTime>,
+        arguments: &'a RawValue,
+    },
+    Delivery {
+        id: i64,
+        token: String,
+        attempt: i32,
+        subscription: &'a str,
+        is_replay: bool,
+        replay_id: Option<i64>,
+        event: &'a Event,
+    },
+    Interrupt {
+        id: i64,
+        reason: Stop,
+    },
+}
+
+impl<'a> From<&'a Input> for ToWorker<'a> {
+    fn from(job: &'a Input) -> Self {
+        let (id, token, attempt) = (job.lease.job_id, job.lease.token.to_string(), job.attempt);
+        match &job.found {
+            Found::Enqueued(enqueued) => Self::Job {
+                id,
+                token,
+                attempt,
+                kind: &job.subscription,
+                tenant: &enqueued.tenant,
+                key: enqueued.key.as_deref(),
+                tick_at: enqueued.tick_at,
+                arguments: &enqueued.arguments,
+            },
+            Found::Event(event) => Self::Delivery {
+                id,
+                token,
+                attempt,
+                subscription: &job.subscription,
+                is_replay: job.is_replay,
+                replay_id: job.replay_id,
+                event,
+            },
+        }
+    }
+}
+
+/// A line from the worker. It is flat, because a tagged enum cannot hold raw JSON.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Answer {
+    #[serde(rename = "type")]
+    pub(super) said: Said,
+    pub(super) id: Option<i64>,
+    pub(super) output: Option<Box<RawValue>>,
+    #[serde(default)]
+    pub(super) error: String,
+    pub(super) delay_ms: Option<u64>,
+    #[serde(default)]
+    pub(super) permanent: bool,
+    /// Whether the handler completed the job in its own transaction.
+    #[serde(default)]
+    pub(super) in_transaction: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Said {
+    Done,
+    Failed,
+    Snoozed,
+    /// Asks for a graceful stop, and concerns no job.
+    Stop,
+}

@@ -1,0 +1,255 @@
+//! Runs one attempt of any consumer, in a task of its own, and ends it in time.
+//!
+//! Every job gets exactly one end, even if its consumer panics, hangs or blocks its thread. An
+//! attempt is stopped at its timeout, when all of its jobs are cancelled, when the drain of a
+//! shutdown is over, and when the session is lost. An expired lease stops only jobs in lanes and in
+//! queues with a global limit, because only the lease enforces those. Other jobs keep running, so
+//! that a database outage does not waste their work.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
+use std::time::{Duration, Instant};
+
+use postrider_core::Outcome;
+use tokio::sync::{mpsc, watch};
+use tokio::task::{JoinError, JoinHandle};
+use tracing::{Instrument as _, Span};
+
+use super::consumer::{Attempt, Consumer, Input, Silence, Stop};
+use super::trace;
+use crate::engine::claim::Reserved;
+use crate::engine::lease::{Phase, SessionStatus, Status};
+use crate::engine::settle::{End, Ending, Finished, Then};
+use crate::engine::signals::Signals;
+use crate::store::Claimed;
+
+/// How long to wait for a stopped consumer to exit. The wait applies if it awaits the request to
+/// stop (so it can clean up), or if it must not overlap with the next attempt.
+pub(crate) const STOP_GRACE: Duration = Duration::from_secs(5);
+
+/// What the attempts of one session share.
+#[derive(Clone)]
+pub(crate) struct Supervision {
+    pub(crate) status: SessionStatus,
+    pub(crate) signals: Arc<Signals>,
+    /// The way to the settler.
+    pub(crate) finished: mpsc::UnboundedSender<Vec<Finished>>,
+    /// Has a receiver for each job that is not on that way yet.
+    pub(crate) running: watch::Sender<()>,
+}
+
+/// A claimed job in the supervisor's care, until [`Supervisor::settle`].
+pub(super) struct Charge {
+    /// Taken when the attempt starts.
+    input: Option<Input>,
+    pub(super) ending: Ending,
+    started: Instant,
+    span: Span,
+    /// The count of the session's renewals when the job was claimed.
+    claimed_at: u64,
+    unsettled: Arc<AtomicUsize>,
+    pub(super) then: Then,
+    _running: watch::Receiver<()>,
+}
+
+impl Charge {
+    pub(super) fn is_cancelled(&self, status: &Status) -> bool {
+        status.is_cancelled(self.ending.lease.job_id, self.claimed_at)
+    }
+
+    fn is_in_shared_queue(&self) -> bool {
+        matches!(&self.then, Then::Release(Some(slot)) if slot.is_shared())
+    }
+}
+
+/// Why an attempt is over.
+enum Over {
+    Silence(Silence),
+    Stopped(Stop),
+}
+
+/// Supervises the attempts of one subscription.
+pub(super) struct Supervisor {
+    pub(super) name: Arc<str>,
+    pub(super) consumer: Arc<dyn Consumer>,
+    pub(super) session: Supervision,
+    /// Whether an attempt must have exited before the next begins.
+    pub(super) is_serial: bool,
+}
+
+impl Supervisor {
+    /// Takes charge of a job. It counts as unstarted until [`Supervisor::run`].
+    pub(super) fn charge(
+        &self,
+        job: Claimed,
+        unsettled: &Arc<AtomicUsize>,
+        slot: Option<Reserved>,
+    ) -> Charge {
+        let mut ending = Ending::of(&job, End::Unstarted);
+        let (is_replay, subscription) = (job.is_replay(), Arc::clone(&self.name));
+        let Claimed { found, subscription_id, attempt, policy, replay_id, key, lease, .. } = job;
+        let unreadable = |error: crate::Error| {
+            ending.end = End::Outcome(Outcome::Discard(error.chain()));
+        };
+        let input = found.map_err(unreadable).ok().map(|found| Input {
+            found,
+            subscription,
+            subscription_id,
+            attempt,
+            step: job.budget.step,
+            policy,
+            is_replay,
+            replay_id,
+            key,
+            lease,
+            made_at: (job.origin == "fanout").then_some(job.due_at),
+        });
+        Charge {
+            input,
+            ending,
+            started: Instant::now(),
+            span: Span::none(),
+            claimed_at: self.session.status.read(|status| status.renewals),
+            unsettled: Arc::clone(unsettled),
+            then: Then::Release(slot),
+            _running: self.session.running.subscribe(),
+        }
+    }
+
+    /// Whether a job must not start.
+    pub(super) fn holds_back(job: &Charge, status: &Status) -> bool {
+        status.is_expired || status.phase >= Phase::Stopping || job.is_cancelled(status)
+    }
+
+    /// Makes one attempt at those of `jobs` that may start, and sets the end of each. Returns how
+    /// long that took.
+    pub(super) async fn run(&self, jobs: &mut [Charge]) -> Duration {
+        let (mut started, mut inputs, began) = (Vec::new(), Vec::new(), Instant::now());
+        for job in jobs.iter_mut() {
+            let Some(mut input) = job.input.take() else { continue };
+            job.started = began;
+            if self.session.status.read(|status| Self::holds_back(job, status)) {
+                job.ending.end = End::Stopped(None);
+                continue;
+            }
+            job.span = trace::enter(&mut input);
+            started.push(job);
+            inputs.push(input);
+        }
+        if !started.is_empty() {
+            self.attempt(&mut started, inputs).await;
+        }
+        let took = began.elapsed();
+        for job in jobs {
+            let (end, span) = (&job.ending.end, std::mem::replace(&mut job.span, Span::none()));
+            span.record("outcome", end.outcome().trace_name());
+            self.session.signals.counters.ended(end.outcome(), matches!(end, End::Duplicate), took);
+        }
+        took
+    }
+
+    async fn attempt(&self, jobs: &mut [&mut Charge], inputs: Vec<Input>) {
+        let (attempt, terms) = (Attempt::new(jobs.len()), &jobs[0].ending.terms);
+        let (lane, timeout) = (terms.lane, terms.policy.timeout);
+        let span = if self.is_serial { Span::none() } else { jobs[0].span.clone() };
+        let work = Arc::clone(&self.consumer).consume(inputs, Arc::clone(&attempt));
+        let mut task = tokio::spawn(work.instrument(span));
+        let is_lost = |status: &Status| {
+            status.phase == Phase::Lost
+                || status.is_expired && (lane.is_some() || jobs[0].is_in_shared_queue())
+        };
+        let must_stop = |status: &Status| match status {
+            _ if is_lost(status) => Some(Stop::LeaseLost),
+            _ if status.phase == Phase::Stopping => Some(Stop::Shutdown),
+            _ => jobs.iter().all(|job| job.is_cancelled(status)).then_some(Stop::Cancelled),
+        };
+        let status = &self.session.status;
+        let over = tokio::select! {
+            biased;
+            joined = &mut task => over(joined),
+            () = status.until(|status| must_stop(status).is_some()) => {
+                // The lease may have been renewed since.
+                Over::Stopped(status.read(must_stop).unwrap_or(Stop::LeaseLost))
+            }
+            () = tokio::time::sleep(timeout) => Over::Silence(Silence::Timeout(timeout)),
+        };
+        let was_asked = self.stop(&over, &attempt, &mut task).await;
+        task.abort();
+        let is_ordered = lane.is_some_and(|lane| lane.on_failure.is_some());
+        if self.is_serial || is_ordered || matches!(over, Over::Stopped(Stop::LeaseLost)) {
+            exit_of(&mut task).await;
+        }
+        for (job, reported) in jobs.iter_mut().zip(attempt.close()) {
+            (job.ending.report, job.ending.may_be_settled) =
+                (reported.report, attempt.is_settled());
+            job.ending.end = match (reported.end, &over) {
+                (None, Over::Silence(silence)) => {
+                    End::Outcome(Outcome::Retry(self.consumer.explain(silence)))
+                }
+                (Some(end), Over::Silence(_)) | (Some(end @ End::Outcome(Outcome::Done(_))), _) => {
+                    end
+                }
+                // What a consumer says of a job that it was made to give up is not about the job.
+                (Some(end), _) if !was_asked && !matches!(end, End::Unreached(_)) => end,
+                _ => End::Stopped(None),
+            };
+        }
+    }
+
+    /// Gives a consumer the chance to stop by itself. Returns whether it got the request.
+    async fn stop(&self, over: &Over, attempt: &Attempt, task: &mut JoinHandle<()>) -> bool {
+        let reason = match over {
+            Over::Silence(Silence::Timeout(_)) => Stop::Timeout,
+            Over::Silence(_) => return false,
+            Over::Stopped(reason) => *reason,
+        };
+        let was_asked = if self.consumer.outlives_its_future() && !task.is_finished() {
+            attempt.ask_to_stop(reason);
+            tokio::select! {
+                _ = &mut *task => {}
+                () = self.session.status.until(|status| status.phase == Phase::Stopping) => {}
+            }
+            true
+        } else {
+            matches!(reason, Stop::Cancelled | Stop::Shutdown) && attempt.ask_to_stop(reason)
+        };
+        if was_asked {
+            exit_of(task).await;
+        }
+        was_asked
+    }
+
+    /// Passes jobs to the settler, which writes them in one transaction if they end alike.
+    pub(super) fn settle(&self, jobs: impl IntoIterator<Item = Charge>) {
+        let finished = |Charge { ending, started, unsettled, then, .. }: Charge| Finished {
+            ending,
+            started,
+            unsettled,
+            then,
+        };
+        let jobs: Vec<Finished> = jobs.into_iter().map(finished).collect();
+        if !jobs.is_empty() {
+            // The settler outlives every attempt unless the process is exiting.
+            let _ = self.session.finished.send(jobs);
+        }
+    }
+}
+
+/// Waits for a task to exit. One that blocks its thread beyond the grace period is abandoned.
+async fn exit_of(task: &mut JoinHandle<()>) {
+    if !task.is_finished() {
+        let _ = tokio::time::timeout(STOP_GRACE, task).await;
+    }
+}
+
+/// Converts the result of a consumer's task.
+fn over(joined: Result<(), JoinError>) -> Over {
+    let payload = match joined.map_err(JoinError::try_into_panic) {
+        Ok(()) => return Over::Silence(Silence::Return),
+        Err(Err(_cancelled)) => return Over::Stopped(Stop::Shutdown),
+        Err(Ok(payload)) => payload,
+    };
+    let text = payload.downcast_ref::<String>().map(String::as_str);
+    let message = text.or_else(|| payload.downcast_ref::<&str>().copied());
+    Over::Silence(Silence::Panic(message.unwrap_or("no message").to_owned()))
+}

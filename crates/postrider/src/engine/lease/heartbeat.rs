@@ -1,0 +1,123 @@
+//! The heartbeat, which renews a session's lease while the process lives.
+//!
+//! Only the session row is renewed. Updating job rows would block behind handlers that settle in
+//! their own transactions; jobs are fenced by their tokens instead. The heartbeat has two dedicated
+//! connections and uses the second when a response is late, so neither a busy pool nor a half-open
+//! socket costs the lease.
+//!
+//! A session is lost only when the database reports that it has ended, and is never renewed after
+//! that. During an outage the heartbeat retries indefinitely. Handlers keep running and their
+//! outcomes wait, because other processes may be cut off too and stopping would waste the work.
+//! Jobs in lanes or globally limited queues must not run twice at once, so they stop when the lease
+//! expires, without using up an attempt.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use tokio::time::Instant;
+use uuid::Uuid;
+
+use super::connectivity::Connectivity;
+use super::status::SessionStatus;
+use crate::Error;
+use crate::engine::signals::{Part, Signals};
+use crate::store::{Renewed, Store};
+
+/// How long a session lives without renewal. A killed process's jobs are rescued within this time
+/// plus the rescue interval.
+pub(crate) const LEASE: Duration = Duration::from_secs(15);
+/// The maximum number of renewals in flight, each on its own connection.
+const OPEN_MAX: usize = 2;
+/// The retry delay after an error.
+const AGAIN: Duration = Duration::from_secs(1);
+/// The minimum response timeout, however short the lease is.
+const ANSWER_MIN: Duration = Duration::from_secs(5);
+
+/// Renews the lease of one session.
+pub(crate) struct Heartbeat {
+    /// A store from [`Heartbeat::store`].
+    pub(crate) store: Store,
+    pub(crate) session: Uuid,
+    /// An instant no later than the start of the lease.
+    pub(crate) opened_at: Instant,
+    pub(crate) connectivity: Arc<Connectivity>,
+    pub(crate) signals: Arc<Signals>,
+    pub(crate) status: SessionStatus,
+}
+
+impl Heartbeat {
+    /// Creates a store with connections dedicated to the heartbeat.
+    pub(crate) fn store(store: &Store, lease: Duration) -> Result<Store, Error> {
+        store.apart(OPEN_MAX, (lease * 2 / 3).max(ANSWER_MIN))
+    }
+
+    /// Renews until the database says that the session has ended.
+    pub(crate) async fn run(self) {
+        let lease = self.connectivity.lease();
+        // Three chances within a lease.
+        let every = lease / 3;
+        let (mut renewed_at, mut next) = (self.opened_at, self.opened_at + every);
+        let mut open = FuturesUnordered::new();
+        loop {
+            let is_valid = self.status.read(|status| !status.is_expired);
+            tokio::select! {
+                biased;
+                Some((sent_at, answer)) = open.next() => match answer {
+                    Ok(Some(renewed)) => {
+                        renewed_at = renewed_at.max(sent_at);
+                        self.renewed(renewed, renewed_at.elapsed() < lease);
+                        // The second connection is needed only while the first is unresponsive.
+                        self.store.drop_unused(every * 2);
+                    }
+                    Ok(None) => {
+                        tracing::warn!("the session was expired; opening a new session");
+                        return;
+                    }
+                    // A later renewal has already succeeded.
+                    Err(_) if sent_at < renewed_at => {}
+                    Err(error) => {
+                        tracing::warn!(%error, "the session could not be renewed");
+                        self.signals.health.failed(Part::Lease, &error);
+                        self.connectivity.broke();
+                        next = next.min(Instant::now() + AGAIN.min(every));
+                    }
+                },
+                () = tokio::time::sleep_until(next) => {
+                    next = Instant::now() + every;
+                    if !open.is_empty() {
+                        tracing::warn!("renewing the session is slow");
+                        let error = "the database is not responding".to_owned();
+                        self.signals.health.set_failing(Part::Lease, error);
+                    }
+                    if open.len() < OPEN_MAX {
+                        open.push(self.renew(lease));
+                    }
+                }
+                () = tokio::time::sleep_until(renewed_at + lease), if is_valid => {
+                    tracing::warn!("the lease expired; stopping jobs in lanes and limited queues");
+                    self.status.expire();
+                }
+            }
+        }
+    }
+
+    /// Sends a renewal. Returns the time of sending with the result.
+    async fn renew(&self, lease: Duration) -> (Instant, Result<Option<Renewed>, Error>) {
+        let sent_at = Instant::now();
+        (sent_at, self.store.renew_session(self.session, lease).await)
+    }
+
+    /// Publishes the results of a successful renewal.
+    fn renewed(&self, renewed: Renewed, is_valid: bool) {
+        self.connectivity.renewed(renewed.renewal);
+        self.signals.health.set_ok(Part::Lease);
+        let was_expired = self.status.read(|status| status.is_expired);
+        self.status.renew(!is_valid, renewed.cancelled);
+        if is_valid && was_expired {
+            tracing::info!("the lease was renewed; resuming jobs");
+            self.signals.wakes.work.notify_one();
+        }
+    }
+}

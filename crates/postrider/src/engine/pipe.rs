@@ -1,0 +1,135 @@
+//! An engine whose handlers run in another process, connected by two streams of JSON lines.
+
+mod start;
+
+use std::future::Future;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::io::{AsyncRead, AsyncWrite, BufReader};
+use tokio::task::JoinHandle;
+
+use self::start::Start;
+use super::builder::EngineBuilder;
+use super::consume::pipe::{Closed, Link, ToWorker, read_line};
+use crate::{Error, ErrorKind};
+
+/// How long a worker may take to read the engine's last lines.
+const FLUSH_WITHIN: Duration = Duration::from_secs(1);
+const READ_BYTES: usize = 64 * 1024;
+
+/// A worker in another process, which speaks the protocol of `postrider pipe`.
+///
+/// ```no_run
+/// # async fn example(builder: postrider::EngineBuilder, worker: tokio::net::UnixStream)
+/// # -> Result<(), postrider::Error> {
+/// let (input, output) = worker.into_split();
+/// postrider::Pipe::open(input, output).await?.run(builder, std::future::pending()).await
+/// # }
+/// ```
+pub struct Pipe {
+    start: Start,
+    link: Arc<Link>,
+    reading: JoinHandle<()>,
+    writing: JoinHandle<()>,
+}
+
+impl Pipe {
+    /// Reads the worker's declarations.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Invalid`] if its first line is missing or invalid.
+    pub async fn open(
+        input: impl AsyncRead + Send + Unpin + 'static,
+        output: impl AsyncWrite + Send + Unpin + 'static,
+    ) -> Result<Self, Error> {
+        let (mut input, mut line) = (BufReader::with_capacity(READ_BYTES, input), Vec::new());
+        if !read_line(&mut input, &mut line).await.map_err(|problem| invalid_line(&problem))? {
+            return Err(invalid_line("the input ended before the line `start`"));
+        }
+        let start = Start::parse(&String::from_utf8_lossy(&line))?;
+        let link = Arc::new(Link::default());
+        let (reader, writer) = (Arc::clone(&link), Arc::clone(&link));
+        let reading = tokio::spawn(async move { reader.read(input).await });
+        let writing = tokio::spawn(async move { writer.write(output).await });
+        Ok(Self { start, link, reading, writing })
+    }
+
+    /// Adds the worker's declarations, handlers and limits to an engine.
+    #[must_use]
+    pub fn configure(&self, builder: EngineBuilder) -> EngineBuilder {
+        self.start.configure(builder, &self.link)
+    }
+
+    /// Runs an engine for the worker, until `shutdown` resolves or the worker stops or exits.
+    ///
+    /// # Errors
+    /// Those of [`EngineBuilder::start`] and [`crate::Handle::run_until`];
+    /// [`ErrorKind::Invalid`] if the worker breaks the protocol; [`ErrorKind::Stuck`] if one of its
+    /// handlers ignores an interruption. End the worker's process in that case.
+    pub async fn run(
+        mut self,
+        builder: EngineBuilder,
+        shutdown: impl Future<Output = ()> + Send,
+    ) -> Result<(), Error> {
+        let link = Arc::clone(&self.link);
+        let mut stop = std::pin::pin!(async {
+            tokio::select! {
+                () = shutdown => {}
+                () = link.until_closed() => {}
+            }
+        });
+        let ended = tokio::select! {
+            () = &mut stop => Ok(()),
+            engine = Box::pin(self.configure(builder).start()) => {
+                let engine = engine?;
+                link.send(&ToWorker::Ready { version: env!("CARGO_PKG_VERSION") });
+                engine.run_until(stop).await
+            }
+        };
+        self.finish(ended).await
+    }
+
+    /// Runs an engine for the worker until nothing is due, as [`EngineBuilder::run_due`] does.
+    ///
+    /// # Errors
+    /// Those of [`EngineBuilder::run_due`] and [`Pipe::run`].
+    pub async fn run_due(mut self, builder: EngineBuilder) -> Result<(), Error> {
+        let ended = tokio::select! {
+            () = self.link.until_closed() => Ok(()),
+            ended = Box::pin(self.configure(builder).run_due()) => ended.map(drop),
+        };
+        self.finish(ended).await
+    }
+
+    /// Sends the last lines, and prefers the worker's fault to the engine's result.
+    async fn finish(&mut self, ended: Result<(), Error>) -> Result<(), Error> {
+        self.link.hang_up(Closed::ByWorker);
+        let _ = tokio::time::timeout(FLUSH_WITHIN, &mut self.writing).await;
+        match self.link.closed() {
+            Some(Closed::Invalid(problem)) => Err(invalid_line(&problem)),
+            Some(Closed::Stuck(problem)) => Err(Error::new(ErrorKind::Stuck, problem)
+                .with_hint("let the handler's calls time out, or raise its timeout")),
+            _ => ended,
+        }
+    }
+
+    /// Returns a function that says that the worker has exited. It is for callers that learn of
+    /// that while a forked process keeps the input open.
+    pub fn on_exit(&self) -> impl Fn() + Send + use<> {
+        let link = Arc::clone(&self.link);
+        move || link.hang_up(Closed::ByWorker)
+    }
+}
+
+impl Drop for Pipe {
+    fn drop(&mut self) {
+        self.link.hang_up(Closed::ByWorker);
+        self.reading.abort();
+        self.writing.abort();
+    }
+}
+
+fn invalid_line(problem: &str) -> Error {
+    Error::new(ErrorKind::Invalid, format!("invalid line from the worker: {problem}"))
+}

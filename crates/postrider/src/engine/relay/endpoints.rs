@@ -1,0 +1,136 @@
+//! The second stage of the webhook fan-out, which creates one delivery per matching endpoint.
+//!
+//! A single subscription, `webhook.fanout`, represents all endpoints, so their number costs the
+//! relay nothing. This loop expands that subscription's jobs and completes them in the same
+//! statement, without a claim, so each endpoint gets each event once. A pass creates at most 10,000
+//! deliveries; an event with more endpoints continues in later passes. A single stage would save
+//! a tenth, but customers' filters would then run in the relay, under the routing lock.
+//!
+//! The first pass after a wake-up also claims deliveries for the local worker, in the same
+//! transaction. A delivery then takes two commits: this one and its settle. The claim is the usual
+//! one in lanes, so their limits and turns apply. Further passes leave the claims to the worker.
+//!
+//! A failed pass changes nothing. Events are then expanded singly and without a claim, and an event
+//! that still fails is postponed.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+use crate::engine::claim::Handover;
+use crate::engine::signals::{Part, Signals};
+use crate::jitter::jittered;
+use crate::model::scan_bounds::{self, Bounds};
+use crate::store::{Expanded, Store};
+use crate::{Error, ErrorKind};
+
+/// The size of a normal pass: events, and endpoints per event.
+const MANY: (i64, i64) = (200, 50);
+/// The size of a pass that claims too. It must be short, because it holds slots, and because rate
+/// limits count from the start of its transaction.
+const FEW: (i64, i64) = (32, 50);
+/// Every fan-out wakes this loop. After this many wake-ups without a delivery it stops claiming,
+/// until there is one again.
+const VAIN_CLAIMS_MAX: u32 = 8;
+/// The size of a pass for an event with more endpoints.
+const ONE: (i64, i64) = (1, 10_000);
+/// The bounds of the backoff after a failed pass.
+const AGAIN_MIN: Duration = Duration::from_millis(500);
+const AGAIN_MAX: Duration = Duration::from_secs(30);
+
+/// The loop that expands events into deliveries.
+pub(crate) struct Expander {
+    store: Store,
+    signals: Arc<Signals>,
+    handover: Arc<Handover>,
+    /// The id of the delivery job kind.
+    kind: i32,
+    /// The scan bounds of the fan-out jobs.
+    bounds: Bounds,
+}
+
+/// The result of a pass, and the time until the next scan if the pass was empty.
+struct Pass {
+    expanded: Expanded,
+    next_scan: Duration,
+}
+
+impl Expander {
+    pub(crate) fn new(
+        store: Store,
+        signals: Arc<Signals>,
+        handover: Arc<Handover>,
+        kind: i32,
+    ) -> Self {
+        Self { store, signals, handover, kind, bounds: Bounds::default() }
+    }
+
+    /// Expands until `stop` turns true.
+    pub(crate) async fn run(mut self, poll: Duration, mut stop: watch::Receiver<bool>) {
+        let mut fanned = self.signals.wakes.on_fanned();
+        let (mut size, mut wait, mut is_woken) = (MANY, AGAIN_MIN, false);
+        let mut claims_left = VAIN_CLAIMS_MAX;
+        while !*stop.borrow() {
+            fanned.mark_unchanged();
+            let pass = self.pass(size, is_woken && claims_left > 0).await;
+            self.signals.health.note(Part::Endpoints, &pass);
+            let rest = match pass {
+                Ok(Pass { expanded, next_scan }) => {
+                    wait = AGAIN_MIN;
+                    size = if expanded.has_more { ONE } else { MANY };
+                    claims_left = match expanded.deliveries {
+                        0 => claims_left.saturating_sub(is_woken.into()),
+                        _ => VAIN_CLAIMS_MAX,
+                    };
+                    if expanded.events > 0 { Duration::ZERO } else { jittered(poll).min(next_scan) }
+                }
+                Err(error) => {
+                    self.bounds = Bounds::default();
+                    // The pass may have committed, with jobs that the worker must return.
+                    self.signals.wakes.work.notify_one();
+                    tracing::warn!(
+                        error = &error as &dyn std::error::Error,
+                        "an endpoint fan-out failed"
+                    );
+                    if size == ONE && !error.is_transient() && error.kind() != ErrorKind::Busy {
+                        put_off(&self.store, &error).await;
+                    }
+                    size = ONE;
+                    wait = (wait * 2).min(AGAIN_MAX);
+                    wait
+                }
+            };
+            is_woken = !rest.is_zero()
+                && tokio::select! {
+                    () = tokio::time::sleep(rest) => false,
+                    _ = fanned.changed(), if wait == AGAIN_MIN => true,
+                    _ = stop.wait_for(|stop| *stop) => false,
+                };
+        }
+    }
+
+    /// Expands one batch, and also claims if `may_claim` and the local worker has room.
+    async fn pass(&mut self, size: (i64, i64), may_claim: bool) -> Result<Pass, Error> {
+        let offer = may_claim.then(|| self.handover.offer_to_claim(self.kind)).flatten();
+        let (from, sent_at) = (self.bounds.next(), Instant::now());
+        let (rows, has_more) = match offer {
+            Some(offer) => offer.claim_after(self.store.expansion(FEW, from)).await?,
+            None => (self.store.call(&self.store.expansion(size, from)).await?, false),
+        };
+        let expanded = Expanded::of(&rows)?;
+        let head = expanded.head.map(|(priority, due_at)| (priority, due_at - scan_bounds::SLACK));
+        self.bounds.record_scan(from, sent_at.elapsed(), head);
+        if has_more || expanded.deliveries > 0 {
+            self.signals.wakes.work.notify_one();
+        }
+        Ok(Pass { expanded, next_scan: self.bounds.rest_after(&from) })
+    }
+}
+
+async fn put_off(store: &Store, error: &Error) {
+    if let Err(error) = store.put_off_expansion(&error.chain()).await {
+        tracing::debug!(%error, "could not postpone the failing event");
+    }
+}

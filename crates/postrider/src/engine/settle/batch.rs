@@ -1,0 +1,132 @@
+//! The next states of jobs, grouped by the statement that writes them.
+//!
+//! Each job stays in exactly one group until it is written.
+
+use serde_json::value::RawValue;
+
+use super::end::Ending;
+use super::rule::{self, Next, Outage, not_stored};
+use crate::jitter::chance;
+use crate::model::attempt::AttemptOutcome;
+use crate::store::{Ended, PendingAgain, micros};
+use crate::{Error, JobLease};
+
+/// Outcomes grouped by the statement that writes them.
+#[derive(Default)]
+pub(crate) struct Batch {
+    pub(super) completed: Vec<(JobLease, Option<Box<RawValue>>)>,
+    pub(super) pending: Vec<PendingAgain>,
+    pub(super) ended: Vec<Ended>,
+    /// The lanes of these jobs.
+    pub(super) lanes: Vec<i64>,
+    /// Whether the lanes' slots still need freeing, because the jobs were written singly.
+    pub(super) frees_lanes: bool,
+    /// The tokens of leases that this batch empties.
+    pub(super) over: Vec<i64>,
+    /// The jobs whose lease was lost.
+    pub(crate) stale: Vec<i64>,
+    /// The jobs whose outcome the database rejects even without the consumer's data.
+    pub(crate) refused: Vec<(i64, Error)>,
+}
+
+impl Batch {
+    /// Adds a job that frees its slot in its lane, if it has one.
+    pub(crate) fn add(&mut self, ending: &Ending, outage: Outage) {
+        self.lanes.extend(ending.terms.lane.map(|lane| lane.id));
+        self.decide(ending, outage);
+    }
+
+    /// Adds a job whose lane is taken care of.
+    pub(super) fn decide(&mut self, ending: &Ending, outage: Outage) {
+        let Ending { lease, may_be_settled, .. } = *ending;
+        let (report, lane) = (ending.report.clone(), ending.terms.lane.map(|lane| lane.id));
+        match rule::next(ending, outage, chance()) {
+            Next::Completed(output) => self.completed.push((lease, output)),
+            Next::Pending { delay, outcome, error, blocks_lane } => {
+                let (delay_us, blocks) = (micros(delay), lane.filter(|_| blocks_lane));
+                let job = PendingAgain {
+                    lease,
+                    delay_us,
+                    outcome,
+                    error,
+                    may_be_settled,
+                    report,
+                    blocks,
+                };
+                self.pending.push(job);
+            }
+            Next::Discarded { error, parks_lane } => {
+                let (outcome, parks) = (AttemptOutcome::Discarded, lane.filter(|_| parks_lane));
+                let error = Some(error);
+                self.ended.push(Ended { lease, outcome, error, may_be_settled, report, parks });
+            }
+        }
+    }
+
+    /// Takes back the decisions that are not written yet, and returns their jobs.
+    pub(super) fn undecide(&mut self) -> Vec<i64> {
+        let jobs = self.jobs().collect();
+        (self.completed, self.pending, self.ended) = Default::default();
+        jobs
+    }
+
+    /// Splits the batch into single outcomes. Lanes are freed together afterwards, except that a
+    /// lane to be blocked or parked is updated with its job.
+    pub(super) fn singles(&mut self) -> Vec<Self> {
+        self.frees_lanes = !self.lanes.is_empty();
+        let completed = self.completed.drain(..);
+        let completed = completed.map(|job| Self { completed: vec![job], ..Self::default() });
+        let pending = self.pending.drain(..).map(|job| {
+            let lanes = job.blocks.into_iter().collect();
+            Self { pending: vec![job], lanes, ..Self::default() }
+        });
+        let ended = self.ended.drain(..).map(|job| {
+            let lanes = job.parks.into_iter().collect();
+            Self { ended: vec![job], lanes, ..Self::default() }
+        });
+        completed.chain(pending).chain(ended).collect()
+    }
+
+    /// Restores an outcome that [`Self::singles`] split off.
+    pub(super) fn take_back(&mut self, single: Self) {
+        self.completed.extend(single.completed);
+        self.pending.extend(single.pending);
+        self.ended.extend(single.ended);
+    }
+
+    /// The jobs that are not written yet.
+    pub(super) fn jobs(&self) -> impl Iterator<Item = i64> {
+        let completed = self.completed.iter().map(|(lease, _)| lease.job_id);
+        let pending = self.pending.iter().map(|job| job.lease.job_id);
+        completed.chain(pending).chain(self.ended.iter().map(|job| job.lease.job_id))
+    }
+
+    /// Returns a copy in which a note replaces the outputs and errors that the database rejected.
+    pub(super) fn noted(&self, refusal: &Error) -> Self {
+        let note = not_stored(&refusal.to_string());
+        let said = |error: &Option<String>| {
+            error.as_ref().map(|_| format!("the handler's result cannot be stored: {refusal}"))
+        };
+        let completed = self.completed.iter().map(|(lease, output)| {
+            let note = output.as_ref().and_then(|_| note.clone());
+            (*lease, note)
+        });
+        let pending = self.pending.iter().map(|job| PendingAgain {
+            error: said(&job.error),
+            report: None,
+            ..job.clone()
+        });
+        let ended = self.ended.iter().map(|job| Ended {
+            error: said(&job.error),
+            report: None,
+            ..job.clone()
+        });
+        Self {
+            completed: completed.collect(),
+            pending: pending.collect(),
+            ended: ended.collect(),
+            lanes: self.lanes.clone(),
+            ..Self::default()
+        }
+    }
+}

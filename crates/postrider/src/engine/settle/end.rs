@@ -1,0 +1,78 @@
+//! How an attempt ended, in the words that all consumers share.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use postrider_core::Outcome;
+use serde_json::value::RawValue;
+
+use super::unreached::Unreached;
+use crate::JobLease;
+use crate::model::attempt::AttemptOutcome;
+use crate::store::{AttemptBudget, ClaimPolicy, Claimed, InLane};
+
+/// How an attempt ended.
+#[derive(Debug, Clone)]
+pub(crate) enum End {
+    /// The consumer returned an outcome.
+    Outcome(Outcome),
+    /// The attempt failed, and the consumer chose the delay before the next, if there is one.
+    Failed { error: String, delay: Duration, is_permanent: bool },
+    /// The receiver already had the event, from an attempt whose acknowledgement was lost.
+    Duplicate,
+    /// The receiver was unreachable, which is not the job's fault.
+    Unreached(Unreached),
+    /// The job was cancelled, the process is stopping, or another process may have taken the job.
+    /// A pull client says why.
+    Stopped(Option<String>),
+    /// The job was claimed but never started, so no attempt is logged.
+    Unstarted,
+}
+
+impl End {
+    /// Returns the outcome without its data.
+    pub(crate) fn outcome(&self) -> AttemptOutcome {
+        match self {
+            Self::Outcome(Outcome::Done(_)) | Self::Duplicate => AttemptOutcome::Completed,
+            Self::Outcome(Outcome::Retry(_)) | Self::Failed { .. } => AttemptOutcome::Retry,
+            Self::Outcome(Outcome::Discard(_)) => AttemptOutcome::Discarded,
+            Self::Outcome(Outcome::Snooze(_)) => AttemptOutcome::Snoozed,
+            Self::Unreached(_) => AttemptOutcome::Unreached,
+            Self::Stopped(_) => AttemptOutcome::Released,
+            Self::Unstarted => AttemptOutcome::Unstarted,
+        }
+    }
+}
+
+/// What held for a job when it was claimed.
+#[derive(Debug, Clone)]
+pub(crate) struct Terms {
+    pub(crate) budget: AttemptBudget,
+    pub(crate) policy: Arc<ClaimPolicy>,
+    pub(crate) lane: Option<InLane>,
+}
+
+/// An attempt that has ended.
+#[derive(Debug)]
+pub(crate) struct Ending {
+    pub(crate) lease: JobLease,
+    pub(crate) terms: Terms,
+    pub(crate) end: End,
+    /// Whether the consumer settled the job in its own transaction. If that transaction committed,
+    /// the job is gone.
+    pub(crate) may_be_settled: bool,
+    /// The consumer's report on an attempt that did not complete the job.
+    pub(crate) report: Option<Box<RawValue>>,
+}
+
+impl Ending {
+    pub(crate) fn new(lease: JobLease, terms: Terms, end: End) -> Self {
+        Self { lease, terms, end, may_be_settled: false, report: None }
+    }
+
+    /// The ending of a job that this process has claimed.
+    pub(crate) fn of(job: &Claimed, end: End) -> Self {
+        let terms = Terms { budget: job.budget, policy: Arc::clone(&job.policy), lane: job.lane };
+        Self::new(job.lease, terms, end)
+    }
+}

@@ -1,0 +1,212 @@
+//! The process's single `LISTEN` connection.
+//!
+//! Behind a pooler in transaction mode, `LISTEN` succeeds but delivers nothing. The process
+//! therefore notifies itself and treats the listener as up only when that notification arrives. The
+//! catch-up scan always follows `LISTEN`, and the connection never opens a transaction.
+//!
+//! The connection is replaced if it closes, misses a heartbeat, or leads to a read-only server,
+//! such as the old primary after a failover. Meanwhile the relay polls and does not use the wake
+//! lock.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+use tokio::time::timeout;
+use tokio_postgres::Client;
+
+use super::{Part, Signals};
+use crate::connect::{Notice, TOO_MANY_CONNECTIONS, only_text};
+use crate::store::Store;
+use crate::{Database, Error, ErrorKind};
+
+/// The interval and timeout of the liveness check. A half-open socket is detected within their sum,
+/// a closed connection immediately.
+const HEARTBEAT: Duration = Duration::from_secs(5);
+const HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The warning for a listener that does not receive its own notification.
+const NO_NOTIFICATIONS: &str = "the listener receives no notifications; polling. Is it behind a \
+    pooler in transaction mode, or is the notification queue of the server half full?";
+/// The bounds of the reconnect backoff.
+const RECONNECT_MIN: Duration = Duration::from_millis(200);
+const RECONNECT_MAX: Duration = Duration::from_secs(5);
+
+/// Listens until `stop` turns true.
+pub(crate) async fn run(
+    database: Database,
+    store: Store,
+    signals: Arc<Signals>,
+    is_leader: Arc<AtomicBool>,
+    mut stop: watch::Receiver<bool>,
+) {
+    let (wakes, mut wait) = (&signals.wakes, RECONNECT_MIN);
+    while !*stop.borrow() {
+        let ended = tokio::select! {
+            ended = listen(&database, &store, &signals, &is_leader, &mut wait) => ended,
+            _ = stop.wait_for(|stop| *stop) => break,
+        };
+        wakes.set_listening(false);
+        if let Err(error) = ended {
+            tracing::warn!(%error, "the listening connection is down; polling until it is back");
+            signals.health.failed(Part::Listener, &error);
+            if error.sqlstate() == Some(TOO_MANY_CONNECTIONS) {
+                // Our own pool may be holding all available connections.
+                store.close_idle();
+                wait = RECONNECT_MIN;
+            }
+        }
+        tokio::select! {
+            () = tokio::time::sleep(wait) => wait = (wait * 2).min(RECONNECT_MAX),
+            _ = stop.wait_for(|stop| *stop) => break,
+        }
+    }
+    wakes.set_listening(false);
+}
+
+/// Listens on one connection until that connection fails.
+async fn listen(
+    database: &Database,
+    store: &Store,
+    signals: &Arc<Signals>,
+    is_leader: &Arc<AtomicBool>,
+    wait: &mut Duration,
+) -> Result<(), Error> {
+    let (shared, leader) = (Arc::clone(signals), Arc::clone(is_leader));
+    let database = database.clone().with_purpose("listen");
+    let connect =
+        database.connect_with(move |notice: Notice| on_notification(&notice, &shared, &leader));
+    let (client, driver) = connect.await?;
+    let mut driver = tokio::spawn(driver);
+    let listen = store
+        .schema
+        .render(include_str!("../../../sql/session/listen.sql"))
+        .replace("{channel_name}", &store.schema.channel());
+    let set_up = async {
+        database.set_up(&client).await?;
+        client.batch_execute(&listen).await?;
+        takes_writes(&client).await
+    };
+    answered(&driver, set_up).await?;
+    *wait = RECONNECT_MIN;
+    let wakes = &signals.wakes;
+    // Notifications sent before LISTEN took effect are lost, so wake every loop once.
+    wakes.everything();
+    loop {
+        if !wakes.is_listening() {
+            // Receiving this proves that notifications get through.
+            store.notify("hello").await?;
+        }
+        tokio::select! {
+            () = tokio::time::sleep(HEARTBEAT) => {}
+            _ = &mut driver => {
+                return Err(Error::new(ErrorKind::Unreachable, "the connection ended"));
+            }
+        }
+        answered(&driver, takes_writes(&client)).await?;
+        if !wakes.is_listening() {
+            tracing::warn!("{NO_NOTIFICATIONS}");
+            signals.health.set_failing(Part::Listener, NO_NOTIFICATIONS.to_owned());
+        }
+    }
+}
+
+/// Checks that the connection is alive and the server is writable. A read-only server does not
+/// deliver the primary's notifications.
+async fn takes_writes(client: &Client) -> Result<(), Error> {
+    let read_only = only_text(client, include_str!("../../../sql/session/heartbeat.sql")).await?;
+    if read_only.as_deref() == Some("on") {
+        let message = "the server of the listening connection is read-only";
+        return Err(Error::new(ErrorKind::Unreachable, message));
+    }
+    Ok(())
+}
+
+/// Awaits a response, and closes the connection on timeout.
+async fn answered(
+    driver: &JoinHandle<()>,
+    answer: impl Future<Output = Result<(), Error>>,
+) -> Result<(), Error> {
+    match timeout(HEARTBEAT_TIMEOUT, answer).await {
+        Ok(answer) => answer,
+        Err(_) => {
+            driver.abort();
+            Err(silent())
+        }
+    }
+}
+
+fn silent() -> Error {
+    let message = "the connection is not responding; its socket is half open";
+    Error::new(ErrorKind::Unreachable, message)
+}
+
+/// Acts on one notification.
+fn on_notification(notice: &Notice, signals: &Signals, is_leader: &AtomicBool) {
+    let wakes = &signals.wakes;
+    match Notification::parse(&notice.payload) {
+        // Wake only the leader; followers would just compete with it.
+        Some(Notification::Owed) if is_leader.load(Ordering::Acquire) => wakes.relay.notify_one(),
+        // The relay wakes too, so that further writers stay silent for a while. Letting the worker
+        // go first would save only a tenth of the idle latency, and writers would notify longer.
+        Some(Notification::Enqueued) => {
+            wakes.due();
+            if is_leader.load(Ordering::Acquire) {
+                wakes.relay.notify_one();
+            }
+        }
+        Some(Notification::Due) => wakes.due(),
+        Some(Notification::Fanned) => wakes.fanned(),
+        Some(Notification::Replay) => wakes.replay.notify_one(),
+        Some(Notification::Help) => wakes.relay.notify_one(),
+        Some(Notification::Changed) => wakes.everything(),
+        Some(Notification::Hello) => {
+            // A polling relay can now use the wake lock.
+            if !wakes.is_listening() {
+                wakes.set_listening(true);
+                wakes.relay.notify_one();
+            }
+            signals.health.set_ok(Part::Listener);
+        }
+        Some(Notification::Owed) | None => {}
+    }
+}
+
+/// The payload of a notification.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Notification {
+    /// An event was recorded while a relay slept.
+    Owed,
+    /// A job was enqueued while a relay slept.
+    Enqueued,
+    /// Jobs may have been enqueued without a notification while the leader was awake.
+    Due,
+    /// A relay committed a fan-out.
+    Fanned,
+    /// A relay has a backlog and wants the followers to help.
+    Help,
+    /// Types, subscriptions or routes changed, or an operator requeued an event.
+    Changed,
+    /// A replay was started or resumed.
+    Replay,
+    /// A probe; receiving it proves that the listener works.
+    Hello,
+}
+
+impl Notification {
+    /// Parses a payload, ignoring unknown payloads from newer versions.
+    fn parse(payload: &str) -> Option<Self> {
+        match payload {
+            "owed" => Some(Self::Owed),
+            "enqueued" => Some(Self::Enqueued),
+            "due" => Some(Self::Due),
+            "fanned" => Some(Self::Fanned),
+            "help" => Some(Self::Help),
+            "changed" => Some(Self::Changed),
+            "replay" => Some(Self::Replay),
+            "hello" => Some(Self::Hello),
+            _ => None,
+        }
+    }
+}

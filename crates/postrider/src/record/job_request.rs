@@ -1,0 +1,235 @@
+//! The options of a job, and the type that can take new ones.
+//!
+//! [`NewJob`] has only public fields, so it cannot grow. A new option is a row in the table here,
+//! and a method of [`JobRequest`] that sets it by the name that the SQL function `enqueue_many`
+//! reads. The API, its OpenAPI schema, NDJSON lines, flags and the reference follow from the row.
+
+use postrider_core::NewJob;
+use serde_json::{Map, Value};
+
+/// A job to enqueue, with the options that are newer than [`NewJob`].
+#[derive(Debug, Clone)]
+pub struct JobRequest {
+    pub(super) job: NewJob,
+    pub(super) options: Map<String, Value>,
+}
+
+impl From<NewJob> for JobRequest {
+    fn from(job: NewJob) -> Self {
+        Self { job, options: Map::new() }
+    }
+}
+
+#[cfg(feature = "engine")]
+mod described {
+    use std::time::Duration;
+
+    use postrider_core::input::timestamp;
+    use postrider_core::{Invalid, JobState, NewJob, Unique};
+    use serde_json::value::RawValue;
+
+    use super::JobRequest;
+    use crate::fields::FieldKind::{Choices, Json, Names, Number, Span, Text, Time};
+    use crate::fields::{Described, Description, Field, PRIORITY, Values};
+
+    impl Described for JobRequest {
+        const DESCRIPTION: &'static Description = &Description::of(&[OF_NEW_JOB, NEWER]);
+    }
+
+    /// The options that go to SQL as they are. The key of a duration ends in `_ms`, which SQL's
+    /// name lacks.
+    const NEWER: &[Field] = &[];
+
+    /// The fields of [`NewJob`].
+    const OF_NEW_JOB: &[Field] = &[
+        Field::new("kind", "Kind", Text(128))
+            .help("The job kind; it must be declared.")
+            .required()
+            .example("mail.receipt"),
+        Field::new("arguments", "Arguments", Json)
+            .help("The arguments: an object. Numbers keep their precision."),
+        Field::new("run_at", "Run at", Time)
+            .help("The earliest time to run, such as 2027-01-31T06:00:00Z. Defaults to now.")
+            .flag("--run-at TIME"),
+        Field::new("delay_ms", "Delay", Span)
+            .help("The minimum delay before the job runs, instead of a time to run.")
+            .flag("--delay TIME"),
+        Field::new("priority", "Priority", PRIORITY)
+            .help("The job's priority, instead of its kind's.")
+            .flag("--priority PRIORITY"),
+        Field::new("max_attempts", "Attempts", Number(1, 1000))
+            .help("The maximum number of attempts, instead of its kind's.")
+            .flag("--max-attempts N"),
+        Field::new("tenant", "Tenant", Text(255))
+            .help("The tenant that owns the job.")
+            .flag("--tenant TENANT"),
+        Field::new("key", "Key", Text(1024))
+            .help("What the job is about, such as `order:42`, for order and limits by key.")
+            .flag("--key KEY"),
+        Field::new("unique_by", "Unique by", Names)
+            .help(
+                "Makes the job unique: it is not enqueued if another has the same values for these \
+                 arguments. `*` compares all of them; an empty list allows one job of the kind.",
+            )
+            .flag("--unique-by NAME"),
+        Field::new("unique_states", "Unique states", Choices("JobState", STATES))
+            .help("The states in which a unique job counts as a duplicate. Defaults to `pending`.")
+            .flag("--unique-state STATE"),
+        Field::new("unique_for_ms", "Unique for", Span)
+            .help("How long after being enqueued a unique job counts as a duplicate.")
+            .flag("--unique-for TIME"),
+        Field::new("debounce_ms", "Debounce", Span)
+            .help(
+                "A waiting unique job takes the new arguments, and runs once no duplicate has \
+                 arrived for this long.",
+            )
+            .flag("--debounce TIME"),
+        Field::new("debounce_max_ms", "Longest debounce", Span)
+            .help("The longest that a debounced job waits after it was first enqueued.")
+            .flag("--debounce-max TIME"),
+    ];
+
+    const STATES: &[&str] = &["pending", "running", "completed", "discarded", "cancelled"];
+
+    impl Values {
+        /// Builds and validates a job.
+        ///
+        /// # Errors
+        /// [`Invalid`] for the first invalid field.
+        pub fn into_job(self) -> Result<JobRequest, Invalid> {
+            let mut request = JobRequest::from(self.new_job()?);
+            request.job.check().map_err(|invalid| with_key(&self, invalid))?;
+            self.check()?;
+            for field in NEWER.iter().filter(|field| !self.get(field.key).is_null()) {
+                let (name, value) = match (field.key.strip_suffix("_ms"), self.get(field.key)) {
+                    (Some(name), ms) => (name, format!("{ms} milliseconds").into()),
+                    (None, value) => (field.key, value.clone()),
+                };
+                request.options.insert(name.to_owned(), value);
+            }
+            Ok(request)
+        }
+
+        fn new_job(&self) -> Result<NewJob, Invalid> {
+            let unique = self.unique()?;
+            let new = NewJob::new(self.text("kind"))?;
+            let arguments = self.typed::<Option<String>>("arguments")?.map(RawValue::from_string);
+            let run_at = self.get("run_at").as_str().map(timestamp::parse).transpose();
+            let arguments = arguments.transpose().map_err(|error| error.to_string());
+            Ok(NewJob {
+                arguments: arguments
+                    .map_err(|why| Invalid::new("arguments", why))?
+                    .unwrap_or(new.arguments),
+                run_at: run_at.map_err(|why| Invalid::new("run_at", why.to_string()))?,
+                delay: self.span("delay_ms"),
+                priority: self.typed("priority")?,
+                max_attempts: self.typed("max_attempts")?,
+                tenant: self.text("tenant").to_owned(),
+                key: self.typed("key")?,
+                unique,
+                kind: new.kind,
+            })
+        }
+
+        fn unique(&self) -> Result<Option<Unique>, Invalid> {
+            let is_set = |key| !self.get(key).is_null();
+            for (given, needed) in [
+                ("unique_states", "unique_by"),
+                ("unique_for_ms", "unique_by"),
+                ("debounce_ms", "unique_by"),
+                ("debounce_max_ms", "unique_by"),
+                // Without a maximum, a stream of duplicates would delay the job forever.
+                ("debounce_ms", "debounce_max_ms"),
+                ("debounce_max_ms", "debounce_ms"),
+            ] {
+                if is_set(given) && !is_set(needed) {
+                    return Err(Invalid::new(needed, format!("is required with {given}")));
+                }
+            }
+            let Some(names) = self.typed::<Option<Vec<String>>>("unique_by")? else {
+                return Ok(None);
+            };
+            let mut unique = Unique::by(names);
+            if let Some(states) = self.typed::<Option<Vec<JobState>>>("unique_states")? {
+                unique = unique.in_states(states);
+            }
+            if let Some(period) = self.span("unique_for_ms") {
+                unique = unique.within(period);
+            }
+            Ok(Some(match self.span("debounce_ms").zip(self.span("debounce_max_ms")) {
+                Some((wait, longest)) => unique.debounce(wait, longest),
+                None => unique,
+            }))
+        }
+
+        fn span(&self, key: &str) -> Option<Duration> {
+            self.get(key).as_u64().map(Duration::from_millis)
+        }
+    }
+
+    /// Names the field of an error by its key, which for a duration ends in `_ms`.
+    fn with_key(values: &Values, invalid: Invalid) -> Invalid {
+        let is_it = |field: &&Field| field.key.strip_suffix("_ms") == Some(invalid.field());
+        let Some(field) = values.description().fields().find(is_it) else { return invalid };
+        let text = invalid.to_string();
+        Invalid::new(field.key, text.split_once(": ").map_or(text.as_str(), |(_, problem)| problem))
+    }
+}
+
+#[cfg(all(test, feature = "engine"))]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::fields::Given;
+    use crate::{Invalid, Priority, Unique};
+
+    fn job(json: &str) -> Result<NewJob, Invalid> {
+        let given: Given<JobRequest> = serde_json::from_str(json).expect(json);
+        given.values.into_job().map(|request| request.job)
+    }
+
+    #[test]
+    fn every_field_reaches_the_job() {
+        let job = job(r#"{"kind": "k", "arguments": {"n": 1.10}, "tenant": "t", "key": "o:1",
+            "priority": "low", "max_attempts": 3, "unique_by": ["n"],
+            "unique_states": ["pending", "running"], "unique_for_ms": 1000, "debounce_ms": 50,
+            "debounce_max_ms": 500}"#)
+        .expect("valid");
+        assert_eq!(job.arguments.get(), r#"{"n": 1.10}"#);
+        assert_eq!((job.tenant.as_str(), job.key.as_deref()), ("t", Some("o:1")));
+        assert_eq!((job.priority, job.max_attempts), (Some(Priority::Low), Some(3)));
+        let ms = Duration::from_millis;
+        let unique = Unique::by(["n"]).also_while_running().within(ms(1000));
+        assert_eq!(job.unique, Some(unique.debounce(ms(50), ms(500))));
+    }
+
+    #[test]
+    fn a_dependent_field_is_rejected_on_its_own() {
+        for (json, field) in [
+            (r#"{"kind": "k", "unique_states": ["running"]}"#, "unique_by"),
+            (r#"{"kind": "k", "debounce_ms": 5}"#, "unique_by"),
+            (r#"{"kind": "k", "unique_by": [], "debounce_ms": 5}"#, "debounce_max_ms"),
+            (r#"{"kind": "k", "unique_by": [], "debounce_max_ms": 5}"#, "debounce_ms"),
+            (r#"{"kind": "k", "unique_by": [], "unique_states": []}"#, "unique_states"),
+        ] {
+            assert_eq!(job(json).expect_err(json).field(), field, "{json}");
+        }
+    }
+
+    #[test]
+    fn an_excessive_duration_is_reported_under_its_json_name() {
+        const LONG: u64 = 99_999_999_999;
+        for (fields, field) in [
+            (format!(r#""delay_ms": {LONG}"#), "delay_ms"),
+            (format!(r#""unique_by": [], "unique_for_ms": {LONG}"#), "unique_for_ms"),
+            (
+                format!(r#""unique_by": [], "debounce_ms": 1, "debounce_max_ms": {LONG}"#),
+                "debounce_max_ms",
+            ),
+        ] {
+            let error = job(&format!(r#"{{"kind": "k", {fields}}}"#)).expect_err(field);
+            assert_eq!(error.to_string(), format!("{field}: is longer than a year"));
+        }
+    }
+}

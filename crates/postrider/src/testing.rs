@@ -1,0 +1,164 @@
+//! Helpers for the tests of an application: what it recorded and enqueued, and the passing of time.
+//!
+//! [`crate::EngineBuilder::run_due`] runs the handlers. The crate `postrider-testkit` gives each
+//! test a database.
+//!
+//! ```no_run
+//! # async fn example(url: &str, shop: impl Fn(postrider::Database) -> postrider::EngineBuilder)
+//! # -> Result<(), Box<dyn std::error::Error>> {
+//! use postrider::testing::Testing;
+//! use postrider::{Database, Schema};
+//! use std::time::Duration;
+//!
+//! let database = Database::new(url)?;
+//! shop(database.clone()).migrate_on_start().declare_only().await?;
+//! let testing = Testing::new(&database, &Schema::default());
+//!
+//! let mut client = database.connect().await?;
+//! let mut transaction = client.transaction().await?;
+//! // … place an order in the transaction …
+//! assert_eq!(testing.recorded(&mut transaction).await?[0].event_type, "order.placed");
+//! transaction.commit().await?;
+//!
+//! assert_eq!(shop(database.clone()).run_due().await?.completed, 1);
+//! testing.advance_time(Duration::from_secs(3_600)).await?;
+//! assert_eq!(shop(database).run_due().await?.failed, 0);
+//! # Ok(())
+//! # }
+//! ```
+
+use std::time::Duration;
+
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use time::OffsetDateTime;
+use uuid::Uuid;
+
+use crate::{Database, Error, ErrorKind, Headers, JobState, Schema, Transaction};
+
+/// An event that the application recorded.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct RecordedEvent {
+    /// The id.
+    pub id: Uuid,
+    /// The type.
+    #[serde(rename = "type")]
+    pub event_type: String,
+    /// What the event is about.
+    pub subject: String,
+    /// The ordering key.
+    pub key: String,
+    /// The owning tenant.
+    pub tenant: String,
+    /// The payload, or null if it is not JSON.
+    #[serde(default)]
+    pub data: Value,
+    /// The headers.
+    pub headers: Headers,
+}
+
+/// A job that the application enqueued.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct EnqueuedJob {
+    /// The id.
+    pub id: i64,
+    /// The job kind.
+    pub kind: String,
+    /// The arguments.
+    pub arguments: Value,
+    /// The owning tenant.
+    pub tenant: String,
+    /// The key, if any.
+    pub key: Option<String>,
+    /// The state.
+    pub state: JobState,
+    /// When it is due, unless it has finished.
+    #[serde(with = "time::serde::rfc3339::option")]
+    pub due_at: Option<OffsetDateTime>,
+    /// The output of a completed job, or null.
+    pub output: Value,
+}
+
+/// The helpers for one test database. They need the privileges of the schema's owner.
+#[derive(Debug, Clone)]
+pub struct Testing {
+    database: Database,
+    schema: Schema,
+}
+
+impl Testing {
+    /// Creates the helpers. Nothing connects yet.
+    #[must_use]
+    pub fn new(database: &Database, schema: &Schema) -> Self {
+        Self { database: database.clone(), schema: schema.clone() }
+    }
+
+    /// Returns all events that the transaction sees, its own included, oldest first.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
+    pub async fn recorded<T: Transaction>(
+        &self,
+        transaction: &mut T,
+    ) -> Result<Vec<RecordedEvent>, Error> {
+        self.list(transaction, include_str!("../sql/calls/recorded.sql")).await
+    }
+
+    /// Returns all enqueued jobs that the transaction sees, finished or not, oldest first.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
+    pub async fn enqueued<T: Transaction>(
+        &self,
+        transaction: &mut T,
+    ) -> Result<Vec<EnqueuedJob>, Error> {
+        self.list(transaction, include_str!("../sql/calls/enqueued.sql")).await
+    }
+
+    /// Lets time pass for delays, backoffs, rates, unique keys and periodic jobs. Call it while no
+    /// engine runs.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Invalid`] for over ten years, or unless the word `test` is in the database's
+    /// name or the test kit made it.
+    pub async fn advance_time(&self, by: Duration) -> Result<(), Error> {
+        let milliseconds = i64::try_from(by.as_millis()).unwrap_or(i64::MAX).to_string();
+        self.change(include_str!("../sql/calls/advance_time.sql"), &[&milliseconds]).await
+    }
+
+    /// Deletes all events, jobs and periodic jobs. Other declarations stay.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Invalid`] unless it is a test database, as for [`Testing::advance_time`].
+    pub async fn clear(&self) -> Result<(), Error> {
+        self.change(include_str!("../sql/calls/clear_work.sql"), &[]).await
+    }
+
+    /// Refuses a database that is not for tests.
+    pub(crate) async fn require_test_database(&self) -> Result<(), Error> {
+        self.change(include_str!("../sql/calls/require_test_database.sql"), &[]).await
+    }
+
+    async fn list<T: Transaction, Item: DeserializeOwned>(
+        &self,
+        transaction: &mut T,
+        sql: &str,
+    ) -> Result<Vec<Item>, Error> {
+        let text = transaction.call(&self.schema.render(sql), &[]).await?.unwrap_or_default();
+        serde_json::from_str(&text).map_err(|why| Error::new(ErrorKind::Bug, why.to_string()))
+    }
+
+    async fn change(
+        &self,
+        sql: &str,
+        params: &[&(dyn tokio_postgres::types::ToSql + Sync)],
+    ) -> Result<(), Error> {
+        let client = self.database.connect().await?;
+        crate::migrate::require_current(&client, &self.schema).await?;
+        client.execute(&self.schema.render(sql), params).await?;
+        Ok(())
+    }
+}

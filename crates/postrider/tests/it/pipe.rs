@@ -1,0 +1,150 @@
+//! The worker protocol, with the test as the worker.
+
+use postrider::{Error, ErrorKind, Pipe};
+use serde_json::{Value, json};
+use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader, DuplexStream};
+use tokio::task::JoinHandle;
+
+use crate::fixture::{Fixture, PATIENCE};
+
+struct Worker {
+    stream: BufReader<DuplexStream>,
+    engine: JoinHandle<Result<(), Error>>,
+}
+
+impl Worker {
+    /// Starts an engine for the job kind `k`, and enqueues a job.
+    async fn start(fixture: &Fixture, policy: Value, mut start: Value) -> Self {
+        let (ours, theirs) = tokio::io::duplex(4096);
+        let ((input, output), builder) = (tokio::io::split(theirs), fixture.engine());
+        let engine = tokio::spawn(async {
+            Pipe::open(input, output).await?.run(builder, std::future::pending()).await
+        });
+        let mut worker = Self { stream: BufReader::new(ours), engine };
+        (start["type"], start["protocol"]) = ("start".into(), 1.into());
+        start["kinds"] = json!([{ "name": "k", "policy": policy }]);
+        worker.send(start).await;
+        assert_eq!(worker.next().await["type"], "ready");
+        fixture.sql("select postrider.enqueue('k')").await;
+        worker
+    }
+
+    async fn send(&mut self, line: Value) {
+        self.stream.write_all(format!("{line}\n").as_bytes()).await.unwrap();
+    }
+
+    async fn next(&mut self) -> Value {
+        let mut line = String::new();
+        tokio::time::timeout(PATIENCE, self.stream.read_line(&mut line)).await.unwrap().unwrap();
+        serde_json::from_str(&line).unwrap()
+    }
+
+    /// Takes a job, and then its interruption. Returns the job's id.
+    async fn interrupted(&mut self, reason: &str) -> Value {
+        let id = self.next().await["id"].clone();
+        assert_eq!(self.next().await, json!({ "type": "interrupt", "id": id, "reason": reason }));
+        id
+    }
+}
+
+const ATTEMPTS: &str = "select outcome || ': ' || error from postrider.job_attempt";
+const RUNNING: &str = "select count(*) from postrider.job where state = 'running'";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_job_that_timed_out_is_held_until_its_handler_answers() {
+    let fixture = Fixture::new().await;
+    let policy = json!({ "timeout_ms": 1, "backoff": "1ms" });
+    let mut worker = Worker::start(&fixture, policy, json!({})).await;
+    let first = worker.interrupted("timeout").await;
+    // Another job goes all the way, and a retry of the first would have come before it.
+    fixture.sql("select postrider.enqueue('k')").await;
+    let second = worker.interrupted("timeout").await;
+    worker.send(json!({ "type": "done", "id": second })).await;
+    fixture.wait_count("select count(*) from postrider.job_history", 1).await;
+    assert_eq!((fixture.count(RUNNING).await, fixture.texts(ATTEMPTS).await), (1, Vec::new()));
+
+    worker.send(json!({ "type": "failed", "id": first, "error": "at line 7" })).await;
+    assert_eq!(worker.next().await["attempt"], 2);
+    let attempts = fixture.texts(ATTEMPTS).await;
+    assert_eq!(attempts, ["retry: the handler took longer than 1 ms\nat line 7"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_handler_that_never_answers_ends_the_engine_and_its_job_waits_for_that() {
+    let fixture = Fixture::new().await;
+    let policy = json!({ "timeout_ms": 1, "backoff": "1ms" });
+    let worker = Worker::start(&fixture, policy, json!({ "stuck_after_ms": 1 })).await;
+    let error = worker.engine.await.unwrap().unwrap_err();
+    assert_eq!(error.kind(), ErrorKind::Stuck, "{error}");
+    let stuck = "retry: the handler took longer than 1 ms, and did not stop within 1 ms; its \
+        worker was ended";
+    assert_eq!(fixture.texts(ATTEMPTS).await, [stuck]);
+    let later = "select count(*) from postrider.job where due_at > created_at + '45 s'";
+    assert_eq!(fixture.count(later).await, 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_jobs_of_a_worker_that_exits_fail_at_once() {
+    let fixture = Fixture::new().await;
+    let mut worker = Worker::start(&fixture, json!({ "backoff": "1h" }), json!({})).await;
+    worker.next().await;
+    // An answer that the exit cuts off is none.
+    worker.stream.write_all(br#"{"type": "done", "id": 1}"#).await.unwrap();
+    drop(worker.stream);
+    worker.engine.await.unwrap().unwrap();
+    assert_eq!(fixture.texts(ATTEMPTS).await, ["retry: the worker exited during this attempt"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_a_lost_session_a_job_is_not_sent_again_before_its_answer() {
+    let fixture = Fixture::new().await;
+    let mut worker = Worker::start(&fixture, json!({}), json!({})).await;
+    let id = worker.next().await["id"].clone();
+    // As another engine's rescue would.
+    let rescue = "update postrider.session set ended_at = now(), end_reason = 'lost';
+        update postrider.job set state = 'pending', lease_token = null, started_at = null";
+    fixture.sql(rescue).await;
+    assert_eq!(worker.next().await["reason"], "lease_lost");
+    fixture.wait_count(&format!("{RUNNING} and attempt = 2"), 1).await;
+    fixture.sql("select postrider.enqueue('k')").await;
+    assert_ne!(worker.next().await["id"], id);
+    worker.send(json!({ "type": "failed", "id": id })).await;
+    let again = worker.next().await;
+    assert_eq!((&again["id"], &again["attempt"]), (&id, &json!(2)));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_line_against_the_protocol_ends_the_engine() {
+    for (line, problem) in [
+        (json!({ "type": "done", "id": 99 }), "job 99 is not running"),
+        (json!({ "type": "done" }), "missing field `id`"),
+        (json!({ "type": "failed", "id": 1, "permanant": true }), "unknown field `permanant`"),
+    ] {
+        let fixture = Fixture::new().await;
+        let mut worker = Worker::start(&fixture, json!({}), json!({})).await;
+        worker.send(line).await;
+        let error = worker.engine.await.unwrap().unwrap_err();
+        assert!(error.to_string().contains(problem), "{error}");
+        assert_eq!(fixture.count(RUNNING).await, 0);
+    }
+}
+
+#[tokio::test]
+async fn an_invalid_first_line_names_its_problem() {
+    let start = |rest: &str| format!("{{\"type\": \"start\", \"protocol\": 1, {rest}}}\n");
+    for (line, problem) in [
+        (String::new(), "the input ended"),
+        ("hello\n".to_owned(), "first line must be JSON"),
+        ("x".repeat(17 << 20), "longer than"),
+        ("{\"type\": \"start\", \"protocol\": 2, \"new\": 1}\n".to_owned(), "speaks protocol 2"),
+        (start(r#""kind": []"#), "unknown field `kind`"),
+        (start(r#""types": [{"name": "A B"}]"#), "event type `A B`"),
+        (start(r#""kinds": [{"name": "k", "policy": {"backoff": "x"}}]"#), "`k`: policy.backoff"),
+        (start(r#""periodic": [{"name": "p", "kind": "k", "cron": "x"}]"#), "periodic job `p`"),
+        (start(r#""backfills": {"s": "2d"}"#), "`s` is not a subscription"),
+    ] {
+        let opened = Pipe::open(std::io::Cursor::new(line), tokio::io::sink()).await;
+        let error = opened.err().expect(problem);
+        assert!(error.to_string().contains(problem), "{error}");
+    }
+}

@@ -1,0 +1,188 @@
+//! Checks that no imports run in a circle inside the engine or among the commands.
+//!
+//! The rule holds among the modules of each folder, where a module includes all below it. A name
+//! that a parent imports or re-exports counts as the module that it comes from. A module may use
+//! what its parent defines.
+
+use super::lexer::Source;
+use super::{File, Problem};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The source folder of a crate, and the module in it that is checked.
+const CHECKED: [(&str, &str); 2] =
+    [("crates/postrider/src/", "engine"), ("crates/postrider-cli/src/", "cli")];
+
+/// A path from the root of a crate.
+type Path = Vec<String>;
+
+/// A path that a file mentions, with the line.
+type Mention = (Path, usize);
+
+pub(super) fn check(files: &[File]) -> Vec<Problem> {
+    CHECKED.iter().flat_map(|(root, top)| check_crate(files, root, top)).collect()
+}
+
+fn check_crate(files: &[File], root: &str, top: &str) -> Vec<Problem> {
+    let module = |file: &File| {
+        let path = file.path.strip_prefix(root)?.strip_suffix(".rs")?;
+        Some(path.split('/').filter(|name| *name != "lib").map(str::to_owned).collect::<Path>())
+    };
+    let files: BTreeMap<Path, &File> =
+        files.iter().filter_map(|file| Some((module(file)?, file))).collect();
+    let mentions: BTreeMap<&Path, Vec<Mention>> =
+        files.iter().map(|(own, file)| (own, mentions(own, file, &files))).collect();
+    let mut edges: BTreeMap<(Path, Path), (&File, usize)> = BTreeMap::new();
+    for (own, file) in files.iter().filter(|(own, _)| own.first().is_some_and(|name| name == top)) {
+        for (path, line) in &mentions[own] {
+            let used = origin(path, &mentions);
+            let shared = own.iter().zip(&used).take_while(|(one, other)| one == other).count();
+            if (1..own.len().min(used.len())).contains(&shared) {
+                let edge = (own[..=shared].to_vec(), used[..=shared].to_vec());
+                edges.entry(edge).or_insert((file, *line));
+            }
+        }
+    }
+    let in_circles = edges.iter().filter(|((from, to), _)| reaches(to, from, &edges));
+    let problem = |((from, to), (file, line)): (&(Path, Path), &(&File, usize))| {
+        let (from, to) = (from.join("::"), to.join("::"));
+        file.problem(*line, format!("`{from}` uses `{to}`, which leads back to it"))
+    };
+    in_circles.map(problem).collect()
+}
+
+/// Returns the module that defines what `path` names.
+fn origin(path: &Path, mentions: &BTreeMap<&Path, Vec<Mention>>) -> Path {
+    let mut path = path.clone();
+    // Bounded, because a name may be imported in a circle.
+    for _ in 0..4 {
+        let length = (0..=path.len()).rfind(|n| mentions.contains_key(&path[..*n].to_vec()));
+        let name = path.split_off(length.unwrap_or(0)).into_iter().next();
+        let imports = mentions.get(&path).into_iter().flatten().map(|(import, _)| import);
+        // Only types and constants: a parent may define a function with the name of one it calls.
+        let name = name.filter(|name| name.starts_with(char::is_uppercase));
+        let is_it = |import: &&Path| name.is_some() && import.last() == name.as_ref();
+        match imports.rev().find(is_it) {
+            Some(import) => path.clone_from(import),
+            None => break,
+        }
+    }
+    path
+}
+
+fn reaches<T>(from: &Path, goal: &Path, edges: &BTreeMap<(Path, Path), T>) -> bool {
+    let (mut open, mut seen) = (vec![from], BTreeSet::new());
+    while let Some(module) = open.pop() {
+        let next = edges.keys().filter(|(from, _)| from == module).map(|(_, to)| to);
+        open.extend(next.filter(|to| seen.insert(*to)));
+    }
+    seen.contains(goal)
+}
+
+/// Returns the paths into the crate that a file mentions outside its unit tests.
+fn mentions(own: &Path, file: &File, files: &BTreeMap<Path, &File>) -> Vec<Mention> {
+    let code = Source::of(&file.text).code;
+    let code = code.split("#[cfg(test)]\nmod tests").next().unwrap_or_default();
+    let is_in_name = |c: char| c.is_alphanumeric() || c == '_' || c == ':';
+    let mut found = Vec::new();
+    for (at, _) in code.match_indices(|c: char| c.is_ascii_lowercase()) {
+        if code[..at].ends_with(is_in_name) {
+            continue;
+        }
+        let (mut rest, mut paths) = (&code[at..], Vec::new());
+        read_tree(&mut rest, Vec::new(), &mut paths);
+        for mut path in paths.into_iter().filter(|path| path.len() > 1) {
+            if !code[..at].ends_with("use ") {
+                // An empty last name keeps the path from counting as an import of its parent's.
+                path.push(String::new());
+            }
+            let line = code[..at].matches('\n').count() + 1;
+            found.extend(absolute(own, &path, files).map(|path| (path, line)));
+        }
+    }
+    found
+}
+
+/// Reads `a::b` or `a::{b, c::d}` from the start of `rest`, and adds each path to `paths`.
+fn read_tree(rest: &mut &str, mut prefix: Path, paths: &mut Vec<Path>) {
+    loop {
+        if let Some(list) = rest.strip_prefix('{') {
+            *rest = list.trim_start();
+            while !rest.is_empty() && !rest.starts_with('}') {
+                read_tree(rest, prefix.clone(), paths);
+                *rest = &rest[rest.find([',', '}']).unwrap_or(rest.len())..];
+                *rest = rest.strip_prefix(',').unwrap_or(rest).trim_start();
+            }
+            *rest = rest.strip_prefix('}').unwrap_or(rest);
+            return;
+        }
+        let end = rest.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(rest.len());
+        prefix.push(rest[..end].to_owned());
+        *rest = &rest[end..];
+        match rest.strip_prefix("::") {
+            Some(more) => *rest = more,
+            None => return paths.push(prefix),
+        }
+    }
+}
+
+/// Makes a path that the module `own` mentions start at the root. `None` if it leads elsewhere.
+fn absolute(own: &Path, path: &[String], files: &BTreeMap<Path, &File>) -> Option<Path> {
+    let up = path.iter().take_while(|name| *name == "super").count();
+    Some(match path[0].as_str() {
+        "crate" => path[1..].to_vec(),
+        "self" => [own, &path[1..]].concat(),
+        "super" => [&own[..own.len().checked_sub(up)?], &path[up..]].concat(),
+        _ => {
+            files.get(&[own, &path[..1]].concat())?;
+            [own, path].concat()
+        }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tidy::samples::file;
+
+    /// The files that are reported, out of these below the library's source folder.
+    fn reported(texts: &[(&str, &str)]) -> Vec<String> {
+        let root = CHECKED[0].0;
+        let files =
+            Vec::from_iter(texts.iter().map(|(path, text)| file(&format!("{root}{path}"), text)));
+        check(&files).iter().map(|problem| problem.path.replace(root, "")).collect()
+    }
+
+    #[test]
+    fn a_circle_is_found_by_any_path() {
+        for back in [
+            "use super::super::a::A;",
+            "use crate::engine::{c, a::{self, A as B}};",
+            "fn f() { crate::engine::a::f() }",
+            "use crate::engine::A;",
+            "use crate::{Error, A};",
+        ] {
+            let found = reported(&[
+                ("lib.rs", "pub use engine::A;"),
+                ("engine.rs", "pub use a::A;"),
+                ("engine/a.rs", "use super::b::B;"),
+                ("engine/b.rs", ""),
+                ("engine/b/inner.rs", back),
+                ("engine/c.rs", ""),
+            ]);
+            assert_eq!(found, ["engine/a.rs", "engine/b/inner.rs"], "{back}");
+        }
+    }
+
+    #[test]
+    fn a_chain_the_parent_comments_and_unit_tests_pass() {
+        let found = reported(&[
+            ("engine.rs", "use a::A; struct Shared;"),
+            ("engine/a.rs", "use super::{Shared, b::B};"),
+            (
+                "engine/b.rs",
+                "// super::a::A\nuse super::Shared;\n#[cfg(test)]\nmod tests { crate::engine::a }",
+            ),
+        ]);
+        assert_eq!(found, [""; 0]);
+    }
+}
