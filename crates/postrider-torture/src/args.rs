@@ -56,6 +56,9 @@ pub struct Args {
     /// The build to test. Repeat it to let deploys mix versions. [default: this program]
     #[arg(long = "program", value_name = "PATH")]
     pub(crate) programs: Vec<PathBuf>,
+    /// A program that runs the handlers instead of Rust. Repeat it to let several take turns.
+    #[arg(long = "worker", value_name = "PATH")]
+    pub(crate) workers: Vec<PathBuf>,
     /// Run a saved plan.
     #[arg(long, value_name = "FILE")]
     #[arg(conflicts_with_all = ["seconds", "seed", "rate", "loads", "faults", "without"])]

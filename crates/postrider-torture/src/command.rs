@@ -76,7 +76,11 @@ fn until_signal(args: &Args, own: PathBuf, json: bool, results: &mut Results) ->
 }
 
 async fn search(args: &Args, own: PathBuf, json: bool, results: &mut Results) -> Result {
-    let machine = Machine::inspect(own, &args.programs).await?;
+    let mut machine = Machine::inspect(own, &args.programs).await?;
+    for path in &args.workers {
+        let found = path.canonicalize().map_err(|error| format!("--worker {path:?}: {error}"))?;
+        machine.workers.push(found);
+    }
     let (plan, left_out) = args.plan(&machine)?;
     left_out.iter().for_each(|reason| eprintln!("note: {reason}"));
     if args.dry_run {

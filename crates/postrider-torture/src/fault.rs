@@ -12,13 +12,14 @@ use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use postrider_checker::{Effect, Micros, now};
+use postrider_harness::Conditions;
 use tokio::sync::mpsc;
 
 use crate::journal::SECOND;
 use crate::kinds::{Kind, Target};
 use crate::load::{producers, pull};
 use crate::plan::Fault;
-use crate::proxy::{Conditions, Hold, Proxy};
+use crate::proxy::{Hold, Proxy};
 use crate::world::World;
 use crate::{Result, describe, pause};
 
@@ -104,9 +105,9 @@ async fn cause(world: &Rc<World>, fault: Fault, hold: Option<Hold>) -> Result {
         }
         Kind::Silence | Kind::CutCommit | Kind::Outage | Kind::Slow | Kind::ReceiverOutage => {
             let proxies = proxies(world, &fault);
-            proxies.iter().for_each(|proxy| proxy.change(&|now| disturb(now, &fault, 1)));
+            proxies.iter().for_each(|proxy| proxy.change(|now| disturb(now, &fault, 1)));
             last(&fault, hold).await;
-            proxies.iter().for_each(|proxy| proxy.change(&|now| disturb(now, &fault, -1)));
+            proxies.iter().for_each(|proxy| proxy.change(|now| disturb(now, &fault, -1)));
         }
         Kind::Terminate => tolerate(world, &fault, database::terminate(world, fault.target).await),
         kind if kind.changes_server() => server::disturb(world, fault, hold).await?,
@@ -116,6 +117,7 @@ async fn cause(world: &Rc<World>, fault: Fault, hold: Option<Hold>) -> Result {
                 Kind::Pooler => return processes::use_pooler(world, fault).await,
                 Kind::Deploy => processes::deploy(world, fault).await,
                 Kind::OpenWriter => producers::write_slowly(world, fault.seconds).await,
+                Kind::SchemaChange => database::change_schema(world, &fault).await,
                 Kind::LateAck => pull::acknowledge_late(world, fault.seconds).await,
                 _ => return database::disturb(world, fault).await,
             };
@@ -139,11 +141,13 @@ fn disturb(conditions: &mut Conditions, fault: &Fault, step: i32) {
     if fault.kind == Kind::Silence || drops_packets {
         conditions.silences += step;
         // Afterwards the delayed bytes arrive, or the connections turn out to be dead.
-        conditions.cuts += u32::from(step < 0 && fault.variant % 2 == 1);
+        conditions.cuts += u64::from(step < 0 && fault.variant % 2 == 1);
     } else if fault.kind == Kind::Slow {
-        conditions.delay_ms += step * [20, 100, 400][fault.variant as usize % 3];
+        let delay = Duration::from_millis([20, 100, 400][fault.variant as usize % 3]);
+        conditions.delay =
+            if step > 0 { conditions.delay + delay } else { conditions.delay - delay };
     } else if fault.kind == Kind::CutCommit {
-        conditions.cuts += u32::from(step > 0);
+        conditions.cuts += u64::from(step > 0);
     } else {
         conditions.refusals += step;
     }

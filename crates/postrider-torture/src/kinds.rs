@@ -36,6 +36,8 @@ named! {
         Sql,
         /// A watched table whose watch is replaced repeatedly.
         Watches,
+        /// An adopted outbox table.
+        Adoptions,
         /// Enqueued jobs: immediate, delayed and unique.
         Jobs,
         /// A periodic job.
@@ -48,6 +50,8 @@ named! {
         Large,
         /// Migrations and graceful restarts, with any of the programs.
         Deploys,
+        /// Processes have only the privileges of the database role `operator`.
+        LeastPrivileges,
     }
 }
 
@@ -76,6 +80,12 @@ named! {
         Failover,
         /// An earlier dump is restored under the running processes.
         Restore,
+        /// Like a restore, but without the sequences, as after a move to another server.
+        Move,
+        /// The watched and the adopted table are altered, and swapped for copies.
+        SchemaChange,
+        /// A burst of events meets statistics that say the queues are empty.
+        StaleStatistics,
         /// A reader holds an old snapshot.
         Snapshot,
         /// A transaction records events and stays open.
@@ -147,9 +157,10 @@ impl Kind {
         match self {
             Self::CutCommit | Self::Terminate | Self::ServerRestart | Self::Deploy => (0, 0),
             Self::Kill | Self::ServerKill => (0, 25),
-            Self::Failover | Self::Restore => (2, 12),
+            Self::Failover | Self::Restore | Self::Move => (2, 12),
             Self::Outage => (1, 300),
             Self::Slow | Self::ClockStep | Self::DiskFull | Self::ReceiverOutage => (5, 45),
+            Self::SchemaChange | Self::StaleStatistics => (10, 30),
             Self::LateAck => (25, 35),
             _ => (20, 120),
         }
@@ -159,17 +170,18 @@ impl Kind {
     pub(crate) fn is_harmless(self) -> bool {
         use Kind::{Deploy, NotifyFull, OpenWriter, Publication, Slot, Snapshot};
         matches!(self, Snapshot | OpenWriter | Slot | Publication | NotifyFull | Deploy)
+            || matches!(self, Self::SchemaChange | Self::StaleStatistics)
     }
 
     /// Returns whether the fault changes the server, which one fault may do at a time.
     pub(crate) fn changes_server(self) -> bool {
-        use Kind::{ClockStep, DiskFull, Failover, Restore, ServerKill, ServerRestart};
-        matches!(self, ServerKill | ServerRestart | Failover | Restore | DiskFull | ClockStep)
+        use Kind::{ClockStep, DiskFull, ServerKill, ServerRestart};
+        self.rewinds() || matches!(self, ServerKill | ServerRestart | DiskFull | ClockStep)
     }
 
     /// Returns whether the fault undoes commits.
     pub(crate) fn rewinds(self) -> bool {
-        matches!(self, Self::Failover | Self::Restore)
+        matches!(self, Self::Failover | Self::Restore | Self::Move)
     }
 
     /// Returns whether the fault makes sense only for a single target.

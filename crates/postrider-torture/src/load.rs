@@ -22,6 +22,11 @@ pub(crate) async fn set_up(world: &Rc<World>) -> Result {
     let setup = include_str!("sql/setup.sql").replace("{password}", &world.postgres.password);
     world.postgres.run(&setup).await?;
     world.operate("migrate").await?;
+    let privileges = match world.plan.has(Load::LeastPrivileges) {
+        true => world.operate("roles operator engine").await?,
+        false => "grant owner to engine".to_owned(),
+    };
+    world.postgres.run(&privileges).await?;
     world.operate(&format!("types declare --external {}", recipients::TYPES.join(" "))).await?;
     for recipient in &world.recipients {
         let name = &recipient.name;
@@ -39,6 +44,9 @@ pub(crate) async fn set_up(world: &Rc<World>) -> Result {
     recipients::record_promises(world).await?;
     if world.plan.has(Load::Watches) {
         world.operate(operators::WATCH).await?;
+    }
+    if world.plan.has(Load::Adoptions) {
+        world.operate("adopt outbox torture.outbox --unsent false --apply").await?;
     }
     if world.plan.has(Load::Schedules) {
         let schedule = ["periodic", "declare", "clock", "ticks", "*/2 * * * * *"];

@@ -14,6 +14,8 @@ pub(crate) struct Program {
     pub(crate) path: PathBuf,
     pub(crate) has_worker: bool,
     pub(crate) has_replays: bool,
+    /// Whether its schema can repair a move, and move triggers to a table's copy.
+    repairs: bool,
 }
 
 /// The programs that runs use.
@@ -23,6 +25,8 @@ pub(crate) struct Machine {
     pub(crate) programs: Vec<Program>,
     /// This program, which reads the brokers.
     pub(crate) own: PathBuf,
+    /// The programs that run handlers in turn. Without any, the builds do.
+    pub(crate) workers: Vec<PathBuf>,
     pub(crate) postgres: Binaries,
     /// The first program's list of sinks.
     sinks: String,
@@ -40,11 +44,13 @@ impl Machine {
             }
             let has_worker = help("torture-worker").await.is_ok();
             let has_replays = help("replay").await.is_ok();
-            programs.push(Program { path, has_worker, has_replays });
+            let repairs = help("erase").await.is_ok_and(|text| text.contains("--all-tenants"));
+            programs.push(Program { path, has_worker, has_replays, repairs });
         }
         let mut list = sandbox.command(&programs[0].path);
         let sinks = output_of(list.args(["subscriptions", "sinks"])).await?;
-        Ok(Self { programs, own, postgres: postrider_embedded::find_or_download().await?, sinks })
+        let postgres = postrider_embedded::find_or_download().await?;
+        Ok(Self { programs, own, workers: Vec::new(), postgres, sinks })
     }
 
     /// Returns what a load lacks here, if anything.
@@ -52,6 +58,10 @@ impl Machine {
         // Deploys may leave only the programs that do not advance replays.
         if load == Load::Replays && !self.programs.iter().all(|program| program.has_replays) {
             return Some("the command `replay` in every --program".into());
+        }
+        let came_with_replays = matches!(load, Load::Adoptions | Load::LeastPrivileges);
+        if came_with_replays && !self.programs[0].has_replays {
+            return Some("a first --program of schema 43 or later".into());
         }
         (load.needs_workers() && !self.programs[0].has_worker)
             .then(|| "a first --program that has the command `torture`".into())
@@ -71,7 +81,12 @@ impl Machine {
             ),
             Kind::Pooler => (find("pgbouncer").is_some(), "pgbouncer"),
             Kind::Failover => (has_tool("pg_basebackup"), "pg_basebackup"),
-            Kind::Restore => (has_tool("pg_dump") && has_tool("psql"), "pg_dump and psql"),
+            Kind::Move | Kind::SchemaChange if !self.programs[0].repairs => {
+                (false, "a first --program of schema 46 or later")
+            }
+            Kind::Restore | Kind::Move => {
+                (has_tool("pg_dump") && has_tool("psql"), "pg_dump and psql")
+            }
             _ => return None,
         };
         (!is_present).then(|| need.into())

@@ -83,7 +83,7 @@ impl Monitor {
 
     fn sample_memory(&mut self, world: &World) {
         let processes = world.plan.processes().into_iter();
-        let processes = processes.map(|name| (name.to_string(), world.process(name).pid.get()));
+        let processes = processes.map(|name| (name.to_string(), world.process(name).pid()));
         for (name, pid) in processes.chain([("driver".into(), Some(std::process::id()))]) {
             self.memory.entry(name).or_default().push(pid.and_then(resident_mib).unwrap_or(0));
         }

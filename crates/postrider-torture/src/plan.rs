@@ -73,6 +73,7 @@ impl Plan {
         match (fault.kind, fault.target) {
             (Kind::LateAck, _) => self.has(Load::Pull),
             (Kind::ReceiverOutage, _) => self.has(Load::Webhooks) || self.has(Load::Brokers),
+            (Kind::SchemaChange, _) => self.has(Load::Watches) || self.has(Load::Adoptions),
             (Kind::Deploy, _) if !self.has(Load::Deploys) => false,
             (kind, Some(Target::Producers)) => kind == Kind::CutCommit,
             (kind, Some(target)) => kind.takes_target() && self.processes().contains(&target),

@@ -15,13 +15,14 @@ use crate::plan::Plan;
 use crate::sandbox::{Sandbox, output_of, set_mode};
 use crate::{Result, spawn};
 
-/// A running server. Programs log in as `engine`, producers as `app`, the driver as the superuser.
+/// A running server. Processes log in as `engine`, commands as `owner`, producers as `app`, and the
+/// driver as the superuser.
 pub(crate) struct Postgres {
     pub(crate) server: Mutex<PrivateServer>,
     pub(crate) port: u16,
     pub(crate) socket: PathBuf,
     pub(crate) data: PathBuf,
-    /// The random password of all three roles.
+    /// The random password of all roles.
     pub(crate) password: String,
     /// The user and group that the server runs as.
     pub(crate) owner: (u32, u32),

@@ -2,29 +2,27 @@
 
 use std::cell::{Cell, RefCell};
 use std::path::PathBuf;
-use std::process::Stdio;
 use std::rc::Rc;
+use std::time::Duration;
 
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
 use postrider_checker::now;
+use postrider_harness::{Pipes, Signal, Upstream};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
-use tokio::process::{ChildStderr, ChildStdout};
-use tokio::sync::Mutex;
+use tokio::process::{ChildStdout, Command};
+use tokio::sync::{Mutex, mpsc};
 
 use crate::journal::SECOND;
 use crate::kinds::{Kind, Target};
 use crate::load::handlers;
 use crate::plan::Fault;
-use crate::proxy::{Proxy, Upstream};
+use crate::proxy::Proxy;
 use crate::world::World;
 use crate::{Result, pause, spawn};
 
 /// A supervised process and its way to the database. The producers use only the proxy.
 pub(crate) struct Process {
     pub(crate) proxy: Rc<Proxy>,
-    /// The id of the running child. It is cleared as the child is reaped, so it is never stale.
-    pub(crate) pid: Cell<Option<u32>>,
+    child: RefCell<Option<Rc<postrider_harness::Process>>>,
     /// The port of a running server's API.
     pub(crate) http_port: Cell<Option<u16>>,
     /// The program for the next start.
@@ -35,45 +33,39 @@ pub(crate) struct Process {
     pub(crate) turn: Mutex<()>,
     /// Whether the running child has said that it is ready, or has started a job.
     pub(crate) has_started: Cell<bool>,
-    is_exit_expected: Cell<bool>,
 }
 
 impl Process {
     pub(crate) fn new(proxy: Rc<Proxy>) -> Self {
         Self {
             proxy,
-            pid: Cell::default(),
+            child: RefCell::default(),
             http_port: Cell::default(),
             program: Cell::default(),
             pooler: RefCell::default(),
             turn: Mutex::default(),
             has_started: Cell::default(),
-            is_exit_expected: Cell::default(),
         }
     }
 
+    /// The id of the running child.
+    pub(crate) fn pid(&self) -> Option<u32> {
+        self.child.borrow().as_ref().filter(|child| child.is_running()).map(|child| child.pid())
+    }
+
     pub(crate) fn signal(&self, signal: Signal) {
-        if matches!(signal, Signal::SIGKILL | Signal::SIGTERM) {
-            self.is_exit_expected.set(true);
-        }
-        if let Some(pid) = self.pid.get() {
-            // Cannot fail for a child that has not been reaped.
-            let _ = kill(Pid::from_raw(pid.cast_signed()), signal);
-        }
+        self.child.borrow().iter().for_each(|child| child.signal(signal));
     }
 }
 
 /// Stops a process gracefully. It starts again once the caller releases its turn.
 pub(crate) async fn stop(world: &World, target: Target) {
-    let (process, began) = (world.process(target), now());
-    process.signal(Signal::SIGTERM);
-    while process.pid.get().is_some() {
-        if now() - began > 90 * SECOND {
-            let summary = format!("{target} was still running 90 s after SIGTERM");
-            world.journal.find("shutdown", summary, (began, now()), Vec::new());
-            return process.signal(Signal::SIGKILL);
-        }
-        pause(50).await;
+    let Some(child) = world.process(target).child.borrow().clone() else { return };
+    let began = now();
+    child.signal(Signal::SIGTERM);
+    if !child.ends_within(Duration::from_secs(90)).await {
+        let summary = format!("{target} was still running 90 s after SIGTERM");
+        world.journal.find("shutdown", summary, (began, now()), Vec::new());
     }
 }
 
@@ -84,31 +76,24 @@ pub(crate) async fn supervise(world: Rc<World>, target: Target) -> Result {
         drop(process.turn.lock().await);
         let (name, began) = (format!("{target}.{start}"), now());
         let socket = process.pooler.borrow().clone().unwrap_or(world.postgres.socket.clone());
-        process.proxy.upstream.replace(Upstream::Database(socket));
-        let mut command = world.program(process.program.get(), &process.proxy, &target.to_string());
-        match target.is_server() {
-            true => command.args(["serve", "--json", "--listen", "127.0.0.1:0"]),
-            false => command.args(handlers::arguments(&world, target)),
-        };
-        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut child = command.spawn()?;
-        process.pid.set(child.id());
+        process.proxy.change(|now| now.upstream = Upstream::Socket(socket));
+        let mut command = command(&world, target, start);
+        let (child, Pipes { input, output, log }) =
+            postrider_harness::Process::start(command.as_std_mut())?;
+        let child = Rc::new(child);
+        process.child.replace(Some(Rc::clone(&child)));
         process.has_started.set(false);
-        process.is_exit_expected.set(false);
-        let pipes = child.stdin.take().zip(child.stdout.take()).zip(child.stderr.take());
-        let ((input, output), errors) = pipes.ok_or("the process has no pipes")?;
-        spawn(read_log(Rc::clone(&world), name.clone(), errors));
+        spawn(read_log(Rc::clone(&world), name.clone(), log));
         if target.is_server() {
             read_port(process, output).await;
         } else {
             let serving = handlers::serve(Rc::clone(&world), target, name.clone(), input, output);
             world.start(name.clone(), Box::pin(serving));
         }
-        let status = child.wait().await?;
-        process.pid.set(None);
+        let postrider_harness::Exit { status, is_expected, .. } = child.exit().await;
         process.http_port.set(None);
         world.journal.log(&name, &format!("ended ({status})"));
-        if !process.is_exit_expected.get() {
+        if !is_expected {
             pause(1000).await;
             // A program that cannot use its database at startup exits.
             let prevents_start = |fault: &Fault| {
@@ -126,6 +111,26 @@ pub(crate) async fn supervise(world: Rc<World>, target: Target) -> Result {
     Ok(())
 }
 
+/// Prepares a target's process for the start with this number.
+fn command(world: &World, target: Target, start: u32) -> Command {
+    let (process, name, workers) =
+        (world.process(target), target.to_string(), &world.machine.workers);
+    let program = process.program.get();
+    if target.is_worker() && !workers.is_empty() {
+        let worker = &workers[(start as usize + target as usize) % workers.len()];
+        let mut command = world.command(worker, &process.proxy, &name);
+        command.env("POSTRIDER_PROGRAM", &world.machine.programs[program].path);
+        command.args(handlers::declarations(world));
+        return command;
+    }
+    let mut command = world.program(program, &process.proxy, &name);
+    match target.is_server() {
+        true => command.args(["serve", "--json", "--listen", "127.0.0.1:0"]),
+        false => command.args(handlers::arguments(world, target)),
+    };
+    command
+}
+
 async fn read_port(process: &Process, output: ChildStdout) {
     let mut lines = BufReader::new(output).lines();
     while let Ok(Some(line)) = lines.next_line().await {
@@ -137,9 +142,8 @@ async fn read_port(process: &Process, output: ChildStdout) {
     }
 }
 
-async fn read_log(world: Rc<World>, name: String, errors: ChildStderr) {
-    let mut lines = BufReader::new(errors).lines();
-    while let Ok(Some(line)) = lines.next_line().await {
+async fn read_log(world: Rc<World>, name: String, mut log: mpsc::Receiver<String>) {
+    while let Some(line) = log.recv().await {
         world.journal.log(&name, &line);
         if line.contains("panicked at") {
             world.journal.find("crash", format!("{name}: {line}"), (now(), now()), Vec::new());

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use clap::ValueEnum as _;
 use postrider_checker::Micros;
+use postrider_harness::Upstream;
 use tokio::process::Command;
 use tokio::sync::Mutex;
 use tokio::task::JoinHandle;
@@ -21,7 +22,7 @@ use crate::machine::Machine;
 use crate::plan::Plan;
 use crate::postgres::Postgres;
 use crate::process::Process;
-use crate::proxy::{Proxy, Upstream};
+use crate::proxy::Proxy;
 use crate::sandbox::{Sandbox, output_of};
 use crate::{Result, describe};
 
@@ -60,7 +61,7 @@ impl World {
     pub(crate) async fn create(plan: &Plan, machine: &Machine, output: &Path) -> Result<Rc<Self>> {
         let sandbox = Sandbox::create()?;
         let postgres = Postgres::start(&sandbox, &machine.postgres, plan).await?;
-        let proxy = || Proxy::start(Upstream::Database(postgres.socket.clone()));
+        let proxy = || Proxy::start(Upstream::Socket(postgres.socket.clone()));
         let mut processes = Vec::new();
         for _ in Target::value_variants() {
             processes.push(Process::new(proxy()?));
@@ -105,7 +106,12 @@ impl World {
 
     /// Prepares a program that reaches the database through `proxy`.
     pub(crate) fn program(&self, program: usize, proxy: &Proxy, name: &str) -> Command {
-        let mut command = self.sandbox.command(&self.machine.programs[program].path);
+        self.command(&self.machine.programs[program].path, proxy, name)
+    }
+
+    /// Prepares any executable with the settings of a program.
+    pub(crate) fn command(&self, path: &Path, proxy: &Proxy, name: &str) -> Command {
+        let mut command = self.sandbox.command(&path);
         command.env("DATABASE_URL", self.postgres.url("engine", proxy.port, name));
         command.env("POSTRIDER_MASTER_KEY", MASTER_KEY).env("HOSTNAME", name);
         command.env("POSTRIDER_WEBHOOK_ALLOW", "127.0.0.1/32").env("NO_COLOR", "1");
@@ -120,6 +126,7 @@ impl World {
     /// Runs a command and returns its output.
     pub(crate) async fn operate_with(&self, program: usize, words: &[&str]) -> Result<String> {
         let mut command = self.program(program, &self.operators, "operator");
+        command.env("DATABASE_URL", self.postgres.url("owner", self.operators.port, "operator"));
         let running = Box::pin(output_of(command.args(words)));
         let result = tokio::time::timeout(Duration::from_secs(120), running).await;
         let result = result.unwrap_or_else(|_| Err("it did not end in two minutes".into()));

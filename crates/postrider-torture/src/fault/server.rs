@@ -84,7 +84,7 @@ pub(super) async fn rewind(world: &World, fault: Fault) -> Result {
     let id = world.journal.begin(fault, Effect::Rewind { to });
     match fault.kind {
         Kind::Failover => promote(world, &copy, fault.variant % 6).await?,
-        _ => restore(world, &copy).await?,
+        kind => restore(world, &copy, kind == Kind::Move).await?,
     }
     // The copy may predate the migration of a deploy.
     let migrated = world.migrated.borrow()[1..].to_vec();
@@ -114,8 +114,15 @@ async fn promote(world: &World, standby: &Path, read_only_seconds: u32) -> Resul
     world.postgres.run("select pg_promote(true, 300)").await.map(drop)
 }
 
-/// Replaces both schemas in one transaction. The engines keep their connections.
-async fn restore(world: &World, dump: &Path) -> Result {
+/// Replaces both schemas in one transaction. The engines keep their connections. A move loses
+/// the sequences, and ends with the repair that `migrate` makes.
+async fn restore(world: &World, dump: &Path, is_move: bool) -> Result {
+    if is_move {
+        let text = std::fs::read_to_string(dump)?;
+        let is_kept = |line: &&str| !line.starts_with("SELECT pg_catalog.setval('postrider.");
+        let moved: String = text.split_inclusive('\n').filter(is_kept).collect();
+        std::fs::write(dump, moved + "select postrider.repair_move();")?;
+    }
     let mut psql = world.postgres.tool(&world.sandbox, "psql");
     psql.arg("--set=VERBOSITY=verbose");
     psql.args(["-X", "--single-transaction", "--set=ON_ERROR_STOP=1", "-c", DROP, "-f"]).arg(dump);

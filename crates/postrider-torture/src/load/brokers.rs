@@ -6,12 +6,13 @@ use std::rc::Rc;
 use clap::ValueEnum as _;
 use postrider_checker::{Delivery, Fact};
 use postrider_embedded::{BrokerKind, PrivateBroker};
+use postrider_harness::Upstream;
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use crate::Result;
 use crate::kinds::Broker;
-use crate::proxy::{Proxy, Upstream};
+use crate::proxy::Proxy;
 use crate::world::World;
 
 pub(crate) fn kind_of(broker: Broker) -> BrokerKind {
@@ -29,8 +30,8 @@ pub(super) async fn start(world: &Rc<World>, name: &str) -> Result<String> {
     let kind = kind_of(Broker::from_str(name, false)?);
     let broker = PrivateBroker::start(kind).await?;
     let url = broker.url();
-    let port = url.rsplit(':').next().unwrap_or_default().parse()?;
-    let proxy = Proxy::start(Upstream::Receiver(port))?;
+    let port: u16 = url.rsplit(':').next().unwrap_or_default().parse()?;
+    let proxy = Proxy::start(Upstream::Tcp(format!("127.0.0.1:{port}")))?;
     let mut command = world.sandbox.command(&world.machine.own);
     command.args(["torture-worker", "--consume", name, &url]).stdout(Stdio::piped());
     let mut consumer = command.spawn()?;

@@ -1,4 +1,4 @@
-//! The driver's side of Rust handlers and of `tail --exec`: records attempts and decides outcomes.
+//! The driver's side of handlers and of `tail --exec`: records attempts and decides outcomes.
 //!
 //! Lines are timed as they arrive. That keeps their order across processes, because a job can move
 //! to another process only through the proxies, which run on this thread.
@@ -37,6 +37,13 @@ pub(crate) fn arguments(world: &World, target: Target) -> Vec<&str> {
     let mut words = vec!["torture-worker", "--in-transaction", "transactional"];
     words.extend(handled.map(|recipient| recipient.name.as_str()));
     words
+}
+
+/// Returns the arguments of a `--worker`: for each recipient, its name and the flags that declare
+/// it.
+pub(crate) fn declarations(world: &World) -> Vec<String> {
+    let handled = world.recipients.iter().filter(|recipient| recipient.load.needs_workers());
+    handled.map(|recipient| format!("{} {}", recipient.name, recipient.flags())).collect()
 }
 
 /// Serves one process until its output ends.

@@ -1,4 +1,5 @@
-//! Business transactions that record events, enqueue jobs and change the watched table.
+//! Business transactions that record events, enqueue jobs and write to the watched and the adopted
+//! table.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -25,6 +26,9 @@ const RESERVED_ACCOUNT: u32 = 1000;
 /// command that locks them by id and waits would deadlock with it.
 const OLDER_CHORE: &str = "older";
 const NEWER_CHORE: &str = "newer";
+
+/// An item that is a row of the adopted table. Its event has the watched table's type.
+const OUTBOX_ROW: &str = "outbox";
 
 /// What the producers remember.
 #[derive(Default)]
@@ -120,6 +124,18 @@ pub(crate) async fn write_slowly(world: &World, seconds: u32) -> Result {
     write(items, seconds * 1000, has_chores.then_some(OLDER_CHORE)).await
 }
 
+/// Records 3,000 orders as fast as one connection can.
+pub(crate) async fn write_burst(world: &World) -> Result {
+    let (client, began) = (connect(world).await?, now());
+    for account in 1..=100 {
+        let items = ORDERS.repeat(10);
+        let business = Business { account, items, hold_ms: 0, afterthought: None, commits: true };
+        let written = Box::pin(transact(world, &client, &business)).await;
+        written.inspect_err(|error| judge_failure(world, &**error, began))?;
+    }
+    Ok(())
+}
+
 async fn connect(world: &World) -> Result<Client> {
     let port = world.process(Target::Producers).proxy.port;
     postgres::connect(&world.postgres.url("app", port, "producers").parse()?).await
@@ -136,6 +152,7 @@ fn draw(world: &World, random: &mut Random, only: Option<&'static str>) -> Busin
     };
     let extras = [
         (Load::Watches, WATCHED, 6),
+        (Load::Adoptions, OUTBOX_ROW, 6),
         (Load::Jobs, "jobs", 6),
         (Load::Jobs, "jobs-ordered", 10),
         (Load::Bulk, "chores", if only.is_some() { 1 } else { 50 }),
@@ -160,6 +177,10 @@ fn statement(name: &str, account: u32, number: u64) -> String {
             "update torture.account set balance = balance + 1 where id = {account};
              select id, type from postrider.event
              where seq = (select currval('postrider.event_seq'));"
+        ),
+        OUTBOX_ROW => format!(
+            "insert into torture.outbox (type, subject)
+             values ('{WATCHED}', {key}) returning id, type;"
         ),
         _ if name.contains('.') => {
             let size = if name == LARGE { 200_000 } else { 20 };

@@ -4,10 +4,11 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use postrider_checker::{Delivery, Fact, Writer};
+use postrider_harness::Upstream;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::proxy::{Proxy, Upstream};
+use crate::proxy::Proxy;
 use crate::random::Random;
 use crate::world::World;
 use crate::{Result, pause, spawn};
@@ -25,7 +26,7 @@ struct Receiver {
 /// Starts the receiver of an endpoint, and returns its URL.
 pub(super) async fn start(world: &Rc<World>, name: &str) -> Result<String> {
     let listener = TcpListener::bind(("127.0.0.1", 0)).await?;
-    let proxy = Proxy::start(Upstream::Receiver(listener.local_addr()?.port()))?;
+    let proxy = Proxy::start(Upstream::Tcp(listener.local_addr()?.to_string()))?;
     let url = format!("http://127.0.0.1:{}/", proxy.port);
     world.receivers.borrow_mut().push(proxy);
     let receiver = Rc::new(Receiver {

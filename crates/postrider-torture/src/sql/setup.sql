@@ -1,13 +1,18 @@
--- The roles and the application's tables. The programs own the schemas and are not superusers.
+-- The roles and the application's tables. Commands run as `owner` and processes as `engine`, whose
+-- privileges the loads decide. Neither is a superuser.
+create role owner login password '{password}';
 create role engine login password '{password}';
-create role app login password '{password}' in role engine;
-alter database postgres owner to engine;
-set role engine;
+create role app login password '{password}' in role owner;
+alter database postgres owner to owner;
+set role owner;
 create schema torture;
 
 -- Producers lock an account before they record, which defines the order of its events.
 create table torture.account (id integer primary key, balance bigint not null default 0);
 insert into torture.account (id) select generate_series(1, 1000);
+
+create table torture.outbox (
+  id uuid primary key default gen_random_uuid(), type text, subject text, payload jsonb default '{}');
 
 -- One row for each business transaction, which shows whether it survived a failover or restore.
 create table torture.transaction (id bigint primary key);
@@ -18,3 +23,5 @@ create table torture.effect (
 create function torture.apply(event jsonb) returns void language sql as $$
   insert into torture.effect (subscription, event_id) values ('function', (event->>'id')::uuid)
 $$;
+grant usage on schema torture to engine;
+grant insert on torture.effect to engine;

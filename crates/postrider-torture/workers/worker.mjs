@@ -1,0 +1,111 @@
+#!/usr/bin/env node
+// The handlers of a torture run in Node: `postrider torture --worker THIS_FILE`.
+//
+// It exchanges the lines of `postrider torture-worker` with the driver, and now and then blocks its
+// event loop for longer than a lease. Run `npm install` and `npm run prepack` in clients/node first.
+
+import { writeSync } from "node:fs";
+import { createRequire } from "node:module";
+import { createInterface } from "node:readline";
+
+const client = new URL("../../../clients/node/", import.meta.url);
+/** @type {typeof import("postrider-client")} */
+const { App, Retry, Snooze, stringify } = await import(new URL("dist/index.js", client).href);
+/** @type {typeof import("pg")} */
+const pg = createRequire(client)("pg");
+
+const EFFECT = "insert into torture.effect (subscription, event_id) values ($1, $2)";
+/** @type {Record<string, [string, (text: string) => unknown]>} */
+const OPTIONS = {
+  "--backoff": ["backoff", String],
+  "--coalesce": ["coalesce", () => true],
+  "--in-order": ["inOrder", String],
+  "--lanes": ["lanes", String],
+  "--max-attempts": ["maxAttempts", Number],
+  "--queue": ["queue", String],
+  "--rate": ["rate", String],
+  "--running": ["runningMax", Number],
+  "--timeout-ms": ["timeoutMs", Number],
+};
+
+const app = new App();
+const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, max: 2 });
+pool.on("connect", (db) => db.on("error", () => {})).on("error", () => {});
+/** @type {Map<number, (outcome: string) => void>} */
+const waiting = new Map();
+let [calls, blockAt] = [0, Date.now() + 5_000 + Math.random() * 25_000];
+
+/** @param {object} line */
+function report(line) {
+  // At once, because the engine must not learn of an end before the driver does.
+  writeSync(1, `${JSON.stringify(line)}\n`);
+}
+
+/** @param {import("postrider-client").RunningJob | import("postrider-client").RunningDelivery} message */
+async function attempt(message) {
+  const call = calls++;
+  const start =
+    "kind" in message
+      ? { subscription: message.kind, job: message.id, arguments: stringify(message.arguments) }
+      : { subscription: message.subscription, event: message.event.id };
+  message.signal.throwIfAborted();
+  report({ call, attempt: message.attempt, ...start });
+  if (Date.now() > blockAt) {
+    console.error("blocking the event loop");
+    Atomics.wait(
+      new Int32Array(new SharedArrayBuffer(4)),
+      0,
+      0,
+      Math.random() < 0.5 ? 2_000 : 20_000,
+    );
+    blockAt = Date.now() + 30_000 + Math.random() * 60_000;
+  }
+  const outcome = await new Promise((resolve) => {
+    waiting.set(call, resolve);
+    message.signal.addEventListener("abort", () => resolve("stopped"));
+  });
+  waiting.delete(call);
+  report({ call, end: outcome });
+  if (outcome === "snooze") throw new Snooze(200);
+  if (outcome !== "done") throw new Retry("failed on purpose");
+}
+
+/** @param {import("postrider-client").RunningDelivery} delivery */
+async function attemptInTransaction(delivery) {
+  const db = await pool.connect();
+  let isBroken = true;
+  try {
+    await db.query("begin");
+    await db.query(EFFECT, [delivery.subscription, delivery.event.id]);
+    await attempt(delivery);
+    await delivery.complete(db);
+    await db.query("commit");
+    isBroken = false;
+  } finally {
+    db.release(isBroken);
+  }
+}
+
+for (const [name = "", ...words] of process.argv.slice(2).map((text) => text.split(/ +/))) {
+  const types = words.filter((_, index) => words[index - 1] === "--type");
+  const options = Object.fromEntries(
+    words.flatMap((word, index) => {
+      const option = OPTIONS[word];
+      return option ? [[option[0], option[1](words[index + 1] ?? "")]] : [];
+    }),
+  );
+  if (types.length === 0) app.job(name, options, attempt);
+  else
+    app.subscription(
+      name,
+      types,
+      options,
+      name === "transactional" ? attemptInTransaction : attempt,
+    );
+}
+createInterface(process.stdin).on("line", (line) => {
+  const [call, outcome = ""] = line.split(" ");
+  waiting.get(Number(call))?.(outcome);
+});
+await app.run({ concurrency: 50, migrate: false, name: `${process.env.HOSTNAME}:${process.pid}` });
+process.exit(0);

@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+"""The handlers of a torture run in Python: `postrider torture --worker THIS_FILE`.
+
+It exchanges the lines of `postrider torture-worker` with the driver, and now and then blocks its
+event loop for longer than a lease. It needs psycopg.
+"""
+
+import asyncio
+import itertools
+import json
+import os
+import random
+import sys
+import threading
+import time
+from concurrent.futures import Future
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import psycopg
+
+sys.path.insert(0, str(Path(__file__).parents[3] / "clients/python/src"))
+from postrider_client import App, Delivery, Job, Retry, Snooze, dumps
+
+EFFECT = "insert into torture.effect (subscription, event_id) values (%s, %s)"
+OPTIONS: dict[str, tuple[str, Any]] = {
+    "--backoff": ("backoff", str),
+    "--in-order": ("in_order", str),
+    "--lanes": ("lanes", str),
+    "--max-attempts": ("max_attempts", int),
+    "--queue": ("queue", str),
+    "--rate": ("rate", str),
+    "--running": ("running_max", int),
+    "--timeout-ms": ("timeout", lambda text: int(text) / 1000),
+}
+
+app, calls, connections = App(), itertools.count(), asyncio.Semaphore(2)
+waiting: dict[int, Future[str]] = {}
+block = SimpleNamespace(at=time.monotonic() + random.uniform(5, 30))
+
+
+async def attempt(message: Job | Delivery) -> None:
+    call, outcome = next(calls), "stopped"
+    start: dict[str, object] = {"call": call, "attempt": message.attempt}
+    if isinstance(message, Job):
+        start |= {"subscription": message.kind, "arguments": dumps(message.arguments)}
+    else:
+        start |= {"subscription": message.subscription, "event": str(message.event.id)}
+    answer = waiting[call] = Future[str]()
+    print(json.dumps({**start, "job": message._held().job_id}), flush=True)
+    try:
+        if time.monotonic() > block.at:
+            print("blocking the event loop", file=sys.stderr)
+            threading.Event().wait(random.choice([2, 20]))
+            block.at = time.monotonic() + random.uniform(30, 90)
+        outcome = await asyncio.wrap_future(answer)
+    finally:
+        del waiting[call]
+        print(json.dumps({"call": call, "end": outcome}), flush=True)
+    if outcome != "done":
+        raise Snooze(0.2) if outcome == "snooze" else Retry("failed on purpose")
+
+
+async def attempt_in_transaction(delivery: Delivery) -> None:
+    async with connections, await psycopg.AsyncConnection.connect(os.environ["DATABASE_URL"]) as db:
+        await db.execute(EFFECT, [delivery.subscription, delivery.event.id])
+        await attempt(delivery)
+        await delivery.complete_async(db)
+
+
+def declare(name: str, *words: str) -> None:
+    pairs = list(itertools.pairwise(words))
+    options = {OPTIONS[flag][0]: OPTIONS[flag][1](text) for flag, text in pairs if flag in OPTIONS}
+    if types := [text for flag, text in pairs if flag == "--type"]:
+        handler = attempt_in_transaction if name == "transactional" else attempt
+        options["coalesce"] = "--coalesce" in words
+        app.subscription(name, *types, **options)(handler)
+    else:
+        app.job(name, **options)(attempt)
+
+
+def read_outcomes() -> None:
+    # Unbuffered, because a thread that holds the lock of `sys.stdin` would abort the exit.
+    with open(0, "rb", buffering=0, closefd=False) as lines:
+        for call, outcome in map(bytes.split, lines):
+            if (answer := waiting.get(int(call))) and answer.set_running_or_notify_cancel():
+                answer.set_result(outcome.decode())
+
+
+for declaration in sys.argv[1:]:
+    declare(*declaration.split())
+threading.Thread(target=read_outcomes, daemon=True).start()
+app.run(concurrency=50, migrate=False, name=f"{os.environ['HOSTNAME']}:{os.getpid()}")
