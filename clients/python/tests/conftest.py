@@ -5,7 +5,11 @@ import inspect
 import json
 import os
 import subprocess
+import sys
+import textwrap
+import threading
 from collections.abc import Callable, Iterator
+from pathlib import Path
 from typing import Any
 from uuid import uuid4
 
@@ -68,6 +72,79 @@ def server() -> Iterator[Server]:
             server.kill()
         finally:
             db.execute(f"drop schema {schema} cascade")
+
+
+class Project:
+    """A folder with an application, whose processes have a schema of their own."""
+
+    def __init__(self, folder: Path, db: psycopg.Connection, schema: str) -> None:
+        self.folder, self.db, self.schema = folder, db, schema
+        self.processes: list[subprocess.Popen[str]] = []
+
+    def write(self, name: str, text: str) -> None:
+        (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.folder / name).write_text(textwrap.dedent(text))
+
+    def start(self, *arguments: str) -> "subprocess.Popen[str]":
+        source = str(Path(__file__).parent.parent / "src")
+        variables = os.environ | {"PYTHONPATH": source, "POSTRIDER_SCHEMA": self.schema}
+        process = subprocess.Popen(
+            [sys.executable, "-Bu", *arguments],
+            cwd=self.folder,
+            env=variables,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
+        self.processes.append(process)
+        return process
+
+    def run(self, *arguments: str, code: int = 0) -> str:
+        return finished(self.start(*arguments), code)
+
+    def rows(self, query: str) -> list[tuple[Any, ...]]:
+        return self.db.execute(query).fetchall()
+
+    async def has(self, query: str, expected: list[tuple[Any, ...]]) -> None:
+        try:
+            await until(lambda: self.rows(query) == expected)
+        finally:
+            assert self.rows(query) == expected
+
+
+def finished(process: "subprocess.Popen[str]", code: int = 0) -> str:
+    """Returns the rest of the output, which ends only when the engine has exited too."""
+    output, _ = process.communicate(timeout=PATIENCE)
+    assert process.returncode == code, output
+    return output
+
+
+def said(process: "subprocess.Popen[str]", words: str) -> str:
+    """Reads the output up to the line with these words, and returns that line."""
+    assert process.stdout
+    lines, deadline = [], threading.Timer(PATIENCE, process.kill)
+    deadline.start()
+    try:
+        for line in process.stdout:
+            if words in line:
+                return str(line)
+            lines.append(line)
+    finally:
+        deadline.cancel()
+    raise AssertionError("".join(lines))
+
+
+@pytest.fixture
+def project(tmp_path: Path) -> Iterator[Project]:
+    schema = f"project_{uuid4().hex[:8]}"
+    with psycopg.connect(DATABASE_URL, autocommit=True) as db:
+        db.execute(f"set search_path = {schema}")
+        project = Project(tmp_path, db, schema)
+        yield project
+        for process in project.processes:
+            with process:
+                process.kill()
+        db.execute(f"drop schema if exists {schema} cascade")
 
 
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:

@@ -43,9 +43,11 @@ def test_each_refusal_has_its_own_error(server: Server) -> None:
         pass
     with pytest.raises(client.ForgottenError), db.transaction():
         inbox.first_time(db, taken, occurred_at=datetime(2001, 1, 1, tzinfo=UTC))
-    for payload in ["\0", "\ud800", float("nan"), Decimal("inf"), {1}]:
+    for payload in ["\0", "\ud800", float("nan"), Decimal("inf"), b"1"]:
         with pytest.raises(InvalidError):
             recorder.enqueue(db, "mail", payload)
+    with pytest.raises(InvalidError, match=r"such as \['id'\]"):
+        recorder.enqueue(db, "mail", unique_by="id")
     with pytest.raises(InvalidError, match="time zone"):
         recorder.enqueue(db, "mail", run_at=datetime.now())
     with pytest.raises(psycopg.errors.ReadOnlySqlTransaction), db.transaction():

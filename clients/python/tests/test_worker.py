@@ -4,7 +4,7 @@ import asyncio
 import os
 import signal
 import threading
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager
 from decimal import Decimal
 from typing import Any
@@ -62,10 +62,28 @@ async def test_a_handler_chooses_the_outcome(server: Server) -> None:
 
     async with serving(worker):
         assert await server.ended(jobs[0]) == ("completed", 1, None)
-        assert await server.ended(jobs[1]) == ("discarded", 2, "ValueError: bad ?")
+        *ended, error = await server.ended(jobs[1])
+        assert ended == ["discarded", 2]
+        assert error.startswith("ValueError: bad ?\n") and "in handle" in error
         assert await server.ended(jobs[2]) == ("discarded", 1, "no")
         await until(lambda: state(server, jobs[3]) == ("pending", 1, 1))
         await until(lambda: state(server, jobs[4]) == ("pending", 0, 2))
+
+
+async def test_threads_are_reused_and_hooks_run_in_them(server: Server) -> None:
+    jobs = enqueue(server, "threads", [0] * 12)
+    worker, hooked, handled = new_worker(server), [], []
+    worker.job("threads", concurrency=2)(lambda _: handled.append(threading.current_thread()))
+
+    @worker.around
+    def hook(_: Job | Delivery) -> Iterator[None]:
+        hooked.append(threading.current_thread())
+        yield
+
+    async with serving(worker):
+        for job in jobs:
+            await server.ended(job)
+    assert set(hooked) == set(handled) and len(set(handled)) <= 2
 
 
 async def test_events_arrive_in_order_and_intact_and_replays_are_marked(server: Server) -> None:
@@ -94,7 +112,7 @@ async def test_events_arrive_in_order_and_intact_and_replays_are_marked(server: 
 async def test_a_lease_is_extended_until_the_job_is_cancelled_or_times_out(server: Server) -> None:
     [slow] = enqueue(server, "slow", [{}], "--max-attempts 1 --timeout-ms 50")
     [long] = enqueue(server, "long", [{}])
-    worker = new_worker(server)
+    worker = new_worker(server, name="long")
 
     @worker.job("slow")
     async def hang(_: Job) -> None:
@@ -105,7 +123,7 @@ async def test_a_lease_is_extended_until_the_job_is_cancelled_or_times_out(serve
         job.interrupted.wait(PATIENCE)
         job.raise_if_interrupted()
 
-    extended = "select from session where name = 'pull long' and expires_at > started_at + '31 s'"
+    extended = "select from session where name = 'long' and expires_at > started_at + '31 s'"
     async with serving(worker):
         assert await server.ended(slow) == ("discarded", 1, "timed out after 0.05 s")
         await until(lambda: server.rows(extended))
@@ -138,11 +156,26 @@ async def test_a_job_that_outlasts_the_grace_period_uses_no_attempt(server: Serv
     assert state(server, job) == ("pending", 0, 0)
 
 
-async def test_an_outage_ends_only_attempts_whose_lease_expires(
+async def test_a_handler_that_ignores_a_stop_keeps_its_job_until_it_ends(server: Server) -> None:
+    [job] = enqueue(server, "stubborn", [{}])
+    worker, gate = new_worker(server, grace=0), threading.Event()
+
+    @worker.job("stubborn")
+    def ignore(_: Job) -> None:
+        worker.stop()
+        gate.wait(PATIENCE)
+
+    await worker.serve()
+    assert state(server, job)[:2] == ("running", 1)
+    gate.set()
+    await until(lambda: state(server, job) == ("pending", 0, 0))
+
+
+async def test_an_outage_ends_only_ordered_attempts_whose_lease_expires(
     server: Server, caplog: pytest.LogCaptureFixture
 ) -> None:
     [job] = enqueue(server, "outage", [{}])
-    enqueue(server, "expiring", [{}])
+    enqueue(server, "expiring", [{}], "--lanes subscription --running 1")
     worker, expiring = new_worker(server), new_worker(server, lease=1, grace=0)
     gate, started = asyncio.Event(), set[str]()
 
@@ -161,6 +194,76 @@ async def test_an_outage_ends_only_attempts_whose_lease_expires(
         server.start()
         for each in [job, recorder.enqueue(server.db, "outage").id]:
             assert await server.ended(each) == ("completed", 1, None)
+
+
+async def test_one_session_gets_internal_types_and_stores_outputs(server: Server) -> None:
+    postrider("types declare fraud.flagged")
+    postrider("subscriptions create risk --type fraud.*")
+    token = postrider("tokens create risk --role consumer --handles risk").strip()
+    jobs = enqueue(server, "outputs", list(range(120)))
+    recorder.record(server.db, "fraud.flagged", "customer:7")
+    worker = Worker(server.url, token=token, store_outputs=True)
+    worker.subscription("risk")(lambda delivery: delivery.event.subject)
+    worker.job("outputs", concurrency=100)(lambda job: job.arguments or print)
+    ours = f"from job_history h join session s on s.id = session_id where h.id >= {jobs[0]}"
+    async with serving(worker):
+        await until(lambda: server.rows(f"select count(*) {ours}") == [(121,)])
+    first, *outputs = [output for (output,) in server.rows(f"select output {ours} order by h.id")]
+    assert (list(first), outputs) == (["output_not_stored"], [*range(1, 120), "customer:7"])
+    [(_, name, reason)] = server.rows(f"select distinct s.id, s.name, end_reason {ours}")
+    assert name.endswith(f":{os.getpid()} python") and reason == "stopped"
+
+
+async def test_a_job_is_retried_only_once_its_handler_is_stuck(server: Server) -> None:
+    [late] = enqueue(server, "late", [{}], "--timeout-ms 500")
+    [last] = enqueue(server, "last", [{}], "--timeout-ms 500 --max-attempts 1")
+    [stuck] = enqueue(server, "stuck", [{}], "--timeout-ms 500 --backoff 1h")
+    patient, impatient = new_worker(server), new_worker(server, stuck_after=0.1)
+    gate = threading.Event()
+    patient.job("late")(lambda _: gate.wait(PATIENCE))
+    patient.job("last")(lambda _: gate.wait(PATIENCE))
+    impatient.job("stuck")(lambda _: gate.wait(PATIENCE))
+    renewed = f"""select from job j join lease l on token = lease_token
+        join session s on s.id = session_id
+        where j.id = {late} and expires_at > claimed_at + '31 s'"""
+    async with serving(patient), serving(impatient):
+        await until(lambda: state(server, stuck) == ("pending", 1, 1))
+        error = "timed out after 0.5 s, and did not stop"
+        assert await server.ended(last) == ("discarded", 1, error)
+        await until(lambda: server.rows(renewed))
+        gate.set()
+        assert await server.ended(late) == ("completed", 1, None)
+
+
+async def test_a_blocked_event_loop_keeps_its_lease(server: Server) -> None:
+    [job] = enqueue(server, "blocking", [{}])
+    worker = new_worker(server, lease=6, name="blocking")
+
+    @worker.job("blocking")
+    async def block(job: Job) -> None:
+        query, ends = "select expires_at from session where name = 'blocking'", set[object]()
+        # The second change cannot come from a request that began before this.
+        while len(ends) < 3 and not job.interrupted.wait(0.05):
+            ends.update(server.rows(query))
+
+    async with serving(worker):
+        assert await server.ended(job) == ("completed", 1, None)
+
+
+async def test_a_worker_whose_session_was_lost_interrupts_and_goes_on(server: Server) -> None:
+    [job] = enqueue(server, "lost", [{}])
+    worker = new_worker(server, name="lost")
+
+    @worker.job("lost", concurrency=1)
+    async def handle(job: Job) -> None:
+        if job.attempt == 1:
+            server.db.execute(
+                "update session set ended_at = now(), end_reason = 'lost' where name = 'lost'"
+            )
+            await asyncio.Future()
+
+    async with serving(worker):
+        assert (await server.ended(job))[:2] == ("completed", 2)
 
 
 async def test_misconfiguration_is_reported(server: Server) -> None:

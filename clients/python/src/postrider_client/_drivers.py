@@ -8,11 +8,11 @@ import inspect
 import json
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any, Protocol, TypeAlias, cast
 
 from ._errors import invalid, translated
-from ._json import dumps
+from ._json import Encode, dumps
 
 if TYPE_CHECKING:
     import asyncpg
@@ -47,6 +47,7 @@ class Call:
     expression: str
     input: object = None
     is_batch: bool = False
+    encode: Encode | None = None
 
     def sql(self, placeholder: str) -> str:
         source = f"cast(cast({placeholder} as text) as jsonb)"
@@ -96,8 +97,8 @@ def open_cursor(connection: Any) -> tuple[Any, str]:
 
 def run(connection: Any, call: Call) -> Any:
     if is_async(connection):
-        raise TypeError("this connection is asynchronous: use AsyncRecorder or AsyncInbox")
-    document = dumps(call.input)
+        raise TypeError("this connection is asynchronous: use AsyncRecorder, AsyncInbox or *_async")
+    document = dumps(call.input, encode=call.encode)
     with translated(is_batch=call.is_batch):
         if hasattr(connection, "scalar"):
             return json.loads(sqlalchemy_scalar(connection, call, document))
@@ -112,8 +113,8 @@ async def run_async(connection: Any, call: Call) -> Any:
     if not is_async(connection):
         if not hasattr(connection, "commit"):
             raise unsupported(connection)
-        raise TypeError("this connection is synchronous: use Recorder or Inbox")
-    document = dumps(call.input)
+        raise TypeError("this connection is synchronous: use Recorder, Inbox, or omit `_async`")
+    document = dumps(call.input, encode=call.encode)
     with translated(is_batch=call.is_batch):
         if hasattr(connection, "scalar"):
             return json.loads(await sqlalchemy_scalar(connection, call, document))
@@ -123,3 +124,31 @@ async def run_async(connection: Any, call: Call) -> Any:
         async with cursor:
             await cursor.execute(call.sql(placeholder), [document])
             return json.loads((await cursor.fetchone())[0])
+
+
+# A write that must commit with the caller's work is made only if two statements see the same
+# transaction id. That detects autocommit with any driver.
+TRANSACTION = Call("pg_current_xact_id()::text")
+
+
+def guarded(call: Call, transaction: str) -> Call:
+    is_same = f"{TRANSACTION.expression} = input ->> 'transaction'"
+    fields = {**cast(Mapping[str, object], call.input), "transaction": transaction}
+    expression = f"case when {is_same} then json_build_array({call.expression}) end"
+    return replace(call, expression=f"coalesce({expression}, '[]')", input=fields)
+
+
+def only(results: list[Any]) -> Any:
+    if not results:
+        raise invalid("connection", "is not in a transaction; begin one that also does the work")
+    return results[0]
+
+
+def run_in_transaction(connection: Any, call: Call) -> Any:
+    """Runs a call whose input is a mapping, unless it would commit by itself."""
+    return only(run(connection, guarded(call, run(connection, TRANSACTION))))
+
+
+async def run_in_transaction_async(connection: Any, call: Call) -> Any:
+    transaction = await run_async(connection, TRANSACTION)
+    return only(await run_async(connection, guarded(call, transaction)))

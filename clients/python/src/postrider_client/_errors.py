@@ -56,12 +56,21 @@ class RejectedError(PostriderError):
     """The server rejected a request, and repeating it would not help."""
 
 
+class StaleError(PostriderError):
+    """The job's lease was lost, so another worker has the job or has settled it."""
+
+
+class EngineError(PostriderError):
+    """The engine could not start, or ended with a failure."""
+
+
 # By SQLSTATE, or else by its class: the first two characters.
 BY_CODE: dict[str, type[PostriderError]] = {
     "PR001": UndeclaredTypeError,
     "PR002": InvalidError,
     "PR003": TooLargeError,
     "PR004": IdTakenError,
+    "PR005": StaleError,
     "PR007": UndeclaredKindError,
     "PR009": ForgottenError,
     "PR010": BackpressureError,
@@ -101,6 +110,8 @@ def translated(*, is_batch: bool) -> Iterator[None]:
             raise
         if kind is SchemaError:
             hint = "Run `postrider migrate` on this database, or check the schema's name."
+        elif kind in (UndeclaredKindError, UndeclaredTypeError):
+            hint = f"{hint or ''} An `App` declares its own in `run` or `declare`.".strip()
         if not is_batch:
             message = re.sub(r"^\w+ 1 of the batch: ", "", message)
         raise kind(message, code=code, field=field, hint=hint) from error

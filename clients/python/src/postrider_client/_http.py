@@ -1,7 +1,6 @@
 """Requests to the pull API, over reused connections."""
 
 import asyncio
-import json
 import random
 import re
 import ssl
@@ -15,7 +14,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ._errors import RejectedError, invalid
-from ._json import loads
+from ._json import dumps, loads
 
 TIMEOUT = 10
 # A connection that was idle for longer is replaced, because the server may have closed it.
@@ -55,8 +54,11 @@ class Api:
         self._local = threading.local()
         self._connections: list[HTTPConnection] = []
 
-    async def post(self, path: str, body: Mapping[str, object]) -> list[Any]:
-        return await asyncio.wrap_future(self._threads.submit(self._post, path, body))
+    async def post(self, path: str, body: Mapping[str, object]) -> Any:
+        return await self.in_thread(partial(self.send, "POST", path, body))
+
+    async def in_thread(self, requests: Callable[[], Any]) -> Any:
+        return await asyncio.wrap_future(self._threads.submit(requests))
 
     def close(self) -> None:
         self._threads.shutdown(cancel_futures=True)
@@ -74,10 +76,14 @@ class Api:
         self._local.used_at = time.monotonic()
         return connection
 
-    def _post(self, path: str, body: Mapping[str, object]) -> list[Any]:
+    def send(self, method: str, path: str, body: Mapping[str, object] | None = None) -> Any:
+        """Makes a request in the calling thread."""
         connection = self._connection()
         try:
-            connection.request("POST", f"{self._base}/v1/{path}", json.dumps(body), self._headers)
+            text = None if body is None else dumps(body)
+            connection.request(
+                method, f"{self._base}/v1/{path}", text and text.encode(), self._headers
+            )
             response = connection.getresponse()
             content, media_type = response.read(), response.headers.get_content_type()
             is_json = media_type.endswith("json")
@@ -86,7 +92,7 @@ class Api:
             connection.close()
             raise UnavailableError(f"{self._host}: {error}") from error
         status = response.status
-        if status == 200 and isinstance(result, list):
+        if status == 204 or (status in (200, 201) and is_json):
             return result
         # A proxy may respond with anything while the server restarts.
         if media_type != "application/problem+json" or not isinstance(result, dict):
@@ -94,4 +100,6 @@ class Api:
         detail, field, hint = result.get("detail"), result.get("field"), result.get("hint")
         if status >= 500 or status in (408, 429):
             raise UnavailableError(f"{self._host}: {detail}")
+        if (path, status, field) == ("workers", 404, None) and not hint:
+            hint = "Check the URL, and upgrade `postrider serve` before its workers."
         raise RejectedError(f"{path}: {detail}", code=str(status), field=field, hint=hint)

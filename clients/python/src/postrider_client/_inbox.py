@@ -1,24 +1,22 @@
 """Deduplicates events in the consumer's transaction.
 
-An inbox row that committed by itself would lose the event if the work then failed. The row is
-therefore written only if two statements see the same transaction id, which works with any driver.
+An inbox row that committed by itself would lose the event if the work then failed.
 """
 
 from datetime import datetime
 from typing import Any
 from uuid import UUID
 
-from ._drivers import AsyncConnection, Call, Connection, quote, run, run_async
+from ._drivers import (
+    AsyncConnection,
+    Call,
+    Connection,
+    quote,
+    run_in_transaction,
+    run_in_transaction_async,
+)
 from ._errors import invalid
 from ._messages import Event
-
-TRANSACTION = Call("pg_current_xact_id()::text")
-
-
-def is_first(output: str) -> bool:
-    if output == "autocommit":
-        raise invalid("connection", "is not in a transaction; begin one that also does the work")
-    return output == "true"
 
 
 class BaseInbox:
@@ -27,7 +25,6 @@ class BaseInbox:
 
     def _call(
         self,
-        transaction: str,
         event: Event[Any] | UUID | str,
         occurred_at: datetime | None,
         replay: int | str | None,
@@ -36,11 +33,10 @@ class BaseInbox:
             occurred_at, event = event.occurred_at, event.id
         if occurred_at is not None and occurred_at.utcoffset() is None:
             raise invalid("occurred_at", "must have a time zone")
-        expression = f"""case when {TRANSACTION.expression} = input ->> 0
-            then {self._schema}.first_time(
-              input ->> 1, input ->> 2, (input ->> 3)::timestamptz, input ->> 4)::text
-            else 'autocommit' end"""
-        return Call(expression, [transaction, self._consumer, event, occurred_at, replay])
+        expression = f"""{self._schema}.first_time(input ->> 'consumer', input ->> 'event',
+            (input ->> 'at')::timestamptz, input ->> 'replay')"""
+        fields = {"consumer": self._consumer, "event": event, "at": occurred_at, "replay": replay}
+        return Call(expression, fields)
 
 
 class Inbox(BaseInbox):
@@ -58,8 +54,7 @@ class Inbox(BaseInbox):
 
         An id other than a UUIDv7 needs `occurred_at`. Each `replay` applies the event once more.
         """
-        call = self._call(run(connection, TRANSACTION), event, occurred_at, replay)
-        return is_first(run(connection, call))
+        return bool(run_in_transaction(connection, self._call(event, occurred_at, replay)))
 
 
 class AsyncInbox(BaseInbox):
@@ -77,5 +72,5 @@ class AsyncInbox(BaseInbox):
 
         An id other than a UUIDv7 needs `occurred_at`. Each `replay` applies the event once more.
         """
-        call = self._call(await run_async(connection, TRANSACTION), event, occurred_at, replay)
-        return is_first(await run_async(connection, call))
+        call = self._call(event, occurred_at, replay)
+        return bool(await run_in_transaction_async(connection, call))

@@ -3,31 +3,51 @@
 import dataclasses
 import json
 from collections.abc import Callable, Mapping
-from datetime import date
+from datetime import date, time, timedelta
 from decimal import Decimal
+from enum import Enum
 from typing import Any
 from uuid import UUID, uuid4
 
 from ._errors import InvalidError
 
+Encode = Callable[[Any], object]
 
-def dumps(value: object) -> str:
-    """Like `json.dumps`, but also writes decimals, UUIDs, dates and dataclasses."""
+
+def dumps(value: object, *, encode: Encode | None = None) -> str:
+    """Like `json.dumps`, but also writes the usual types of a dataclass or a pydantic model.
+
+    `encode` converts any other value, or raises `TypeError`.
+    """
     # `json` cannot write a number verbatim, so a decimal is first written as a marked string.
     marker = uuid4().hex
 
-    def convert(value: object) -> object:
-        if isinstance(value, Decimal):
-            return f"{marker}{value}" if value.is_finite() else float(value)
-        if isinstance(value, UUID):
-            return str(value)
-        if isinstance(value, date):
-            return value.isoformat()
-        if isinstance(value, Mapping):
-            return dict(value)
-        if dataclasses.is_dataclass(value) and not isinstance(value, type):
-            return dataclasses.asdict(value)
-        raise TypeError(f"the type {type(value).__name__} is not supported")
+    def convert(value: Any) -> object:
+        match value:
+            case Decimal():
+                return f"{marker}{value}" if value.is_finite() else float(value)
+            case UUID():
+                return str(value)
+            case date() | time():
+                return value.isoformat()
+            case timedelta():
+                return value.total_seconds()
+            case Enum():
+                return value.value
+            case Mapping():
+                return dict(value)
+            case set() | frozenset():
+                return sorted(value, key=repr)
+            case type():
+                pass
+            case _ if dataclasses.is_dataclass(value):
+                return {each.name: getattr(value, each.name) for each in dataclasses.fields(value)}
+            case _ if hasattr(value, "model_dump"):
+                return value.model_dump(mode="json", by_alias=True)
+        if encode is None:
+            name = type(value).__name__
+            raise TypeError(f"the type {name} is not supported; convert it, or pass `encode`")
+        return encode(value)
 
     try:
         text = json.dumps(value, default=convert, allow_nan=False)

@@ -7,7 +7,14 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic
 from uuid import UUID
 
-from ._json import loads
+from ._drivers import (
+    AsyncConnection,
+    Call,
+    Connection,
+    run_in_transaction,
+    run_in_transaction_async,
+)
+from ._json import Encode, loads
 from ._outcomes import Interrupted
 
 if TYPE_CHECKING:
@@ -38,17 +45,60 @@ class Event(Generic[T]):
     content_type: str | None = None
 
 
+@dataclass(slots=True)
+class Lease:
+    """What a handler needs to complete its job in its own transaction."""
+
+    schema: str
+    encode: Encode | None
+    job_id: int
+    token: str
+    is_used: bool = False
+
+    def completion(self, output: object) -> Call:
+        arguments = "(input ->> 'job')::bigint, (input ->> 'token')::bigint, input -> 'output'"
+        fields: dict[str, object] = {"job": self.job_id, "token": self.token}
+        if output is not None:
+            fields["output"] = output
+        expression = f"(select true from {self.schema}.complete({arguments}))"
+        return Call(expression, fields, encode=self.encode)
+
+
 @dataclass(kw_only=True)
 class Message:
+    """What a job and a delivery have in common."""
+
     attempt: int = 1
     """The number of this attempt, 1 for the first."""
     interrupted: threading.Event = field(default_factory=threading.Event, repr=False, compare=False)
     """Set when the handler must stop. It must then raise, because returning completes the job."""
+    _lease: Lease | None = field(default=None, init=False, repr=False, compare=False)
 
     def raise_if_interrupted(self) -> None:
         """Ends a handler that runs in a thread, if it must stop."""
         if self.interrupted.is_set():
             raise Interrupted
+
+    def complete(self, connection: Connection, output: object = None) -> None:
+        """Completes the job in the connection's transaction, so its writes happen exactly once.
+
+        Call this last, and commit before the handler returns. Raises `StaleError` if the job's
+        lease was lost; the transaction then cannot commit.
+        """
+        lease = self._held()
+        run_in_transaction(connection, lease.completion(output))
+        lease.is_used = True
+
+    async def complete_async(self, connection: AsyncConnection, output: object = None) -> None:
+        """Like `complete`, on an asynchronous connection."""
+        lease = self._held()
+        await run_in_transaction_async(connection, lease.completion(output))
+        lease.is_used = True
+
+    def _held(self) -> Lease:
+        if self._lease is None:
+            raise RuntimeError("only a job that an `App` runs can be completed; use the inbox")
+        return self._lease
 
 
 @dataclass(kw_only=True)
@@ -60,6 +110,7 @@ class Delivery(Message, Generic[T]):
     """Whether this is a replay or a manual redelivery."""
     replay_id: int | None = None
     """The replay that sent the event, if any."""
+    subscription: str = field(default="", compare=False)
 
 
 @dataclass(kw_only=True)
@@ -102,6 +153,7 @@ def to_delivery(fields: dict[str, Any]) -> Delivery:
         event=to_event(fields["event"]),
         is_replay=fields["is_replay"],
         replay_id=fields.get("replay_id"),
+        subscription=fields["subscription"],
     )
 
 

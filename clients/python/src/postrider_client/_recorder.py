@@ -8,6 +8,7 @@ from uuid import UUID
 from ._drivers import AsyncConnection, Call, Connection, quote, run, run_async
 from ._duration import Duration, seconds
 from ._errors import invalid
+from ._json import Encode
 
 JobState = Literal["pending", "running", "completed", "discarded", "cancelled"]
 
@@ -66,6 +67,9 @@ def element(item: Mapping[str, Any]) -> dict[str, object]:
     fields = {name: value for name, value in item.items() if value is not None}
     for name in fields.keys() & {"delay", "unique_for", "debounce", "debounce_max"}:
         fields[name] = f"{seconds(name, fields[name]):f} seconds"
+    for name in fields.keys() & {"unique_by", "unique_states"}:
+        if isinstance(fields[name], str):
+            raise invalid(name, f"must be a list, such as [{fields[name]!r}]")
     run_at = fields.get("run_at")
     if run_at is not None and (not isinstance(run_at, datetime) or run_at.utcoffset() is None):
         raise invalid("run_at", "must be a datetime with a time zone, such as datetime.now(UTC)")
@@ -77,17 +81,17 @@ def element(item: Mapping[str, Any]) -> dict[str, object]:
 
 
 class BaseRecorder:
-    def __init__(self, *, schema: str = "postrider") -> None:
-        self._schema = quote(schema)
+    def __init__(self, *, schema: str = "postrider", encode: Encode | None = None) -> None:
+        self._schema, self._encode = quote(schema), encode
 
     def _record(self, events: Iterable[NewEvent]) -> Call:
         batch = [element(event) for event in events]
-        return Call(f"{self._schema}.record_many(input)", batch, len(batch) > 1)
+        return Call(f"{self._schema}.record_many(input)", batch, len(batch) > 1, self._encode)
 
     def _enqueue(self, jobs: Iterable[NewJob]) -> Call:
         batch = [element(job) for job in jobs]
         rows = f"select json_build_array(job_id, result) from {self._schema}.enqueue_many(input)"
-        return Call(f"array({rows} order by batch_place)", batch, len(batch) > 1)
+        return Call(f"array({rows} order by batch_place)", batch, len(batch) > 1, self._encode)
 
     def _lock_key(self, key: str, tenant: str) -> Call:
         return Call(f"{self._schema}.lock_key(input ->> 0, input ->> 1)", [key, tenant])

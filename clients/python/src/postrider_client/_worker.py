@@ -1,29 +1,36 @@
-"""The worker: one loop per handler pulls as many jobs as that handler has free slots."""
+"""The worker over HTTP: one loop per handler pulls as many jobs as that handler has free slots."""
 
 import asyncio
 import contextlib
+import contextvars
 import os
 import re
-import signal
-import threading
+import socket
+import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from decimal import Decimal
+from functools import partial
 from typing import Any, Literal, TypeVar
 
-from ._attempt import STOPPING, Attempt, Handler, in_thread, log
+from ._answers import Answers
+from ._attempt import DONE, STOPPING, Attempt, Outcome
+from ._call import Call, Handler, Hook, Hooks, log, log_by_default
 from ._duration import DAY, HOUR, Duration, seconds
-from ._errors import invalid
+from ._errors import RejectedError, invalid
 from ._http import Api, UnavailableError, backoff
-from ._json import exact_float
+from ._json import exact_float, loads
 from ._messages import Delivery, Job, to_delivery, to_job
+from ._presence import Presence
+from ._signals import run_until_signal
+from ._threads import Threads
 
 JobHandler = TypeVar("JobHandler", bound=Callable[[Job], object])
 EventHandler = TypeVar("EventHandler", bound=Callable[[Delivery], object])
 
 # A pull is never abandoned, since it may have leased jobs. Short pulls keep stops quick.
 WAIT_MS = 1000
-POLL_INTERVAL = 0.25
-# The seconds that interrupted handlers get to end when the worker stops.
+# The seconds that interrupted handlers get to end at a stop, or in a job's last attempt.
 CLEANUP = 5
 CONCURRENCY_MAX = 500
 
@@ -38,9 +45,15 @@ class Source:
     concurrency: int
     # Only for subscriptions: each job comes with its timeout.
     timeout: float = 0
-    running: dict[asyncio.Task[None], Attempt] = field(default_factory=dict)
-    # Set when an attempt ends or the worker stops.
+    running: int = 0
+    # The attempts whose outcome the server has not confirmed, running or not.
+    held: int = 0
+    # Set when one of the counts falls or the worker stops.
     changed: asyncio.Event = field(default_factory=asyncio.Event)
+
+    def free(self) -> int:
+        """The next pull need not wait for the last outcomes to be stored, but stays close."""
+        return min(self.concurrency - self.running, 2 * self.concurrency - self.held)
 
 
 async def wait(event: asyncio.Event, timeout: float) -> None:
@@ -53,7 +66,8 @@ class Worker:
     """Pulls events and jobs from `postrider serve`, and runs their handlers.
 
     `url` and `token` default to POSTRIDER_URL and POSTRIDER_TOKEN. The jobs of a crashed worker
-    return after `lease`. After a stop, handlers have `grace` to finish. A worker runs only once.
+    return after `lease`. After a stop, handlers have `grace` to finish. A job whose handler still
+    runs `stuck_after` its timeout is retried. A worker runs only once.
     """
 
     def __init__(
@@ -64,22 +78,32 @@ class Worker:
         lease: Duration = 30,
         grace: Duration = 20,
         parse_float: Callable[[str], object] = exact_float,
+        stuck_after: Duration = 600,
+        store_outputs: bool = False,
+        name: str | None = None,
     ) -> None:
         url = url or os.environ.get("POSTRIDER_URL") or "http://127.0.0.1:8340"
         token = os.environ.get("POSTRIDER_TOKEN", "") if token is None else token
         self._api = Api(url, token.strip(), parse_float)
-        self._lease = seconds("lease", lease, 1, 12 * HOUR)
+        self._stuck_after = seconds("stuck_after", stuck_after)
+        self._presence = Presence(
+            self._api, seconds("lease", lease, 1, 12 * HOUR), self._stuck_after
+        )
+        self._answers = Answers(self._api)
+        self._name, self._stores_outputs = name, store_outputs
+        self._tasks: set[asyncio.Task[None]] = set()
         self._grace = seconds("grace", grace, 0, DAY)
         self._sources: dict[str, Source] = {}
         self._loop: asyncio.AbstractEventLoop | None = None
+        self._hooks, self._threads = Hooks(), Threads()
         self._is_stopping = False
-        self._stopped = asyncio.Event()
+        self._stopped, self._idle = asyncio.Event(), asyncio.Event()
 
     def job(self, kind: str, *, concurrency: int = 4) -> Callable[[JobHandler], JobHandler]:
-        """Registers the decorated function for a job kind whose sink is `pull`."""
+        """Registers the decorated function for a job kind."""
 
         def register(handler: JobHandler) -> JobHandler:
-            self._add(Source("kinds", kind, handler, concurrency))
+            self._add(Source("kinds", kind, Handler.of(handler), concurrency))
             return handler
 
         return register
@@ -87,31 +111,23 @@ class Worker:
     def subscription(
         self, name: str, *, concurrency: int = 4, timeout: Duration = 60
     ) -> Callable[[EventHandler], EventHandler]:
-        """Registers the decorated function for a subscription whose sink is `pull`."""
+        """Registers the decorated function for a subscription."""
         limit = seconds("timeout", timeout, 0.001, DAY)
 
         def register(handler: EventHandler) -> EventHandler:
-            self._add(Source("subscriptions", name, handler, concurrency, limit))
+            self._add(Source("subscriptions", name, Handler.of(handler), concurrency, limit))
             return handler
 
         return register
 
+    def around(self, hook: Hook) -> Hook:
+        """Runs a generator around each handler, as `App.around` does."""
+        self._hooks.add(hook)
+        return hook
+
     def run(self) -> None:
         """Works until SIGTERM, Ctrl-C or `stop`. A second signal ends the process."""
-        is_main = threading.current_thread() is threading.main_thread()
-        numbers = [signal.SIGINT, signal.SIGTERM] if is_main else []
-
-        def on_signal(*_: object) -> None:
-            for number in numbers:
-                signal.signal(number, signal.SIG_DFL)
-            self.stop()
-
-        previous = {number: signal.signal(number, on_signal) for number in numbers}
-        try:
-            asyncio.run(self.serve())
-        finally:
-            for number, handler in previous.items():
-                signal.signal(number, handler)
+        run_until_signal(self.serve, self.stop)
 
     async def serve(self) -> None:
         """Works until `stop` or cancellation, then waits for the running handlers.
@@ -123,13 +139,16 @@ class Worker:
         if not self._sources:
             raise RuntimeError("this worker has no handlers: use `job` or `subscription` first")
         self._loop = asyncio.get_running_loop()
+        log_by_default()
+        log.info("handling %s", ", ".join(self._sources))
+        keeping = asyncio.create_task(self._presence.keep())
         pulls = [asyncio.create_task(self._pull(source)) for source in self._sources.values()]
         for pull in pulls:
             pull.add_done_callback(lambda _: self.stop())
         try:
             await self._stopped.wait()
         finally:
-            await self._drain(pulls)
+            await self._drain(pulls, keeping)
         await asyncio.gather(*pulls)
 
     def stop(self) -> None:
@@ -150,22 +169,32 @@ class Worker:
             raise invalid("concurrency", f"must be between 1 and {CONCURRENCY_MAX}")
         self._sources[source.name] = source
 
+    def _description(self) -> dict[str, object]:
+        names: dict[str, list[str]] = {"kinds": [], "subscriptions": []}
+        for source in self._sources.values():
+            names[source.collection].append(source.name)
+        return {"name": self._name or f"{socket.gethostname()}:{os.getpid()} python", **names}
+
     async def _pull(self, source: Source) -> None:
-        failures, batch_max = 0, source.concurrency
+        failures, batch_max, session = 0, source.concurrency, ""
+        description, path = self._description(), f"{source.collection}/{source.name}/pull"
+        count = "jobs_max" if source.collection == "kinds" else "events_max"
         while not self._is_stopping:
             source.changed.clear()
-            free = min(batch_max, source.concurrency - len(source.running))
-            if free == 0:
+            if source.free() <= 0:
                 await source.changed.wait()
                 continue
-            # A job that ends can unblock the next one of its key, so a busy worker waits here
-            # instead of in the server.
-            wait_ms = 0 if source.running else WAIT_MS
-            count = "jobs_max" if source.collection == "kinds" else "events_max"
-            body = {count: free, "lease_ms": round(self._lease * 1000), "wait_ms": wait_ms}
             try:
-                pulled = await self._api.post(f"{source.collection}/{source.name}/pull", body)
-            except UnavailableError as error:
+                session = await self._presence.open(description)
+                body = {"worker": session, count: min(batch_max, source.free())}
+                times = {"lease_ms": self._presence.lease_ms, "wait_ms": WAIT_MS}
+                self._presence.pulls[path] = time.monotonic()
+                pulled = await self._api.post(path, {**body, **times})
+            except (UnavailableError, RejectedError) as error:
+                if isinstance(error, RejectedError) and not self._presence.has_ended(
+                    session, error
+                ):
+                    raise
                 log.warning("cannot pull %s: %s", source.name, error)
                 await wait(self._stopped, backoff(failures))
                 failures += 1
@@ -175,45 +204,114 @@ class Worker:
                 log.error("a payload of %s is nested too deeply for Python", source.name)
                 batch_max = 1
                 continue
+            finally:
+                self._presence.pulls.pop(path, None)
             failures = 0
             for fields in pulled:
-                self._start(source, fields)
-            if not pulled and wait_ms == 0:
-                await wait(source.changed, POLL_INTERVAL)
+                self._start(source, session, fields)
 
-    def _start(self, source: Source, fields: dict[str, Any]) -> None:
-        message = to_job(fields) if source.collection == "kinds" else to_delivery(fields)
-        if isinstance(message, Job):
-            name, timeout = f"job {message.id} of {source.name}", fields["timeout_ms"] / 1000
+    def _start(self, source: Source, session: str, fields: dict[str, Any]) -> None:
+        message: Job | Delivery
+        if source.collection == "kinds":
+            message, timeout = to_job(fields), fields["timeout_ms"] / 1000
         else:
-            name, timeout = f"event {message.event.id} of {source.name}", source.timeout
-        attempt = Attempt(self._api, name, fields["receipt"], message, self._lease)
+            message, timeout = to_delivery({**fields, "subscription": source.name}), source.timeout
+        loop = asyncio.get_running_loop()
+        call = Call(source.handler, message, self._hooks, loop)
+        attempt = Attempt(session, fields["receipt"], fields["is_in_lane"], call)
+        patience = self._stuck_after if source.collection == "kinds" else None
+        if fields.get("is_last_attempt") and not attempt.is_in_lane:
+            # Nothing could start beside this attempt, so its timeout need not wait.
+            patience = min(self._stuck_after, CLEANUP)
+        attempt.timer = loop.call_later(timeout, self._time_out, source, attempt, timeout, patience)
+        source.running += 1
+        source.held += 1
+        self._presence.held.add(attempt)
         if self._is_stopping:
             attempt.interrupt(STOPPING)
-        task = asyncio.create_task(attempt.run(source.handler, timeout))
-        source.running[task] = attempt
-        task.add_done_callback(source.running.pop)
-        task.add_done_callback(lambda _: source.changed.set())
+        if source.handler.is_async:
+            # The loop keeps only a weak reference to a task.
+            task = loop.create_task(self._run(source, attempt))
+            self._tasks.add(task)
+            task.add_done_callback(self._tasks.discard)
+            return
 
-    def _running(self) -> dict[asyncio.Task[None], Attempt]:
-        return dict(item for source in self._sources.values() for item in source.running.items())
+        def then() -> None:
+            with contextlib.suppress(RuntimeError):  # The loop is closed.
+                loop.call_soon_threadsafe(self._end, source, attempt)
 
-    async def _drain(self, pulls: list[asyncio.Task[None]]) -> None:
+        self._threads.submit(partial(contextvars.copy_context().run, call.run), then)
+
+    async def _run(self, source: Source, attempt: Attempt) -> None:
+        await attempt.call.run_async()
+        self._end(source, attempt)
+
+    def _time_out(
+        self, source: Source, attempt: Attempt, timeout: float, patience: float | None
+    ) -> None:
+        reason = f"timed out after {timeout:g} s"
+        attempt.interrupt(reason)
+
+        def give_up() -> None:
+            log.error("%s did not stop, so its attempt fails while it still runs", attempt.call)
+            self._answer(
+                source, attempt, Outcome("refuse", {"error": f"{reason}, and did not stop"})
+            )
+
+        if patience is not None:
+            attempt.timer = asyncio.get_running_loop().call_later(patience, give_up)
+
+    def _end(self, source: Source, attempt: Attempt) -> None:
+        source.running -= 1
+        source.changed.set()
+        if attempt.outcome is None:
+            self._answer(source, attempt, attempt.result())
+
+    def _answer(self, source: Source, attempt: Attempt, outcome: Outcome) -> None:
+        attempt.outcome, output = outcome, None
+        if attempt.timer:
+            attempt.timer.cancel()
+        if outcome is DONE and self._stores_outputs and attempt.call.output is not None:
+            output = loads(attempt.call.output_json(None), parse_float=Decimal)
+        self._answers.add(outcome, (attempt, output, partial(self._release, source)))
+
+    def _release(self, source: Source, attempt: Attempt) -> None:
+        source.held -= 1
+        source.changed.set()
+        self._presence.held.discard(attempt)
+        if not self._presence.held:
+            self._idle.set()
+
+    async def _until_idle(self) -> None:
+        while self._presence.held:
+            self._idle.clear()
+            await self._idle.wait()
+
+    async def _drain(self, pulls: list[asyncio.Task[None]], keeping: asyncio.Task[None]) -> None:
         self.stop()
-        if self._running():
+        held = self._presence.held
+        if any(source.running for source in self._sources.values()):
             log.warning("stopping after the running jobs")
         for source in self._sources.values():
             source.changed.set()
         try:
-            await asyncio.wait([*pulls, *self._running()], timeout=self._grace)
-            for attempt in self._running().values():
+            with contextlib.suppress(TimeoutError):
+                await asyncio.wait_for(self._until_idle(), self._grace)
+            for attempt in held:
                 attempt.interrupt(STOPPING)
             await asyncio.wait(pulls)
-            if running := self._running():
-                await asyncio.wait(running, timeout=CLEANUP)
+            with contextlib.suppress(TimeoutError):
+                await asyncio.wait_for(self._until_idle(), CLEANUP)
         finally:
-            for task, attempt in self._running().items():
-                log.warning("a job did not end in time, and runs again when its lease expires")
+            for attempt in held:
+                log.warning("%s did not end in time, and will run again", attempt.call)
                 attempt.interrupt(STOPPING)
-                task.cancel()
-            await in_thread(self._api.close)
+                attempt.outcome = attempt.outcome or Outcome("snooze", {})
+                if attempt.timer:
+                    attempt.timer.cancel()
+            keeping.cancel()
+            self._answers.abandon()
+            self._threads.close()
+            # Not in the loop's executor, which handlers may have filled.
+            await self._api.in_thread(self._presence.leave)
+            await asyncio.to_thread(self._api.close)

@@ -1,0 +1,351 @@
+"""An application's jobs, events and handlers, and the worker that runs them."""
+
+import asyncio
+import contextlib
+import functools
+import inspect
+import logging
+import os
+import signal
+import socket
+import sys
+from collections.abc import AsyncIterator, Callable, Mapping
+from typing import Any, Literal, TypedDict, TypeVar, Unpack, overload
+
+from ._call import Handler, Hook, Hooks, log, log_by_default
+from ._definitions import (
+    EventType,
+    JobKind,
+    PeriodicOptions,
+    Policy,
+    SubscriptionOptions,
+    declaration,
+    reject_unknown,
+)
+from ._drivers import quote
+from ._duration import DAY, Duration, seconds
+from ._errors import invalid
+from ._json import Encode, dumps, exact_float
+from ._messages import Delivery, Job
+from ._models import annotated_parser, parser, unchanged
+from ._program import Program
+from ._session import Session, Work
+from ._signals import run_until_signal
+
+T = TypeVar("T")
+R = TypeVar("R")
+
+
+class RunOptions(TypedDict, total=False):
+    concurrency: int
+    """How many jobs of each queue run at once; 10 by default."""
+    queues: Mapping[str, int | None]
+    """Runs only these queues, each with its own concurrency or else the general one."""
+    relay: bool
+    """Whether to fan out events, enqueue periodic jobs and apply retention; true by default."""
+    sinks: bool
+    """Whether to deliver to brokers and webhook endpoints too; false by default."""
+    migrate: bool
+    """Whether to install or upgrade the schema first; true by default."""
+    grace: Duration
+    """How long handlers may continue after a stop; 20 seconds by default."""
+    stuck_after: Duration
+    """How long an interrupted handler may continue before the worker ends; 10 minutes."""
+    name: str
+    """The worker's name in the panel; host and process id by default."""
+
+
+class App:
+    """Declares job kinds, event types and subscriptions, and runs their handlers.
+
+    `database_url` defaults to DATABASE_URL, and `schema` to POSTRIDER_SCHEMA. Nothing connects
+    until `run`, `running`, `serve` or `declare`.
+    """
+
+    def __init__(
+        self,
+        database_url: str | None = None,
+        *,
+        schema: str | None = None,
+        parse_float: Callable[[str], object] = exact_float,
+        encode: Encode | None = None,
+    ) -> None:
+        self.database_url = database_url
+        self.schema = schema or os.environ.get("POSTRIDER_SCHEMA") or "postrider"
+        quote(self.schema)
+        self._parse_float, self._encode = parse_float, encode
+        self._declared: dict[str, dict[str, dict[str, Any]]]
+        self._declared = {"types": {}, "kinds": {}, "subscriptions": {}, "periodic": {}}
+        self._backfills: dict[str, str] = {}
+        self._handlers: dict[str, Handler] = {}
+        self._hooks = Hooks()
+        self._sessions: set[Session] = set()
+
+    @overload
+    def event(
+        self,
+        name: str,
+        model: type[T],
+        *,
+        external: bool = ...,
+        description: str = ...,
+        json_schema: Mapping[str, object] | None = ...,
+        check: Literal["enforce", "warn", "off"] = ...,
+        version: int = ...,
+    ) -> EventType[T]: ...
+
+    @overload
+    def event(
+        self,
+        name: str,
+        *,
+        external: bool = ...,
+        description: str = ...,
+        json_schema: Mapping[str, object] | None = ...,
+        check: Literal["enforce", "warn", "off"] = ...,
+        version: int = ...,
+    ) -> EventType[Any]: ...
+
+    def event(
+        self,
+        name: str,
+        model: Any = Any,
+        *,
+        external: bool = False,
+        description: str = "",
+        json_schema: Mapping[str, object] | None = None,
+        check: Literal["enforce", "warn", "off"] = "enforce",
+        version: int = 1,
+    ) -> EventType[Any]:
+        """Declares an event type. Only an `external` one can reach customers' endpoints."""
+        defined = EventType[Any](name, parser(model), self.schema, self._encode)
+        exposure = "external" if external else "internal"
+        fields = {"description": description, "schema": json_schema, "check": check}
+        self._declare("types", {"name": name, "exposure": exposure, "version": version, **fields})
+        return defined
+
+    def job(
+        self, name: str, **policy: Unpack[Policy]
+    ) -> Callable[[Callable[[Job[T]], R]], JobKind[T, R]]:
+        """Declares a job kind. The `T` of the handler's `Job[T]` is the type of its arguments."""
+        reject_unknown(policy, Policy)
+        declared = declaration(named(name), policy)
+
+        def register(function: Callable[[Job[T]], R]) -> JobKind[T, R]:
+            parse = annotated_parser(function)
+
+            def prepare(job: Job) -> None:
+                job.arguments = parse(job.arguments, "arguments")
+
+            handler = Handler.of(function, None if parse is unchanged else prepare)
+            self._handle("kinds", declared, handler)
+            kind = JobKind[T, R](name, parse, self.schema, self._encode)
+            functools.update_wrapper(kind, function, updated=[])
+            kind.function = function
+            return kind
+
+        return register
+
+    def subscription(
+        self, name: str, *types: EventType[T] | str, **options: Unpack[SubscriptionOptions]
+    ) -> Callable[[Callable[[Delivery[T]], R]], Callable[[Delivery[T]], R]]:
+        """Declares a subscription to event types, or to globs such as `order.*`.
+
+        The payload of a glob's event has the `T` of the handler's `Delivery[T]`.
+        """
+        reject_unknown(options, SubscriptionOptions)
+        backfill = options.pop("backfill", None)
+        globs = [each if isinstance(each, str) else each.name for each in types]
+        declared = {**declaration(named(name), options), "globs": globs}
+        if not types:
+            raise invalid("types", f"{name} needs an event type, or a glob such as 'order.*'")
+        parsers = {each.name: each._parse for each in types if not isinstance(each, str)}
+
+        def register(function: Callable[[Delivery[T]], R]) -> Callable[[Delivery[T]], R]:
+            other = annotated_parser(function) if len(parsers) < len(types) else unchanged
+
+            def prepare(delivery: Delivery) -> None:
+                event = delivery.event
+                event.data = parsers.get(event.type, other)(event.data, "data")
+
+            self._handle("subscriptions", declared, Handler.of(function, prepare))
+            if backfill:
+                self._backfills[name] = backfill
+            return function
+
+        return register
+
+    def periodic(
+        self,
+        kind: JobKind[T, Any],
+        cron: str,
+        arguments: T | None = None,
+        **options: Unpack[PeriodicOptions],
+    ) -> None:
+        """Enqueues a job of a kind at each tick of a cron expression."""
+        reject_unknown(options, PeriodicOptions)
+        fields = {
+            "kind": kind.name,
+            "cron": cron,
+            "arguments": kind._checked(arguments, "arguments"),
+        }
+        self._declare("periodic", {"name": kind.name, **fields, **options})
+
+    def around(self, hook: Hook) -> Hook:
+        """Runs a generator around each handler, which runs at its `yield`.
+
+        It runs in the handler's thread or task. An asynchronous one wraps only async handlers.
+        """
+        self._hooks.add(hook)
+        return hook
+
+    def declare(self, *, migrate: bool = True) -> None:
+        """Stores the declarations without running a worker, for example in a deployment."""
+        self._program().declare(self._start_line(self._handlers), migrate=migrate)
+
+    def run(self, **options: Unpack[RunOptions]) -> None:
+        """Works until SIGTERM, Ctrl-C or `stop`. A second signal ends the process.
+
+        So does a handler that is still running then, because its job will start elsewhere.
+        """
+        session = self._session(options, owns_process=True)
+
+        async def serve() -> None:
+            try:
+                await self._serve(session, options)
+            except Exception as error:
+                if session.running:
+                    log.error("%s", error)
+                    exit_now(1, session)
+                raise
+            if session.running:
+                exit_now(0, session)
+
+        run_until_signal(serve, session.stop)
+
+    async def serve(self, **options: Unpack[RunOptions]) -> None:
+        """Works until `stop` or cancellation, and leaves signals and the process to the caller.
+
+        Raises `EngineError` if the engine cannot start, or fails.
+        """
+        await self._serve(self._session(options, owns_process=False), options)
+
+    @contextlib.asynccontextmanager
+    async def running(self, **options: Unpack[RunOptions]) -> AsyncIterator[None]:
+        """Works beside the body of an `async with`, such as a web server's lifespan.
+
+        If the engine ends meanwhile, the process gets a SIGTERM, so that it can be restarted.
+        """
+        session = self._session(options, owns_process=True)
+        serving = asyncio.create_task(self._serve(session, options))
+        ready = asyncio.create_task(session.ready.wait())
+
+        def terminate(_: object) -> None:
+            if not session.was_stopped and not serving.cancelled():
+                why = serving.exception() or "the engine was stopped"
+                log.error("stopping this process, because its worker has ended: %s", why)
+                os.kill(os.getpid(), signal.SIGTERM)
+
+        try:
+            await asyncio.wait([serving, ready], return_when=asyncio.FIRST_COMPLETED)
+            if serving.done():
+                serving.result()
+            serving.add_done_callback(terminate)
+            yield
+        finally:
+            ready.cancel()
+            session.stop()
+            await serving
+
+    def stop(self) -> None:
+        """Begins a graceful stop. Any thread or handler may call this."""
+        for session in self._sessions.copy():
+            session.stop()
+
+    def _declare(self, section: str, declared: dict[str, Any]) -> None:
+        if self._sessions:
+            raise RuntimeError("declare everything before the worker starts")
+        if self._declared[section].setdefault(declared["name"], declared) is not declared:
+            raise invalid("name", f"{declared['name']} is already declared")
+
+    def _handle(self, section: str, declared: dict[str, Any], handler: Handler) -> None:
+        if declared["name"] in self._handlers:
+            raise invalid("name", f"{declared['name']} already has a handler")
+        if inspect.isgeneratorfunction(handler.function) or inspect.isasyncgenfunction(
+            handler.function
+        ):
+            raise invalid("handler", "must not yield, because nothing would run it")
+        self._declare(section, declared)
+        self._handlers[declared["name"]] = handler
+
+    def _program(self) -> Program:
+        return Program(self.schema, self.database_url)
+
+    def _start_line(self, handlers: Mapping[str, Handler], **settings: object) -> str:
+        backfills = {name: since for name, since in self._backfills.items() if name in handlers}
+        line = {"type": "start", "protocol": 1, "backfills": backfills, **settings}
+        for section, declared in self._declared.items():
+            is_handled = section in ("kinds", "subscriptions")
+            line[section] = [
+                declared[each] for each in declared if each in handlers or not is_handled
+            ]
+        return dumps(line, encode=self._encode)
+
+    def _handlers_of(self, queues: Mapping[str, object] | None) -> dict[str, Handler]:
+        declared = self._declared["kinds"] | self._declared["subscriptions"]
+        queue_of = {name: each["policy"].get("queue", "default") for name, each in declared.items()}
+        for unknown in (queues or {}).keys() - queue_of.values():
+            raise invalid("queues", f"no handler is in the queue {unknown}")
+        return {n: h for n, h in self._handlers.items() if not queues or queue_of[n] in queues}
+
+    def _session(self, options: RunOptions, *, owns_process: bool) -> Session:
+        return Session(self._work(options, owns_process=owns_process))
+
+    def _work(self, options: RunOptions, *, owns_process: bool) -> Work:
+        reject_unknown(options, RunOptions)
+        queues = options.get("queues") or {}
+        handlers = self._handlers_of(queues)
+        start = self._start_line(
+            handlers,
+            name=options.get("name") or f"{socket.gethostname()}:{os.getpid()} python",
+            concurrency=options.get("concurrency", 10),
+            queues={queue: limit for queue, limit in queues.items() if limit is not None},
+            grace_ms=round(seconds("grace", options.get("grace", 20), 0, DAY) * 1000),
+            stuck_after_ms=round(seconds("stuck_after", options.get("stuck_after", 600)) * 1000),
+        )
+        wanted = {
+            "--migrate": options.get("migrate", True),
+            "--no-relay": not options.get("relay", True),
+            "--sinks": options.get("sinks", False),
+            "--kill-stuck-parent": owns_process,
+        }
+        flags = [flag for flag, is_wanted in wanted.items() if is_wanted]
+        program, hooks = self._program(), self._hooks
+        return Work(program, flags, start, handlers, hooks, self._parse_float, self._encode)
+
+    async def _serve(self, session: Session, options: RunOptions) -> None:
+        log_by_default()
+        self._sessions.add(session)
+        try:
+            if options.get("queues"):
+                # The jobs of the other queues can be enqueued before their workers start.
+                await asyncio.to_thread(self.declare, migrate=options.get("migrate", True))
+            await session.serve()
+        finally:
+            self._sessions.discard(session)
+
+
+def named(name: object) -> str:
+    if not isinstance(name, str):
+        raise invalid("name", 'must come first, as in @app.job("mail.receipt")')
+    return name
+
+
+def exit_now(code: int, session: Session) -> None:
+    log.error(
+        "exiting while these still run: %s", ", ".join(map(str, session.running.copy().values()))
+    )
+    logging.shutdown()
+    with contextlib.suppress(OSError, ValueError):
+        sys.stdout.flush()
+    os._exit(code)

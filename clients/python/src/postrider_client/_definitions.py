@@ -1,0 +1,157 @@
+"""Job kinds and event types that know their payload's type."""
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, Generic, Literal, TypedDict, TypeVar, Unpack
+from uuid import UUID
+
+from ._drivers import AsyncConnection, Connection
+from ._duration import DAY, Duration, seconds
+from ._errors import invalid
+from ._json import Encode, dumps, loads
+from ._messages import Job
+from ._models import Parser, unchanged
+from ._recorder import AsyncRecorder, Enqueued, EventOptions, JobOptions, NewJob, Recorder
+
+T = TypeVar("T")
+R = TypeVar("R")
+
+
+class Policy(TypedDict, total=False):
+    """How the jobs of a kind or subscription run. The engine checks the values."""
+
+    queue: str
+    max_attempts: int
+    timeout: Duration
+    priority: Literal["high", "normal", "low", "bulk"]
+    backoff: str | Sequence[Duration]
+    """The delays between attempts, whose last repeats, or a doubling range such as `2s..6h`."""
+    in_order: Literal["block", "park", "skip"]
+    """Runs the jobs of each key in order, and says what follows when one fails for good."""
+    lanes: Literal["key", "tenant", "subscription"]
+    running_max: int
+    rate: str
+    """Jobs per lane and period, such as `100/1s`."""
+    version: int
+    """A declaration never overwrites one with a higher version."""
+
+
+class SubscriptionOptions(Policy, total=False):
+    tenant: str
+    filter: str
+    """A JSON path such as `$.data.amount > 100`."""
+    coalesce: bool
+    backfill: str
+    """Where a new subscription starts: `beginning`, an age such as `2d`, or a time."""
+
+
+class PeriodicOptions(TypedDict, total=False):
+    name: str
+    """Defaults to the name of the job kind."""
+    time_zone: str
+    priority: Literal["high", "normal", "low", "bulk"]
+    catch_up: Literal["skip", "once", "all"]
+    catch_up_max: int
+    version: int
+
+
+def reject_unknown(options: Mapping[str, object], known: Any) -> None:
+    for name in options.keys() - known.__optional_keys__:
+        raise invalid(name, f"is no option; use {', '.join(sorted(known.__optional_keys__))}")
+
+
+def declaration(name: str, options: Mapping[str, Any]) -> dict[str, Any]:
+    """Arranges options as the engine reads them."""
+    rest = {key: value for key, value in options.items() if value is not None}
+
+    def take(*keys: str) -> dict[str, Any]:
+        return {key: rest.pop(key) for key in keys if key in rest}
+
+    policy = take("queue", "max_attempts", "priority", "backoff")
+    if not isinstance(policy.get("backoff", ""), str):
+        waits = (
+            policy["backoff"] if isinstance(policy["backoff"], Sequence) else [policy["backoff"]]
+        )
+        policy["backoff"] = ",".join(f"{round(seconds('backoff', w) * 1000)}ms" for w in waits)
+    if "timeout" in rest:
+        policy["timeout_ms"] = round(seconds("timeout", rest.pop("timeout"), 0.001, DAY) * 1000)
+    policy["lanes"] = take("in_order", "running_max", "rate")
+    if "lanes" in rest:
+        policy["lanes"]["by"] = rest.pop("lanes")
+    return {"name": name, "policy": policy, **rest}
+
+
+class Definition:
+    def __init__(self, name: str, parse: Parser, schema: str, encode: Encode | None) -> None:
+        self.name, self._parse, self._encode = name, parse, encode
+        self._recorder = Recorder(schema=schema, encode=encode)
+        self._async_recorder = AsyncRecorder(schema=schema, encode=encode)
+
+    def __repr__(self) -> str:
+        return f"{type(self).__name__}({self.name!r})"
+
+    def _checked(self, value: object, place: str) -> object:
+        """Refuses a payload that the handler could not parse."""
+        if self._parse is not unchanged:
+            self._parse({} if value is None else loads(dumps(value, encode=self._encode)), place)
+        return value
+
+
+class JobKind(Definition, Generic[T, R]):
+    """A job kind and its handler, from `App.job`. Calling it calls the handler."""
+
+    function: Callable[[Job[T]], R]
+
+    def __call__(self, job: Job[T]) -> R:
+        return self.function(job)
+
+    def enqueue(
+        self, connection: Connection, arguments: T | None = None, **options: Unpack[JobOptions]
+    ) -> Enqueued:
+        """Enqueues a job in the connection's transaction."""
+        return self._recorder.enqueue_many(connection, self._jobs([arguments], options))[0]
+
+    def enqueue_many(
+        self, connection: Connection, arguments: Iterable[T], **options: Unpack[JobOptions]
+    ) -> list[Enqueued]:
+        """Enqueues up to 10,000 jobs with the same options, in one statement."""
+        return self._recorder.enqueue_many(connection, self._jobs(arguments, options))
+
+    async def enqueue_async(
+        self, connection: AsyncConnection, arguments: T | None = None, **options: Unpack[JobOptions]
+    ) -> Enqueued:
+        jobs = self._jobs([arguments], options)
+        return (await self._async_recorder.enqueue_many(connection, jobs))[0]
+
+    async def enqueue_many_async(
+        self, connection: AsyncConnection, arguments: Iterable[T], **options: Unpack[JobOptions]
+    ) -> list[Enqueued]:
+        return await self._async_recorder.enqueue_many(connection, self._jobs(arguments, options))
+
+    def _jobs(self, arguments: Iterable[T | None], options: JobOptions) -> list[NewJob]:
+        checked = (self._checked(each, "arguments") for each in arguments)
+        return [{"kind": self.name, "arguments": each, **options} for each in checked]
+
+
+class EventType(Definition, Generic[T]):
+    """An event type, from `App.event`."""
+
+    def record(
+        self,
+        connection: Connection,
+        subject: str,
+        data: T | None = None,
+        **options: Unpack[EventOptions],
+    ) -> UUID:
+        """Records an event in the connection's transaction, and returns its id."""
+        checked = self._checked(data, "data")
+        return self._recorder.record(connection, self.name, subject, checked, **options)
+
+    async def record_async(
+        self,
+        connection: AsyncConnection,
+        subject: str,
+        data: T | None = None,
+        **options: Unpack[EventOptions],
+    ) -> UUID:
+        checked = self._checked(data, "data")
+        return await self._async_recorder.record(connection, self.name, subject, checked, **options)

@@ -1,0 +1,22 @@
+"""`manage.py postrider`"""
+
+import os
+
+from django.core.management.base import BaseCommand, CommandError
+from postrider_client._errors import PostriderError
+from postrider_client._program import find_program
+from postrider_client.django import app
+
+
+class Command(BaseCommand):
+    help = "Runs the program `postrider` on the project's database, as in `postrider doctor`."
+
+    def run_from_argv(self, argv: list[str]) -> None:
+        try:
+            program = find_program()
+        except PostriderError as error:
+            raise SystemExit(f"error: {error}") from error
+        os.execve(program, [program, *argv[2:]], app._program().variables())
+
+    def handle(self, *_: object, **__: object) -> None:
+        raise CommandError("this command replaces the process, so run it through manage.py")

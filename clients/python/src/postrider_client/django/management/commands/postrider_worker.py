@@ -1,0 +1,24 @@
+"""`manage.py postrider_worker`"""
+
+from typing import Any
+
+from django.core.management.base import BaseCommand, CommandError, CommandParser
+from django.db import connections
+from postrider_client._command import add_options, run_options
+from postrider_client._errors import PostriderError
+from postrider_client.django import app
+
+
+class Command(BaseCommand):
+    help = "Runs the project's jobs and subscriptions until SIGTERM or Ctrl-C."
+
+    def add_arguments(self, parser: CommandParser) -> None:
+        add_options(parser)
+
+    def handle(self, *_: object, **options: Any) -> None:
+        # The event loop may not use the connections that the start-up opened in its thread.
+        connections.close_all()
+        try:
+            app.run(**run_options(options))
+        except PostriderError as error:
+            raise CommandError(str(error)) from error

@@ -1,0 +1,174 @@
+"""Helpers for an application's tests. With pytest, the fixture `postrider` provides them."""
+
+import asyncio
+import contextlib
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, replace
+from datetime import datetime
+from typing import Any, Generic, Literal, TypeVar, overload
+
+from . import _drivers
+from ._app import App
+from ._call import Call
+from ._definitions import EventType, JobKind
+from ._drivers import AsyncConnection, Connection
+from ._duration import DAY, Duration, seconds
+from ._json import loads
+from ._messages import Delivery, Event, Job, to_event
+from ._outcomes import Snooze
+from ._program import Program, failure
+from ._session import Session
+
+__all__ = ["EnqueuedJob", "Run", "Testing", "temporary_database"]
+
+T = TypeVar("T")
+
+
+@dataclass(frozen=True, kw_only=True)
+class EnqueuedJob(Generic[T]):
+    id: int
+    kind: str
+    arguments: T
+    tenant: str
+    key: str | None
+    state: Literal["pending", "running", "completed", "discarded", "cancelled"]
+    due_at: datetime | None
+    """None once the job has finished."""
+    output: Any
+
+
+@dataclass(frozen=True)
+class Run:
+    """One call of a handler."""
+
+    name: str
+    """The job kind or subscription."""
+    message: Job | Delivery
+    output: Any
+    error: BaseException | None
+
+
+@contextlib.contextmanager
+def temporary_database(
+    server_url: str | None = None, *, schema: str | None = None
+) -> Iterator[str]:
+    """Yields the URL of a new, migrated database on the server of DATABASE_URL, then drops it."""
+    with Program(App(schema=schema).schema, server_url).start("testing", "database") as process:
+        assert process.stdout
+        if not (url := process.stdout.readline().decode().strip()):
+            raise failure(process.wait())
+        yield url
+
+
+class Testing:
+    """Tests an app in a database that has the word `test` in its name."""
+
+    __test__ = False
+
+    def __init__(self, app: App) -> None:
+        self.app = app
+
+    def reset(self) -> None:
+        """Deletes all events and jobs, and stores the app's declarations."""
+        self.app._program().run("testing", "clear")
+        self.app.declare(migrate=False)
+
+    def advance(self, time: Duration) -> None:
+        """Lets time pass for delays, backoffs, rates, unique keys and periodic jobs."""
+        span = seconds("time", time, 0, 3650 * DAY)
+        self.app._program().run("testing", "advance", f"{round(span * 1000)}ms")
+
+    def run_due(self, *, raise_errors: bool = True) -> list[Run]:
+        """Runs the due handlers in this process, and those that they cause, until none is left.
+
+        Only committed events and jobs count. Then raises the first error of a handler.
+        """
+        # A thread of its own works whether or not this one has a running event loop.
+        with ThreadPoolExecutor(1) as thread:
+            running = self.run_due_async(raise_errors=raise_errors)
+            return thread.submit(lambda: asyncio.run(running)).result()
+
+    async def run_due_async(self, *, raise_errors: bool = True) -> list[Run]:
+        """Like `run_due`, with async handlers on the caller's event loop."""
+        runs: list[Run] = []
+
+        def note(call: Call) -> None:
+            message = call.message
+            name = message.kind if isinstance(message, Job) else message.subscription
+            runs.append(Run(name, message, call.output, call.error))
+
+        work = self.app._work({"concurrency": 1, "migrate": False}, owns_process=False)
+        await Session(replace(work, flags=[*work.flags, "--until-idle"], on_end=note)).serve()
+        for run in runs if raise_errors else []:
+            if run.error and not isinstance(run.error, Snooze):
+                raise run.error
+        return runs
+
+    @overload
+    def recorded(self, connection: Connection, of: EventType[T]) -> list[Event[T]]: ...
+    @overload
+    def recorded(self, connection: Connection, of: str | None = None) -> list[Event]: ...
+    def recorded(self, connection: Connection, of: Any = None) -> list[Event]:
+        """Returns the events that the connection sees, uncommitted ones too, or those of a type."""
+        return self._events(_drivers.run(connection, self._list("recorded")), of)
+
+    @overload
+    async def recorded_async(
+        self, connection: AsyncConnection, of: EventType[T]
+    ) -> list[Event[T]]: ...
+    @overload
+    async def recorded_async(
+        self, connection: AsyncConnection, of: str | None = None
+    ) -> list[Event]: ...
+    async def recorded_async(self, connection: AsyncConnection, of: Any = None) -> list[Event]:
+        """Like `recorded`, on an asynchronous connection."""
+        return self._events(await _drivers.run_async(connection, self._list("recorded")), of)
+
+    @overload
+    def enqueued(self, connection: Connection, of: JobKind[T, Any]) -> list[EnqueuedJob[T]]: ...
+    @overload
+    def enqueued(self, connection: Connection, of: str | None = None) -> list[EnqueuedJob[Any]]: ...
+    def enqueued(self, connection: Connection, of: Any = None) -> list[EnqueuedJob[Any]]:
+        """Returns the jobs that the connection sees, finished ones too, or those of a kind."""
+        return self._jobs(_drivers.run(connection, self._list("enqueued")), of)
+
+    @overload
+    async def enqueued_async(
+        self, connection: AsyncConnection, of: JobKind[T, Any]
+    ) -> list[EnqueuedJob[T]]: ...
+    @overload
+    async def enqueued_async(
+        self, connection: AsyncConnection, of: str | None = None
+    ) -> list[EnqueuedJob[Any]]: ...
+    async def enqueued_async(
+        self, connection: AsyncConnection, of: Any = None
+    ) -> list[EnqueuedJob[Any]]:
+        """Like `enqueued`, on an asynchronous connection."""
+        return self._jobs(await _drivers.run_async(connection, self._list("enqueued")), of)
+
+    def _list(self, function: str) -> _drivers.Call:
+        # As text, so that numbers are read as for a handler.
+        return _drivers.Call(f"{_drivers.quote(self.app.schema)}.{function}()::text")
+
+    def _select(self, text: str, field: str, payload: str, of: Any) -> list[dict[str, Any]]:
+        """Keeps the entries of a name or definition, and parses their payload with the latter."""
+        entries = loads(text, parse_float=self.app._parse_float)
+        selected = [
+            each for each in entries if of is None or each[field] == getattr(of, "name", of)
+        ]
+        for each in selected if hasattr(of, "_parse") else []:
+            each[payload] = of._parse(each.get(payload), payload)
+        return selected
+
+    def _events(self, text: str, of: Any) -> list[Event]:
+        return [to_event(each) for each in self._select(text, "type", "data", of)]
+
+    def _jobs(self, text: str, of: Any) -> list[EnqueuedJob[Any]]:
+        jobs = self._select(text, "kind", "arguments", of)
+        for job in jobs:
+            job["due_at"] = job["due_at"] and datetime.fromisoformat(job["due_at"])
+        return [
+            EnqueuedJob(**{name: job[name] for name in EnqueuedJob.__dataclass_fields__})
+            for job in jobs
+        ]
