@@ -4,9 +4,11 @@ use crate::process::{command, run as run_command};
 use crate::setup::{NODE_CLIENT, PYTHON};
 
 /// The programs that use the Python package or compare it with a release.
-const PYTHON_PROGRAMS: [&str; 2] = [
+const PYTHON_PROGRAMS: [&str; 4] = [
     "examples/python/consumer.py examples/python/worker.py",
     "released/interface.py released/43/client.py released/43/worker.py",
+    "crates/postrider/tests/it/conformance/worker.py",
+    "crates/postrider-torture/workers/worker.py examples/django-shop",
 ];
 
 /// Runs the checks.

@@ -1,153 +1,101 @@
-// One attempt: runs the handler, extends the lease, and reports the outcome.
+// One attempt of a worker over HTTP: its handler's call, its timeout and its outcome.
 //
-// The outcome is reported only after the handler has ended. While the lease lasts, a job therefore
-// never runs twice at once, even if its handler ignores an interruption.
+// The outcome is reported only after the handler has ended. A job therefore never runs twice at
+// once, even if its handler ignores an interruption, until the worker gives up on it.
 
-import { inspect } from "node:util";
-import { RejectedError } from "./errors.js";
-import type { Api } from "./http.js";
 import { Discard, Interrupted, Retry, Snooze } from "./outcomes.js";
-import { backoff, pause } from "./wait.js";
+import { failure, type Logger, outputJson } from "./report.js";
 
-/** Extensions also discover cancelled jobs, so they are frequent even under a long lease. */
-const EXTEND_INTERVAL_MAX_MS = 2_000;
-const ERROR_BYTES_MAX = 2_000;
 export const STOPPING = "the worker is stopping";
-
-export interface Logger {
-  warn(message: string): void;
-  error(message: string): void;
-}
 
 /** The worker's settings that its attempts need. */
 export interface Context {
-  api: Api;
-  leaseMs: number;
   logger: Logger;
+  storeOutputs: boolean;
 }
 
 /** A leased job or event, bound to its handler. */
 export interface Leased {
   name: string;
   receipt: string;
+  isInLane: boolean;
   timeoutMs: number;
+  /** How long after its timeout a handler may keep the job. Without it, there is no limit. */
+  stuckAfterMs?: number;
   handle(signal: AbortSignal): unknown;
 }
 
-type Outcome = [action: "acknowledge" | "refuse" | "snooze", fields: object];
+export type Outcome =
+  { action: "acknowledge"; outputJson?: string } | { action: "refuse" | "snooze"; fields: object };
 
 export class Attempt {
+  readonly session: string;
+  readonly leased: Leased;
   readonly #context: Context;
-  readonly #leased: Leased;
   readonly #interrupted = new AbortController();
-  /** Aborts when the lease needs no more extensions. */
-  readonly #ended = new AbortController();
-  readonly #abandoned = new AbortController();
-  #expiresAt = 0;
-  #expiry: ReturnType<typeof setTimeout> | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #isOver = false;
 
-  constructor(context: Context, leased: Leased) {
+  constructor(context: Context, session: string, leased: Leased) {
     this.#context = context;
-    this.#leased = leased;
+    this.session = session;
+    this.leased = leased;
   }
 
   interrupt(reason: string): void {
-    if (this.#interrupted.signal.aborted || this.#ended.signal.aborted) return;
-    this.#context.logger.warn(`${this.#leased.name} is interrupted: ${reason}`);
+    if (this.#isOver || this.#interrupted.signal.aborted) return;
+    this.#context.logger.warn(`${this.leased.name} is interrupted: ${reason}`);
     this.#interrupted.abort(new Interrupted(reason));
   }
 
-  /** Stops extending and retrying, so that the process can exit. */
-  abandon(): void {
-    const { name } = this.#leased;
-    this.#context.logger.warn(`${name} did not end in time, and runs again when its lease expires`);
-    this.#ended.abort();
-    this.#abandoned.abort();
+  /** Makes sure that no outcome follows, and leaves no timer. Returns whether none came before. */
+  end(): boolean {
+    clearTimeout(this.#timer);
+    const isFirst = !this.#isOver;
+    this.#isOver = true;
+    return isFirst;
   }
 
-  async run(): Promise<void> {
-    const { name, timeoutMs, handle } = this.#leased;
-    const timer = setTimeout(() => this.interrupt(`timed out after ${timeoutMs} ms`), timeoutMs);
-    this.#ended.signal.addEventListener("abort", () => {
-      clearTimeout(timer);
-      clearTimeout(this.#expiry);
-    });
-    this.#expireAfter(performance.now());
-    void this.#extend();
-    let outcome: Outcome = ["acknowledge", {}];
+  /** Runs the handler, and calls `answer` at most once. */
+  async run(answer: (outcome: Outcome) => void): Promise<void> {
+    const { name, timeoutMs, handle } = this.leased;
+    const { logger, storeOutputs } = this.#context;
+    this.#timer = setTimeout(() => this.#timeOut(answer), timeoutMs);
+    let outcome: Outcome = { action: "acknowledge" };
     try {
       this.#interrupted.signal.throwIfAborted();
-      await handle(this.#interrupted.signal);
+      const output = await handle(this.#interrupted.signal);
+      if (storeOutputs && output !== undefined)
+        outcome.outputJson = outputJson(name, output, logger);
     } catch (thrown) {
       outcome = this.#outcome(thrown);
-    } finally {
-      this.#ended.abort();
     }
-    if (!(await this.#submit(outcome))) {
-      this.#context.logger.warn(`the outcome of ${name} was not confirmed, so it may run again`);
-    }
+    if (this.end()) answer(outcome);
+  }
+
+  #timeOut(answer: (outcome: Outcome) => void): void {
+    const { name, timeoutMs, stuckAfterMs } = this.leased;
+    const reason = `timed out after ${timeoutMs} ms`;
+    this.interrupt(reason);
+    if (stuckAfterMs === undefined) return;
+    this.#timer = setTimeout(() => {
+      this.#context.logger.error(`${name} did not stop, so its attempt fails while it still runs`);
+      if (this.end())
+        answer({ action: "refuse", fields: { error: `${reason}, and did not stop` } });
+    }, stuckAfterMs);
   }
 
   #outcome(thrown: unknown): Outcome {
-    if (thrown instanceof Snooze) return ["snooze", { delay_ms: thrown.delayMs }];
+    if (thrown instanceof Snooze) return { action: "snooze", fields: { delay_ms: thrown.delayMs } };
     const isChosen = thrown instanceof Retry || thrown instanceof Discard;
     // Each library throws an error of its own when a signal aborts.
     const reason: Interrupted | undefined = this.#interrupted.signal.reason;
     if (reason && !isChosen) {
-      if (reason.message === STOPPING) return ["snooze", { delay_ms: 0 }];
-      return ["refuse", { error: reason.message }];
+      if (reason.message === STOPPING) return { action: "snooze", fields: { delay_ms: 0 } };
+      return { action: "refuse", fields: { error: reason.message } };
     }
-    const details = isChosen ? thrown.message : inspect(thrown);
-    this.#context.logger.error(`${this.#leased.name} failed: ${details}`);
-    const text = !isChosen && thrown instanceof Error ? String(thrown) : details;
-    // Cutting bytes cannot leave a lone surrogate, which the server would reject.
-    const error = Buffer.from(text).toString("utf8", 0, ERROR_BYTES_MAX);
-    const delay_ms = thrown instanceof Retry ? thrown.delayMs : undefined;
-    return ["refuse", { error, delay_ms, permanent: thrown instanceof Discard }];
-  }
-
-  #expireAfter(start: number): void {
-    this.#expiresAt = start + this.#context.leaseMs;
-    clearTimeout(this.#expiry);
-    if (this.#ended.signal.aborted) return;
-    const leftMs = Math.max(0, this.#expiresAt - performance.now());
-    this.#expiry = setTimeout(() => this.interrupt("the lease expired"), leftMs);
-  }
-
-  /** Sends the receipt, and returns whether it was accepted. */
-  async #send(action: string, fields: object): Promise<boolean> {
-    const body = { receipts: [this.#leased.receipt], ...fields };
-    const [result] = await this.#context.api.post(`pull/${action}`, body);
-    return result === "taken";
-  }
-
-  async #extend(): Promise<void> {
-    const { leaseMs, logger } = this.#context;
-    while (await pause(Math.min(leaseMs / 3, EXTEND_INTERVAL_MAX_MS), this.#ended.signal)) {
-      const sentAt = performance.now();
-      try {
-        if (!(await this.#send("extend", { lease_ms: leaseMs }))) {
-          this.interrupt("the job was cancelled, timed out or lost its lease");
-          return;
-        }
-        this.#expireAfter(sentAt);
-      } catch (error) {
-        logger.warn(`cannot extend the lease of ${this.#leased.name}: ${error}`);
-      }
-    }
-  }
-
-  /** Reports an outcome, retrying while the lease lasts. Returns whether it was accepted. */
-  async #submit([action, fields]: Outcome): Promise<boolean> {
-    let failures = 0;
-    do {
-      try {
-        return await this.#send(action, fields);
-      } catch (error) {
-        this.#context.logger.warn(`cannot ${action} ${this.#leased.name}: ${error}`);
-        if (error instanceof RejectedError || performance.now() >= this.#expiresAt) break;
-      }
-    } while (await pause(backoff(failures++), this.#abandoned.signal));
-    return false;
+    const fields = failure(thrown);
+    this.#context.logger.error(`${this.leased.name} failed: ${fields.error}`);
+    return { action: "refuse", fields };
   }
 }

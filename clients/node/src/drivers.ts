@@ -6,14 +6,19 @@
 import { invalid, translate } from "./errors.js";
 import { stringify } from "./json.js";
 
-/** A client or transaction of pg, Prisma, Drizzle or Knex, in this order. */
+/**
+ * A client or transaction of pg, Prisma, Drizzle, Knex, postgres.js or Kysely, in this order. For
+ * another driver, pass an object whose `query` returns the rows as objects.
+ */
 export type Transaction =
   | { query(text: string, values: string[]): PromiseLike<unknown> }
   | { $queryRawUnsafe(text: string, ...values: string[]): PromiseLike<unknown> }
   | { execute(query: object | string): PromiseLike<unknown> }
-  | { raw(text: string, values: string[]): PromiseLike<unknown> };
+  | { raw(text: string, values: string[]): PromiseLike<unknown> }
+  | { unsafe(text: string, values: string[]): PromiseLike<unknown> }
+  | { executeQuery(query: never): PromiseLike<unknown> };
 
-type Rows = [{ output: string }];
+type Rows = [{ output: unknown }];
 
 /** Quotes a schema name, and escapes whatever a driver could take for a placeholder. */
 export function quote(schema = "postrider"): string {
@@ -51,7 +56,16 @@ async function send(tx: Transaction, expression: string, document: string): Prom
     const { sql } = await drizzle();
     return tx.execute(sql`${sql.raw(before)}${document}${sql.raw(after)}`);
   }
-  throw new TypeError("expected a client or transaction of pg, Prisma, Drizzle or Knex");
+  if (has(tx, "unsafe")) return tx.unsafe(`${before}$1${after}`, [document]);
+  if (has(tx, "executeQuery")) {
+    const sql = `${before}$1${after}`;
+    const query = { kind: "RawNode", sqlFragments: [sql], parameters: [] };
+    return tx.executeQuery({ sql, parameters: [document], query, queryId: {} } as never);
+  }
+  throw new TypeError(
+    "expected a client or transaction of pg, postgres.js, Prisma, Drizzle, Knex or Kysely, " +
+      "or an object with a method query(text, values)",
+  );
 }
 
 /** Evaluates a SQL expression, which reads the given document as `input`. */
@@ -60,8 +74,32 @@ export async function run<T>(tx: Transaction, expression: string, input?: unknow
   try {
     const result = (await send(tx, expression, document)) as Rows | { rows: Rows };
     const [row] = "rows" in result ? result.rows : result;
-    return JSON.parse(row.output);
+    // A plugin of Kysely parses whatever looks like JSON.
+    return typeof row.output === "string" ? JSON.parse(row.output) : (row.output as T);
   } catch (error) {
     throw translate(error, Array.isArray(input) && input.length > 1);
   }
+}
+
+const TRANSACTION = "pg_current_xact_id()::text";
+
+/**
+ * Like `run`, unless the statement would commit by itself. It takes effect only if two statements
+ * see the same transaction id, which works with any driver.
+ */
+export async function runInTransaction<T>(
+  tx: Transaction,
+  expression: string,
+  input: object,
+): Promise<T> {
+  const guarded = `coalesce(case when ${TRANSACTION} = input ->> 'transaction'
+    then json_build_array(${expression}) end, '[]')`;
+  const results = await run<T[]>(tx, guarded, {
+    ...input,
+    transaction: await run(tx, TRANSACTION),
+  });
+  if (results.length === 0) {
+    throw invalid("tx", "is not in a transaction; begin one that also does the work");
+  }
+  return results[0] as T;
 }

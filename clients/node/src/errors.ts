@@ -50,12 +50,19 @@ export class SchemaError extends PostriderError {}
 /** The server rejected a request, and repeating it would not help. */
 export class RejectedError extends PostriderError {}
 
+/** The job's lease was lost, so another worker has the job or has settled it. */
+export class StaleError extends PostriderError {}
+
+/** The engine could not start, or ended with a failure. */
+export class EngineError extends PostriderError {}
+
 /** By SQLSTATE, or else by its class: the first two characters. */
 const BY_CODE: Record<string, typeof PostriderError> = {
   PR001: UndeclaredTypeError,
   PR002: InvalidError,
   PR003: TooLargeError,
   PR004: IdTakenError,
+  PR005: StaleError,
   PR007: UndeclaredKindError,
   PR009: ForgottenError,
   PR010: BackpressureError,
@@ -70,6 +77,8 @@ interface DriverError {
   code?: unknown;
   message?: string;
   column?: string;
+  /** What postgres.js calls `column`. */
+  column_name?: string;
   hint?: string;
   // Drizzle
   cause?: DriverError;
@@ -90,9 +99,12 @@ export function translate(error: unknown, isBatch: boolean): unknown {
   let message = (cause.message ?? code).replace(/^select .*? as input - /s, "");
   if (!isBatch) message = message.replace(/\w+ 1 of the batch: /, "");
   const migrate = "Run `postrider migrate` on this database, or check the schema's name.";
-  const hint = Kind === SchemaError ? migrate : cause.hint;
+  let hint = Kind === SchemaError ? migrate : cause.hint;
+  if (Kind === UndeclaredKindError || Kind === UndeclaredTypeError) {
+    hint = `${hint ?? ""} An \`App\` declares its own in \`run\` or \`declare\`.`.trim();
+  }
   // Not the outer error, in which Drizzle quotes the payload.
-  return new Kind(message, { code, field: cause.column, hint, cause });
+  return new Kind(message, { code, field: cause.column ?? cause.column_name, hint, cause });
 }
 
 export function invalid(field: string, problem: string): InvalidError {

@@ -1,9 +1,10 @@
 // Requests to the pull API.
 
 import { invalid, RejectedError } from "./errors.js";
-import { parse } from "./json.js";
+import { parse, stringify } from "./json.js";
 
 const TIMEOUT_MS = 10_000;
+const LATE_MS = 1_000;
 
 interface Problem {
   detail: string;
@@ -26,15 +27,37 @@ export class Api {
     if (token) this.#headers.set("Authorization", `Bearer ${token}`);
   }
 
+  /** Describes a request for another thread. */
+  request(path: string): { url: string; headers: [string, string][] } {
+    return { url: new URL(path, this.#url).href, headers: [...this.#headers] };
+  }
+
   /** Sends a request. After any error but `RejectedError`, it may succeed later. */
-  async post<T>(path: string, body: object): Promise<T[]> {
+  async send<T>(method: "POST" | "DELETE", path: string, body?: object): Promise<T> {
+    const timeout = new AbortController();
+    let timer: ReturnType<typeof setTimeout>;
+    const wait = (delayMs: number) => {
+      const dueAt = performance.now() + delayMs;
+      // After the event loop was blocked, the response may be waiting to be read.
+      const expire = () =>
+        performance.now() > dueAt + LATE_MS
+          ? wait(LATE_MS)
+          : timeout.abort(new Error("no response in time"));
+      timer = setTimeout(expire, delayMs).unref();
+    };
+    wait(TIMEOUT_MS);
+    return this.#exchange<T>({ method, signal: timeout.signal }, path, body).finally(() =>
+      clearTimeout(timer),
+    );
+  }
+
+  async #exchange<T>(options: RequestInit, path: string, body?: object): Promise<T> {
     const { host } = this.#url;
     const response = await fetch(new URL(path, this.#url), {
-      method: "POST",
+      ...options,
       headers: this.#headers,
-      body: JSON.stringify(body),
+      body: body ? stringify(body) : null,
       redirect: "manual",
-      signal: AbortSignal.timeout(TIMEOUT_MS),
     }).catch((error) => {
       throw new Error(`${host}: ${error.cause?.code ?? error.cause?.message ?? error.message}`);
     });
@@ -42,12 +65,14 @@ export class Api {
     const mediaType = response.headers.get("Content-Type")?.split(";")[0];
     const text = await response.text();
     const result = mediaType?.endsWith("json") ? parse(text) : null;
-    if (status === 200 && Array.isArray(result)) return result;
+    if (status === 204 || (response.ok && result)) return result as T;
     // A proxy may respond with anything while the server restarts.
     if (mediaType !== "application/problem+json") {
       throw new Error(`${host}: unexpected response with status ${status}`);
     }
-    const { detail, field, hint } = result as Problem;
+    const isOld = path === "workers" && status === 404;
+    const upgrade = "Check the URL, and upgrade `postrider serve` before its workers.";
+    const { detail, field, hint = isOld ? upgrade : undefined } = result as Problem;
     if (status >= 500 || status === 408 || status === 429) throw new Error(`${host}: ${detail}`);
     throw new RejectedError(`${path}: ${detail}`, { code: `${status}`, field, hint });
   }

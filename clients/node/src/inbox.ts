@@ -1,12 +1,8 @@
 // Deduplicates events in the consumer's transaction.
 //
-// An inbox row that committed by itself would lose the event if the work then failed. The row is
-// therefore written only if two statements see the same transaction id, which works with any driver.
+// An inbox row that committed by itself would lose the event if the work then failed.
 
-import { quote, run, type Transaction } from "./drivers.js";
-import { invalid } from "./errors.js";
-
-const TRANSACTION = "pg_current_xact_id()::text";
+import { quote, runInTransaction, type Transaction } from "./drivers.js";
 
 export interface FirstTimeOptions {
   /** Each replay applies the event once more. */
@@ -30,15 +26,9 @@ export class Inbox {
     options: FirstTimeOptions = {},
   ): Promise<boolean> {
     const [id, occurredAt] = typeof event === "object" ? [event.id, event.occurredAt] : [event];
-    const expression = `case when ${TRANSACTION} = input ->> 0
-      then ${this.#schema}.first_time(
-        input ->> 1, input ->> 2, (input ->> 3)::timestamptz, input ->> 4)::text
-      else 'autocommit' end`;
-    const input = [await run(tx, TRANSACTION), this.#consumer, id, occurredAt, options.replay];
-    const output = await run(tx, expression, input);
-    if (output === "autocommit") {
-      throw invalid("tx", "is not in a transaction; begin one that also does the work");
-    }
-    return output === "true";
+    const expression = `${this.#schema}.first_time(input ->> 'consumer', input ->> 'id',
+      (input ->> 'occurredAt')::timestamptz, input ->> 'replay')`;
+    const input = { consumer: this.#consumer, id, occurredAt, replay: options.replay };
+    return runInTransaction(tx, expression, input);
   }
 }

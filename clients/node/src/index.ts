@@ -1,21 +1,34 @@
-export type { Logger } from "./attempt.js";
+export { App, type AppOptions, type RunOptions } from "./app.js";
+export type {
+  EventType,
+  JobKind,
+  KindOptions,
+  PeriodicOptions,
+  Policy,
+  SubscriptionOptions,
+  TypeOptions,
+} from "./definitions.js";
 export type { Transaction } from "./drivers.js";
 export {
   BackpressureError,
+  EngineError,
   ForgottenError,
   IdTakenError,
   InvalidError,
   PostriderError,
   RejectedError,
   SchemaError,
+  StaleError,
   TooLargeError,
   UndeclaredKindError,
   UndeclaredTypeError,
 } from "./errors.js";
+export type { Hook } from "./hooks.js";
 export { type FirstTimeOptions, Inbox } from "./inbox.js";
 export { ExactNumber, parse, stringify } from "./json.js";
 export { type Delivery, type Event, type Job, parseEvent } from "./messages.js";
 export { Discard, Interrupted, Retry, Snooze } from "./outcomes.js";
+export type { StandardSchema } from "./payloads.js";
 export {
   type Enqueued,
   type EventOptions,
@@ -24,4 +37,6 @@ export {
   type NewJob,
   Recorder,
 } from "./recorder.js";
+export type { Logger } from "./report.js";
+export type { RunningDelivery, RunningJob } from "./running.js";
 export { type HandlerOptions, Worker, type WorkerOptions } from "./worker.js";

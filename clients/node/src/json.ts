@@ -9,6 +9,8 @@ import { InvalidError } from "./errors.js";
 const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i;
 /** Not whole strings: matching one with millions of escapes would overflow the stack. */
 const ESCAPE_QUOTE_OR_NUMBER = /\\["\\]|"|-?\d[\d.e+-]*/gi;
+/** Matches wherever a number may have more digits than a `number` holds, and in some strings. */
+const LONG_NUMBER = /(^|[:,[\s])-?([\d.]{16}|[\d.]+e)/i;
 const INTEGER = /^-?\d+$/;
 
 /** A JSON number with more digits than a `number` holds. */
@@ -56,6 +58,7 @@ function fitsNumber(text: string): boolean {
 
 /** Like `JSON.parse`, but returns a `bigint` or `ExactNumber` where a `number` would lose digits. */
 export function parse(text: string): unknown {
+  if (!LONG_NUMBER.test(text)) return JSON.parse(text);
   const marker = randomUUID();
   let isInString = false;
   const marked = text.replace(ESCAPE_QUOTE_OR_NUMBER, (token) => {

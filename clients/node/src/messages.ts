@@ -44,7 +44,7 @@ export interface Job<T = unknown> extends Message {
   tickAt: Date | null;
 }
 
-interface EventFields<T> extends Omit<Event<T>, "occurredAt" | "body" | "contentType"> {
+export interface EventFields<T> extends Omit<Event<T>, "occurredAt" | "body" | "contentType"> {
   occurred_at: string;
   body?: string;
   content_type?: string;
@@ -52,6 +52,7 @@ interface EventFields<T> extends Omit<Event<T>, "occurredAt" | "body" | "content
 
 export interface PulledEvent<T> {
   receipt: string;
+  is_in_lane: boolean;
   attempt: number;
   is_replay: boolean;
   replay_id?: number | null;
@@ -60,6 +61,8 @@ export interface PulledEvent<T> {
 
 export interface PulledJob<T> extends Omit<Job<T>, "tickAt" | "signal"> {
   receipt: string;
+  is_in_lane: boolean;
+  is_last_attempt: boolean;
   tick_at: string | null;
   timeout_ms: number;
 }
@@ -69,7 +72,7 @@ export function parseEvent<T = unknown>(text: string): Event<T> {
   return toEvent(parse(text) as EventFields<T>);
 }
 
-function toEvent<T>({ occurred_at, body, content_type, ...rest }: EventFields<T>): Event<T> {
+export function toEvent<T>({ occurred_at, body, content_type, ...rest }: EventFields<T>): Event<T> {
   return {
     ...rest,
     occurredAt: new Date(occurred_at),

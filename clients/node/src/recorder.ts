@@ -51,10 +51,15 @@ export interface Enqueued {
   result: "inserted" | "exists" | "replaced";
 }
 
+const DURATIONS = new Set(["delay", "uniqueFor", "debounce", "debounceMax"]);
+
 /** Converts an option to the form that the batch functions read. */
 function convert(name: string, value: unknown): unknown {
   if (value === undefined || value === null) return value;
   if (name.endsWith("Ms")) return `${milliseconds(name, value as number)} milliseconds`;
+  if (DURATIONS.has(name) && typeof value === "number") {
+    throw invalid(name, `is called ${name}Ms, and takes milliseconds`);
+  }
   if (name === "runAt" && !(value instanceof Date && Number.isFinite(value.getTime()))) {
     throw invalid(name, "must be a valid Date");
   }

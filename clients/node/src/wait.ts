@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
 /** Waits until the time has passed or the signal aborts. Returns whether the time has passed. */
-export function pause(delayMs: number, signal: AbortSignal): Promise<boolean> {
-  return sleep(delayMs, true, { signal }).catch(() => false);
+export function pause(delayMs: number, signal: AbortSignal, { ref = true } = {}): Promise<boolean> {
+  return sleep(delayMs, true, { signal, ref }).catch(() => false);
 }
 
 /** Waits until all tasks have ended or the time has passed. */

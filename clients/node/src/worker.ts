@@ -1,10 +1,11 @@
-// The worker: one loop per handler pulls as many jobs as that handler has free slots.
+// The worker over HTTP: one loop per handler pulls as many jobs as that handler has free slots.
 
-import { once } from "node:events";
-import { constants } from "node:os";
-import { Attempt, type Context, type Leased, type Logger, STOPPING } from "./attempt.js";
+import { hostname } from "node:os";
+import { Answers } from "./answers.js";
+import { Attempt, type Context, type Leased, STOPPING } from "./attempt.js";
 import { DAY, HOUR, milliseconds } from "./duration.js";
 import { invalid, RejectedError } from "./errors.js";
+import { type Hook, within } from "./hooks.js";
 import { Api } from "./http.js";
 import {
   type Delivery,
@@ -14,12 +15,14 @@ import {
   toDelivery,
   toJob,
 } from "./messages.js";
-import { backoff, pause, waitForAll } from "./wait.js";
+import { Presence } from "./presence.js";
+import type { Logger } from "./report.js";
+import { runUntilSignal } from "./signals.js";
+import { backoff, pause } from "./wait.js";
 
 /** A pull is never abandoned, since it may have leased jobs. Short pulls keep stops quick. */
 const WAIT_MS = 1_000;
-const POLL_INTERVAL_MS = 250;
-/** The time that interrupted handlers get to end when the worker stops. */
+/** The time that interrupted handlers get to end at a stop, or in a job's last attempt. */
 const CLEANUP_MS = 5_000;
 const CONCURRENCY_MAX = 500;
 
@@ -32,6 +35,12 @@ export interface WorkerOptions {
   leaseMs?: number;
   /** How long handlers may continue after a stop; 20 seconds by default. */
   graceMs?: number;
+  /** How long after its timeout a handler may keep its job; 10 minutes by default. */
+  stuckAfterMs?: number;
+  /** Whether a handler's result is stored as the job's output; false by default. */
+  storeOutputs?: boolean;
+  /** The worker's name in the panel; host and process id by default. */
+  name?: string;
   logger?: Logger;
 }
 
@@ -42,85 +51,97 @@ export interface HandlerOptions {
 
 /** A job kind or subscription, with its handler. */
 interface Source {
+  collection: "kinds" | "subscriptions";
   name: string;
   concurrency: number;
-  pull(count: number, times: { lease_ms: number; wait_ms: number }): Promise<Leased[]>;
+  /** Binds a pulled job or event to the handler. */
+  bind(pulled: never): Leased;
   running: number;
-  /** Aborts when an attempt ends or the worker stops. */
-  changed: AbortController;
+  /** The attempts whose outcome the server has not confirmed, running or not. */
+  held: number;
+  /** Ends the wait for a free slot. */
+  wake(): void;
 }
 
 /** Pulls events and jobs from `postrider serve`, and runs their handlers. It runs only once. */
 export class Worker {
+  readonly #api: Api;
   readonly #context: Context;
+  readonly #presence: Presence;
+  readonly #answers: Answers;
+  readonly #name: string;
+  readonly #leaseMs: number;
   readonly #graceMs: number;
+  readonly #stuckAfterMs: number;
   readonly #sources: Source[] = [];
-  readonly #running = new Map<Attempt, Promise<void>>();
+  readonly #hooks: Hook[] = [];
   readonly #stopped = new AbortController();
+  #idle: AbortController | undefined;
   #isStarted = false;
 
   constructor(options: WorkerOptions = {}) {
     const url = options.url || process.env.POSTRIDER_URL || "http://127.0.0.1:8340";
     const token = options.token ?? process.env.POSTRIDER_TOKEN ?? "";
-    this.#context = {
-      api: new Api(url, token.trim()),
-      leaseMs: milliseconds("leaseMs", options.leaseMs ?? 30_000, 1_000, 12 * HOUR),
-      logger: options.logger ?? console,
-    };
+    const logger = options.logger ?? console;
+    this.#api = new Api(url, token.trim());
+    this.#name = options.name ?? `${hostname()}:${process.pid} node`;
+    this.#leaseMs = milliseconds("leaseMs", options.leaseMs ?? 30_000, 1_000, 12 * HOUR);
     this.#graceMs = milliseconds("graceMs", options.graceMs ?? 20_000, 0, DAY);
+    this.#stuckAfterMs = milliseconds("stuckAfterMs", options.stuckAfterMs ?? 600_000, 0, DAY);
+    this.#context = { logger, storeOutputs: options.storeOutputs ?? false };
+    const terms = { leaseMs: this.#leaseMs, stuckAfterMs: this.#stuckAfterMs, logger };
+    this.#presence = new Presence(this.#api, terms);
+    this.#answers = new Answers(this.#api, logger);
   }
 
-  /** Registers the handler of a job kind whose sink is `pull`. */
+  /** Registers the handler of a job kind. */
   job<T = unknown>(
     kind: string,
     handler: (job: Job<T>) => unknown,
     options: HandlerOptions = {},
   ): this {
-    return this.#add(kind, handler, options, async (count, times) => {
-      const body = { jobs_max: count, ...times };
-      const jobs = await this.#context.api.post<PulledJob<T>>(`kinds/${kind}/pull`, body);
-      return jobs.map((job) => ({
-        name: `job ${job.id} of ${kind}`,
-        receipt: job.receipt,
-        timeoutMs: job.timeout_ms,
-        handle: (signal) => handler(toJob(job, signal)),
-      }));
-    });
+    return this.#add("kinds", kind, handler, options, (job: PulledJob<T>) => ({
+      name: `job ${job.id} of ${kind}`,
+      receipt: job.receipt,
+      isInLane: job.is_in_lane,
+      timeoutMs: job.timeout_ms,
+      // Nothing could start beside a last attempt, so its timeout need not wait.
+      stuckAfterMs:
+        job.is_last_attempt && !job.is_in_lane
+          ? Math.min(this.#stuckAfterMs, CLEANUP_MS)
+          : this.#stuckAfterMs,
+      handle: (signal) => this.#call(handler, toJob(job, signal)),
+    }));
   }
 
-  /** Registers the handler of a subscription whose sink is `pull`. */
+  /** Registers the handler of a subscription. */
   subscription<T = unknown>(
     name: string,
     handler: (delivery: Delivery<T>) => unknown,
     options: HandlerOptions & { timeoutMs?: number } = {},
   ): this {
     const timeoutMs = milliseconds("timeoutMs", options.timeoutMs ?? 60_000, 1, DAY);
-    const path = `subscriptions/${name}/pull`;
-    return this.#add(name, handler, options, async (count, times) => {
-      const body = { events_max: count, ...times };
-      const events = await this.#context.api.post<PulledEvent<T>>(path, body);
-      return events.map((pulled) => ({
-        name: `event ${pulled.event.id} of ${name}`,
-        receipt: pulled.receipt,
-        timeoutMs,
-        handle: (signal) => handler(toDelivery(pulled, signal)),
-      }));
-    });
+    return this.#add("subscriptions", name, handler, options, (pulled: PulledEvent<T>) => ({
+      name: `event ${pulled.event.id} of ${name}`,
+      receipt: pulled.receipt,
+      isInLane: pulled.is_in_lane,
+      timeoutMs,
+      handle: (signal) => this.#call(handler, toDelivery(pulled, signal)),
+    }));
+  }
+
+  /** Runs a hook around each handler. */
+  around(hook: Hook): this {
+    this.#hooks.push(hook);
+    return this;
   }
 
   /** Works until SIGTERM, Ctrl-C or `stop`. A second signal ends the process. */
-  async run(): Promise<void> {
-    let signals = 0;
-    const onSignal = (name: NodeJS.Signals) => {
-      if (++signals > 1) process.exit(128 + constants.signals[name]);
-      this.stop();
-    };
-    process.on("SIGINT", onSignal).on("SIGTERM", onSignal);
-    try {
-      await this.serve();
-    } finally {
-      process.off("SIGINT", onSignal).off("SIGTERM", onSignal);
-    }
+  run(): Promise<void> {
+    return runUntilSignal(
+      () => this.serve(),
+      () => this.stop(),
+    );
   }
 
   /**
@@ -133,25 +154,65 @@ export class Worker {
       throw new Error("this worker has no handlers: use `job` or `subscription` first");
     }
     this.#isStarted = true;
+    const [{ logger }, { held }] = [this.#context, this.#presence];
+    // Not through `console.info`: standard output belongs to the application.
+    const handling = `handling ${this.#sources.map((source) => source.name).join(", ")}`;
+    if (logger === console) console.error(handling);
+    else logger.info?.(handling);
+    this.#presence.keep();
     const pulls = this.#sources.map((source) => this.#pull(source));
     for (const pull of pulls) pull.catch(() => this.stop());
-    if (!this.#stopped.signal.aborted) await once(this.#stopped.signal, "abort");
-    if (this.#running.size > 0) this.#context.logger.warn("stopping after the running jobs");
-    await waitForAll([...pulls, ...this.#running.values()], this.#graceMs);
-    for (const attempt of this.#running.keys()) attempt.interrupt(STOPPING);
+    // The timer keeps the process alive, even if every handler waits for something that does not.
+    while (await pause(DAY, this.#stopped.signal));
+    if (this.#sources.some(({ running }) => running))
+      logger.warn("stopping after the running jobs");
+    await this.#untilIdle(this.#graceMs);
+    for (const attempt of held) attempt.interrupt(STOPPING);
     await Promise.allSettled(pulls);
-    await waitForAll([...this.#running.values()], CLEANUP_MS);
-    for (const attempt of this.#running.keys()) attempt.abandon();
+    await this.#untilIdle(CLEANUP_MS);
+    for (const attempt of held) {
+      logger.warn(`${attempt.leased.name} did not end in time, and will run again`);
+      attempt.end();
+    }
+    this.#answers.abandon();
+    await this.#leave();
     await Promise.all(pulls);
+  }
+
+  /** Ends the session, which hands out its jobs again: at once, or when their handlers have ended. */
+  async #leave(): Promise<void> {
+    const isRunning = () => this.#sources.some(({ running }) => running > 0);
+    if (this.#presence.held.size === 0 || !isRunning()) return this.#presence.close();
+    const close = () => {
+      process.off("beforeExit", close);
+      clearInterval(timer);
+      void this.#presence.close();
+    };
+    const until = performance.now() + this.#stuckAfterMs;
+    const timer = setInterval(
+      () => (isRunning() && performance.now() < until) || close(),
+      250,
+    ).unref();
+    process.on("beforeExit", close);
   }
 
   /** Begins a graceful stop. */
   stop(): void {
     this.#stopped.abort();
-    for (const source of this.#sources) source.changed.abort();
+    for (const source of this.#sources) source.wake();
   }
 
-  #add(name: string, handler: unknown, options: HandlerOptions, pull: Source["pull"]): this {
+  #call<M extends Job | Delivery>(handler: (message: M) => unknown, message: M): unknown {
+    return within(this.#hooks, message, () => handler(message));
+  }
+
+  #add(
+    collection: Source["collection"],
+    name: string,
+    handler: unknown,
+    options: HandlerOptions,
+    bind: Source["bind"],
+  ): this {
     const { concurrency = 4 } = options;
     if (this.#isStarted) throw new Error("register handlers before starting the worker");
     if (!/^[\w.-]+$/.test(name)) {
@@ -164,46 +225,74 @@ export class Worker {
     if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > CONCURRENCY_MAX) {
       throw invalid("concurrency", `must be between 1 and ${CONCURRENCY_MAX}`);
     }
-    this.#sources.push({ name, concurrency, pull, running: 0, changed: new AbortController() });
+    this.#sources.push({ collection, name, concurrency, bind, running: 0, held: 0, wake() {} });
     return this;
   }
 
+  #description(): object {
+    const names = (of: Source["collection"]) =>
+      this.#sources.filter(({ collection }) => collection === of).map(({ name }) => name);
+    return { name: this.#name, kinds: names("kinds"), subscriptions: names("subscriptions") };
+  }
+
   async #pull(source: Source): Promise<void> {
-    const { leaseMs, logger } = this.#context;
-    let failures = 0;
+    const [description, path] = [this.#description(), `${source.collection}/${source.name}/pull`];
+    const count = source.collection === "kinds" ? "jobs_max" : "events_max";
+    // The next pull need not wait for the last outcomes to be stored, but stays close.
+    const free = () =>
+      Math.min(source.concurrency - source.running, 2 * source.concurrency - source.held);
+    let [worker, failures] = ["", 0];
     while (!this.#stopped.signal.aborted) {
-      source.changed = new AbortController();
-      const changed = source.changed.signal;
-      const free = source.concurrency - source.running;
-      if (free === 0) {
-        await once(changed, "abort");
+      if (free() <= 0) {
+        await new Promise<void>((resolve) => {
+          // The handlers that end in this turn of the event loop then share one pull.
+          source.wake = () => {
+            source.wake = () => {};
+            setImmediate(resolve);
+          };
+        });
         continue;
       }
-      // A job that ends can unblock the next one of its key, so a busy worker waits here instead
-      // of in the server.
-      const waitMs = source.running > 0 ? 0 : WAIT_MS;
       try {
-        const pulled = await source.pull(free, { lease_ms: leaseMs, wait_ms: waitMs });
+        worker = await this.#presence.open(description);
+        const body = { worker, [count]: free(), lease_ms: this.#leaseMs, wait_ms: WAIT_MS };
+        this.#presence.pulls.set(path, performance.now());
+        const pulled = await this.#api.send<never[]>("POST", path, body);
         failures = 0;
-        for (const leased of pulled) this.#start(source, leased);
-        if (pulled.length === 0 && waitMs === 0) await pause(POLL_INTERVAL_MS, changed);
+        for (const each of pulled) this.#start(source, worker, source.bind(each));
       } catch (error) {
-        if (error instanceof RejectedError) throw error;
-        logger.warn(`cannot pull ${source.name}: ${error}`);
-        await pause(backoff(failures++), changed);
+        if (error instanceof RejectedError && !this.#presence.hasEnded(worker, error)) throw error;
+        this.#context.logger.warn(`cannot pull ${source.name}: ${error}`);
+        await pause(backoff(failures++), this.#stopped.signal);
+      } finally {
+        this.#presence.pulls.delete(path);
       }
     }
   }
 
-  #start(source: Source, leased: Leased): void {
-    const attempt = new Attempt(this.#context, leased);
+  #start(source: Source, session: string, leased: Leased): void {
+    const [attempt, { held }] = [new Attempt(this.#context, session, leased), this.#presence];
     if (this.#stopped.signal.aborted) attempt.interrupt(STOPPING);
     source.running++;
-    const ended = attempt.run().finally(() => {
-      this.#running.delete(attempt);
-      source.running--;
-      source.changed.abort();
-    });
-    this.#running.set(attempt, ended);
+    source.held++;
+    held.add(attempt);
+    const release = () => {
+      source.held--;
+      source.wake();
+      held.delete(attempt);
+      if (held.size === 0) this.#idle?.abort();
+    };
+    void attempt
+      .run((outcome) => this.#answers.add({ attempt, outcome, release }))
+      .finally(() => {
+        source.running--;
+        source.wake();
+      });
+  }
+
+  /** Waits until the server has confirmed all outcomes, or the time has passed. */
+  async #untilIdle(timeoutMs: number): Promise<void> {
+    this.#idle = new AbortController();
+    if (this.#presence.held.size > 0) await pause(timeoutMs, this.#idle.signal);
   }
 }

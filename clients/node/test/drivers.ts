@@ -4,7 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { drizzle } from "drizzle-orm/node-postgres";
 import knex from "knex";
+import { Kysely, ParseJSONResultsPlugin, PostgresDialect } from "kysely";
 import pg from "pg";
+import postgres from "postgres";
 import { ExactNumber, type Transaction } from "../src/index.js";
 import { connectPrisma } from "./prisma.js";
 import { connectionString, inbox, recorder, rows } from "./server.js";
@@ -41,6 +43,23 @@ const DRIVERS: Record<string, () => Driver> = {
   Knex() {
     const pool = knex({ client: "pg", connection: { connectionString } });
     return { pool, begin: (work) => pool.transaction(work), close: () => pool.destroy() };
+  },
+  "postgres.js"() {
+    const pool = postgres(connectionString, { transform: postgres.camel });
+    return { pool, begin: (work) => pool.begin(work), close: () => pool.end() };
+  },
+  Kysely() {
+    const dialect = new PostgresDialect({ pool: new pg.Pool({ connectionString }) });
+    const pool = new Kysely({ dialect, plugins: [new ParseJSONResultsPlugin()] });
+    return { pool, begin: (work) => pool.transaction().execute(work), close: () => pool.destroy() };
+  },
+  "an adapter"() {
+    const sql = postgres(connectionString);
+    const adapted = (tx: Pick<typeof sql, "unsafe">) => ({
+      query: (text: string, values: string[]) => tx.unsafe(text, values),
+    });
+    const begin: Driver["begin"] = (work) => sql.begin((tx) => work(adapted(tx)));
+    return { pool: adapted(sql), begin, close: () => sql.end() };
   },
 };
 

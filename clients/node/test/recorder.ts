@@ -52,6 +52,12 @@ test("a full backlog refuses events", async () => {
   await assert.rejects(record, { name: "BackpressureError", field: "tenant" });
 });
 
+test("an error of postgres.js has its field", async () => {
+  const cause = { code: "PR002", message: "type: is empty", column_name: "type" };
+  const failing = { query: () => Promise.reject(new Error("failed", { cause })) };
+  await assert.rejects(recorder.record(failing, "a", "b"), { field: "type" });
+});
+
 test("JSON keeps every digit", () => {
   const { parse, stringify, ExactNumber } = client;
   const text = '[0.1,9007199254740991,-9007199254740993,1e-400,"\\"99999999999999999999"]';

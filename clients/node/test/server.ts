@@ -13,7 +13,7 @@ import { Inbox, Recorder } from "../src/index.js";
 
 const PATIENCE_MS = 60_000;
 /** Contains the placeholders of every driver. */
-const schema = `Js ? :a $1 "${randomUUID().slice(0, 8)}`;
+export const schema = `Js ? :a $1 "${randomUUID().slice(0, 8)}`;
 
 export const connectionString = process.env.DATABASE_URL ?? assert.fail("set DATABASE_URL");
 export const db = new pg.Client({ connectionString });

@@ -1,6 +1,7 @@
 // Workers against a real server.
 
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { type TestContext, test } from "node:test";
 import {
@@ -13,7 +14,19 @@ import {
   Worker,
   type WorkerOptions,
 } from "../src/index.js";
-import { db, inbox, kill, postrider, recorder, rows, server, start, until } from "./server.js";
+import {
+  connectionString,
+  db,
+  inbox,
+  kill,
+  postrider,
+  recorder,
+  rows,
+  schema,
+  server,
+  start,
+  until,
+} from "./server.js";
 
 let logged = "";
 
@@ -40,7 +53,8 @@ async function enqueue(kind: string, length: number, flags = ""): Promise<number
 }
 
 function ends(job: unknown, state: string, attempt = 1, error: string | null = null) {
-  const query = `select state::text, attempt, last_error from job_history where id = ${job}`;
+  const query = `select state::text, attempt, split_part(last_error, e'\\n', 1)
+    from job_history where id = ${job}`;
   return until(() => rows(query), [[state, attempt, error]]);
 }
 
@@ -100,12 +114,12 @@ test("events arrive in order and intact, and replays are marked", async (t) => {
 test("a lease is extended until the job is cancelled or times out", async (t) => {
   const [slow] = await enqueue("slow", 1, "--max-attempts 1 --timeout-ms 50");
   const [long] = await enqueue("long", 1);
-  serve(t, newWorker().job("slow", hang).job("long", hang));
+  serve(t, newWorker({ name: "long" }).job("slow", hang).job("long", hang));
   await ends(slow, "discarded", 1, "timed out after 50 ms");
-  const extended = "select expires_at > started_at + '31 s' from session where name = 'pull long'";
+  const extended = "select expires_at > started_at + '31 s' from session where name = 'long'";
   await until(() => rows(extended), [[true]]);
   postrider(`jobs cancel ${long}`);
-  await ends(long, "cancelled", 1, "the job was cancelled, timed out or lost its lease");
+  await ends(long, "cancelled", 1, "the job was cancelled or lost its lease");
 });
 
 test("SIGTERM finishes the running jobs and starts no more", async () => {
@@ -132,9 +146,22 @@ test("a job that outlasts the grace period uses no attempt", async () => {
   await becomesPending(id);
 });
 
-test("an outage ends only attempts whose lease expires", async (t) => {
+test("a handler that ignores a stop keeps its job until it ends", async () => {
+  const [id] = await enqueue("stubborn", 1);
+  const [worker, gate] = [newWorker({ graceMs: 0 }), new AbortController()];
+  worker.job("stubborn", () => {
+    worker.stop();
+    return once(gate.signal, "abort");
+  });
+  await worker.serve();
+  assert.deepEqual(await rows(`select state::text from job where id = ${id}`), [["running"]]);
+  gate.abort();
+  await becomesPending(id);
+});
+
+test("an outage ends only ordered attempts whose lease expires", async (t) => {
   const [id] = await enqueue("outage", 1);
-  await enqueue("expiring", 1);
+  await enqueue("expiring", 1, "--lanes subscription --running 1");
   const started = new Set();
   const handle = (job: Job) => {
     started.add(job.kind);
@@ -149,6 +176,74 @@ test("an outage ends only attempts whose lease expires", async (t) => {
   await start();
   await ends(id, "completed");
   await ends((await recorder.enqueue(db, "outage")).id, "completed");
+});
+
+test("one session gets internal types and stores outputs", async () => {
+  postrider("types declare fraud.flagged");
+  postrider("subscriptions create risk --type fraud.*");
+  const token = postrider("tokens create risk --role consumer --handles risk").trim();
+  const [first] = await enqueue("outputs", 120);
+  await recorder.record(db, "fraud.flagged", "customer:7");
+  const worker = newWorker({ token, storeOutputs: true })
+    .subscription("risk", ({ event }) => event.subject)
+    .job("outputs", (job) => job.arguments || "x".repeat(300_000), { concurrency: 100 });
+  const serving = worker.serve();
+  const ours = `from job_history h join session s on s.id = session_id where h.id >= ${first}`;
+  await until(() => rows(`select count(*)::int ${ours}`), [[121]]).finally(() => worker.stop());
+  await serving;
+  const [note, ...outputs] = (await rows(`select output ${ours} order by h.id`)).flat();
+  assert.deepEqual(Object.keys(note ?? {}), ["output_not_stored"]);
+  assert.deepEqual(outputs, [...Array.from({ length: 119 }, (_, n) => n + 1), "customer:7"]);
+  const sessions = await rows(
+    `select distinct on (s.id) split_part(s.name, ':', 2), end_reason ${ours}`,
+  );
+  assert.deepEqual(sessions, [[`${process.pid} node`, "stopped"]]);
+});
+
+test("a job is retried only once its handler is stuck", async (t) => {
+  const [late] = await enqueue("late", 1, "--timeout-ms 50");
+  const [last] = await enqueue("last", 1, "--timeout-ms 50 --max-attempts 1");
+  const [stuck] = await enqueue("stuck", 1, "--timeout-ms 50 --backoff 1h");
+  const gate = new AbortController();
+  const wait = () => once(gate.signal, "abort");
+  serve(t, newWorker().job("late", wait).job("last", wait));
+  serve(t, newWorker({ stuckAfterMs: 100 }).job("stuck", wait));
+  await becomesPending(stuck, { attempt: 1, dueInHours: 1 });
+  await ends(last, "discarded", 1, "timed out after 50 ms, and did not stop");
+  const renewed = `select expires_at > claimed_at + '31 s' from job j
+    join lease l on token = lease_token join session s on s.id = session_id where j.id = ${late}`;
+  await until(() => rows(renewed), [[true]]);
+  gate.abort();
+  await ends(late, "completed");
+});
+
+test("a blocked event loop keeps its lease", async (t) => {
+  const [id] = await enqueue("blocking", 1, "--max-attempts 1");
+  // The second change cannot come from a request that began before the loop was blocked.
+  const untilRenewedTwice = `do $$ declare ends timestamptz[]; begin
+    while coalesce(cardinality(ends), 0) < 3 loop
+      perform pg_sleep(0.05);
+      ends := array(select unnest(ends) union
+        select expires_at from "${schema.replaceAll('"', '""')}".session where name = 'blocking');
+    end loop; end $$`;
+  const block = () =>
+    execFileSync("psql", [connectionString, "-c", untilRenewedTwice], { timeout: 60_000 });
+  serve(t, newWorker({ leaseMs: 6_000, name: "blocking" }).job("blocking", block));
+  await ends(id, "completed");
+});
+
+test("a worker whose session was lost interrupts and goes on", async (t) => {
+  const [id] = await enqueue("lost", 1);
+  const handle = async (job: Job) => {
+    if (job.attempt > 1) return;
+    const lose = "update session set ended_at = now(), end_reason = 'lost' where name = 'lost'";
+    await Promise.all([hang(job), db.query(lose)]);
+  };
+  serve(t, newWorker({ name: "lost" }).job("lost", handle, { concurrency: 1 }));
+  await until(
+    () => rows(`select state::text, attempt from job_history where id = ${id}`),
+    [["completed", 2]],
+  );
 });
 
 test("misconfiguration is reported", async () => {

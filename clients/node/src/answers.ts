@@ -1,0 +1,97 @@
+// Reports outcomes to the server. The successes that arrive during a request share the next.
+
+import { setImmediate as nextTurn } from "node:timers/promises";
+import type { Attempt, Outcome } from "./attempt.js";
+import { RejectedError } from "./errors.js";
+import type { Api } from "./http.js";
+import { parse } from "./json.js";
+import type { Logger } from "./report.js";
+import { backoff, pause } from "./wait.js";
+
+const RECEIPTS_MAX = 500;
+/** With outputs of 256 KiB, this many fit into a request. */
+const OUTPUTS_MAX = 50;
+/** How many requests report other outcomes at once. */
+const SENDERS_MAX = 8;
+
+interface Answer<O extends Outcome = Outcome> {
+  attempt: Attempt;
+  outcome: O;
+  /** Called once the server has answered. */
+  release(): void;
+}
+
+export class Answers {
+  readonly #api: Api;
+  readonly #logger: Logger;
+  readonly #abandoned = new AbortController();
+  readonly #done: Answer<Extract<Outcome, { action: "acknowledge" }>>[] = [];
+  readonly #others: Answer<Extract<Outcome, { fields: object }>>[] = [];
+  #isAcknowledging = false;
+  #senders = 0;
+
+  constructor(api: Api, logger: Logger) {
+    this.#api = api;
+    this.#logger = logger;
+  }
+
+  add({ attempt, outcome, release }: Answer): void {
+    if (outcome.action === "acknowledge") {
+      this.#done.push({ attempt, outcome, release });
+      if (!this.#isAcknowledging) void this.#acknowledge();
+    } else {
+      this.#others.push({ attempt, outcome, release });
+      if (this.#senders < SENDERS_MAX) void this.#sendOthers();
+    }
+  }
+
+  /** Stops sending, so that the process can exit. */
+  abandon(): void {
+    this.#abandoned.abort();
+    this.#done.length = 0;
+    this.#others.length = 0;
+  }
+
+  async #acknowledge(): Promise<void> {
+    this.#isAcknowledging = true;
+    await nextTurn();
+    while (this.#done.length > 0) {
+      const hasOutputs = this.#done.some(({ outcome }) => outcome.outputJson);
+      const answers = this.#done.splice(0, hasOutputs ? OUTPUTS_MAX : RECEIPTS_MAX);
+      const outputs = () => answers.map(({ outcome }) => parse(outcome.outputJson ?? "null"));
+      await this.#send("acknowledge", answers, hasOutputs ? { outputs: outputs() } : {});
+    }
+    this.#isAcknowledging = false;
+  }
+
+  async #sendOthers(): Promise<void> {
+    this.#senders++;
+    for (let next = this.#others.shift(); next; next = this.#others.shift()) {
+      await this.#send(next.outcome.action, [next], next.outcome.fields);
+    }
+    this.#senders--;
+  }
+
+  /** Retries until the server answers, because the session may outlast an outage. */
+  async #send(action: string, answers: Answer[], fields: object): Promise<void> {
+    const body = { receipts: answers.map(({ attempt }) => attempt.leased.receipt), ...fields };
+    let [results, failures] = [[] as string[], 0];
+    do {
+      try {
+        results = await this.#api.send("POST", `pull/${action}`, body);
+        break;
+      } catch (error) {
+        const more = answers.length > 1 ? ` and ${answers.length - 1} more` : "";
+        this.#logger.warn(`cannot ${action} ${answers[0]?.attempt.leased.name}${more}: ${error}`);
+        if (error instanceof RejectedError) break;
+      }
+    } while (await pause(backoff(failures++), this.#abandoned.signal));
+    for (const [index, { attempt, release }] of answers.entries()) {
+      if (results[index] !== "taken") {
+        const { name } = attempt.leased;
+        this.#logger.warn(`the outcome of ${name} was not confirmed, so it may run again`);
+      }
+      release();
+    }
+  }
+}

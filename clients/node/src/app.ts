@@ -1,0 +1,358 @@
+// An application's jobs, events and handlers, and the worker that runs them.
+
+import { Console } from "node:console";
+import { hostname } from "node:os";
+import { isGeneratorFunction } from "node:util/types";
+import {
+  declaration,
+  EventType,
+  JobKind,
+  type KindOptions,
+  type PeriodicOptions,
+  rejectUnknown,
+  type SubscriptionOptions,
+  type TypeOptions,
+} from "./definitions.js";
+import { DAY, milliseconds } from "./duration.js";
+import { invalid } from "./errors.js";
+import type { Hook } from "./hooks.js";
+import { stringify } from "./json.js";
+import { checkSchema, checkStored, type StandardSchema, validated } from "./payloads.js";
+import type { Database } from "./program.js";
+import { Recorder } from "./recorder.js";
+import type { Logger } from "./report.js";
+import type { RunningDelivery, RunningJob } from "./running.js";
+import { type Handler, Session, type Work } from "./session.js";
+import { runUntilSignal } from "./signals.js";
+
+const SILENT: Logger = { warn() {}, error() {} };
+
+export interface AppOptions {
+  /** Defaults to DATABASE_URL. */
+  databaseUrl?: string | undefined;
+  /** Defaults to POSTRIDER_SCHEMA, or else `postrider`. */
+  schema?: string | undefined;
+  /** Defaults to standard error. */
+  logger?: Logger;
+}
+
+export interface RunOptions {
+  /** How many jobs of each queue run at once; 10 by default. */
+  concurrency?: number;
+  /** Runs only these queues, each with its own concurrency. */
+  queues?: Readonly<Record<string, number>>;
+  /** Whether to fan out events, enqueue periodic jobs and apply retention; true by default. */
+  relay?: boolean;
+  /** Whether to deliver to brokers and webhook endpoints too; false by default. */
+  sinks?: boolean;
+  /** Whether to install or upgrade the schema first; true by default. */
+  migrate?: boolean;
+  /** How long handlers may continue after a stop; 20 seconds by default. */
+  graceMs?: number;
+  /** How long an interrupted handler may continue before the worker ends; 10 minutes by default. */
+  stuckAfterMs?: number;
+  /** The worker's name in the panel; host and process id by default. */
+  name?: string;
+}
+
+/** An event type, or a glob such as `order.*`. */
+type Source = string | { name: string; schema: StandardSchema | undefined };
+type DataOf<S, OfGlobs> = S extends { schema: StandardSchema<unknown, infer Data> | undefined }
+  ? Data
+  : OfGlobs;
+type JobHandler<T> = (job: RunningJob<T>) => unknown;
+type EventHandler<T> = (delivery: RunningDelivery<T>) => unknown;
+
+interface Handled {
+  section: "kinds" | "subscriptions";
+  declared: ReturnType<typeof declaration>;
+  handler: Handler;
+  backfill?: string | undefined;
+}
+
+/** What the test helpers need of an app. */
+interface Inside {
+  database: Database;
+  /** Runs the due jobs one at a time, within a further hook. */
+  runDue(hook: Hook): Promise<void>;
+}
+
+export let inside: (app: App) => Inside;
+
+/**
+ * Declares job kinds, event types and subscriptions, and runs their handlers. Nothing connects
+ * until `run`, `start`, `serve` or `declare`.
+ */
+export class App {
+  readonly #database: Database;
+  readonly #logger: Logger;
+  readonly #recorder: Recorder;
+  readonly #types = new Map<string, object>();
+  readonly #periodic = new Map<string, { declared: object; check(): Promise<void> }>();
+  readonly #handled = new Map<string, Handled>();
+  readonly #hooks: Hook[] = [];
+  /** What stops each worker that runs, and its end. */
+  readonly #workers = new Map<AbortController, Promise<void>>();
+
+  static {
+    inside = (app) => ({
+      database: app.#database,
+      async runDue(hook) {
+        const handled = [...app.#handled.values()];
+        const more = { hooks: [hook, ...app.#hooks], logger: SILENT };
+        await (await app.#session(["--until-idle"], handled, { concurrency: 1 }, more)).ended;
+      },
+    });
+  }
+
+  constructor(options: AppOptions = {}) {
+    const schema = options.schema || process.env.POSTRIDER_SCHEMA || "postrider";
+    this.#database = { url: options.databaseUrl, schema };
+    this.#logger = options.logger ?? new Console(process.stderr);
+    this.#recorder = new Recorder({ schema });
+  }
+
+  /** Declares an event type. */
+  event<Input = unknown, Output = Input>(
+    name: string,
+    options: TypeOptions<Input, Output> = {},
+  ): EventType<Input, Output> {
+    const { data, external, description, jsonSchema, check, version, ...rest } = options;
+    rejectUnknown(rest);
+    checkSchema("data", data);
+    const exposure = external ? "external" : "internal";
+    this.#add(this.#types, name, {
+      name,
+      exposure,
+      description,
+      schema: jsonSchema,
+      check,
+      version,
+    });
+    return new EventType(name, data, this.#recorder);
+  }
+
+  /** Declares a job kind and its handler, whose result is stored as the job's output. */
+  job<T = unknown>(name: string, handler: JobHandler<T>): JobKind<T>;
+  job<Input = unknown, Output = Input>(
+    name: string,
+    options: KindOptions<Input, Output>,
+    handler: JobHandler<Output>,
+  ): JobKind<Input>;
+  job(name: string, ...rest: unknown[]): JobKind {
+    const [options, handle] = split<KindOptions<unknown, unknown>, JobHandler<unknown>>(rest);
+    const { arguments: schema, ...policy } = options;
+    checkSchema("arguments", schema);
+    const handler: JobHandler<unknown> = !schema
+      ? handle
+      : async (job) => {
+          job.arguments = await validated(schema, job.arguments, "arguments");
+          return handle(job);
+        };
+    this.#add(this.#handled, name, {
+      section: "kinds",
+      declared: declaration(name, policy),
+      handler,
+    });
+    return new JobKind(name, schema, this.#recorder);
+  }
+
+  /** Declares a subscription to event types, or to globs such as `order.*`, and its handler. */
+  subscription<S extends Source>(
+    name: string,
+    types: S | readonly S[],
+    handler: EventHandler<DataOf<S, unknown>>,
+  ): void;
+  subscription<S extends Source, Data = unknown>(
+    name: string,
+    types: S | readonly S[],
+    options: SubscriptionOptions<Data>,
+    handler: EventHandler<DataOf<S, Data>>,
+  ): void;
+  subscription(name: string, types: Source | readonly Source[], ...rest: unknown[]): void {
+    const [options, handle] = split<SubscriptionOptions<unknown>, EventHandler<unknown>>(rest);
+    const { data, tenant, filter, coalesce, backfill, ...policy } = options;
+    checkSchema("data", data);
+    const sources = [types].flat();
+    const defined = sources.filter((source) => typeof source !== "string");
+    const schemas = new Map(defined.map((type) => [type.name, type.schema]));
+    const handler: EventHandler<unknown> = async (delivery) => {
+      const { event } = delivery;
+      const schema = schemas.has(event.type) ? schemas.get(event.type) : data;
+      if (schema) event.data = await validated(schema, event.data, "data");
+      return handle(delivery);
+    };
+    const globs = sources.map((source) => (typeof source === "string" ? source : source.name));
+    const declared = { ...declaration(name, policy), globs, tenant, filter, coalesce };
+    this.#add(this.#handled, name, { section: "subscriptions", declared, handler, backfill });
+  }
+
+  /** Enqueues a job of a kind at each tick of a cron expression. */
+  periodic<Input>(
+    kind: JobKind<Input>,
+    cron: string,
+    options: PeriodicOptions<NoInfer<Input>> = {},
+  ): void {
+    const { name = kind.name, arguments: args, timeZone, priority, version, ...more } = options;
+    const { catchUp, catchUpMax, ...rest } = more;
+    rejectUnknown(rest);
+    const schedule = { cron, time_zone: timeZone, catch_up: catchUp, catch_up_max: catchUpMax };
+    const declared = { name, kind: kind.name, arguments: args, priority, version, ...schedule };
+    const check = () => checkStored(kind.schema, args, `${name}: arguments`);
+    this.#add(this.#periodic, name, { declared, check });
+  }
+
+  /** Runs a hook around each handler. */
+  around(hook: Hook): void {
+    this.#hooks.push(hook);
+  }
+
+  /** Stores the declarations without running a worker, for example in a deployment. */
+  async declare({ migrate = true }: { migrate?: boolean } = {}): Promise<void> {
+    const flags = ["--declare-only", ...(migrate ? ["--migrate"] : [])];
+    await (await this.#session(flags, [...this.#handled.values()], {})).ended;
+  }
+
+  /**
+   * Works until SIGTERM, Ctrl-C or `stop`. A second signal ends the process. So does a handler that
+   * is still running then, because its job will start elsewhere.
+   */
+  run(options: RunOptions = {}): Promise<void> {
+    const stopped = new AbortController();
+    const exit = (session: Session, error: unknown) => {
+      if (session.running.size === 0) return;
+      if (error) this.#logger.error(`${error}`);
+      this.#logger.error(
+        `exiting while these still run: ${[...session.running.values()].join(", ")}`,
+      );
+      process.exit(error ? 1 : 0);
+    };
+    const serve = () => this.#work(options, stopped, { ownsProcess: true, onEnd: exit });
+    return runUntilSignal(serve, () => stopped.abort());
+  }
+
+  /**
+   * Works until `stop`, and leaves signals and the process to the caller.
+   * @throws {EngineError} if the engine cannot start, or fails.
+   */
+  serve(options: RunOptions = {}): Promise<void> {
+    return this.#work(options, new AbortController(), { ownsProcess: false });
+  }
+
+  /**
+   * Starts to work beside a server, until `stop`. If the engine ends before, the process gets a
+   * SIGTERM, so that it can be restarted.
+   */
+  async start(options: RunOptions = {}): Promise<void> {
+    const stopped = new AbortController();
+    let ended = Promise.resolve();
+    await new Promise<void>((onReady, reject) => {
+      ended = this.#work(options, stopped, { ownsProcess: true, onReady });
+      ended.then(onReady, reject);
+    });
+    const terminate = (why: unknown = "the engine was stopped") => {
+      this.#logger.error(`the worker has ended: ${why}`);
+      if (!stopped.signal.aborted) process.kill(process.pid, "SIGTERM");
+    };
+    ended.then(() => stopped.signal.aborted || terminate(), terminate);
+  }
+
+  /** Stops gracefully, and resolves once that is done. A handler must not wait for that. */
+  async stop(): Promise<void> {
+    for (const stopped of this.#workers.keys()) stopped.abort();
+    await Promise.allSettled(this.#workers.values());
+  }
+
+  #add<T>(section: Map<string, T>, name: string, entry: T): void {
+    if (this.#workers.size > 0) throw new Error("declare everything before the worker starts");
+    if (typeof name !== "string") throw invalid("name", "must be a string");
+    if (section.has(name)) throw invalid("name", `${name} is already declared`);
+    section.set(name, entry);
+  }
+
+  #work(options: RunOptions, stopped: AbortController, role: Role): Promise<void> {
+    const ended = this.#serve(options, stopped.signal, role).finally(() => {
+      this.#workers.delete(stopped);
+    });
+    this.#workers.set(stopped, ended);
+    return ended;
+  }
+
+  async #serve(options: RunOptions, stopped: AbortSignal, role: Role): Promise<void> {
+    const { relay = true, sinks = false, migrate = true, concurrency, queues, ...more } = options;
+    const { graceMs = 20_000, stuckAfterMs = 600_000, name, ...rest } = more;
+    rejectUnknown(rest);
+    const settings = {
+      name: name ?? `${hostname()}:${process.pid} node`,
+      concurrency,
+      queues,
+      grace_ms: milliseconds("graceMs", graceMs, 0, DAY),
+      stuck_after_ms: milliseconds("stuckAfterMs", stuckAfterMs),
+    };
+    const handled = this.#handledIn(Object.keys(queues ?? {}));
+    // The jobs of the other queues can be enqueued before their workers start.
+    if (handled.length < this.#handled.size) await this.declare({ migrate });
+    const wanted = {
+      "--migrate": migrate,
+      "--no-relay": !relay,
+      "--sinks": sinks,
+      "--kill-stuck-parent": role.ownsProcess,
+    };
+    const flags = Object.entries(wanted).flatMap(([flag, isWanted]) => (isWanted ? [flag] : []));
+    const session = await this.#session(flags, handled, settings, { onReady: role.onReady });
+    if (stopped.aborted) session.stop();
+    stopped.addEventListener("abort", () => session.stop());
+    await session.ended.catch((error) => {
+      role.onEnd?.(session, error);
+      throw error;
+    });
+    role.onEnd?.(session, undefined);
+  }
+
+  #handledIn(queues: string[]): Handled[] {
+    const all = [...this.#handled.values()];
+    if (queues.length === 0) return all;
+    return queues.flatMap((queue) => {
+      const handled = all.filter(({ declared }) => declared.policy.queue === queue);
+      if (handled.length === 0) throw invalid("queues", `no handler is in the queue ${queue}`);
+      return handled;
+    });
+  }
+
+  async #session(flags: string[], handled: Handled[], settings: object, more: Partial<Work> = {}) {
+    const periodic = [...this.#periodic.values()];
+    for (const { check } of periodic) await check();
+    const declaredIn = (section: Handled["section"]) =>
+      handled.filter((each) => each.section === section).map((each) => each.declared);
+    const start = stringify({
+      type: "start",
+      protocol: 1,
+      ...settings,
+      types: [...this.#types.values()],
+      kinds: declaredIn("kinds"),
+      subscriptions: declaredIn("subscriptions"),
+      backfills: Object.fromEntries(handled.map((each) => [each.declared.name, each.backfill])),
+      periodic: periodic.map((each) => each.declared),
+    });
+    const handlers = new Map(handled.map(({ declared, handler }) => [declared.name, handler]));
+    const [database, hooks, logger] = [this.#database, this.#hooks, this.#logger];
+    return new Session({ database, flags, start, handlers, hooks, logger, ...more });
+  }
+}
+
+/** What a worker may do with its process. */
+interface Role {
+  ownsProcess: boolean;
+  onReady?: () => void;
+  onEnd?: (session: Session, error: unknown) => void;
+}
+
+/** Reads the optional options and the handler that follows them. */
+function split<Options, H>(rest: unknown[]): [Options, H] {
+  const [options, handler] = rest.length > 1 ? rest : [{}, rest[0]];
+  if (typeof handler !== "function") throw invalid("handler", "must be a function, and come last");
+  if (isGeneratorFunction(handler)) {
+    throw invalid("handler", "must not yield, because nothing would run it");
+  }
+  return [options as Options, handler as H];
+}

@@ -1,0 +1,36 @@
+// Hooks around handlers.
+
+import type { Delivery, Job } from "./messages.js";
+
+/** Calls `next` to run the handler. It can replace the handler's error, but not its outcome. */
+export type Hook = (message: Job | Delivery, next: () => Promise<unknown>) => unknown;
+
+/** Calls a handler inside hooks, of which the first is the outermost. */
+export function within(
+  hooks: readonly Hook[],
+  message: Job | Delivery,
+  handler: () => unknown,
+  index = 0,
+): unknown {
+  const hook = hooks[index];
+  return hook
+    ? around(hook, message, async () => within(hooks, message, handler, index + 1))
+    : handler();
+}
+
+/** Ends only when the handler has, even if the hook does not wait for it. */
+async function around(hook: Hook, message: Job | Delivery, inner: () => Promise<unknown>) {
+  let result: Promise<unknown> | undefined;
+  let ended: Promise<unknown> | undefined;
+  try {
+    await hook(message, () => {
+      result = inner();
+      ended = result.catch(() => {});
+      return result;
+    });
+  } finally {
+    await ended;
+  }
+  if (!result) throw new Error("a hook did not call next()");
+  return result;
+}

@@ -1,0 +1,163 @@
+// One run of an app: starts the engine as a child process, and runs the jobs that it sends.
+//
+// The engine keeps the lease alive, also while a handler blocks the event loop.
+// `docs/worker-protocol.md` describes the lines.
+
+import { quote } from "./drivers.js";
+import { EngineError } from "./errors.js";
+import { type Hook, within } from "./hooks.js";
+import { parse } from "./json.js";
+import { Snooze } from "./outcomes.js";
+import { type Child, type Database, exited, notStarted, startProgram } from "./program.js";
+import { failure, type Logger, outputJson } from "./report.js";
+import { type DeliveryLine, type JobLine, Run } from "./running.js";
+import { waitForAll } from "./wait.js";
+
+/** The time that handlers get to end after the engine was killed. */
+const CLEANUP_MS = 5_000;
+const REASONS: Record<string, string> = {
+  timeout: "it timed out",
+  cancelled: "it was cancelled",
+  shutdown: "the worker is stopping",
+  lease_lost: "its lease was lost",
+};
+
+type Line =
+  | JobLine
+  | DeliveryLine
+  | { type: "interrupt"; id: number; reason: string }
+  | { type: "ready" }
+  | { type: "error"; message: string; hint: string | null };
+
+export type Handler = (message: never) => unknown;
+
+/** What a session runs. */
+export interface Work {
+  database: Database;
+  flags: readonly string[];
+  start: string;
+  handlers: ReadonlyMap<string, Handler>;
+  hooks: readonly Hook[];
+  logger: Logger;
+  onReady?: (() => void) | undefined;
+}
+
+export class Session {
+  readonly running = new Map<number, Run>();
+  /** Settles when the engine has ended. */
+  readonly ended: Promise<void>;
+  readonly #work: Work;
+  readonly #schema: string;
+  readonly #child: Child;
+  #unsent = "";
+  #partial = "";
+  #fail: (error: unknown) => void = () => {};
+  #onIdle: (() => void) | undefined;
+
+  constructor(work: Work) {
+    this.#work = work;
+    this.#schema = quote(work.database.schema);
+    const child = startProgram(work.database, ["pipe", ...work.flags]);
+    this.#child = child;
+    this.ended = new Promise<void>((resolve, reject) => {
+      this.#fail = reject;
+      child.on("error", (error) => reject(notStarted(error)));
+      child.on("close", (code, signal) => (code === 0 ? resolve() : reject(exited(code, signal))));
+    }).finally(() => this.#cleanUp());
+    // If the engine has exited, `close` says why.
+    child.stdin.on("error", () => {});
+    child.stdout.setEncoding("utf8").on("data", (chunk: string) => this.#read(chunk));
+    this.#send(work.start);
+  }
+
+  /** Begins a graceful stop. */
+  stop(): void {
+    this.#send('{"type":"stop"}');
+  }
+
+  /** Interrupts the handlers that a killed engine has left. */
+  async #cleanUp(): Promise<void> {
+    this.#child.stdin.end();
+    const runs = [...this.running.values()].filter((run) => !run.isInterrupted);
+    if (runs.length === 0) return;
+    const idle = new Promise<void>((resolve) => {
+      this.#onIdle = resolve;
+    });
+    for (const run of runs) this.#interrupt(run, "the engine has ended");
+    await waitForAll([idle], CLEANUP_MS);
+  }
+
+  /** Sends the lines of one turn of the event loop together. */
+  #send(line: string): void {
+    if (!this.#unsent) setImmediate(() => this.#flush());
+    this.#unsent += `${line}\n`;
+  }
+
+  #flush(): void {
+    if (this.#child.stdin.writable) this.#child.stdin.write(this.#unsent);
+    this.#unsent = "";
+  }
+
+  #read(chunk: string): void {
+    const end = chunk.lastIndexOf("\n");
+    const lines = end < 0 ? "" : this.#partial + chunk.slice(0, end);
+    this.#partial = (end < 0 ? this.#partial : "") + chunk.slice(end + 1);
+    try {
+      for (const line of parse(`[${lines.replaceAll("\n", ",")}]`) as Line[]) this.#take(line);
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #take(line: Line): void {
+    if (line.type === "job" || line.type === "delivery") {
+      void this.#run(new Run(line, this.#schema));
+    } else if (line.type === "interrupt") {
+      const run = this.running.get(line.id);
+      if (run) this.#interrupt(run, REASONS[line.reason] ?? line.reason);
+    } else if (line.type === "ready") {
+      const names = [...this.#work.handlers.keys()].join(", ");
+      this.#work.logger.info?.(`handling ${names || "no jobs"}`);
+      this.#work.onReady?.();
+    } else if (line.type === "error") {
+      this.#fail(new EngineError(line.message, { hint: line.hint ?? undefined }));
+    }
+  }
+
+  #interrupt(run: Run, reason: string): void {
+    this.#work.logger.warn(`${run} is interrupted: ${reason}`);
+    run.interrupt(reason);
+  }
+
+  async #run(run: Run): Promise<void> {
+    const { handlers, hooks } = this.#work;
+    const handler = handlers.get(run.name) as Handler;
+    this.running.set(run.id, run);
+    let line: string;
+    try {
+      line = this.#done(run, await within(hooks, run.message, () => handler(run.message as never)));
+    } catch (thrown) {
+      line = this.#failed(run, thrown);
+    }
+    this.running.delete(run.id);
+    this.#send(line);
+    if (this.running.size === 0) this.#onIdle?.();
+  }
+
+  #done(run: Run, output: unknown): string {
+    const fields = { type: "done", id: run.id, in_transaction: run.isInTransaction };
+    const head = JSON.stringify(fields);
+    if (output === undefined) return head;
+    return `${head.slice(0, -1)},"output":${outputJson(`${run}`, output, this.#work.logger)}}`;
+  }
+
+  #failed(run: Run, thrown: unknown): string {
+    const fields = { id: run.id, in_transaction: run.isInTransaction };
+    if (thrown instanceof Snooze) {
+      return JSON.stringify({ type: "snoozed", ...fields, delay_ms: thrown.delayMs });
+    }
+    const details = failure(thrown);
+    if (!run.isInterrupted) this.#work.logger.error(`${run} failed: ${details.error}`);
+    return JSON.stringify({ type: "failed", ...fields, ...details });
+  }
+}

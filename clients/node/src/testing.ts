@@ -1,0 +1,102 @@
+// Helpers for an application's tests, with any test runner.
+
+import { type App, inside } from "./app.js";
+import type { EventType, JobKind } from "./definitions.js";
+import { quote, run, type Transaction } from "./drivers.js";
+import { DAY, milliseconds } from "./duration.js";
+import { parse } from "./json.js";
+import { type Delivery, type Event, type EventFields, type Job, toEvent } from "./messages.js";
+import { Snooze } from "./outcomes.js";
+import { validated } from "./payloads.js";
+import { runProgram } from "./program.js";
+import type { RunningDelivery } from "./running.js";
+
+export interface EnqueuedJob {
+  id: number;
+  kind: string;
+  /** As they are stored, in JSON's types. */
+  arguments: unknown;
+  tenant: string;
+  key: string | null;
+  state: "pending" | "running" | "completed" | "discarded" | "cancelled";
+  /** Null once the job has finished. */
+  dueAt: Date | null;
+  output: unknown;
+}
+
+/** One call of a handler. */
+export interface Run {
+  /** The job kind or subscription. */
+  name: string;
+  message: Job | Delivery;
+  output?: unknown;
+  error?: unknown;
+}
+
+/** Tests an app in a database that has the word `test` in its name. */
+export class Testing {
+  readonly #app: App;
+
+  constructor(app: App) {
+    this.#app = app;
+  }
+
+  /** Deletes all events and jobs, and stores the app's declarations. Call it before each test. */
+  async reset(): Promise<void> {
+    await runProgram(inside(this.#app).database, ["testing", "clear"]);
+    await this.#app.declare({ migrate: false });
+  }
+
+  /** Lets time pass for delays, backoffs, rates, unique keys and periodic jobs. */
+  async advance(timeMs: number): Promise<void> {
+    const span = `${milliseconds("timeMs", timeMs, 0, 3_650 * DAY)}ms`;
+    await runProgram(inside(this.#app).database, ["testing", "advance", span]);
+  }
+
+  /**
+   * Runs the due handlers in this process, and those that they cause, until none is left. Only
+   * committed events and jobs count. Then throws the first error of a handler.
+   */
+  async runDue({ throwErrors = true }: { throwErrors?: boolean } = {}): Promise<Run[]> {
+    const runs: Run[] = [];
+    await inside(this.#app).runDue(async (message, next) => {
+      const name = "kind" in message ? message.kind : (message as RunningDelivery).subscription;
+      await next().then(
+        (output) => runs.push({ name, message, output }),
+        (error) => runs.push({ name, message, error }),
+      );
+    });
+    const failed = runs.find((each) => "error" in each && !(each.error instanceof Snooze));
+    if (failed && throwErrors) throw failed.error;
+    return runs;
+  }
+
+  /** Returns the events that the transaction sees, its own too, or those of a type. */
+  recorded<Input, Output>(tx: Transaction, of: EventType<Input, Output>): Promise<Event<Output>[]>;
+  recorded(tx: Transaction, of?: string): Promise<Event[]>;
+  async recorded(tx: Transaction, of?: string | EventType): Promise<Event[]> {
+    const all = (await this.#list<EventFields<unknown>>(tx, "recorded")).map(toEvent);
+    const { name, schema } = typeof of === "object" ? of : { name: of, schema: undefined };
+    const events = all.filter(({ type }) => name === undefined || type === name);
+    for (const event of events) {
+      if (schema) event.data = await validated(schema, event.data, "data");
+    }
+    return events;
+  }
+
+  /** Returns the jobs that the transaction sees, finished ones too, or those of a kind. */
+  async enqueued(tx: Transaction, of?: string | Pick<JobKind, "name">): Promise<EnqueuedJob[]> {
+    type Fields = Omit<EnqueuedJob, "dueAt"> & { due_at: string | null };
+    const name = typeof of === "object" ? of.name : of;
+    return (await this.#list<Fields>(tx, "enqueued"))
+      .filter(({ kind }) => name === undefined || kind === name)
+      .map(({ due_at, ...job }) => ({ ...job, dueAt: due_at === null ? null : new Date(due_at) }));
+  }
+
+  async #list<T>(tx: Transaction, name: string): Promise<T[]> {
+    // As text, so that numbers are read as for a handler.
+    const call = `json_build_array(${quote(inside(this.#app).database.schema)}.${name}()::text)`;
+    const [text] = await run<[string]>(tx, call, null);
+    return parse(text) as T[];
+  }
+}

@@ -1,0 +1,57 @@
+// An application and its tests, which `testing.ts` runs.
+
+import assert from "node:assert/strict";
+import { after, beforeEach, test } from "node:test";
+import pg from "pg";
+import { z } from "zod";
+import { App } from "../src/index.js";
+import { Testing } from "../src/testing.js";
+
+const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
+const app = new App();
+const placed = app.event("order.placed", { data: z.object({ day: z.coerce.date() }) });
+const remind = app.job("remind", { backoff: [3_600_000] }, (job) => {
+  if (job.attempt === 1) throw new RangeError("no address");
+  return 7;
+});
+app.subscription("mail", placed, () => remind.enqueue(pool, [1], { delayMs: 60_000 }));
+
+const postrider = new Testing(app);
+beforeEach(() => postrider.reset());
+after(() => pool.end());
+
+test("handlers run and time passes", async (t) => {
+  t.diagnostic((await pool.query("select current_database() as name")).rows[0].name);
+  await placed.record(pool, "order:7", { day: "2027-01-01" });
+  assert.deepEqual(
+    (await postrider.runDue()).map((run) => run.name),
+    ["mail"],
+  );
+  await postrider.advance(60_000);
+  await assert.rejects(postrider.runDue(), RangeError);
+  assert.deepEqual(await postrider.runDue(), []);
+  await postrider.advance(4_000_000);
+  assert.deepEqual(
+    (await postrider.runDue()).map((run) => run.output),
+    [7],
+  );
+  const [job] = await postrider.enqueued(pool, remind);
+  assert.deepEqual(job, { ...job, arguments: [1], state: "completed", dueAt: null, output: 7 });
+});
+
+test("only this transaction is seen", async () => {
+  const tx = await pool.connect();
+  await tx.query("begin");
+  await placed.record(tx, "order:8", { day: "2027-01-02" });
+  const [events, others, jobs] = [
+    await postrider.recorded(tx, placed),
+    await postrider.recorded(tx, "other"),
+    await postrider.enqueued(tx),
+  ];
+  tx.release(true);
+  assert.deepEqual(
+    events.map((event) => event.data.day.getUTCDate()),
+    [2],
+  );
+  assert.deepEqual([others, jobs], [[], []]);
+});
