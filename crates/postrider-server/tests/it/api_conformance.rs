@@ -33,8 +33,8 @@ async fn document(served: &Served) -> Value {
             parameters.retain(|one| one["name"] != "wait" && one["name"] != "handled_by");
         }
     }
-    let wish = document.pointer_mut("/components/schemas/Wish/properties").unwrap();
-    assert!(wish.as_object_mut().unwrap().remove("wait_ms").is_some());
+    let pull = document.pointer_mut("/components/schemas/PullOptions/properties").unwrap();
+    assert!(pull.as_object_mut().unwrap().remove("wait_ms").is_some());
     document
 }
 

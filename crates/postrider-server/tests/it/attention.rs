@@ -175,7 +175,12 @@ async fn concerns_error_groups_and_searches_respect_redaction() {
     let pages = ["/", "/alerts", "/subscriptions", "/subscriptions/mail", "/jobs?state=discarded"];
     for path in pages.into_iter().chain(["/v1/attention", "/v1/jobs/errors"]) {
         let text = served.get(path, &token).await.text().await.unwrap();
-        assert!(text.contains("bounced from") && !text.contains("example.com"), "{path}: {text}");
+        assert!(text.contains("•••") && !text.contains("example.com"), "{path}: {text}");
+    }
+    for (redact, quotes) in [("", true), ("email", false)] {
+        let mut doctor = served.program.command(&["doctor", "--json"]);
+        doctor.env("POSTRIDER_REDACT", redact);
+        assert_eq!(crate::program::end(doctor).await.out.contains("example.com"), quotes);
     }
     let (_, groups) = read_json(served.get("/v1/jobs/errors", &token).await).await;
     assert_eq!(groups["items"][0]["jobs"], 4);

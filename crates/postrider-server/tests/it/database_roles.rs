@@ -5,15 +5,15 @@ use tokio_postgres::{Client, NoTls};
 use crate::program::{Ended, Program, command, end, url_as};
 
 /// A role that goes with its test.
-struct Made<'a> {
+pub(crate) struct TestRole<'a> {
     program: &'a Program,
     name: String,
-    url: String,
+    pub(crate) url: String,
 }
 
-impl<'a> Made<'a> {
+impl<'a> TestRole<'a> {
     /// Has `postrider roles` make it, and gives it a password.
-    async fn new(program: &'a Program, kind: &str) -> Self {
+    pub(crate) async fn new(program: &'a Program, kind: &str) -> Self {
         let name = format!("{kind}_{}", program.db.name());
         program.ok(&["roles", kind, &name, "--make"]).await.says("granted privileges to");
         let password = format!("alter role {name} password 'secret'");
@@ -28,13 +28,13 @@ impl<'a> Made<'a> {
         client
     }
 
-    async fn run(&self, arguments: &[&str]) -> Ended {
+    pub(crate) async fn run(&self, arguments: &[&str]) -> Ended {
         let mut command = command(arguments);
         command.env("DATABASE_URL", &self.url);
         end(command).await
     }
 
-    async fn forget(self) {
+    pub(crate) async fn forget(self) {
         let drop = format!("drop owned by {0} cascade; drop role {0}", self.name);
         self.program.client.batch_execute(&drop).await.unwrap();
     }
@@ -55,7 +55,7 @@ async fn a_producer_records_and_enqueues_and_sees_nothing() {
     let printed = program.ok(&["roles", "producer", "Some One"]).await;
     let printed = printed.says("create role \"Some One\" login;").says("record_many(events jsonb)");
     assert!(printed.out.lines().all(|line| line.ends_with(';')), "{printed:?}");
-    let producer = Made::new(&program, "producer").await;
+    let producer = TestRole::new(&program, "producer").await;
     producer.run(&["record", "a.b", "x"]).await.code(0);
     let client = producer.client().await;
     let work = "begin;
@@ -76,7 +76,7 @@ async fn a_producer_records_and_enqueues_and_sees_nothing() {
 #[tokio::test]
 async fn a_consumer_can_use_the_inbox_but_cannot_record() {
     let program = Program::migrated().await;
-    let consumer = Made::new(&program, "consumer").await;
+    let consumer = TestRole::new(&program, "consumer").await;
     let client = consumer.client().await;
     let first = "select postrider.first_time('c', gen_random_uuid(), now()),
         postrider.first_time('c', gen_random_uuid()::text, now())";
@@ -89,7 +89,7 @@ async fn a_consumer_can_use_the_inbox_but_cannot_record() {
 #[tokio::test]
 async fn an_engine_has_all_that_the_doctor_asks_for_and_no_tokens() {
     let program = Program::migrated().await;
-    let engine = Made::new(&program, "engine").await;
+    let engine = TestRole::new(&program, "engine").await;
     let report = engine.run(&["doctor", "--json"]).await.json();
     let findings = report["findings"].as_array().unwrap();
     let privileges = findings.iter().find(|finding| finding["check"] == "privileges").unwrap();
@@ -104,7 +104,7 @@ async fn an_engine_has_all_that_the_doctor_asks_for_and_no_tokens() {
 #[tokio::test]
 async fn an_operator_can_neither_change_the_schema_nor_edit_the_audit_log() {
     let program = Program::migrated().await;
-    let operator = Made::new(&program, "operator").await;
+    let operator = TestRole::new(&program, "operator").await;
     operator.run(&["types", "declare", "a.b"]).await.code(0);
     let client = operator.client().await;
     for sql in [
@@ -123,7 +123,7 @@ async fn an_operator_can_neither_change_the_schema_nor_edit_the_audit_log() {
 #[tokio::test]
 async fn an_owner_without_superuser_migrates_and_its_engine_has_no_complaints() {
     let program = Program::empty().await;
-    let owner = Made::new(&program, "owner").await;
+    let owner = TestRole::new(&program, "owner").await;
     owner.run(&["migrate"]).await.code(0).says("migrated");
     owner.run(&["types", "declare", "a.b"]).await.code(0);
     denied(&owner.client().await, "create schema shop").await;

@@ -47,6 +47,39 @@ async fn examine_at(url: &str, arguments: &[&str]) -> Ended {
 }
 
 #[tokio::test]
+async fn a_token_in_use_that_expires_soon_is_a_warning() {
+    let program = Program::migrated().await;
+    for (name, days) in [("soon", "2"), ("unused", "2"), ("later", "90"), ("brief", "1")] {
+        program.ok(&["tokens", "create", name, "--days", days]).await;
+    }
+    assert!(findings(&examine(&program).await, "tokens").is_empty());
+    let used = "update postrider.access_token set used_at = now() where name <> 'unused'";
+    program.client.batch_execute(used).await.unwrap();
+    let (level, said) = first_of(&examine(&program).await, "tokens");
+    assert!(level == "warning" && said.starts_with("tokens in use: soon expires in"), "{said}");
+    assert_eq!(said.matches("expires in").count(), 1, "{said}");
+}
+
+#[tokio::test]
+async fn a_type_that_is_pulled_and_sent_to_an_endpoint_is_a_warning() {
+    let program = Program::migrated().await;
+    program.ok(&["types", "declare", "fraud.flagged", "order.placed", "--external"]).await;
+    program.ok(&["subscriptions", "create", "risk", "--type", "fraud.*", "--sink", "pull"]).await;
+    for (glob, warnings) in [("order.*", 0), ("**", 1)] {
+        let mut create =
+            program.command(&["endpoints", "create", "https://receiver.example/", "--type", glob]);
+        create.env("POSTRIDER_MASTER_KEY", crate::http::MASTER_KEY);
+        end(create).await.code(0);
+        let (_, said) = first_of(&examine(&program).await, "exposure");
+        assert_eq!(
+            said.matches("receive too: fraud.flagged (to risk) ->").count(),
+            warnings,
+            "{said}"
+        );
+    }
+}
+
+#[tokio::test]
 async fn a_missing_schema_is_a_problem_and_says_what_to_run() {
     let program = Program::empty().await;
     let ended = program.run(&["doctor"]).await.code(1);

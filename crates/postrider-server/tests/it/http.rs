@@ -133,6 +133,10 @@ async fn changes_are_audited_with_actor_and_channel_and_reads_are_not() {
     assert_eq!(lines, ["api type.declare type/order.placed"]);
     let made = "select count(*) from postrider.audit where via = 'cli' and action = 'token.create'";
     assert_eq!(served.program.count(made).await, 1);
+    served.program.ok(&["queues", "pause", "default"]).await;
+    let paused = "select count(*) from postrider.audit
+        where action = 'queue.pause' and target = 'queue/default'";
+    assert_eq!(served.program.count(paused).await, 1);
 }
 
 #[tokio::test]
@@ -181,8 +185,10 @@ async fn a_session_needs_its_cookie_its_proof_and_its_token() {
     let cookie = cookie.split(';').next().unwrap();
     let home = page("/").header("cookie", cookie).send().await.unwrap();
     assert_eq!(home.status(), StatusCode::OK);
-    let api = served.client.get(url("/v1/me")).header("cookie", cookie).send().await.unwrap();
-    assert_eq!(api.status(), StatusCode::UNAUTHORIZED, "the API takes no cookie");
+    for path in ["/v1/me", "/metrics"] {
+        let api = served.client.get(url(path)).header("cookie", cookie).send().await.unwrap();
+        assert_eq!(api.status(), StatusCode::UNAUTHORIZED, "{path} takes no cookie");
+    }
     let out = served.client.post(url("/sign-out")).header("cookie", cookie);
     let stolen = out.try_clone().unwrap().form(&[("csrf", &proof)]).send().await.unwrap();
     assert_eq!(stolen.status(), StatusCode::FORBIDDEN, "the proof is that of another session");

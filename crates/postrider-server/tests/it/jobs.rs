@@ -59,7 +59,7 @@ async fn options_control_a_jobs_due_time_and_uniqueness() {
     program.ok(&unique).await.says("duplicate of job 2");
     program.run(&with(&["--unique-state", "running"])).await.code(2).complains("--unique-by");
     let odd = with(&["--unique-by", "doc", "--unique-state", "lost"]);
-    program.run(&odd).await.code(2).complains("`lost` is not one of pending");
+    program.run(&odd).await.code(2).complains("possible values: pending");
     let debounce = ["--unique-by", "*", "--debounce", "1h", "--debounce-max", "2h"];
     program.ok(&with(&debounce)).await.says("enqueued job");
     program.ok(&with(&debounce)).await.says("already waiting; replaced its arguments");

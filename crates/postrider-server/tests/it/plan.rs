@@ -43,6 +43,14 @@ impl Drop for Written {
     }
 }
 
+#[tokio::test]
+async fn apply_says_which_internal_types_a_subscription_does_not_receive() {
+    let program = Program::migrated().await;
+    let text = "[types.'order.paid']\n[subscriptions.ledger]\nglobs = ['order.*']\nsink = 'pull'";
+    let applied = program.ok(&["apply", Written::new(&program, text).path()]).await;
+    applied.complains("`ledger` does not receive these internal types: order.paid");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_file_is_planned_applied_and_then_nothing_differs() {
     let program = Program::migrated().await;
@@ -159,6 +167,8 @@ async fn only_objects_removed_from_the_file_are_deleted_and_only_on_request() {
         + (select count(*) from postrider.subscription
            where deleted_at is null and name in ('mail', 'audit', 'report.build'))";
     assert_eq!(program.count(everything).await, 6);
+    let empty = Written::named(&program, "empty", "# to do");
+    run(&program, "", &["plan", empty.path()]).await.code(0).complains("declares nothing");
     // Another file did not make them either.
     let other = Written::named(&program, "other", "name = 'other'");
     run(&program, "", &["apply", other.path(), "--delete"]).await.code(0).says("matches the file");

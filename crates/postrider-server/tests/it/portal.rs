@@ -115,7 +115,7 @@ async fn the_operators_encrypted_headers_cannot_be_sent_elsewhere_via_portal_or_
     };
     let (status, page) = change(&[]).await;
     assert_eq!(status, StatusCode::BAD_REQUEST, "{page}");
-    assert!(page.contains("another server") && !page.contains("of-the-operator"), "{page}");
+    assert!(page.contains("the URL has changed") && !page.contains("of-the-operator"), "{page}");
     let path = format!("/v1/endpoints/{id}");
     let patch = served.send(Method::PATCH, &path, "", &json!({ "url": away })).await;
     let (status, problem) = read_json(patch).await;

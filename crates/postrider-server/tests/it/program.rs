@@ -30,7 +30,7 @@ pub(crate) struct Program {
 }
 
 /// Returns whether the manual gives a command to the schema's owner.
-fn needs_owner(arguments: &[&str]) -> bool {
+pub(crate) fn needs_owner(arguments: &[&str]) -> bool {
     match arguments {
         ["watch", "list", ..] | ["adopt", "list" | "rows", ..] => false,
         ["migrate" | "roles" | "watch" | "unwatch" | "rewatch" | "adopt", ..] => true,

@@ -28,6 +28,37 @@ async fn a_client_fetches_an_event_and_acknowledges_it_with_its_receipt() {
     assert!(answer.status().is_client_error());
 }
 
+#[tokio::test]
+async fn only_a_token_that_names_a_handler_gets_its_internal_events() {
+    let served = Served::start().await;
+    let program = &served.program;
+    program.ok(&["types", "declare", "fraud.flagged"]).await;
+    program.ok(&["subscriptions", "create", "risk", "--type", "fraud.*"]).await;
+    program.ok(&["record", "fraud.flagged", "customer:7"]).await;
+    let create = ["tokens", "create", "ours", "--handles", "risk", "--role"];
+    program.run(&[&create[..], &["viewer"]].concat()).await.code(2).complains("role consumer");
+    let ours = program.ok(&[&create[..], &["consumer"]].concat()).await.out.trim().to_owned();
+    assert_eq!(
+        program.ok(&["tokens", "list", "--json"]).await.json()["items"][0]["handles"],
+        json!(["risk"])
+    );
+
+    let partner = served.token("partner", "consumer").await;
+    let worker =
+        json!({ "name": "w", "client": "c", "subscriptions": ["risk"], "lease_ms": 60_000 });
+    assert_eq!(
+        served.post("/v1/workers", &partner, &worker).await.status(),
+        StatusCode::BAD_REQUEST
+    );
+    let (_, opened) = read_json(served.post("/v1/workers", &ours, &worker).await).await;
+    let path = "/v1/subscriptions/risk/pull";
+    assert_eq!(served.post(path, &partner, &json!({})).await.status(), StatusCode::BAD_REQUEST);
+    let wanted = json!({ "worker": opened["id"], "wait_ms": 30_000 });
+    assert_eq!(served.post(path, &partner, &wanted).await.status(), StatusCode::BAD_REQUEST);
+    let (_, events) = read_json(served.post(path, &ours, &wanted).await).await;
+    assert_eq!(events[0]["event"]["subject"], "customer:7", "{events}");
+}
+
 /// Waits until a request with the token of this name was let in, and revokes it.
 async fn revoke_once_used(served: &Served, name: &str) {
     let used = format!(

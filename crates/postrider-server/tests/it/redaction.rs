@@ -18,7 +18,7 @@ async fn answer(body: String) -> ([(&'static str, String); 2], String) {
 }
 
 /// A receiver that answers with what it got, in the body and in headers.
-async fn echo() -> String {
+pub(crate) async fn echo() -> String {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/", listener.local_addr().unwrap());
     let router = Router::new().route("/", post(answer));
@@ -105,7 +105,7 @@ async fn only_admins_see_redacted_values_and_sighup_reloads_the_rules() {
 }
 
 #[tokio::test]
-async fn handler_errors_omit_redacted_payload_values() {
+async fn the_error_of_a_job_with_a_masked_value_is_withheld() {
     let served = Served::serve(Program::migrated().await, &["--redact", "email"]).await;
     declare(&served).await;
     let mail = ["subscriptions", "create", "mail", "--type", "order.*", "--in-order", "park"];
@@ -130,7 +130,7 @@ async fn handler_errors_omit_redacted_payload_values() {
         let (all, some) = (served.get(&path, &admin).await, served.get(&path, &viewer).await);
         let (all, some) = (all.text().await.unwrap(), some.text().await.unwrap());
         assert!(all.contains("no mailbox ann@b.example"), "{path}: {all}");
-        assert!(!some.contains("ann@") && some.contains("no mailbox •••"), "{path}: {some}");
+        assert!(!some.contains("no mailbox") && some.contains("•••"), "{path}: {some}");
     }
     // Nor can a viewer find out by counting.
     let guess = json!({ "action": "retry", "error": "ann@b" });
@@ -195,4 +195,20 @@ async fn endpoint_filter_errors_are_shown_only_to_admins() {
         assert!(all.contains("ann@b.example"), "{path}: {all}");
         assert!(!some.contains("ann@") && some.contains("•••"), "{path}: {some}");
     }
+}
+
+#[tokio::test]
+async fn a_header_that_the_receiver_repeats_is_not_stored() {
+    let served = Served::start().await;
+    declare(&served).await;
+    let headers = json!({ "authorization": "Bearer sealed-value" });
+    let new = json!({ "url": echo().await, "types": ["**"], "headers": headers });
+    let (_, made) = read_json(served.post("/v1/endpoints", "", &new).await).await;
+    // This receiver repeats the payload, in its body and in a header.
+    let event = json!({ "type": "order.placed", "subject": "o:1", "data": "sealed-value" });
+    served.post("/v1/events", "", &event).await;
+    deliveries(&served, &made["id"], "completed", 1).await;
+    let stored = "select count(*) from postrider.job_history
+        where output::text ~ '•••' and output::text !~ 'sealed'";
+    assert_eq!(served.program.count(stored).await, 1);
 }

@@ -75,6 +75,28 @@ async fn the_saved_plans_run_without_findings_and_leave_nothing_behind() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: runs torture, and needs other languages"]
+async fn python_and_node_workers_survive_a_kill() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let mut build = Command::new("npm");
+    build.args(["run", "--silent", "prepack"]).current_dir(root.join("clients/node"));
+    assert!(build.status().await.unwrap().success());
+    let scratch = Scratch::new();
+    let mut command =
+        scratch.torture("--seed=1 --minutes=0.2 --rate=5 --loads=workers,jobs --faults=kill");
+    for file in ["worker.py", "worker.mjs"] {
+        command.arg("--worker").arg(root.join("crates/postrider-torture/workers").join(file));
+    }
+    let path = format!(
+        "{}:{}",
+        root.join("target/ci-tools/bin").display(),
+        std::env::var("PATH").unwrap()
+    );
+    let report = report_of(command.env("PATH", path).arg("--points=in-handler"), 0).await;
+    assert!(report["counts"]["deliveries"].is_object(), "{report}");
+}
+
+#[tokio::test]
 #[ignore = "full tier: runs torture"]
 async fn a_program_that_loses_events_is_found_and_its_plan_is_kept() {
     let scratch = Scratch::new();

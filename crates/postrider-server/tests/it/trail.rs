@@ -118,7 +118,7 @@ async fn a_trail_is_redacted_and_viewers_cannot_search_redacted_errors() {
     }
     for path in ["/v1/events/2/trail", "/events/2"] {
         let text = served.get(path, &viewer).await.text().await.unwrap();
-        assert!(text.contains("cannot bill") && !text.contains("a@b.example"), "{text}");
+        assert!(!text.contains("cannot bill") && !text.contains("a@b.example"), "{text}");
     }
     let (_, trail) = read_json(served.get("/v1/events/1/trail", &viewer).await).await;
     assert_eq!(trail["endpoints"][0]["why"]["reason"], "internal");

@@ -54,10 +54,72 @@ async fn follow_readme(client: &str, language: &str, create: &str, activate: &st
     assert_eq!(program.count(completed).await, 2);
 }
 
+/// Installs a shop and the built package in an empty folder, and runs the shop's tests. Then starts
+/// its worker, which must send the mail for an order.
+async fn run_shop(shop: &str, client: &str, test: &str, work: &str) {
+    let program = Program::empty().await;
+    let shell = developer_shell(&program);
+    shell.ok(&format!(r#"cp -R "$ROOT/examples/{shop}/." ."#)).await;
+    shell.ok(&format!(r#"{PYTHON} "$ROOT/packaging/clients.py" {client}-client ."#)).await;
+    let tested = shell.ok(test).await.out;
+    assert!(tested.contains("2 passed"), "{tested}");
+    let mut worker = Running::spawn(shell.command(work));
+    worker.wait_for("Order 1: placed").await;
+    worker.signal(Signal::SIGINT);
+    assert_eq!(worker.exit_code().await, 0);
+}
+
+#[tokio::test]
+#[ignore = "full tier: needs other languages"]
+async fn the_django_shop_passes_its_tests_and_runs() {
+    let test = format!(
+        "python3 -m venv --without-pip venv
+         {PYTHON} -m pip --python=venv install --quiet --no-compile -r requirements.txt ./*.whl
+         venv/bin/pytest shop"
+    );
+    let work = r#"venv/bin/python manage.py migrate
+        venv/bin/python manage.py shell -c 'from django.test import Client
+Client(SERVER_NAME="localhost").post("/orders", {"email": "ada@example.com"})'
+        exec venv/bin/python -u manage.py postrider_worker"#;
+    run_shop("django-shop", "python", &test, work).await;
+}
+
+#[tokio::test]
+#[ignore = "full tier: needs other languages"]
+async fn the_typescript_shop_passes_its_tests_and_runs() {
+    let test = "npm install --no-fund ./postrider-*.tgz && NO_COLOR=1 npm test";
+    let work = "node_modules/.bin/tsc && exec node dist/main.js ada@example.com";
+    run_shop("typescript-shop", "node", test, work).await;
+}
+
+/// Runs the Python tests that a keyword expression selects. All of them together take minutes.
+async fn python_passes(selected: &str) {
+    passes(&format!(r#"{PYTHON} -m pytest --exitfirst -k '{selected}' "$ROOT/clients/python""#))
+        .await;
+}
+
 #[tokio::test]
 #[ignore = "full tier: needs other languages"]
 async fn the_python_package_passes_its_tests() {
-    passes(&format!(r#"{PYTHON} -m pytest --exitfirst "$ROOT/clients/python""#)).await;
+    python_passes("not test_app.py and not test_frameworks.py and not test_testing.py").await;
+}
+
+#[tokio::test]
+#[ignore = "full tier: needs other languages"]
+async fn python_apps_pass_their_tests() {
+    python_passes("test_app.py").await;
+}
+
+#[tokio::test]
+#[ignore = "full tier: needs other languages"]
+async fn the_pytest_plugin_passes_its_tests() {
+    python_passes("test_testing.py").await;
+}
+
+#[tokio::test]
+#[ignore = "full tier: needs other languages"]
+async fn django_and_the_python_recipes_pass_their_tests() {
+    python_passes("test_frameworks.py").await;
 }
 
 #[tokio::test]

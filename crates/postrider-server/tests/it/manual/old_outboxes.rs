@@ -80,3 +80,25 @@ async fn debezium_s_table_reaches_its_topic_with_the_same_keys_ids_and_values() 
     assert_eq!(served.program.count("select count(*) from outboxevent").await, 0);
     broker.stop().await.unwrap();
 }
+
+#[tokio::test]
+async fn a_part_that_would_lose_its_meaning_stops_a_step_until_it_is_accepted() {
+    let program = Program::migrated().await;
+    let table = "create table public.outbox (id serial primary key, type text default 'a',
+          payload jsonb, sent_at timestamptz, status text, once text unique);
+        insert into outbox (status) values ('cancelled');
+        create function public.take(event jsonb) returns void language sql as ''";
+    program.client.batch_execute(table).await.unwrap();
+    let run = async |line: &str| program.run(&line.split(' ').collect::<Vec<_>>()).await;
+    run("types declare a --external").await.code(0);
+    run("subscriptions create s --type a --sink sql --set function=public.take").await.code(0);
+    run("adopt outbox outbox").await.says("column payload gives the payload").says("stops --apply");
+    run("adopt outbox outbox --apply").await.code(1).complains("status is 'cancelled'");
+    run("adopt outbox outbox --apply --accept typo").await.code(2).complains("typo");
+    run("adopt outbox outbox --apply --accept status").await.code(0).complains("outbox_once_key");
+
+    let _engine = program.start(&["serve"]);
+    program.wait_for_count("a delivery", "select count(*) from postrider.job_completed", 1).await;
+    run("adopt finish outbox --accept once").await.code(1).complains("outbox_once_key is unique");
+    run("adopt finish outbox --accept once --accept outbox_once_key").await.code(0);
+}

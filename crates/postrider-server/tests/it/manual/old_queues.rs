@@ -49,12 +49,14 @@ async fn follow(text: &str, files: &[(&str, String)], install: &str, old_worker:
         let name = files[files.len() - from_end].0;
         format!("exec {} {name}", if name.ends_with(".py") { "python3" } else { "node" })
     });
-    let ([declare], [move_jobs, remaining]) = (blocks(text, "sh"), blocks(text, "sql"));
+    let [move_jobs, remaining] = blocks(text, "sql");
     let program = &served.program;
-    shell.ok(&format!("{install}\n{declare}{old_producer}")).await;
+    shell.ok(&format!("{install}\n{old_producer}")).await;
 
     let mut old_worker = Running::spawn(shell.command(&format!("exec {old_worker}")));
     let worker = Running::spawn(shell.command(&worker));
+    let declared = "select count(*) from postrider.subscription where name = 'mail.receipt'";
+    program.wait_for_count("the worker's declaration", declared, 1).await;
     shell.ok(&producer).await;
     old_worker.wait_for("receipt for order 1").await;
     worker.wait_for("receipt for order 3").await;

@@ -40,6 +40,8 @@ pub(super) struct Behavior {
     /// How the client must authenticate: `basic`, `post` or `none`.
     pub(super) client_login: &'static str,
     pub(super) is_down: bool,
+    /// Whether it refuses a code before it looks at the client, as Entra ID does.
+    pub(super) is_entra: bool,
     /// The paths that were requested.
     pub(super) requests: Vec<String>,
     /// The authorization request behind each unused code.
@@ -94,6 +96,7 @@ impl Provider {
             signer,
             client_login: "basic",
             is_down: false,
+            is_entra: false,
             requests: Vec::new(),
             codes: HashMap::new(),
         };
@@ -179,6 +182,10 @@ async fn token(
 ) -> (StatusCode, Json<Value>) {
     let mut behavior = provider.behavior();
     let field = |name: &str| form.get(name).map(String::as_str);
+    if behavior.is_entra && field("code").is_some() {
+        let error = json!({ "error": "invalid_grant", "error_description": "AADSTS9002313" });
+        return (StatusCode::BAD_REQUEST, Json(error));
+    }
     let header = headers.get("authorization").map(|value| value.to_str().unwrap());
     let basic = format!("Basic {}", STANDARD.encode(BASIC_LOGIN));
     let expected = match behavior.client_login {
@@ -191,7 +198,7 @@ async fn token(
         let error = json!({ "error": "invalid_client", "error_description": description });
         return (StatusCode::UNAUTHORIZED, Json(error));
     }
-    let asked = behavior.codes.remove(&form["code"]).filter(|asked| {
+    let asked = behavior.codes.remove(field("code").unwrap_or_default()).filter(|asked| {
         form["grant_type"] == "authorization_code"
             && asked["redirect_uri"] == form["redirect_uri"]
             && asked["code_challenge"] == encode(Sha256::digest(&form["code_verifier"]))

@@ -137,4 +137,8 @@ async fn the_doctor_tries_the_provider_and_the_client_and_hides_the_secret() {
     provider.behavior().metadata = Value::Null;
     provider.behavior().client_login = "none";
     finds("off", "problem", "rejects the client id or secret").await;
+    provider.behavior().is_entra = true;
+    finds("off", "problem", "rejects the client id or secret").await;
+    provider.behavior().client_login = "basic";
+    finds("off", "ok", "responds").await;
 }
