@@ -18,8 +18,13 @@ pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
     setup::run(Purpose::Comparison, false).await?;
     install_peers().await?;
     run_command(project("build", &["--release"])).await?;
+    // The Python and Node packages run the program as their engine.
+    run_command(cargo(["build", "--release"])).await?;
+    run_command(command("npm", &["run", "--silent", "--prefix", NODE_CLIENT, "prepack"])).await?;
+    let target = std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into());
+    let program = std::path::absolute(Path::new(&target).join("release/postrider"))?;
     let mut driver = command(format!("{TARGET}/release/compare"), &[]);
-    driver.args(arguments);
+    driver.args(arguments).env("POSTRIDER_PROGRAM", program);
     run_command(driver).await
 }
 
@@ -38,6 +43,9 @@ pub(crate) async fn lint() -> anyhow::Result<()> {
     ] {
         let mut python = command(PYTHON, &["-m"]);
         python.args(check.split(' ')).arg("compare/python");
+        // The package has a check of its own, with the drivers that it names.
+        python.args(check.starts_with("mypy").then_some("--follow-imports=silent"));
+        python.env("MYPYPATH", "clients/python/src");
         run_command(python).await?;
     }
     let tool = |name| format!("{NODE_CLIENT}/node_modules/.bin/{name}");

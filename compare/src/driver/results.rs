@@ -129,15 +129,19 @@ impl Results {
         }
         for (system, samples) in &self.systems {
             if system.role == Role::Postrider {
-                let ratios = metrics.iter().map(|metric| self.ratio(samples, *metric));
-                text += &row(&format!("{} ÷ best peer", system.name), "", ratios);
+                let language = system.language();
+                let ratios = metrics.iter().map(|metric| self.ratio(samples, *metric, language));
+                let peer = language.map_or("peer".to_owned(), |name| format!("{name} peer"));
+                text += &row(&format!("{} ÷ best {peer}", system.name), "", ratios);
             }
         }
         text + "\nMedians and ranges. An asterisk means that the time limit cut a run short.\n"
     }
 
-    fn ratio(&self, samples: &[Sample], metric: Metric) -> String {
-        let best = self.ranking(metric).into_iter().find(|(system, _)| system.role == Role::Peer);
+    fn ratio(&self, samples: &[Sample], metric: Metric, language: Option<&str>) -> String {
+        let best = self.ranking(metric).into_iter().find(|(system, _)| {
+            system.role == Role::Peer && (language.is_none() || system.language() == language)
+        });
         match (summarize(samples, metric), best) {
             (Some(ours), Some((_, best))) => format!("{:.2}", ours.median / best.median),
             _ => "–".to_owned(),
@@ -219,6 +223,14 @@ mod tests {
             let text = results(metric, &systems).markdown();
             assert!(text.contains(&format!("÷ best peer |  | {ratio} |")), "{text}");
         }
+    }
+
+    #[test]
+    fn a_package_is_measured_against_the_peers_of_its_language() {
+        let systems: [(&str, &[f64]); 3] =
+            [("postrider-python", &[4.0]), ("pgqueuer", &[2.0]), ("pg-boss", &[8.0])];
+        let text = results(Metric::Drain, &systems).markdown();
+        assert!(text.contains("÷ best Python peer |  | 2.00 |"), "{text}");
     }
 
     #[test]

@@ -16,10 +16,10 @@ pub enum Role {
 
 #[derive(Debug)]
 enum Program {
-    /// A binary of this crate, and its arguments.
+    /// A binary of this crate or a script, and its arguments.
     Rust(&'static str, &'static [&'static str]),
-    Node(&'static str),
-    Python(&'static str),
+    Node(&'static str, &'static [&'static str]),
+    Python(&'static str, &'static [&'static str]),
 }
 
 #[derive(Debug)]
@@ -38,7 +38,7 @@ const POSTRIDER_UNFINISHED: &str =
     "select 1 from postrider.owed union all select 1 from postrider.job";
 const GRAPHILE_UNFINISHED: &str = "select 1 from graphile_worker._private_jobs";
 
-pub const SYSTEMS: [&System; 11] = [
+pub const SYSTEMS: [&System; 15] = [
     &System {
         name: "postrider-events",
         role: Role::Postrider,
@@ -51,6 +51,34 @@ pub const SYSTEMS: [&System; 11] = [
         role: Role::Postrider,
         keeps_history: true,
         program: Program::Rust("postrider", &[]),
+        unfinished: Some(POSTRIDER_UNFINISHED),
+    },
+    &System {
+        name: "postrider-python",
+        role: Role::Postrider,
+        keeps_history: true,
+        program: Program::Python("postrider_adapter.py", &[]),
+        unfinished: Some(POSTRIDER_UNFINISHED),
+    },
+    &System {
+        name: "postrider-node",
+        role: Role::Postrider,
+        keeps_history: true,
+        program: Program::Node("postrider.mjs", &[]),
+        unfinished: Some(POSTRIDER_UNFINISHED),
+    },
+    &System {
+        name: "postrider-python-http",
+        role: Role::Postrider,
+        keeps_history: true,
+        program: Program::Python("postrider_adapter.py", &["http"]),
+        unfinished: Some(POSTRIDER_UNFINISHED),
+    },
+    &System {
+        name: "postrider-node-http",
+        role: Role::Postrider,
+        keeps_history: true,
+        program: Program::Node("postrider.mjs", &["http"]),
         unfinished: Some(POSTRIDER_UNFINISHED),
     },
     &System {
@@ -71,7 +99,7 @@ pub const SYSTEMS: [&System; 11] = [
         name: "graphile-worker-node",
         role: Role::Peer,
         keeps_history: false,
-        program: Program::Node("graphile-worker.mjs"),
+        program: Program::Node("graphile-worker.mjs", &[]),
         unfinished: Some(GRAPHILE_UNFINISHED),
     },
     &System {
@@ -93,21 +121,21 @@ pub const SYSTEMS: [&System; 11] = [
         name: "pg-boss",
         role: Role::Peer,
         keeps_history: true,
-        program: Program::Node("pg-boss.mjs"),
+        program: Program::Node("pg-boss.mjs", &[]),
         unfinished: Some("select 1 from pgboss.job where state <> 'completed'"),
     },
     &System {
         name: "pgqueuer",
         role: Role::Peer,
         keeps_history: true,
-        program: Program::Python("pgqueuer_adapter.py"),
+        program: Program::Python("pgqueuer_adapter.py", &[]),
         unfinished: Some("select 1 from pgqueuer"),
     },
     &System {
         name: "procrastinate",
         role: Role::Peer,
         keeps_history: true,
-        program: Program::Python("procrastinate_adapter.py"),
+        program: Program::Python("procrastinate_adapter.py", &[]),
         unfinished: Some("select 1 from procrastinate_jobs where status <> 'succeeded'"),
     },
     &System {
@@ -120,9 +148,18 @@ pub const SYSTEMS: [&System; 11] = [
 ];
 
 impl System {
+    /// The language whose peers the system is measured against. Rust is measured against all.
+    pub fn language(&self) -> Option<&'static str> {
+        match self.program {
+            Program::Rust(..) => None,
+            Program::Node(..) => Some("Node"),
+            Program::Python(..) => Some("Python"),
+        }
+    }
+
     /// Checks that the system can run here, so that a run does not fail halfway.
     pub async fn check(&self) -> Result<()> {
-        if !matches!(self.program, Program::Node(_)) {
+        if !matches!(self.program, Program::Node(..)) {
             return Ok(());
         }
         let output = Command::new("node").arg("--version").output().await;
@@ -146,14 +183,19 @@ impl System {
                 let driver = std::env::current_exe().context("cannot find the adapters")?;
                 Command::new(driver.with_file_name(name))
             }
-            Program::Node(_) => Command::new("node"),
-            Program::Python(_) => Command::new(root.join("../target/compare/python/bin/python")),
+            Program::Node(..) => Command::new("node"),
+            Program::Python(..) => Command::new(root.join("../target/compare/python/bin/python")),
         };
         match self.program {
             Program::Rust(_, arguments) => command.args(arguments),
-            Program::Node(file) => command.arg(root.join("node").join(file)),
-            Program::Python(file) => command.arg(root.join("python").join(file)),
+            Program::Node(file, arguments) => {
+                command.arg(root.join("node").join(file)).args(arguments)
+            }
+            Program::Python(file, arguments) => {
+                command.arg(root.join("python").join(file)).args(arguments)
+            }
         };
+        command.env("PYTHONPATH", root.join("../clients/python/src"));
         command.env("DATABASE_URL", url).kill_on_drop(true);
         Ok(command)
     }
