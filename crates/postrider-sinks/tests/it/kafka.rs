@@ -68,6 +68,7 @@ impl Kafka {
     }
 
     fn client(&self) -> ClientConfig {
+        openssl_sys::init(); // See `mock_cluster`.
         let mut config = ClientConfig::new();
         config.set("bootstrap.servers", &self.address).set("group.id", "tests");
         config
@@ -180,6 +181,8 @@ async fn events_with_the_same_key_share_a_partition_and_stay_in_order() {
 
 /// Starts an in-process mock cluster with scriptable responses.
 fn mock_cluster() -> (MockCluster<'static, DefaultProducerContext>, Kafka) {
+    // As the sink does, and for its reason: otherwise the process can crash as it exits.
+    openssl_sys::init();
     let cluster = MockCluster::new(1).unwrap();
     let (topic, address) = (unique("test"), cluster.bootstrap_servers());
     cluster.create_topic(&topic, 1, 1).unwrap();

@@ -54,7 +54,8 @@ async fn a_response_without_retry_after_does_not_shorten_an_earlier_delay() {
     let receiver = Receiver::with(move |nth, _| {
         let gate = passes.clone();
         async move {
-            if nth == 0 {
+            // The hold must not begin before both requests are under way.
+            if nth == 1 {
                 return with_headers(503, "retry-after: 120\r\n");
             }
             gate.pass().await;

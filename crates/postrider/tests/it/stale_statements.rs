@@ -133,9 +133,9 @@ async fn a_changed_result_type_costs_one_connection_and_causes_no_failure() {
     fixture.record("a.b", "x1").await;
     seen.wait_for(1).await;
     wait_well(&engine).await;
-    let processes = "select count(*) from pg_stat_activity
+    let processes = "select pid from pg_stat_activity
         where datname = current_database() and application_name like 'postrider%'";
-    let before = fixture.count(processes).await;
+    let mut connections = std::collections::BTreeSet::<i32>::new();
     // A column that claims return gets a type that was not there when these were prepared.
     fixture
         .sql(
@@ -143,16 +143,15 @@ async fn a_changed_result_type_costs_one_connection_and_causes_no_failure() {
              alter table postrider.job alter column extra_attempts type postrider.count",
         )
         .await;
-    for n in 2..=4 {
+    for n in 2..=60 {
         fixture.record("a.b", &format!("x{n}")).await;
         seen.wait_for(n).await;
         let health = engine.health();
         assert!(health.is_well(), "{:?}", health.troubles);
+        let found = fixture.client.query(processes, &[]).await.unwrap();
+        connections.extend(found.iter().map(|row| row.get::<_, i32>(0)));
     }
-    wait_until("connections are not made anew all the time", PATIENCE, async || {
-        let found = fixture.count(processes).await;
-        (found <= before + 2).then_some(()).ok_or(format!("{found}"))
-    })
-    .await;
+    // The pool of 16 grows on demand, beside two dedicated connections. Each may be replaced once.
+    assert!(connections.len() <= 2 * (16 + 2), "connections are made anew: {connections:?}");
     engine.shutdown().await;
 }
