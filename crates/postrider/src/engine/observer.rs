@@ -24,7 +24,7 @@ use crate::{Error, ErrorKind, JobState};
 const CHECK_EVERY: Duration = Duration::from_millis(100);
 
 /// A shareable view of a running engine, for checking its health and awaiting events and jobs.
-/// Cheap to clone; [`Handle`] offers the same methods.
+/// Cheap to clone; [`Handle`](crate::Handle) offers the same methods.
 ///
 /// ```no_run
 /// # async fn example(engine: postrider::Handle) -> Result<(), postrider::Error> {

@@ -30,6 +30,11 @@ pub(crate) const OF_ACCESS: &[(&str, &str, &str)] = &[
     ),
     ("access_token", "token_name_is_short", "update postrider.access_token set name = ''"),
     ("access_token", "role_is_known", "update postrider.access_token set role = 'guest'"),
+    (
+        "access_token",
+        "only_a_consumer_names_handlers",
+        "update postrider.access_token set role = 'viewer', handles = '{risk}'",
+    ),
     ("access_token", "token_hash_is_sha256", "update postrider.access_token set hash = 'x'"),
     (
         "access_token",
