@@ -28,6 +28,7 @@ mod schemas;
 mod subscriptions;
 mod tokens;
 mod types;
+mod wait;
 mod workers;
 
 use axum::Router;

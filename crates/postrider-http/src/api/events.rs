@@ -13,7 +13,7 @@ use axum::http::{HeaderMap, StatusCode};
 use postrider::admin::{
     EventDetail, EventFilter, EventPage, EventRef, EventSearch, EventTrail, Requeued, Role, Skipped,
 };
-use postrider::{Awaited, Error, ErrorKind, JobState, NewEvent, Uuid, input};
+use postrider::{Awaited, ErrorKind, JobState, NewEvent, Uuid, input};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
@@ -21,15 +21,11 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use super::wait;
 use crate::{As, IdempotentBody, Operator, Path, Problem, Producer, Query, Viewer, Web, in_utc};
 
-/// The log target, which log filters refer to.
-const LOG: &str = "postrider::api::events";
 /// The header that propagates the caller's trace to the event.
 const TRACE: &str = "traceparent";
-
-/// The longest wait that a request may specify, in seconds.
-pub(super) const WAIT_MAX_S: u64 = 30;
 
 pub(super) fn router() -> OpenApiRouter<Web> {
     OpenApiRouter::new()
@@ -127,15 +123,6 @@ struct Wait {
     handled_by: Option<String>,
 }
 
-/// Returns the result of a wait, and only logs a failure. The event or job already exists, so
-/// failing the request would make a retrying client create a duplicate.
-pub(super) fn wait_result<T>(ended: Result<Awaited<T>, Error>) -> Option<Awaited<T>> {
-    let log = |error: &Error| {
-        tracing::warn!(target: LOG, %error, "waiting failed; responding without the result");
-    };
-    ended.inspect_err(log).ok()
-}
-
 /// An event that was recorded.
 #[derive(Debug, Serialize, ToSchema)]
 struct Recorded {
@@ -165,18 +152,15 @@ async fn record(
     caller: As<Producer>,
     State(web): State<Web>,
     headers: HeaderMap,
-    Query(wait): Query<Wait>,
+    Query(Wait { wait, handled_by }): Query<Wait>,
     IdempotentBody { body: mut new, idempotency }: IdempotentBody<NewEventBody>,
 ) -> Result<(StatusCode, Json<Recorded>), Problem> {
-    let seconds = wait.wait.unwrap_or(if wait.handled_by.is_some() { WAIT_MAX_S } else { 0 });
-    if seconds > WAIT_MAX_S {
-        return Err(Problem::invalid("wait", format!("wait: at most {WAIT_MAX_S} seconds")));
-    }
+    let timeout = wait::timeout(wait.or(handled_by.is_some().then_some(wait::MAX_S)))?;
     new.id = new.id.or(caller.event_ids(&idempotency, 1).await?.pop());
     let event = new.event(trace(&headers).as_deref())?;
     // Only callers who may list subscriptions learn that this one does not exist. To a producer, it
     // looks like a subscription that does not match the event.
-    if let Some(name) = &wait.handled_by
+    if let Some(name) = &handled_by
         && caller.may(Role::Viewer)
         && caller.admin().subscription(name).await?.is_none()
     {
@@ -185,8 +169,8 @@ async fn record(
     let ids = caller.admin().record(&[event]).await?;
     let id = ids.first().copied().ok_or_else(|| Problem::bug("an event without an id"))?;
     let mut recorded = Recorded { id, fanned_out: None, handled: None };
-    if seconds > 0 || wait.handled_by.is_some() {
-        let ended = Box::pin(await_event(&web, id, wait.handled_by.as_deref(), seconds));
+    if !timeout.is_zero() || handled_by.is_some() {
+        let ended = Box::pin(await_event(&web, id, handled_by.as_deref(), timeout));
         // A caller who lost access while waiting gets the event's id but not its outcome.
         (recorded.fanned_out, recorded.handled) = caller.wait(ended).await.unwrap_or_default();
     }
@@ -199,22 +183,21 @@ async fn await_event(
     web: &Web,
     id: Uuid,
     handled_by: Option<&str>,
-    seconds: u64,
+    timeout: Duration,
 ) -> (Option<bool>, Option<JobState>) {
-    let timeout = Duration::from_secs(seconds);
     if let Some(name) = handled_by {
         match web.observer().await_handled(id, name, timeout).await {
             // There is no such subscription, so the event does not go to it.
             Err(error) if error.kind() == ErrorKind::NotFound => {}
             ended => {
-                return match wait_result(ended) {
+                return match wait::result(ended) {
                     Some(Awaited::Done(state)) => (Some(true), state),
                     _ => (None, None),
                 };
             }
         }
     }
-    let ended = wait_result(web.observer().await_fanout(&[id], timeout).await);
+    let ended = wait::result(web.observer().await_fanout(&[id], timeout).await);
     (ended.map(|ended| ended == Awaited::Done(())), None)
 }
 

@@ -2,8 +2,6 @@
 //!
 //! Returns 404 for an unknown job, and 409 if its state does not allow the action.
 
-use std::time::Duration;
-
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -18,8 +16,8 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::events::{WAIT_MAX_S, wait_result};
 use super::schemas::NewJobBody;
+use super::wait;
 use crate::{As, IdempotentBody, Operator, Path, Problem, Producer, Query, Viewer, Web};
 
 pub(super) fn router() -> OpenApiRouter<Web> {
@@ -68,20 +66,16 @@ async fn enqueue(
     Query(Wait { wait }): Query<Wait>,
     IdempotentBody { body: new, idempotency }: IdempotentBody<Given<JobRequest>>,
 ) -> Result<(StatusCode, Json<EnqueueResponse>), Problem> {
-    let seconds = wait.unwrap_or(0);
-    if seconds > WAIT_MAX_S {
-        return Err(Problem::invalid("wait", format!("wait: at most {WAIT_MAX_S} seconds")));
-    }
+    let timeout = wait::timeout(wait)?;
     let job = new.values.into_job()?;
     let key = caller.request_key(&idempotency, "job").await?;
     let enqueued = caller.admin().enqueue_request(&job, key.as_ref()).await?;
     let mut response = EnqueueResponse { enqueued, ended: None };
-    if seconds > 0 {
-        let timeout = Duration::from_secs(seconds);
+    if !timeout.is_zero() {
         let ending = Box::pin(web.observer().await_job(enqueued.job_id(), timeout));
         let ended = caller.wait(ending).await;
         // A caller who lost access while waiting gets the job's id but not its outcome.
-        if let Some(Awaited::Done(end)) = ended.ok().and_then(wait_result) {
+        if let Some(Awaited::Done(end)) = ended.ok().and_then(wait::result) {
             response.ended = Some(end.state);
         }
     }

@@ -3,8 +3,6 @@
 //! A queue needs no declaration, so a valid name is never unknown. Returns 400 for an invalid name
 //! or limit.
 
-use std::time::Duration;
-
 use axum::Json;
 use axum::http::StatusCode;
 use postrider::admin::{Left, QueueInfo};
@@ -13,10 +11,8 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
+use super::wait;
 use crate::{Administrator, As, Body, Operator, Path, Problem, Query, Viewer, Web};
-
-/// The longest wait for a drain, in seconds. It is shorter than the request timeout.
-const WAIT_MAX_S: u64 = 30;
 
 pub(super) fn router() -> OpenApiRouter<Web> {
     OpenApiRouter::new()
@@ -118,10 +114,7 @@ async fn drain(
     Path(name): Path<String>,
     Query(Wait { wait }): Query<Wait>,
 ) -> Result<Json<Left>, Problem> {
-    let seconds = wait.unwrap_or(0);
-    if seconds > WAIT_MAX_S {
-        return Err(Problem::invalid("wait", format!("wait: at most {WAIT_MAX_S} seconds")));
-    }
-    let draining = caller.admin().drain(None, Some(&name), Duration::from_secs(seconds));
+    let timeout = wait::timeout(wait)?;
+    let draining = caller.admin().drain(None, Some(&name), timeout);
     Ok(Json(caller.wait(Box::pin(draining)).await??))
 }
