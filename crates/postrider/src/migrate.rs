@@ -184,11 +184,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 30;
+const FUNCTIONS_REVISION: i32 = 31;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xe3af_c442_32b3_15ef;
+const FUNCTIONS_HASH: u64 = 0xafea_aa54_e6f2_3b3a;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -329,10 +329,11 @@ $$;
 -- in the same transaction.
 drop function if exists {schema}.claim_unique_key(bytea, bigint, text[], interval, timestamptz);
 
--- Rejects a batch element with unknown fields or fields of the wrong type.
+-- Rejects a batch element with unknown or malformed fields.
 create or replace function {schema}.check_job(job jsonb, batch_position integer) returns void
   language plpgsql as $$
 declare
+  converted constant text[] := '{run_at,max_attempts,delay,unique_for,debounce,debounce_max}';
   odd text;
 begin
   if jsonb_typeof(job) <> 'object' then
@@ -352,6 +353,26 @@ begin
   if odd is not null then
     perform {schema}.refuse('PR002', odd,
       format('%s: must not be a JSON %s', odd, jsonb_typeof(job -> odd)), null, batch_position);
+  end if;
+  if job ?| converted then
+    -- The error of a cast names neither the field nor the job. This block writes nothing, so it
+    -- takes no transaction id.
+    begin
+      foreach odd in array converted loop
+        if odd = 'run_at' then
+          perform (job ->> odd)::timestamptz;
+        elsif odd = 'max_attempts' then
+          perform (job ->> odd)::integer;
+        elsif job ? odd then
+          perform (job ->> odd)::interval;
+        end if;
+      end loop;
+    exception when data_exception then
+      perform {schema}.refuse('PR002', odd, format('%s: %s is not %s', odd, left((job -> odd)::text, 100),
+        case odd when 'run_at' then 'a time such as "2027-01-31T06:00:00Z"'
+          when 'max_attempts' then 'a whole number between 1 and 1000'
+          else 'a duration such as "5 minutes"' end), null, batch_position);
+    end;
   end if;
 end
 $$;

@@ -248,6 +248,22 @@ async fn an_invalid_job_is_reported_by_index_and_its_batch_is_rolled_back() {
         (r#"[{"kind": "a"}, 7]"#, "job 2 of the batch: must be an object, not a JSON number"),
         (r#"[{"kind": "a", "when": 7}]"#, "job 1 of the batch: unknown field: when"),
         (r#"[{"kind": "a", "delay": 7}]"#, "job 1 of the batch: delay: must not be a JSON number"),
+        (
+            r#"[{"kind": "a"}, {"kind": "a", "delay": "soon"}]"#,
+            r#"job 2 of the batch: delay: "soon" is not a duration such as "5 minutes""#,
+        ),
+        (
+            r#"[{"kind": "a"}, {"kind": "a", "run_at": "2027-02-30"}]"#,
+            r#"job 2 of the batch: run_at: "2027-02-30" is not a time such as"#,
+        ),
+        (
+            r#"[{"kind": "a"}, {"kind": "a", "max_attempts": 1.5}]"#,
+            "job 2 of the batch: max_attempts: 1.5 is not a whole number between 1 and 1000",
+        ),
+        (
+            r#"[{"kind": "a", "unique_by": [], "debounce": "1 s", "debounce_max": "long"}]"#,
+            r#"job 1 of the batch: debounce_max: "long" is not a duration"#,
+        ),
         (r#"{"kind": "a"}"#, "jobs: must be an array of objects"),
     ] {
         let sql = "select * from postrider.enqueue_many(($1::text)::jsonb)";
