@@ -91,7 +91,7 @@ pub use crate::engine::{
     NewPullWorker, PULL_MAX, PullRequest, PullWorker, Pulled, PulledJob, Receipt, ReceiptStatus,
     Refusal, WORKER_JOBS_MAX,
 };
-pub use crate::model::access::{Holder, NewToken, Role, TokenInfo};
+pub use crate::model::access::{Holder, ListedToken, NewToken, Role, TokenInfo};
 pub use crate::model::adoption::{
     Adoption, AdoptionOutcome, AdoptionPlan, AdoptionState, AdoptionStep, Outbox, SetAsideRow,
     TablePart,

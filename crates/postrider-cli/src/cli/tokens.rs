@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::builder::NonEmptyStringValueParser;
-use postrider::admin::{NewToken, Page, Role, TokenInfo};
+use postrider::admin::{ListedToken, NewToken, Role, TokenInfo};
 use postrider_http::{Keys, Purpose, new_token};
 use serde::Serialize;
 
@@ -79,14 +79,6 @@ pub(super) struct CreateArgs {
     handles: Vec<String>,
 }
 
-/// A token in a list.
-#[derive(Debug, Serialize)]
-struct Listed {
-    #[serde(flatten)]
-    info: TokenInfo,
-    handles: Vec<String>,
-}
-
 /// A new token, including its secret value.
 #[derive(Debug, Serialize)]
 struct Created {
@@ -115,19 +107,11 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
             context.output.print(&Created { token, info }, |created| created.token.clone())?;
         }
         Command::List => {
-            let page = admin.tokens(None, postrider::admin::PAGE_MAX).await?;
-            let ids: Vec<i32> = page.items.iter().map(|info| info.id).collect();
-            let mut handles = admin.token_handles(&ids).await?;
-            let listed = |info: TokenInfo| Listed {
-                handles: handles.remove(&info.id).unwrap_or_default(),
-                info,
-            };
-            let page =
-                Page { items: page.items.into_iter().map(listed).collect(), next: page.next };
+            let page = admin.tokens_with_handles(None, postrider::admin::PAGE_MAX).await?;
             context.output.print(&page, |page| {
                 let head = ["NAME", "ROLE", "CREATED", "EXPIRES", "USED", "REVOKED", "HANDLES"];
                 let mut table = Table::new(context.output, &head);
-                for Listed { info, handles } in &page.items {
+                for ListedToken { info, handles, .. } in &page.items {
                     table.row([
                         info.name.clone(),
                         info.role.to_string(),

@@ -8,7 +8,7 @@ use std::time::Duration;
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
-use postrider::admin::{NewToken, Page, Role, TokenInfo};
+use postrider::admin::{ListedToken, NewToken, Page, Role, TokenInfo};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
@@ -60,15 +60,29 @@ struct Created {
     info: TokenInfo,
 }
 
+/// A page of a list, with a cursor to the next page.
+// Generated clients know this type by the name that `Page<TokenInfo>` would have.
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = Page_TokenInfo)]
+struct TokenPage {
+    /// The rows, newest first.
+    #[schema(inline)]
+    items: Vec<ListedToken>,
+    /// Pass this as `before` to get the next page; `None` at the end.
+    next: Option<i64>,
+}
+
 /// List the tokens, newest first
 #[utoipa::path(get, path = "/tokens", tag = "tokens", params(ListParams), responses(
-    (status = 200, description = "A page of tokens, without secrets.", body = Page<TokenInfo>),
+    (status = 200, description = "A page of tokens, without secrets.", body = TokenPage),
 ))]
 async fn list(
     caller: As<Administrator>,
     Query(params): Query<ListParams>,
-) -> Result<Json<Page<TokenInfo>>, Problem> {
-    Ok(Json(caller.admin().tokens(params.before, params.limit.unwrap_or(50)).await?))
+) -> Result<Json<TokenPage>, Problem> {
+    let limit = params.limit.unwrap_or(50);
+    let Page { items, next } = caller.admin().tokens_with_handles(params.before, limit).await?;
+    Ok(Json(TokenPage { items, next }))
 }
 
 /// Create a token

@@ -42,6 +42,10 @@ async fn only_a_token_that_names_a_handler_gets_its_internal_events() {
         program.ok(&["tokens", "list", "--json"]).await.json()["items"][0]["handles"],
         json!(["risk"])
     );
+    let admin = served.token("root", "admin").await;
+    let (_, tokens) = read_json(served.get("/v1/tokens", &admin).await).await;
+    assert_eq!(tokens["items"][0]["handles"], json!([]));
+    assert_eq!(tokens["items"][1]["handles"], json!(["risk"]));
 
     let partner = served.token("partner", "consumer").await;
     let worker =

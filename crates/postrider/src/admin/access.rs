@@ -12,7 +12,7 @@ use std::time::Duration;
 use time::OffsetDateTime;
 
 use super::Admin;
-use crate::model::access::{Holder, NewToken, Role, TokenInfo};
+use crate::model::access::{Holder, ListedToken, NewToken, Role, TokenInfo};
 use crate::model::page::{Page, check_limit};
 use crate::{Error, ErrorKind, Invalid};
 
@@ -124,6 +124,25 @@ impl Admin {
         check_limit(limit)?;
         let items = self.store.tokens(before, limit).await?;
         Ok(Page::new(items, limit, |token| i64::from(token.id)))
+    }
+
+    /// Returns the same page as [`Admin::tokens`], with each token's `handles`.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Invalid`] for a limit out of range.
+    pub async fn tokens_with_handles(
+        &self,
+        before: Option<i64>,
+        limit: i64,
+    ) -> Result<Page<ListedToken>, Error> {
+        let Page { items, next } = self.tokens(before, limit).await?;
+        let ids: Vec<i32> = items.iter().map(|info| info.id).collect();
+        let mut handles = self.token_handles(&ids).await?;
+        let listed = |info: TokenInfo| ListedToken {
+            handles: handles.remove(&info.id).unwrap_or_default(),
+            info,
+        };
+        Ok(Page { items: items.into_iter().map(listed).collect(), next })
     }
 
     /// Revokes the named token and ends its sessions.

@@ -95,6 +95,19 @@ pub struct TokenInfo {
     pub used_at: Option<OffsetDateTime>,
 }
 
+/// A token in a list, with what it may pull.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ListedToken {
+    /// The token's metadata.
+    #[serde(flatten)]
+    pub info: TokenInfo,
+    /// The subscriptions and job kinds with the sink `handler` that its workers may pull, with
+    /// their internal types.
+    pub handles: Vec<String>,
+}
+
 /// An authenticated caller.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Holder {
