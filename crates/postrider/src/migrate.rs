@@ -188,7 +188,7 @@ const FUNCTIONS_REVISION: i32 = 31;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xafea_aa54_e6f2_3b3a;
+const FUNCTIONS_HASH: u64 = 0xba59_7b9e_62be_ac85;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -368,7 +368,8 @@ begin
         end if;
       end loop;
     exception when data_exception then
-      perform {schema}.refuse('PR002', odd, format('%s: %s is not %s', odd, left((job -> odd)::text, 100),
+      -- Callers may catch the cast's code, so it stays.
+      perform {schema}.refuse(sqlstate, odd, format('%s: %s is not %s', odd, left((job -> odd)::text, 100),
         case odd when 'run_at' then 'a time such as "2027-01-31T06:00:00Z"'
           when 'max_attempts' then 'a whole number between 1 and 1000'
           else 'a duration such as "5 minutes"' end), null, batch_position);

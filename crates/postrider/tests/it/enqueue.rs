@@ -271,6 +271,9 @@ async fn an_invalid_job_is_reported_by_index_and_its_batch_is_rolled_back() {
         let error = Error::from(postrider::TransactionError::from(error));
         assert!(error.to_string().starts_with(words), "{json}: {error}");
     }
+    let malformed = r#"select postrider.enqueue_many('[{"kind": "a", "delay": "soon"}]')"#;
+    let error = fixture.client.query(malformed, &[]).await.unwrap_err();
+    assert_eq!(error.code().unwrap().code(), "22007");
     assert_eq!(fixture.count("select count(*) from postrider.job").await, 0);
 }
 
