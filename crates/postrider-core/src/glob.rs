@@ -149,9 +149,26 @@ fn matches_segments(glob: &str, name: &str) -> bool {
 
 /// A set of globs; a type matches when at least one does.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(value_type = Vec<Glob>))]
 #[serde(transparent)]
-pub struct Globs(Vec<Glob>);
+pub struct Globs(Contents);
+
+#[derive(Debug, Clone, Eq, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+struct Contents {
+    globs: Vec<Glob>,
+    /// The batch of the subscription that owns these globs. `Subscription` is released with only
+    /// public fields, so it cannot get another. Its settings are often replaced, but its globs are
+    /// only read, so the value is kept here. Comparisons of globs ignore it.
+    #[serde(skip)]
+    batch_max: Option<i32>,
+}
+
+impl PartialEq for Contents {
+    fn eq(&self, other: &Self) -> bool {
+        self.globs == other.globs
+    }
+}
 
 impl Globs {
     /// Collects the globs in order, dropping duplicates.
@@ -163,7 +180,15 @@ impl Globs {
                 kept.push(glob);
             }
         }
-        Self(kept)
+        Self(Contents { globs: kept, batch_max: None })
+    }
+
+    pub(crate) fn batch_max(&self) -> Option<i32> {
+        self.0.batch_max
+    }
+
+    pub(crate) fn with_batch_max(self, batch_max: Option<i32>) -> Self {
+        Self(Contents { batch_max, ..self.0 })
     }
 
     /// Parses each string as a glob.
@@ -177,30 +202,30 @@ impl Globs {
     /// Whether at least one glob matches; overlapping globs still match once.
     #[must_use]
     pub fn matches(&self, name: &TypeName) -> bool {
-        self.0.iter().any(|glob| glob.matches(name))
+        self.iter().any(|glob| glob.matches(name))
     }
 
     /// The globs, in order.
     pub fn iter(&self) -> impl Iterator<Item = &Glob> {
-        self.0.iter()
+        self.0.globs.iter()
     }
 
     /// Returns the globs as strings, in order.
     #[must_use]
     pub fn to_texts(&self) -> Vec<String> {
-        self.0.iter().map(|glob| glob.0.clone()).collect()
+        self.iter().map(|glob| glob.0.clone()).collect()
     }
 
     /// The number of globs.
     #[must_use]
     pub fn len(&self) -> usize {
-        self.0.len()
+        self.0.globs.len()
     }
 
     /// Whether the set is empty. An empty set matches nothing.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.0.globs.is_empty()
     }
 }
 

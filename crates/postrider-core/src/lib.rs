@@ -60,7 +60,7 @@ pub use sink::{
     BoxFuture, Outgoing, REPLAY_ID_HEADER, Setting, SettingKind, Sink, SinkType, SqlFunction,
 };
 pub use sink_kind::{SinkKind, SinkName};
-pub use subscription::{GLOBS_MAX, NAME_BYTES_MAX, Source, Subscription, check_name};
+pub use subscription::{BATCH_MAX, GLOBS_MAX, NAME_BYTES_MAX, Source, Subscription, check_name};
 pub use template::{Escape, Template};
 pub use trace::TraceContext;
 pub use type_schema::{Check, TypeSchema};

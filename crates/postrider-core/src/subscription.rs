@@ -12,6 +12,8 @@ use crate::{Glob, Globs, Invalid, Lanes, OnFailure, Policy, Settings, SinkKind};
 pub const NAME_BYTES_MAX: usize = 128;
 /// The maximum number of globs per subscription.
 pub const GLOBS_MAX: usize = 100;
+/// The maximum number of events per batch; see [`Subscription::batch`].
+pub const BATCH_MAX: i32 = 1_000;
 
 /// Where the jobs of a subscription come from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
@@ -33,9 +35,10 @@ pub enum Source {
 /// assert!(index.coalesce);
 /// # Ok::<(), postrider_core::Invalid>(())
 /// ```
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
+// The `serde` attributes of the fields only tell the OpenAPI schema which are optional.
+#[serde(from = "AllFields", into = "AllFields")]
 pub struct Subscription {
     /// The unique name, such as `search.index`: letters, digits, `.`, `_`, `-`; at most 128 bytes.
     pub name: String,
@@ -72,6 +75,73 @@ pub struct Subscription {
 
 fn first_version() -> i32 {
     1
+}
+
+/// A subscription with its batch as a field: the form in which it is serialized and compared.
+#[derive(PartialEq, Serialize, Deserialize)]
+#[serde(rename = "Subscription", expecting = "struct Subscription", deny_unknown_fields)]
+struct AllFields {
+    name: String,
+    globs: Globs,
+    #[serde(default)]
+    source: Source,
+    #[serde(default)]
+    tenant: Option<String>,
+    #[serde(default)]
+    filter: Option<String>,
+    #[serde(default)]
+    sink: SinkKind,
+    #[serde(default, skip_serializing_if = "Settings::is_empty")]
+    settings: Settings,
+    #[serde(default)]
+    coalesce: bool,
+    #[serde(default)]
+    policy: Policy,
+    #[serde(default = "first_version")]
+    version: i32,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    batch: Option<i32>,
+}
+
+impl From<Subscription> for AllFields {
+    fn from(subscription: Subscription) -> Self {
+        Self {
+            batch: subscription.batch_max(),
+            name: subscription.name,
+            globs: subscription.globs,
+            source: subscription.source,
+            tenant: subscription.tenant,
+            filter: subscription.filter,
+            sink: subscription.sink,
+            settings: subscription.settings,
+            coalesce: subscription.coalesce,
+            policy: subscription.policy,
+            version: subscription.version,
+        }
+    }
+}
+
+impl From<AllFields> for Subscription {
+    fn from(fields: AllFields) -> Self {
+        Self {
+            name: fields.name,
+            globs: fields.globs.with_batch_max(fields.batch),
+            source: fields.source,
+            tenant: fields.tenant,
+            filter: fields.filter,
+            sink: fields.sink,
+            settings: fields.settings,
+            coalesce: fields.coalesce,
+            policy: fields.policy,
+            version: fields.version,
+        }
+    }
+}
+
+impl PartialEq for Subscription {
+    fn eq(&self, other: &Self) -> bool {
+        AllFields::from(self.clone()) == AllFields::from(other.clone())
+    }
 }
 
 impl Subscription {
@@ -131,7 +201,25 @@ impl Subscription {
         if self.coalesce && self.policy.lanes.is_some_and(|lanes| lanes.in_order.is_some()) {
             return Err(Invalid::new("in_order", "cannot be combined with coalescing"));
         }
+        self.check_batch()?;
         self.policy.check()
+    }
+
+    fn check_batch(&self) -> Result<(), Invalid> {
+        let Some(events) = self.batch_max() else { return Ok(()) };
+        let lanes = self.policy.lanes;
+        let problem = if !(2..=BATCH_MAX).contains(&events) {
+            "is out of range; expected 2 to 1,000 events"
+        } else if self.source == Source::Enqueue {
+            "a job kind cannot be batched, because batches are made when events are fanned out"
+        } else if lanes.is_some_and(|lanes| lanes.rate.is_some()) {
+            "cannot be combined with a rate limit, because the jobs of a batch start together"
+        } else if lanes.is_some_and(|lanes| lanes.in_order.is_none()) {
+            "cannot be combined with unordered lanes, because their limits apply to single jobs"
+        } else {
+            return Ok(());
+        };
+        Err(Invalid::new("batch", problem))
     }
 
     /// Restricts the subscription to the events of `tenant`.
@@ -161,6 +249,32 @@ impl Subscription {
     pub fn coalesce(mut self) -> Self {
         self.coalesce = true;
         self
+    }
+
+    /// Stores the deliveries in batches of up to `events`, 2 to 1,000, which costs the database
+    /// less. Each delivery keeps its own job id and outcome.
+    ///
+    /// With [`Self::in_order`], the keys share 16 lanes, so a failing event also holds up the other
+    /// keys of its lane. [`Self::check`] rejects other lanes, a rate limit and a job kind.
+    ///
+    /// The value is kept inside the field `globs`, so assigning that field replaces it too.
+    ///
+    /// ```
+    /// use postrider_core::Subscription;
+    /// let index = Subscription::new("search.index", ["corpus.**"])?.batch(100);
+    /// assert_eq!(index.batch_max(), Some(100));
+    /// # Ok::<(), postrider_core::Invalid>(())
+    /// ```
+    #[must_use]
+    pub fn batch(mut self, events: i32) -> Self {
+        self.globs = self.globs.with_batch_max(Some(events));
+        self
+    }
+
+    /// The maximum number of events per batch, if the subscription is batched.
+    #[must_use]
+    pub fn batch_max(&self) -> Option<i32> {
+        self.globs.batch_max()
     }
 
     /// Sets the policy.
@@ -217,4 +331,55 @@ pub fn check_name(field: &'static str, name: &str) -> Result<(), Invalid> {
     }
     let problem = format!("`{name}` may only contain letters, digits, `.`, `_`, `-`");
     Err(Invalid::new(field, problem))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use serde_json::json;
+
+    use super::*;
+    use crate::{Kind, LaneBy};
+
+    fn plain() -> Subscription {
+        Subscription::new("index", ["order.*"]).expect("a subscription")
+    }
+
+    #[test]
+    fn the_batch_survives_other_changes_and_distinguishes_subscriptions_but_not_globs() {
+        let changed = plain().batch(50).sink(SinkKind::Nats, [("url", "nats://broker")]);
+        assert_eq!(changed.policy(Policy::default()).batch_max(), Some(50));
+        assert_ne!(plain().batch(50), plain());
+        assert_ne!(plain().batch(50), plain().batch(51));
+        assert_eq!(plain().batch(50).globs, plain().globs);
+    }
+
+    #[test]
+    fn the_batch_is_an_optional_field_in_json() {
+        assert_eq!(json!(plain()).get("batch"), None);
+        let json = json!(plain().batch(50));
+        assert_eq!((&json["batch"], &json["globs"]), (&json!(50), &json!(["order.*"])));
+        assert_eq!(Subscription::deserialize(&json).expect("valid"), plain().batch(50));
+        let misspelled = json!({ "name": "index", "globs": ["order.*"], "bach": 50 });
+        assert!(Subscription::deserialize(&misspelled).is_err());
+    }
+
+    #[test]
+    fn a_batch_is_refused_with_the_reason() {
+        let ordered = Lanes::in_order(OnFailure::Park);
+        let kind = Kind::<()>::named("mail").expect("a name").into_subscription();
+        for (subscription, reason) in [
+            (plain().batch(1), "2 to 1,000"),
+            (plain().batch(BATCH_MAX + 1), "2 to 1,000"),
+            (kind.batch(2), "job kind"),
+            (plain().batch(2).lanes(Lanes::by(LaneBy::Key, 1)), "unordered lanes"),
+            (plain().batch(2).lanes(ordered.rate(1, Duration::from_secs(1))), "rate limit"),
+        ] {
+            let error = subscription.check().expect_err(reason);
+            assert!(error.field() == "batch" && error.to_string().contains(reason), "{error}");
+        }
+        assert!(plain().batch(2).lanes(ordered).check().is_ok());
+        assert!(plain().batch(BATCH_MAX).coalesce().check().is_ok());
+    }
 }

@@ -27,15 +27,17 @@ pub(super) async fn page(
     let mut held = caller.admin().held_keys(None).await?;
     caller.visibility().keys(caller.admin(), &mut held).await?;
     let urls = caller.admin().held_endpoint_urls(&held).await?;
+    let shared = caller.admin().subscriptions_with_shared_lanes().await?;
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let body = html! {
         div .top { h1 { "Held keys" } }
-        div #keys data-live { (list(&frame, &held, &urls)) }
+        div #keys data-live { (list(&frame, &held, &urls, &shared)) }
     };
     Ok(frame.page(Section::Keys, "Held keys", &body))
 }
 
-fn list(frame: &Frame, held: &[HeldKey], urls: &HashMap<i64, String>) -> Markup {
+/// Renders the keys. `shared` names the subscriptions whose keys share lanes.
+fn list(frame: &Frame, held: &[HeldKey], urls: &HashMap<i64, String>, shared: &[String]) -> Markup {
     if held.is_empty() {
         return empty_state(
             "No held keys",
@@ -48,7 +50,10 @@ fn list(frame: &Frame, held: &[HeldKey], urls: &HashMap<i64, String>) -> Markup 
     let mut table = Table::new(&["Key", "State", "Reason", "Waiting", "Since", "Until", ""]);
     for key in held.iter().take(SHOWN) {
         table.row([
-            html! { (name(key, urls)) span .sub {
+            html! { (name(key, urls))
+            @if shared.contains(&key.subscription) {
+                span .sub { "and all other keys of its lane" } }
+            span .sub {
             a href=(subscriptions::path(&key.subscription)) { (key.subscription) }
             @if !key.tenant.is_empty() && !key.key.is_empty() { ", tenant " (key.tenant) } } },
             state(key.held.as_str()),

@@ -27,11 +27,15 @@ CREATE DOMAIN inbox_consumer AS text COLLATE "C"
 CREATE DOMAIN inbox_replay AS text COLLATE "C"
   CONSTRAINT replay_is_short CHECK (octet_length(VALUE) <= 128);
 
+CREATE TYPE job_batch AS (ids bigint[], seqs bigint[], times timestamptz[]);
+
 CREATE SEQUENCE event_seq;
 
 CREATE SEQUENCE job_id_seq;
 
 CREATE SEQUENCE inbox_floor;
+
+CREATE SEQUENCE batched_count;
 
 CREATE TABLE migration (
   version integer NOT NULL,
@@ -122,10 +126,13 @@ CREATE TABLE subscription (
   settings jsonb NOT NULL DEFAULT '{}'::jsonb,
   lanes_change_up_to bigint,
   custom_sink text,
+  batch_max integer,
   CONSTRAINT subscription_pkey PRIMARY KEY (id),
   CONSTRAINT a_kind_filters_nothing CHECK (source <> 'enqueue'::text OR filter IS NULL AND tenant IS NULL AND NOT coalesces),
   CONSTRAINT a_rate_is_whole CHECK ((lane_rate_jobs IS NULL) = (lane_rate_per_ms IS NULL) AND (lane_rate_jobs IS NULL OR lane_by IS NOT NULL) AND lane_rate_jobs >= 1 AND lane_rate_jobs <= 1000000 AND lane_rate_per_ms >= 1 AND lane_rate_per_ms <= 86400000),
   CONSTRAINT attempts_are_bounded CHECK (max_attempts >= 1 AND max_attempts <= 1000),
+  CONSTRAINT batch_is_bounded CHECK (batch_max >= 2 AND batch_max <= 1000),
+  CONSTRAINT batches_are_of_events_without_limits CHECK (batch_max IS NULL OR source = 'events'::text AND lane_rate_jobs IS NULL AND (lane_by IS NULL OR lane_on_failure IS NOT NULL)),
   CONSTRAINT custom_sink_is_well_formed CHECK (custom_sink ~ '^[a-z][a-z0-9_-]{0,39}$'::text),
   CONSTRAINT filter_error_has_a_time CHECK ((filter_error IS NULL) = (filter_error_at IS NULL)),
   CONSTRAINT globs_are_few CHECK ( CASE source WHEN 'enqueue'::text THEN cardinality(globs) = 0 AND cardinality(declared_globs) = 0 ELSE cardinality(globs) >= 1 AND cardinality(globs) <= 1000 AND cardinality(declared_globs) >= 1 AND cardinality(declared_globs) <= 100 END),
@@ -243,6 +250,7 @@ CREATE TABLE session (
   master_key_ids text[],
   worker_id uuid,
   client text,
+  knows_batches boolean,
   CONSTRAINT session_pkey PRIMARY KEY (id),
   CONSTRAINT an_end_has_a_reason CHECK ((ended_at IS NULL) = (end_reason IS NULL)),
   CONSTRAINT end_reason_is_known CHECK (end_reason = ANY (ARRAY['stopped'::text, 'lost'::text]))
@@ -294,6 +302,8 @@ CREATE TABLE job (
   place bigint,
   unreached_since timestamptz,
   attempts_before integer,
+  batch_size smallint,
+  batch job_batch,
   CONSTRAINT job_pkey PRIMARY KEY (id),
   CONSTRAINT a_delivery_has_an_event CHECK (origin = 'enqueue'::job_origin OR event_seq IS NOT NULL),
   CONSTRAINT a_lease_iff_running CHECK ((state = 'running'::job_state) = (lease_token IS NOT NULL)),
@@ -313,6 +323,7 @@ CREATE INDEX job_place_in_lane ON job (lane_id, place, id) WHERE place IS NOT NU
 CREATE INDEX job_of_endpoint ON job (lane_id, event_seq, id) WHERE lane_id IS NOT NULL AND event_seq IS NOT NULL AND key IS NOT NULL;
 CREATE INDEX job_to_stop ON job (id) WHERE cancel_requested_at IS NOT NULL;
 CREATE INDEX job_next ON job (subscription_id, priority, due_at, id) WHERE subscription_id IS NOT NULL;
+CREATE INDEX job_batches ON job (id) WHERE batch_size IS NOT NULL;
 
 CREATE TABLE job_history (
   id bigint NOT NULL,
@@ -335,6 +346,8 @@ CREATE TABLE job_history (
   key text,
   tick_at timestamptz,
   attempts_before integer,
+  batch_size smallint,
+  batch job_batch,
   CONSTRAINT a_finished_job_is_one PRIMARY KEY (id, state, finished_at),
   CONSTRAINT a_completed_job_was_started CHECK (state <> 'completed'::job_state OR started_at IS NOT NULL),
   CONSTRAINT a_discarded_job_has_a_reason CHECK (state <> 'discarded'::job_state OR last_error IS NOT NULL),
@@ -342,6 +355,7 @@ CREATE TABLE job_history (
   CONSTRAINT only_completed_jobs_have_output CHECK (output IS NULL OR state = 'completed'::job_state)
 ) PARTITION BY LIST (state);
 CREATE INDEX job_history_of_endpoint ON ONLY job_history (key, event_seq) WHERE key IS NOT NULL AND event_seq IS NOT NULL;
+CREATE INDEX job_history_batches ON ONLY job_history (id) WHERE batch_size IS NOT NULL;
 
 CREATE TABLE job_attempt (
   job_id bigint NOT NULL,
@@ -458,6 +472,7 @@ CREATE TABLE sample (
   owed bigint NOT NULL,
   owed_age_ms bigint,
   unfinished bigint NOT NULL,
+  batched bigint,
   CONSTRAINT sample_pkey PRIMARY KEY (at)
 );
 

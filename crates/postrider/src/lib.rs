@@ -41,11 +41,11 @@ pub mod webhook;
 pub use error::{Blame, Error, ErrorKind};
 pub use inbox::{Connection, Consumed, Inbox, Received};
 pub use postrider_core::{
-    Backoff, Check, Event, EventType, Exposure, Glob, Globs, HandlerError, Headers, IntoOutcome,
-    Invalid, JobState, Kind, LANE_RUNNING_MAX, LaneBy, Lanes, NewEvent, NewJob, OnFailure, Origin,
-    Outcome, Payload, Policy, Priority, REPLAY_ID_HEADER, Rate, Setting, SettingKind, Settings,
-    Settled, SinkKind, SinkName, SinkType, Source, Subscription, TraceContext, TypeName,
-    TypeSchema, Unique, Uuid, input, text,
+    BATCH_MAX, Backoff, Check, Event, EventType, Exposure, Glob, Globs, HandlerError, Headers,
+    IntoOutcome, Invalid, JobState, Kind, LANE_RUNNING_MAX, LaneBy, Lanes, NewEvent, NewJob,
+    OnFailure, Origin, Outcome, Payload, Policy, Priority, REPLAY_ID_HEADER, Rate, Setting,
+    SettingKind, Settings, Settled, SinkKind, SinkName, SinkType, Source, Subscription,
+    TraceContext, TypeName, TypeSchema, Unique, Uuid, input, text,
 };
 pub use record::{
     Enqueued, JobArguments, JobLease, JobRequest, Recorder, Transaction, TransactionError,
@@ -58,7 +58,7 @@ pub use connect::Database;
 #[cfg(feature = "engine")]
 pub use engine::{ATTEMPT_BUCKETS_MS, Counts, Job, Observer, Pipe};
 #[cfg(feature = "engine")]
-pub use engine::{Delivery, Engine, EngineBuilder, Handle, Health, Part, Trouble};
+pub use engine::{Batch, Delivery, Engine, EngineBuilder, Handle, Health, Part, Trouble};
 #[cfg(feature = "engine")]
 pub use master_keys::MasterKeys;
 #[cfg(feature = "engine")]

@@ -54,6 +54,8 @@ macro_rules! migration {
     };
 }
 
+const OF_BATCHES: &str = "(id) where batch_size is not null";
+
 const MIGRATIONS: &[Migration<'static>] = &[
     migration!(1, "core", "0001_core"),
     migration!(2, "application_jobs", "0002_application_jobs"),
@@ -123,6 +125,14 @@ const MIGRATIONS: &[Migration<'static>] = &[
         ..migration!(46, "replay_waits", "0046_replay_waits")
     },
     migration!(47, "http_workers", "0047_http_workers"),
+    migration!(48, "batches", "0048_batches"),
+    Migration {
+        indexes: &[
+            Index { name: "job_batches", table: "job", definition: OF_BATCHES },
+            Index { name: "job_history_batches", table: "job_history", definition: OF_BATCHES },
+        ],
+        ..migration!(49, "batch_triggers", "0049_batch_triggers")
+    },
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released
@@ -150,6 +160,9 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/wake.sql"),
     include_str!("../sql/functions/relay.sql"),
     include_str!("../sql/functions/lanes.sql"),
+    include_str!("../sql/functions/batches.sql"),
+    include_str!("../sql/functions/batch_claims.sql"),
+    include_str!("../sql/functions/batch_triggers.sql"),
     include_str!("../sql/functions/past.sql"),
     include_str!("../sql/functions/replay.sql"),
     include_str!("../sql/functions/maintenance.sql"),
@@ -184,11 +197,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 31;
+const FUNCTIONS_REVISION: i32 = 32;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xba59_7b9e_62be_ac85;
+const FUNCTIONS_HASH: u64 = 0xfe6e_a141_dc96_3541;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -98,6 +98,7 @@ pub struct Recorder {
     record_many: String,
     lock_key: String,
     complete: String,
+    complete_many: String,
     enqueue: String,
     enqueue_many: String,
 }
@@ -118,6 +119,7 @@ impl Recorder {
             record_many: schema.render(include_str!("../sql/calls/record_many.sql")),
             lock_key: schema.render(include_str!("../sql/calls/lock_key.sql")),
             complete: schema.render(include_str!("../sql/calls/complete.sql")),
+            complete_many: schema.render(include_str!("../sql/calls/complete_many.sql")),
             enqueue: schema.render(include_str!("../sql/calls/enqueue.sql")),
             enqueue_many: schema.render(include_str!("../sql/calls/enqueue_many.sql")),
         }
@@ -225,6 +227,22 @@ impl Recorder {
         let (job_id, token) = (lease.job_id.to_string(), lease.token.to_string());
         let params = [Some(job_id.as_str()), Some(token.as_str()), output.map(RawValue::get)];
         transaction.call(&self.complete, &params).await?;
+        Ok(())
+    }
+
+    /// Completes up to 1,000 jobs that are held under one token, as [`Recorder::complete`] does.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Stale`] if the lease of any was lost. The transaction is then aborted.
+    pub async fn complete_many<T: Transaction>(
+        &self,
+        transaction: &mut T,
+        job_ids: &[i64],
+        token: i64,
+    ) -> Result<(), Error> {
+        let ids: Vec<String> = job_ids.iter().map(i64::to_string).collect();
+        let (ids, token) = (format!("{{{}}}", ids.join(",")), token.to_string());
+        transaction.call(&self.complete_many, &[Some(&ids), Some(&token)]).await?;
         Ok(())
     }
 }

@@ -219,6 +219,11 @@ statements! {
         "fanout/fanout_lanes", "fanout/fanout_jobs", "fanout/fanout_record", "fanout/fanout_done",
         "fanout/fanout_answer"
     ] (INT8_ARRAY, INT4, INT8);
+    /// The variant of `fanout_batch_special` that gives batched subscriptions their batches.
+    fanout_into_batches: [
+        "fanout/fanout_claim_in_order", "fanout/fanout_interest", "fanout/fanout_batches",
+        "fanout/fanout_record", "fanout/fanout_done", "fanout/fanout_answer"
+    ] (INT8_ARRAY, INT4, INT8);
     /// Fans out events that were set aside behind an earlier event with the same key.
     fanout_behind: [
         "fanout/fanout_behind_claim", "fanout/fanout_interest", "fanout/fanout_wanted",
@@ -240,6 +245,7 @@ statements! {
     failure_refund: ["fanout_failure/failure_refund"] (INT8_ARRAY);
     failure_suspect: ["fanout_failure/failure_suspect"] (INT8, INT8, INT8);
 
+    batch_split: ["job/batch_split"] (INT8_ARRAY, INT8_ARRAY, BOOL);
     bulk_cancel: ["job/bulk/bulk_unfinished", "job/bulk/bulk_cancel"]
         (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);
     /// Counts the finished jobs that can be retried.
@@ -257,6 +263,10 @@ statements! {
     bulk_purge: ["job/bulk/bulk_finished", "job/bulk/bulk_purge"]
         (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);
     bulk_retry: ["job/bulk/bulk_finished", "job/bulk/bulk_retryable", "job/bulk/bulk_retry"]
+        (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);
+    bulk_split: ["job/bulk/bulk_unfinished", "job/bulk/bulk_split"]
+        (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);
+    bulk_split_completed: ["job/bulk/bulk_finished", "job/bulk/bulk_split_completed"]
         (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);
     claim_jobs: ["job/claim_jobs"] (UUID, INT4_ARRAY, INT8, INT8, TIMESTAMPTZ_ARRAY);
     claims_return: ["job/claims_return"] (UUID, INT8_ARRAY, INT8);
@@ -304,6 +314,8 @@ statements! {
     lanes_known: ["lane/lanes_known"] (INT4_ARRAY);
     lanes_lock: ["lane/lanes_lock"] (INT8_ARRAY);
 
+    lease_batches: ["lease/lease_batches"] (INT8);
+    lease_events: ["lease/lease_events"] (INT8_ARRAY, TIMESTAMPTZ, TIMESTAMPTZ);
     lease_jobs: ["lease/lease_jobs", "lease/lease_jobs_recent"] (INT8, BOOL);
     lease_jobs_any_age: ["lease/lease_jobs", "lease/lease_jobs_any_age"] (INT8, BOOL);
     lease_jobs_enqueued: ["lease/lease_jobs", "lease/lease_jobs_enqueued"] (INT8, BOOL);
@@ -422,7 +434,7 @@ statements! {
     subscription_idle: ["subscription/subscription_idle"] (TEXT_ARRAY, BOOL, INT8);
     subscription_insert: ["subscription/subscription_insert"]
         (TEXT, TEXT_ARRAY, TEXT, TEXT, TEXT, BOOL, TEXT, INT4, JSONB, INT8, INT2, INT4, TEXT, INT4,
-         TEXT, INT4, INT8, JSONB, TEXT);
+         TEXT, INT4, INT8, JSONB, TEXT, INT4);
     subscription_lag: ["subscription/subscription_lag"] (INT8, INT8, INT4_ARRAY);
     subscription_lanes_left: ["subscription/subscription_lanes_left"] (INT4, INT8, INT8);
     subscription_list: ["subscription/subscription_list"] ();
@@ -430,7 +442,7 @@ statements! {
     subscription_reseal: ["subscription/subscription_reseal"] (INT4, JSONB, JSONB);
     subscription_update: ["subscription/subscription_update"]
         (INT4, TEXT_ARRAY, TEXT, TEXT, TEXT, BOOL, TEXT, INT4, JSONB, INT8, INT2, INT4, TEXT, INT4,
-         TEXT, INT4, INT8, JSONB, TEXT);
+         TEXT, INT4, INT8, JSONB, TEXT, INT4);
 
     trail_endpoints: ["trail/trail_endpoints"] (INT8, TIMESTAMPTZ, TIMESTAMPTZ, INT8, INT8);
     trail_jobs: ["trail/trail_jobs"] (INT8_ARRAY, INT8);

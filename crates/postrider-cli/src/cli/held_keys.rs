@@ -18,7 +18,8 @@ use super::output::{Table, short, span, time_or_none};
 const LIST_HELP: &str = "\
 The jobs of a held key wait. A key is `parked` or `blocked` when its first
 delivery failed permanently, `failing` while it backs off from a failing
-receiver, and `paused` when it was paused manually.
+receiver, and `paused` when it was paused manually. The keys of a batched
+subscription share 16 lanes, and a held key holds its whole lane.
 
 Examples:
   postrider keys list
@@ -26,7 +27,8 @@ Examples:
 
 const PAUSE_HELP: &str = "\
 The key's jobs wait until it is released; running jobs finish. A blocked or
-parked key cannot be paused, because it is already held.
+parked key cannot be paused, because it is already held. In a batched
+subscription, this pauses all keys that share the key's lane.
 
 Examples:
   postrider keys pause ledger account:7 --reason 'correcting the balance'
@@ -42,6 +44,7 @@ Examples:
 
 const LIMIT_HELP: &str = "\
 Without --running-max and --rate, resets the key to its subscription's limits.
+The keys of a batched subscription cannot have a rate limit.
 
 Examples:
   postrider keys limit mail --tenant acme --running-max 20
@@ -107,12 +110,15 @@ impl KeyArgs {
         KeyRef { subscription: &self.subscription, tenant: &self.tenant, key: &self.key }
     }
 
-    /// Formats the key for messages.
-    fn label(&self) -> String {
+    /// Formats the key for messages. `shared` names the subscriptions whose keys share lanes.
+    fn label(&self, shared: &[String]) -> String {
         let names = [&self.subscription, &self.tenant, &self.key];
         let names: Vec<&str> =
             names.into_iter().filter(|name| !name.is_empty()).map(String::as_str).collect();
-        names.join(" ")
+        match shared.contains(&self.subscription) {
+            true => names.join(" ") + " and all other keys of its lane",
+            false => names.join(" "),
+        }
     }
 }
 
@@ -127,34 +133,44 @@ struct Changed<'a> {
 
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     let admin = context.admin().await?;
+    let shared = admin.subscriptions_with_shared_lanes().await?;
     match command {
-        Command::List { subscription } => return list(subscription.as_deref(), context).await,
+        Command::List { subscription } => {
+            return list(subscription.as_deref(), &shared, context).await;
+        }
         Command::Pause { key, reason } => {
             admin.pause_key(key.key_ref(), &reason).await?;
-            print_change(&key, "paused", context)?;
+            print_change(&key, "paused", &shared, context)?;
         }
         Command::Release { key, skip } => {
             let release = if skip { Release::Skip } else { Release::Retry };
             let released = admin.release_key(key.key_ref(), release).await?;
-            context.output.print(&released, |released| render_release(&key, released))?;
+            context.output.print(&released, |released| render_release(&key, &shared, released))?;
         }
         Command::Limit { key, running, rate } => {
             admin.limit_key(key.key_ref(), running, rate).await?;
-            print_change(&key, "limited", context)?;
+            print_change(&key, "limited", &shared, context)?;
         }
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn print_change(key: &KeyArgs, result: &'static str, context: &Context) -> Result<(), Failure> {
+fn print_change(
+    key: &KeyArgs,
+    result: &'static str,
+    shared: &[String],
+    context: &Context,
+) -> Result<(), Failure> {
     let KeyArgs { subscription, tenant, key: name } = key;
     let changed = Changed { subscription, tenant, key: name, result };
-    context.output.print(&changed, |changed| format!("{} {}", changed.result, key.label()))?;
+    context
+        .output
+        .print(&changed, |changed| format!("{} {}", changed.result, key.label(shared)))?;
     Ok(())
 }
 
-fn render_release(key: &KeyArgs, released: &KeyReleased) -> String {
-    let mut text = format!("released {}", key.label());
+fn render_release(key: &KeyArgs, shared: &[String], released: &KeyReleased) -> String {
+    let mut text = format!("released {}", key.label(shared));
     if let Some(job) = released.retried {
         text.push_str(&format!("; job {job} will be retried first"));
     }
@@ -164,7 +180,11 @@ fn render_release(key: &KeyArgs, released: &KeyReleased) -> String {
     text
 }
 
-async fn list(subscription: Option<&str>, context: &Context) -> Result<ExitCode, Failure> {
+async fn list(
+    subscription: Option<&str>,
+    shared: &[String],
+    context: &Context,
+) -> Result<ExitCode, Failure> {
     let admin = context.admin().await?;
     let held = admin.held_keys(subscription).await?;
     let urls = admin.held_endpoint_urls(&held).await?;
@@ -199,7 +219,11 @@ async fn list(subscription: Option<&str>, context: &Context) -> Result<ExitCode,
                 key.reason.clone().unwrap_or_default(),
             ]);
         }
-        table.render("no held keys")
+        let mut text = table.render("no held keys");
+        for name in shared.iter().filter(|name| held.iter().any(|key| key.subscription == **name)) {
+            text += &format!("\n{name} is batched: a held key holds all other keys of its lane");
+        }
+        text
     })?;
     Ok(ExitCode::SUCCESS)
 }

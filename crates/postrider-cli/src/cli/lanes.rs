@@ -5,7 +5,7 @@ use postrider::{LaneBy, Lanes, OnFailure};
 use super::output::span;
 
 /// Describes the lanes in one line.
-pub(super) fn describe(lanes: &Lanes) -> String {
+pub(super) fn describe(lanes: &Lanes, is_batched: bool) -> String {
     let mut text = match (lanes.in_order, lanes.by) {
         (Some(on_failure), _) => {
             let then = match on_failure {
@@ -13,7 +13,9 @@ pub(super) fn describe(lanes: &Lanes) -> String {
                 OnFailure::Park => "is parked until released",
                 OnFailure::Skip => "continues",
             };
-            format!("ordered per key; when a delivery fails permanently, its key {then}")
+            let (shared, held) =
+                if is_batched { (" in shared lanes", "lane") } else { ("", "key") };
+            format!("ordered per key{shared}; when a delivery fails permanently, its {held} {then}")
         }
         (None, LaneBy::Subscription) => format!("concurrency limit {}", lanes.running_max),
         (None, by) => {

@@ -27,6 +27,7 @@ does not expand them.
 Examples:
   postrider subscriptions create mail --type order.placed --type 'order.item.*'
   postrider subscriptions create search.index --type 'corpus.**' --coalesce
+  postrider subscriptions create warehouse --type '**' --batch 200
   postrider subscriptions create big --type order.placed --filter '$.data.amount > 1000'
   postrider subscriptions create out --type '**' --sink nats \
     --set url=nats://localhost:4222 --set subject='events.{tenant}.{type}'
@@ -258,6 +259,9 @@ fn notes(info: &SubscriptionInfo) -> Vec<String> {
     if info.declared.coalesce {
         notes.push(format!("{name}: coalesces events with the same subject"));
     }
+    if let Some(events) = info.declared.batch_max() {
+        notes.push(format!("{name}: batches of up to {events} events"));
+    }
     notes.extend(declared_lanes(info));
     if !info.left_out.is_empty() {
         let types = name_list(&info.left_out);
@@ -280,5 +284,6 @@ fn notes(info: &SubscriptionInfo) -> Vec<String> {
 /// Describes the subscription's lanes, if it has any.
 fn declared_lanes(info: &SubscriptionInfo) -> Option<String> {
     let lanes = info.declared.policy.lanes?;
-    Some(format!("{}: {}", info.declared.name, super::lanes::describe(&lanes)))
+    let text = super::lanes::describe(&lanes, info.declared.batch_max().is_some());
+    Some(format!("{}: {text}", info.declared.name))
 }

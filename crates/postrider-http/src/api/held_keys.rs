@@ -74,7 +74,8 @@ impl Key {
 
 /// Pause a key
 ///
-/// Its jobs wait until it is released. Running jobs continue.
+/// Its jobs wait until it is released. Running jobs continue. In a batched subscription, this
+/// pauses all keys that share the key's lane.
 #[utoipa::path(post, path = "/keys/pause", tag = "keys", request_body = Key, responses(
     (status = 204, description = "Paused."),
 ))]

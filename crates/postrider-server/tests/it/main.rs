@@ -9,6 +9,7 @@ mod api_conformance;
 mod attention;
 mod backpressure;
 mod base_path;
+mod batch_setting;
 mod browser;
 mod check;
 mod concurrent_starts;

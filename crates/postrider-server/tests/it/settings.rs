@@ -36,16 +36,18 @@ const ENDPOINTS: Object = Object {
     form: "/endpoints/new",
     without: &[],
 };
-const OBJECTS: [Object; 4] = [
+const SUBSCRIPTIONS: Object = Object {
+    description: &SUBSCRIPTION,
+    section: "subscriptions",
+    shown_in: "subscriptions",
+    command: "subscriptions create",
+    form: "/sinks/sql",
+    without: &["in_order", "batch"],
+};
+const OBJECTS: [Object; 5] = [
     ENDPOINTS,
-    Object {
-        description: &SUBSCRIPTION,
-        section: "subscriptions",
-        shown_in: "subscriptions",
-        command: "subscriptions create",
-        form: "/sinks/sql",
-        without: &["in_order"],
-    },
+    SUBSCRIPTIONS,
+    Object { without: &["coalesce", "by", "running_max", "rate"], ..SUBSCRIPTIONS },
     Object {
         description: &KIND,
         section: "kinds",
@@ -189,8 +191,8 @@ async fn every_setting_round_trips_through_every_surface() {
     run(&served, &["jobs", "declare", "report.build"]).await;
     let function = "create function public.on_order(jsonb) returns void language sql as ''";
     served.program.client.batch_execute(function).await.unwrap();
-    for object in OBJECTS {
-        let prefix = if object.section == "endpoints" { "" } else { object.section };
+    for (index, object) in OBJECTS.iter().enumerate() {
+        let prefix = if object.section == "endpoints" { "" } else { &format!("object{index}-") };
         let ids = [1, 2, 3, 4].map(|number| format!("{prefix}{number}"));
         object.create_by_flags(&served, &ids[0]).await;
         object.create_by_api(&served, &ids[1]).await;

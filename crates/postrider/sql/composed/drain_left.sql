@@ -38,7 +38,7 @@ select
   + (select count(*) from (
       select from "postrider".fanout_failure f where f.seq <= $3 and f.poisoned_at is null limit $5 + 1) f)
     as events,
-  (select count(*) from (
-    select from meant m cross join lateral (
-      select j.id from "postrider".job j where j.subscription_id = m.id and j.id <= $4 limit $5 + 1) j
+  (select least(count(*) + coalesce(sum(j.batch_size - 1), 0), $5 + 1) from (
+    select j.batch_size from meant m cross join lateral (
+      select j.batch_size from "postrider".job j where j.subscription_id = m.id and j.id <= $4 limit $5 + 1) j
     limit $5 + 1) j) as jobs

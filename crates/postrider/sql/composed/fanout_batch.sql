@@ -37,13 +37,13 @@ fact as materialized (
 ), interest as materialized (
   -- Only this batch's types, so that the join stays small however many are declared.
   select r.type, s.id as subscription_id, s.tenant, s.priority, s.coalesces, s.filter,
-    s.paused_at is not null as is_paused,
-    s.coalesces or s.filter is not null or s.lane_by is not null as is_special
+    s.paused_at is not null as is_paused, s.batch_max,
+    s.coalesces or s.filter is not null or s.lane_by is not null or s.batch_max is not null as is_special
   from "postrider".route r
   join "postrider".subscription s on s.id = r.subscription_id
   where r.type = any(array(select type from types)) and s.deleted_at is null
 ),
--- Fan-out, third part, for the common case that no subscription filters, coalesces or has lanes.
+-- Fan-out, third part, for the common case that no subscription filters, coalesces, or has lanes or batches.
 -- Otherwise it raises an error, and the caller retries with the special statement. Job ids are
 -- drawn here, so that the `fanout` row needs no join with the jobs.
 kept as materialized (
@@ -53,7 +53,7 @@ kept as materialized (
   join interest i on i.type = f.type
   where (i.tenant is null or i.tenant = f.tenant)
     and (select "postrider".refuse('PR090', 'subscription',
-      'a subscription filters, coalesces or has lanes: the relay will retry')::text
+      'a subscription filters, coalesces, or has lanes or batches: the relay will retry')::text
       from interest s where s.is_special limit 1) is null
   -- Ids are drawn after the sort. Without it, a hash join would reverse the order of the events.
   order by f.seq
@@ -92,6 +92,7 @@ answer as materialized (
   select t.events, greatest(t.last_seq, h.last_seq) as last_seq, h.held_back,
     (select count(*) from kept k where k.seq = k.leader and k.failure is null) as jobs,
     exists (select from interest i where i.is_special) as has_special,
+    exists (select from interest i where i.batch_max is not null) as has_batched,
     (select jsonb_object_agg(f.subscription_id, left(f.last_error, 200)) from (
       select distinct on (subscription_id) * from failed_filters limit 10) f) as filter_errors,
     case when t.events > 0 and pg_notification_queue_usage() < 0.5

@@ -68,8 +68,8 @@ fact as materialized (
 ), interest as materialized (
   -- Only this batch's types, so that the join stays small however many are declared.
   select r.type, s.id as subscription_id, s.tenant, s.priority, s.coalesces, s.filter,
-    s.paused_at is not null as is_paused,
-    s.coalesces or s.filter is not null or s.lane_by is not null as is_special
+    s.paused_at is not null as is_paused, s.batch_max,
+    s.coalesces or s.filter is not null or s.lane_by is not null or s.batch_max is not null as is_special
   from "postrider".route r
   join "postrider".subscription s on s.id = r.subscription_id
   where r.type = any(array(select type from types)) and s.deleted_at is null
@@ -109,7 +109,7 @@ wanted as materialized (
 -- subscription_pkey.
 laned as materialized (
   select k.*, case when s.lane_on_failure is not null then k.seq end as place,
-    "postrider".lane_of(k.subscription_id, s.lane_by, k.tenant, f.key) as lane_id
+    "postrider".lane_of(k.subscription_id, s.lane_by, k.tenant, f.key, s.batch_max is not null) as lane_id
   from kept k
   join "postrider".subscription s on s.id = k.subscription_id and s.lane_by is not null
   join fact f on f.seq = k.seq
@@ -139,22 +139,26 @@ jobs as (
 failed_filters as (
   insert into "postrider".job_history (id, event_seq, event_occurred_at, finished_at, created_at,
     subscription_id, attempt, extra_attempts, state, origin, priority, tenant, last_error)
-  select k.job_id, k.seq, k.occurred_at, k.at, k.at,
+  select k.job_id, k.seq, k.occurred_at, now() + $3 * interval '1 microsecond', now() + $3 * interval '1 microsecond',
     k.subscription_id, 0, 0, 'discarded', 'fanout', k.priority, k.tenant, k.failure
   from kept k where k.seq = k.leader and k.failure is not null
   returning subscription_id, last_error
 ), recorded as (
   insert into "postrider".fanout (seq, occurred_at, fanned_out_at, routing_version, subscription_ids,
     job_ids, coalesced_into)
-  select t.seq, t.occurred_at, now() + $3 * interval '1 microsecond',
+  select k.seq, min(k.occurred_at), now() + $3 * interval '1 microsecond',
     (select version from "postrider".routing),
     coalesce(array_agg(k.subscription_id) filter (where k.job_id is not null), '{}'),
     coalesce(array_agg(k.job_id) filter (where k.job_id is not null), '{}'),
-    case when bool_or(k.leader <> t.seq)
-         then array_agg(nullif(k.leader, t.seq)) filter (where k.job_id is not null) end
-  from taken t
-  left join kept k on k.seq = t.seq
-  group by t.seq, t.occurred_at
+    case when bool_or(k.leader <> k.seq)
+         then array_agg(nullif(k.leader, k.seq)) filter (where k.job_id is not null) end
+  -- Sorted, because hashing the lists of 1,000 events would spill to disk.
+  from (
+    select k.seq, k.occurred_at, k.job_id, k.leader, k.subscription_id from kept k
+    union all
+    select t.seq, t.occurred_at, null, null, null from taken t
+    order by seq) k
+  group by k.seq
 ),
 -- Fan-out, sixth part, after `recorded`: the summary, kept short because it is sent under locks.
 -- Undeclared types (which a setting permits) raise an error that lists some of them in its hint;
@@ -165,6 +169,7 @@ answer as materialized (
   select t.events, greatest(t.last_seq, h.last_seq) as last_seq, h.held_back,
     (select count(*) from kept k where k.seq = k.leader and k.failure is null) as jobs,
     exists (select from interest i where i.is_special) as has_special,
+    exists (select from interest i where i.batch_max is not null) as has_batched,
     (select jsonb_object_agg(f.subscription_id, left(f.last_error, 200)) from (
       select distinct on (subscription_id) * from failed_filters limit 10) f) as filter_errors,
     case when t.events > 0 and pg_notification_queue_usage() < 0.5

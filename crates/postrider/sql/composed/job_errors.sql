@@ -8,7 +8,7 @@
 -- Searches, each null for any: $11 subject or key, $12 text and $13 JSON in the arguments, $14 text in
 -- the error.
 -- Indexes: the primary keys of job and job_history, backwards, until the page is full; running jobs are
--- those that leases name.
+-- those that leases name. job_batches and job_history_batches, backwards.
 with interest as materialized (
   select s.id from "postrider".subscription s
   where ($6 is null or s.name = $6) and ($7 is null or s.queue = $7)
@@ -57,8 +57,45 @@ with interest as materialized (
     and ($13 is null or h.arguments @> $13::jsonb)
     and ($14 is null or position(lower($14) in lower(h.last_error)) > 0)
   order by h.id desc limit $9
+), batches as not materialized (
+  (select j.id, j.batch, j.state, j.due_at, j.started_at, null::timestamptz as finished_at, j.created_at,
+    j.subscription_id, j.attempt, j.origin, j.priority,
+    (select l.session_id from "postrider".lease l where l.token = j.lease_token) as session_id
+  from "postrider".job j
+  where j.batch_size is not null and j.id < coalesce($2, 9223372036854775807) and j.id > coalesce($10, 0) - 1000
+    and ($3 is null or $3 && '{pending,running}' and j.state::text = any($3))
+    and ($5 is null or (j.attempt > 0) = $5)
+  order by j.id desc)
+  union all
+  (select h.id, h.batch, h.state, null, h.started_at, h.finished_at, h.created_at, h.subscription_id, h.attempt,
+    h.origin, h.priority, h.session_id
+  from "postrider".job_history h
+  where h.batch_size is not null and h.id < coalesce($2, 9223372036854775807) and h.id > coalesce($10, 0) - 1000
+    and h.state = 'completed' and ($3 is null or 'completed' = any($3)) and $4 is null and $5 is null
+  order by h.id desc)
+), batched as (
+  -- The jobs of batches but the first, which is listed above. They are due, and have no arguments or errors.
+  -- Up to 1,000 of them may belong after a job of the next batch.
+  select m.id, m.event_seq, m.event_occurred_at, b.state, b.due_at, b.started_at, b.finished_at, b.created_at,
+    b.subscription_id, b.attempt, b.origin, b.priority, b.session_id
+  from (select * from batches b
+    where ($6 is null and $7 is null) or b.subscription_id = any(array(select id from interest))
+    order by b.id desc) b
+  cross join "postrider".members(b.batch) m
+  where num_nonnulls($12, $13, $14) = 0 and $4 is distinct from 'later'
+    and m.id > b.id and ($2 is null or m.id < $2) and ($10 is null or m.id >= $10)
+    and ($8 is null and $11 is null or exists (select from "postrider".event_at(m.event_seq, m.event_occurred_at) e
+      where ($8 is null or e.tenant = $8) and ($11 is null or e.subject = $11)))
+  order by b.id desc limit $9 + 1000
 ), page as (
-  select * from unfinished union all select * from finished order by id desc limit $9
+  select * from unfinished union all select * from finished
+  union all
+  select b.id, b.event_seq, b.event_occurred_at, b.state, b.due_at, b.started_at, b.finished_at, b.created_at,
+    b.subscription_id, b.attempt, 0, b.origin, b.priority,
+    coalesce((select e.tenant::text from "postrider".event_at(b.event_seq, b.event_occurred_at) e), ''),
+    null, null, null, b.session_id, null, null, null
+  from (select * from batched order by id desc limit $9) b
+  order by id desc limit $9
 )
 -- Second half: the page's 100 largest groups of similar errors, each with its newest job. A pattern
 -- is the error's first line with a line feed for each variable part: a quoted value, an email

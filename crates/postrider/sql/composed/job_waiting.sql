@@ -28,14 +28,14 @@ with live as materialized (
 -- counted through their leases, and only for a queue with a limit. No row for a job that is not
 -- pending.
 busy as materialized (
-  select s.queue, count(*) as jobs
+  select s.queue, sum(coalesce(j.batch_size, 1)) as jobs
   from "postrider".lease l cross join unnest(l.job_ids) u(id)
   cross join lateral (
-    select j.subscription_id from "postrider".job j where j.id = u.id and j.lease_token = l.token limit 1) j
+    select j.subscription_id, j.batch_size from "postrider".job j where j.id = u.id and j.lease_token = l.token limit 1) j
   join "postrider".subscription s on s.id = j.subscription_id
   group by s.queue
 )
-select j.id, now() + $2 * interval '1 microsecond' as now, j.due_at,
+select w.id, now() + $2 * interval '1 microsecond' as now, j.due_at,
   j.attempt > 0 or j.last_error is not null as was_tried, j.unreached_since is not null as is_unreached,
   s.name as subscription, coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   s.queue, s.lane_by, s.deleted_at is not null as is_deleted,
@@ -52,7 +52,8 @@ select j.id, now() + $2 * interval '1 microsecond' as now, j.due_at,
     select h.id from "postrider".job h where h.lane_id = j.lane_id and h.place is not null
     order by h.place, h.id limit 1), j.id) end as head
 from unnest($1::bigint[]) w(id)
-cross join lateral (select * from "postrider".job j where j.id = w.id and j.state = 'pending' limit 1) j
+cross join "postrider".unfinished_row_of(w.id) r(id)
+cross join lateral (select * from "postrider".job j where j.id = r.id and j.state = 'pending' limit 1) j
 join "postrider".subscription s on s.id = j.subscription_id
 left join "postrider".queue q on q.name = s.queue collate "C"
 left join lateral (select * from "postrider".lane l where l.id = j.lane_id limit 1) l on true

@@ -107,7 +107,8 @@ begin
     (select f.seq, f.occurred_at from {schema}.fanout_failure f order by f.seq desc limit 2000000)
     union
     -- Replays and redeliveries must not stop business writes.
-    (select j.event_seq, j.event_occurred_at from {schema}.job j
+    (select unnest(coalesce((j.batch).seqs, array[j.event_seq])),
+       unnest(coalesce((j.batch).times, array[j.event_occurred_at])) from {schema}.job j
      where j.origin = 'fanout' and j.id > coalesce((excused ->> j.subscription_id::text)::bigint, 0)
      order by j.id desc limit 2000000)
   ), described as (

@@ -304,7 +304,7 @@ begin
     return;
   end if;
   if found_kind.lane_by is not null then
-    lane := {schema}.lane_of(found_kind.id, found_kind.lane_by, $7, $8);
+    lane := {schema}.lane_of(found_kind.id, found_kind.lane_by, $7, $8, false);
   end if;
   insert into {schema}.job (id, due_at, created_at, subscription_id, origin, priority, tenant,
       extra_attempts, arguments, key, lane_id, place)

@@ -79,7 +79,7 @@ begin
       coalesce((e.job ->> 'max_attempts')::integer - s.max_attempts, 0) as extra_attempts,
       coalesce(e.job ->> 'tenant', '') as tenant, e.job ->> 'key' as key,
       coalesce(e.job -> 'arguments', '{}') as arguments, s.lane_on_failure is not null as is_ordered,
-      {schema}.lane_of(s.id, s.lane_by, coalesce(e.job ->> 'tenant', ''), e.job ->> 'key') as lane_id
+      {schema}.lane_of(s.id, s.lane_by, coalesce(e.job ->> 'tenant', ''), e.job ->> 'key', false) as lane_id
     from jsonb_array_elements(jobs) with ordinality e(job, place)
     left join lateral (
       select usual.* where usual.name = e.job ->> 'kind'

@@ -30,9 +30,15 @@ create or replace function {schema}.selected_jobs(w jsonb, source text, after bi
 begin
   execute format($query$
     with scanned as materialized (
-      select j.id, j.subscription_id, j.tenant, j.key, j.arguments, j.event_seq, j.event_occurred_at,
+      (select j.id, j.subscription_id, j.tenant, j.key, j.arguments, j.event_seq, j.event_occurred_at,
         %3$s as has_result
-      from %1$s.%2$I j where j.id > $2 order by j.id limit 2000)
+      from %1$s.%2$I j where j.id > $2 and j.batch_size is null order by j.id limit 2000)
+      union all
+      select m.id, j.subscription_id, case m.id when j.id then j.tenant else m.tenant end, null, null,
+        m.event_seq, m.event_occurred_at, false
+      from %1$s.%2$I j cross join %1$s.members(j.batch) m
+      where j.id = any((select %1$s.next_batches(%2$L, $2, 2000))::bigint[]) and m.id > $2
+      order by id limit 2000)
     select (select max(id) from scanned having count(*) = 2000), array(
       select j.id from scanned j where case
         when j.subscription_id in (select id from %1$s.subscription where name = 'webhook.alert')
@@ -126,6 +132,7 @@ begin
     counts := jsonb_build_object('jobs', cardinality(ids), 'cancelled_jobs', cardinality(ids));
     return;
   end if;
+  perform {schema}.split_off(ids, null, false, false);
   held := array(select j.id from {schema}.job j where j.id = any(ids) and j.cancel_requested_at is null
     order by j.id for update skip locked);
   update {schema}.job j set cancel_requested_at = now() where j.id = any(held) and j.state = 'running';
@@ -145,7 +152,9 @@ begin
   counts := jsonb_build_object('cancelled_jobs', cardinality(held));
   select format('job %s, which %s', j.id, case j.state when 'running' then 'is running and was asked to stop'
       else 'an open transaction holds' end)
-    into waits_for from {schema}.job j where j.id = any(ids) order by j.id limit 1;
+    into waits_for from {schema}.job j
+    where j.id = any(ids || array(select {schema}.unfinished_row_of(i) from unnest(ids) i where i <> all(held)))
+    order by j.id limit 1;
   -- A job that has just ended may have created webhook deliveries, so read again.
   if not found and cardinality(held) < cardinality(ids) then
     last := after;
@@ -224,10 +233,13 @@ declare
   ids bigint[];
 begin
   select * into last, ids from {schema}.selected_jobs(w, 'job_history', after);
-  ids := array(select h.id from {schema}.job_history h where h.id = any(ids) and (deletes
-    or h.output is not null or h.arguments <> 'null' or coalesce(h.last_error <> '[erased]', h.state <> 'completed')
-    or h.id in (select a.job_id from {schema}.job_attempt a
-      where a.job_id = any(ids) and (a.error <> '[erased]' or a.report is not null))));
+  -- A job in a batch has nothing to clear.
+  if not deletes then
+    ids := array(select h.id from {schema}.job_history h where h.id = any(ids) and (
+      h.output is not null or h.arguments <> 'null' or coalesce(h.last_error <> '[erased]', h.state <> 'completed')
+      or h.id in (select a.job_id from {schema}.job_attempt a
+        where a.job_id = any(ids) and (a.error <> '[erased]' or a.report is not null))));
+  end if;
   counts := jsonb_build_object('jobs', cardinality(ids));
   if (w -> 'dry_run')::boolean or ids = '{}' then
     return;
@@ -236,6 +248,7 @@ begin
     where (s.id, s.filter_error) in (
       select h.subscription_id, h.last_error from {schema}.job_history h where h.id = any(ids));
   if deletes then
+    perform {schema}.split_off_completed(ids);
     delete from {schema}.unique_key u where u.job_id = any(ids);
     delete from {schema}.job_history h where h.id = any(ids);
     delete from {schema}.job_attempt a where a.job_id = any(ids);

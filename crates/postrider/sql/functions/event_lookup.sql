@@ -53,3 +53,14 @@ create or replace function {schema}.event_at(bigint, timestamptz)
   select * from {schema}.events_of_day(array[$1], $2, $2)
   limit 1
 $$;
+
+-- Returns the events with the given seqs that occurred between two times of one day, whatever their age.
+create or replace function {schema}.events_at(bigint[], timestamptz, timestamptz)
+  returns setof {schema}.event language sql stable as $$
+  select * from {schema}.event e
+  where e.seq = any((select $1)::bigint[]) and e.occurred_at between $2 and $3
+    and e.occurred_at >= {schema}.planning_day(-7) and e.occurred_at < {schema}.planning_day(3)
+  union all
+  select * from {schema}.events_of_day($1, $2, $3)
+  where $2 < {schema}.planning_day(-7) or $2 >= {schema}.planning_day(3)
+$$;

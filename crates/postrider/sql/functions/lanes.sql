@@ -1,13 +1,34 @@
 -- Returns a job's lane id, derived from its subscription and `lane_by` value, or null without
 -- lanes. No lookup is needed, so a job can join a lane that does not exist yet. Keys whose hashes
--- collide (1 in 2^64) share a lane, which breaks no guarantee.
+-- collide (1 in 2^64) share a lane, which breaks no guarantee. The keys of a batched subscription
+-- share 16 lanes.
 create or replace function {schema}.lane_of(
-  subscription_id integer, lane_by text, tenant text, key text) returns bigint
+  subscription_id integer, lane_by text, tenant text, key text, is_batched boolean) returns bigint
   language sql immutable as $$
   select case lane_by
     when 'key' then hashtextextended(coalesce(key, ''), hashtextextended(tenant, subscription_id))
+        & case when is_batched then 15 else -1 end
+      | case when is_batched then subscription_id::bigint << 32 else 0 end
     when 'tenant' then hashtextextended(tenant, subscription_id)
     when 'subscription' then subscription_id end
+$$;
+
+create or replace function {schema}.shares_lanes(subscription_id integer) returns boolean
+  language plpgsql stable cost 1 as $$
+begin
+  return exists (select from {schema}.subscription s where s.id = $1 and s.batch_max is not null and s.lane_by = 'key');
+end
+$$;
+
+-- The same, with a lookup of the subscription. Older programs thereby find shared lanes too.
+create or replace function {schema}.lane_of(
+  subscription_id integer, lane_by text, tenant text, key text) returns bigint
+  language plpgsql stable cost 10 as $$
+declare
+  is_batched boolean := $2 = 'key' and {schema}.shares_lanes($1);
+begin
+  return {schema}.lane_of($1, $2, $3, $4, is_batched);
+end
 $$;
 
 -- Locks a key until the transaction ends, and returns the key. For writers that do not already

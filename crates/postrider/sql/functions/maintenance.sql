@@ -8,7 +8,7 @@ create or replace function {schema}.make_day(parent text, column_name text, name
   returns void language plpgsql as $$
 begin
   execute format('create table %1$s.%2$I (like %1$s.%3$I including defaults including constraints
-      including indexes,
+      including indexes including storage,
       constraint holds_one_day check (%4$I is not null and %4$I >= %5$L and %4$I < %6$L))',
     {schema_literal}, name, parent, column_name, day::timestamptz, (day + 1)::timestamptz);
   if not exists (select from pg_index i where i.indisprimary
@@ -60,11 +60,13 @@ begin
     execute format('lock table only %s.%I in access exclusive mode', {schema_literal}, parent);
   end if;
   execute format('lock table %s in access exclusive mode', net);
+  perform {schema}.keep_batches_whole(true);
   -- Deleting through the parent does not fire `protect_retained`.
   execute format('with moved as (delete from %1$s.%2$I where %3$s returning *)
       insert into %1$s.%4$I select * from moved',
     {schema_literal}, parent, in_range, child);
   get diagnostics rows_moved = row_count;
+  perform {schema}.keep_batches_whole(false);
   if rows_moved > 0 and rows_found = 0 then
     raise lock_not_available using message = 'new rows arrived in the default partition; retry';
   end if;

@@ -138,14 +138,17 @@ begin
   -- The transaction id first, the sequence second: the relay's watermark relies on this order.
   perform pg_current_xact_id();
   with batch as materialized (
-    select e.place::integer, nextval('{schema_in_literal}.event_seq') as seq,
-      clock_timestamp() as occurred_at, (e.event ->> 'id')::uuid as chosen_id,
+    select e.place::integer, e.seq, e.occurred_at, e.chosen_id,
+      coalesce(e.chosen_id, {schema}.event_id(e.occurred_at)) as id,
       e.event ->> 'type' as type, e.event ->> 'subject' as subject, e.event ->> 'key' as key,
       coalesce(e.event ->> 'tenant', '') as tenant,
       case when e.event ->> 'body' is null then coalesce(e.event -> 'data', '{}') end as data,
       decode(e.event ->> 'body', 'hex') as body, e.event ->> 'content_type' as content_type,
       nullif(nullif(e.event -> 'headers', 'null'), '{}') as headers
-    from jsonb_array_elements(events) with ordinality e(event, place)
+    from (
+      select e.*, nextval('{schema_in_literal}.event_seq') as seq, clock_timestamp() as occurred_at,
+        (e.event ->> 'id')::uuid as chosen_id
+      from jsonb_array_elements(events) with ordinality e(event, place)) e
   ), claimed as (
     insert into {schema}.record_key (id, content_hash, seq, occurred_at)
     select b.chosen_id,
@@ -154,9 +157,8 @@ begin
     from batch b where b.chosen_id is not null
     on conflict do nothing
     returning seq
-  ), new as materialized (
-    select b.*, coalesce(b.chosen_id, {schema}.event_id(b.occurred_at)) as id,
-      b.chosen_id is null or b.seq in (select c.seq from claimed c) as is_new
+  ), new as not materialized (
+    select b.*, b.chosen_id is null or b.seq in (select c.seq from claimed c) as is_new
     from batch b
   ), recorded as (
     insert into {schema}.event

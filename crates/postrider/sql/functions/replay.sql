@@ -142,7 +142,7 @@ declare
 begin
   with wanted as materialized (
     select e.*, nextval('{schema_in_literal}.job_id_seq') as job_id,
-      {schema}.lane_of(s.id, s.lane_by, e.tenant, e.key) as lane_id
+      {schema}.lane_of(s.id, s.lane_by, e.tenant, e.key, s.batch_max is not null) as lane_id
     from {schema}.replay_events(r, batch_end, most) e
   ), jobs as (
     insert into {schema}.job (id, event_seq, event_occurred_at, due_at, created_at, subscription_id,

@@ -172,6 +172,11 @@ begin
       return query select 'busy', 0::bigint;
       return;
   end;
+  -- Only single jobs pin events, because older programs delete those that no row names.
+  if {schema}.split_period(lower_bound, upper_bound, 0) then
+    return query select 'more', 0::bigint;
+    return;
+  end if;
   -- Count without holding the lock, so that a day that must stay delays no other session.
   select count(*) into held from {schema}.pinned_events(lower_bound, upper_bound);
   is_much := held > least(pinned_max, 2000);
@@ -211,6 +216,10 @@ begin
     -- Rules change only under the routing lock.
     if {schema}.retained_types(day, at) is distinct from retained then
       raise lock_not_available using message = 'the rules or the day changed during the copy; retry';
+    end if;
+    if {schema}.split_period(lower_bound, upper_bound, last_job) then
+      return query select 'more', held;
+      return;
     end if;
     -- Events that were owed when they were copied may have been fanned out since.
     perform {schema}.copy_fanouts(day,
@@ -291,9 +300,11 @@ begin
     update {schema}.unique_key u set ended_as = h.state from {schema}.job_discarded h
       where h.id = u.job_id and u.kept_until is not null and h.finished_at < (day + 1)::timestamptz;
   end if;
+  perform {schema}.keep_batches_whole(true);
   execute format('delete from %1$s.%2$I n where n.ctid = any(array(
       select o.ctid from %1$s.%2$I o where o.finished_at < $1 limit 10000))',
     {schema_literal}, parent || '_default') using (day + 1)::timestamptz;
+  perform {schema}.keep_batches_whole(false);
   execute format('drop table if exists %s.%I',
     {schema_literal}, parent || '_' || to_char(day, 'YYYYMMDD'));
   return 'dropped';

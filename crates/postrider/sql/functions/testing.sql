@@ -48,7 +48,9 @@ begin
   if span is null or span < interval '0' or span > interval '3650 days' then
     perform {schema}.refuse('PR002', 'span', 'span: must be between zero and ten years');
   end if;
+  perform {schema}.keep_batches_whole(true);
   update {schema}.job set due_at = due_at - span, created_at = created_at - span;
+  perform {schema}.keep_batches_whole(false);
   update {schema}.lane set next_due_at = next_due_at - span, served_at = served_at - span,
     token_at = token_at - span, bucket_full_at = bucket_full_at - span, held_until = held_until - span;
   update {schema}.lane_call set due_at = due_at - span;
@@ -68,11 +70,13 @@ declare
   name text;
 begin
   perform {schema}.require_test_database();
+  perform {schema}.keep_batches_whole(true);
   foreach name in array array['owed', 'fanout_failure', 'fanout', 'endpoint_fanout', 'replay_job', 'replay',
     'job', 'job_history', 'job_attempt', 'lease', 'lane_call', 'lane', 'unique_key', 'record_key',
     'request_key', 'inbox', 'periodic', 'alert', 'event']
   loop
     execute format('delete from %s.%I', {schema_literal}, name);
   end loop;
+  perform {schema}.keep_batches_whole(false);
 end
 $$;

@@ -189,8 +189,8 @@ impl Admin {
     ///
     /// # Errors
     /// [`ErrorKind::NotFound`] when the subscription does not exist or has no lanes;
-    /// [`ErrorKind::Invalid`] for a value out of range, or a concurrency above 1 for an ordered
-    /// key.
+    /// [`ErrorKind::Invalid`] for a value out of range, a concurrency above 1 for an ordered key,
+    /// or a rate limit in a batched subscription.
     pub async fn limit_key(
         &self,
         key: KeyRef<'_>,
@@ -199,10 +199,15 @@ impl Admin {
     ) -> Result<(), Error> {
         let lane = self.lane(key).await?;
         let all = self.store.subscriptions().await?;
-        let is_ordered = all.iter().any(|stored| {
-            let lanes = stored.declared.policy.lanes.as_ref();
-            stored.id == lane.subscription_id && lanes.is_some_and(|lanes| lanes.in_order.is_some())
-        });
+        let stored = all.iter().find(|stored| stored.id == lane.subscription_id);
+        if rate.is_some() && stored.is_some_and(|stored| stored.declared.batch_max().is_some()) {
+            let message = format!(
+                "`{}` is batched, so its jobs start together and cannot have a rate limit",
+                key.subscription
+            );
+            return Err(Error::new(ErrorKind::Invalid, message).with_field("rate"));
+        }
+        let is_ordered = stored.and_then(|stored| stored.declared.policy.lanes?.in_order).is_some();
         if is_ordered && running_max.is_some_and(|max| max > 1) {
             let message = format!(
                 "`{}` is ordered, so the jobs of a key run one at a time",

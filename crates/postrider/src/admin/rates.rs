@@ -46,11 +46,13 @@ fn rates(samples: &[Sample]) -> Vec<Rate> {
                 let increase = u32::try_from(after.checked_sub(before)?).ok()?;
                 (seconds > 0.0).then(|| f64::from(increase) / seconds)
             };
+            let batched =
+                before.batched.zip(after.batched).map_or(0, |(was, is)| (is - was).max(0));
             Rate {
                 at: after.at,
                 recorded_per_s: rate(before.recorded, after.recorded),
                 enqueued_per_s: rate(before.enqueued, after.enqueued),
-                completed_per_s: rate(before.completed, after.completed),
+                completed_per_s: rate(before.completed, after.completed + batched),
                 failed_per_s: rate(before.failed, after.failed),
                 owed: after.owed,
                 owed_age_ms: after.owed_age_ms,
@@ -80,7 +82,8 @@ mod tests {
         let at = OffsetDateTime::UNIX_EPOCH + time::Duration::seconds(second);
         let (owed, owed_age_ms, unfinished) = (3, Some(5), 7);
         let (recorded, enqueued, completed, failed) = (total, total * 2, total * 3, 0);
-        Sample { at, recorded, enqueued, completed, failed, owed, owed_age_ms, unfinished }
+        let batched = Some(total);
+        Sample { at, recorded, enqueued, completed, batched, failed, owed, owed_age_ms, unfinished }
     }
 
     #[test]
@@ -88,7 +91,7 @@ mod tests {
         let found = rates(&[sample(0, 100), sample(10, 150), sample(310, 150)]);
         let recorded: Vec<_> = found.iter().map(|rate| rate.recorded_per_s).collect();
         assert_eq!(recorded, [Some(5.0), Some(0.0)]);
-        assert_eq!(found[0].completed_per_s, Some(15.0));
+        assert_eq!(found[0].completed_per_s, Some(20.0));
         assert_eq!((found[0].owed, found[0].unfinished), (3, 7));
     }
 

@@ -16,7 +16,7 @@ use postrider_core::{EventType, HandlerError, IntoOutcome, Kind, SinkType, Subsc
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
-use super::consume::{Consumer, Delivery, Handler, Job};
+use super::consume::{Batch, Consumer, Delivery, Handler, Job};
 use super::lease::LEASE;
 use super::relay::RelayConfig;
 use crate::model::duration::bounded;
@@ -67,6 +67,7 @@ impl EngineBuilder {
             name: None,
             relay: Some(RelayConfig {
                 batch_max: 200,
+                batched_max: 1_000,
                 sweep: Duration::from_secs(1),
                 uses_sessions: true,
                 attempts_max: 5,
@@ -145,6 +146,54 @@ impl EngineBuilder {
             + 'static,
     {
         self.subscriptions.push((subscription, Handler::in_transaction(handler)));
+        self
+    }
+
+    /// Handles the events of a batched subscription in bulk: each call gets up to
+    /// [`Subscription::batch`] deliveries, takes one slot and has one timeout. No output is stored.
+    ///
+    /// ```no_run
+    /// # fn example(builder: postrider::EngineBuilder) -> Result<(), postrider::Error> {
+    /// use postrider::{Batch, HandlerError, Subscription};
+    /// let search = Subscription::new("search.index", ["product.*"])?.batch(200);
+    /// builder.subscribe_batch(search, async |batch: Batch| {
+    ///     for (index, delivery) in batch.deliveries().iter().enumerate() {
+    ///         if delivery.event.subject.len() > 512 {
+    ///             batch.fail(index, HandlerError::permanent("the subject is too long for an id"));
+    ///         }
+    ///     }
+    /// });
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[must_use]
+    pub fn subscribe_batch<F, Fut>(mut self, subscription: Subscription, handler: F) -> Self
+    where
+        F: Fn(Batch) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output: IntoOutcome> + Send + 'static,
+    {
+        self.subscriptions.push((subscription, Handler::batch(handler)));
+        self
+    }
+
+    /// Handles events in bulk like [`EngineBuilder::subscribe_batch`], in one engine transaction
+    /// that also completes them. Write nothing for a delivery that you fail or snooze.
+    #[must_use]
+    pub fn subscribe_batch_in_transaction<F>(
+        mut self,
+        subscription: Subscription,
+        handler: F,
+    ) -> Self
+    where
+        F: for<'a> Fn(
+                Batch,
+                &'a tokio_postgres::Transaction<'a>,
+            ) -> BoxFuture<'a, Result<(), HandlerError>>
+            + Send
+            + Sync
+            + 'static,
+    {
+        self.subscriptions.push((subscription, Handler::batch_in_transaction(handler)));
         self
     }
 
@@ -287,7 +336,8 @@ impl EngineBuilder {
         self
     }
 
-    /// Sets how many events one fan-out transaction takes at most, 1 to 10,000. Defaults to 200.
+    /// Sets how many events one fan-out transaction takes at most, 1 to 10,000. Defaults to 200,
+    /// or 1,000 while events go to a batched subscription.
     #[must_use]
     pub fn relay_batch(mut self, events: i32) -> Self {
         if !(1..=10_000).contains(&events) {
@@ -295,7 +345,7 @@ impl EngineBuilder {
             self.problem = Some(Error::new(ErrorKind::Configuration, message));
         }
         if let Some(relay) = &mut self.relay {
-            relay.batch_max = events;
+            (relay.batch_max, relay.batched_max) = (events, events);
         }
         self
     }

@@ -8,6 +8,7 @@
 
 #[cfg(feature = "webhook")]
 pub(super) mod alert;
+mod batch;
 mod concurrent;
 mod consumer;
 mod delivery;
@@ -20,11 +21,13 @@ mod sink;
 mod sinks;
 mod sql;
 mod supervisor;
+mod together;
 mod trace;
 mod transaction;
 #[cfg(feature = "webhook")]
 pub(super) mod webhook;
 
+pub use batch::Batch;
 pub(super) use concurrent::Concurrent;
 pub(super) use consumer::Consumer;
 pub use delivery::Delivery;

@@ -49,8 +49,8 @@ const WAKE_LOCK_AGAIN: Duration = Duration::from_millis(50);
 const HELP_EVERY: Duration = Duration::from_millis(50);
 /// How long the relay fans out continuously before it attends to failed events.
 const SCAN_MAX: Duration = Duration::from_secs(1);
-/// A subscription is *special* if it filters, coalesces or has lanes. After meeting one, the relay
-/// uses the special fan-out for this many batches. That statement costs a quarter more, but the
+/// A subscription is *special* if it filters, coalesces, or has lanes or batches. After meeting
+/// one, the relay uses the special fan-out for this many passes. That costs a quarter more, but the
 /// plain statement has to roll back when it meets such a subscription.
 const SPECIAL_FOR: u32 = 20;
 /// The bounds of the backoff after a failed pass.
@@ -62,6 +62,8 @@ const BACKOFF_MAX: Duration = Duration::from_secs(60);
 pub(crate) struct RelayConfig {
     /// The maximum number of events per fan-out transaction.
     pub(crate) batch_max: i32,
+    /// The same while events go to a batched subscription, whose batches it has to fill.
+    pub(crate) batched_max: i32,
     /// How often a sleeping relay scans without being notified.
     pub(crate) sweep: Duration,
     /// Whether `LISTEN` and session locks are available; otherwise the relay only polls.
@@ -96,6 +98,8 @@ pub(crate) struct Relay {
     last_help: Instant,
     /// The number of batches that will still use the special fan-out.
     special_for: u32,
+    /// How many of those will also give batched subscriptions their batches.
+    batched_for: u32,
     /// Whether a notification woke the relay and no pass has run since.
     was_notified: bool,
 }
@@ -127,6 +131,7 @@ impl Relay {
             succeeded: 0,
             last_help,
             special_for: 0,
+            batched_for: 0,
             was_notified: false,
         }
     }
@@ -178,7 +183,7 @@ impl Relay {
                         _ = stop.wait_for(|stop| *stop) => {}
                     }
                     backoff = (backoff * 2).min(BACKOFF_MAX);
-                    self.suspects = self.suspects.max(self.config.batch_max);
+                    self.suspects = self.suspects.max(self.events_max());
                 }
             }
         }
@@ -236,7 +241,7 @@ impl Relay {
             self.watermark.search(&self.store).await?;
             return Ok(1);
         }
-        let claim = self.watermark.claim(self.config.batch_max);
+        let claim = self.watermark.claim(self.events_max());
         let started = Instant::now();
         if std::mem::take(&mut self.was_notified)
             && !claim.is_late
@@ -247,17 +252,18 @@ impl Relay {
         }
         let mut fanned = self.fan_out(claim).await?;
         if fanned.is_special {
-            self.special_for = SPECIAL_FOR;
+            (self.special_for, self.batched_for) = (SPECIAL_FOR, 1);
             fanned = self.fan_out(claim).await?;
         }
         while !fanned.undeclared.is_empty() {
             self.declare_unknown(std::mem::take(&mut fanned.undeclared)).await?;
             fanned = self.fan_out(claim).await?;
         }
-        if fanned.has_special {
-            self.special_for = SPECIAL_FOR;
-        } else if fanned.events > 0 {
-            self.special_for = self.special_for.saturating_sub(1);
+        if fanned.events > 0 {
+            let next =
+                |has_met, left: u32| if has_met { SPECIAL_FOR } else { left.saturating_sub(1) };
+            self.special_for = next(fanned.has_special, self.special_for);
+            self.batched_for = next(fanned.has_batched, self.batched_for);
         }
         self.watermark.passed(claim, &fanned, started.elapsed());
         if fanned.events > 0 {
@@ -296,7 +302,12 @@ impl Relay {
     /// Fans out a batch, and leaves its jobs to the claims.
     async fn fan_out(&self, claim: Claim) -> Result<Fanned, Error> {
         let checkpoint = (self.special_for > 0).then(|| self.watermark.numbers());
-        self.store.fan_out_batch((claim.above, claim.most), checkpoint).await
+        self.store.fan_out_batch((claim.above, claim.most), checkpoint, self.batched_for > 0).await
+    }
+
+    /// The most events that the next pass takes.
+    fn events_max(&self) -> i32 {
+        if self.batched_for > 1 { self.config.batched_max } else { self.config.batch_max }
     }
 
     /// Declares types on first sight, before their events are claimed.

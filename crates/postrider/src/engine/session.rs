@@ -201,8 +201,9 @@ impl Sessions {
                 let limit = config.queues.get(queue).copied().unwrap_or(QUEUE_LIMIT_DEFAULT);
                 Capacity::new(if is_unchecked { 1 } else { limit }, scheduler.queues().of(queue))
             });
-            let (name, consumer) = (&own.subscription.name, Arc::clone(&own.consumer));
-            let taker = Concurrent::new(name, consumer, Arc::clone(capacity), supervision.clone());
+            let (declared, consumer) = (&own.subscription, Arc::clone(&own.consumer));
+            let taker =
+                Concurrent::new(declared, consumer, Arc::clone(capacity), supervision.clone());
             takers.insert(*id, Arc::new(taker));
         }
         let (store, types) = (self.store.clone(), config.sinks.clone());

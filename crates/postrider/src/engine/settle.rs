@@ -1,17 +1,17 @@
 //! From the end of an attempt to the job's next state.
 //!
-//! [`rule`] decides, without a database. A [`Batch`] groups the decisions by statement, and
+//! [`rule`] decides, without a database. [`Decisions`] groups the results by statement, and
 //! [`write()`] stores them, each only under the token of its claim. In an engine the [`Settler`]
 //! does this for all consumers; a pull does it in the client's request.
 
-mod batch;
+mod decisions;
 mod end;
 mod rule;
 mod settler;
 mod unreached;
 mod write;
 
-pub(super) use batch::Batch;
+pub(super) use decisions::Decisions;
 pub(super) use end::{End, Ending, Terms};
 pub(super) use rule::{Outage, not_stored};
 pub(super) use settler::{Finished, Settler, Then};

@@ -8,6 +8,7 @@ use super::FieldKind::{
     Statuses, Subjects, Switch, Text,
 };
 use super::{Description, Field, FieldKind};
+use crate::BATCH_MAX;
 
 /// The settings of a webhook endpoint.
 pub const ENDPOINT: Description = Description { tables: &[OF_ENDPOINT], is_update: false };
@@ -140,6 +141,13 @@ const OF_SUBSCRIPTION: &[Field] = &[
         .flag("--coalesce")
         .default("no")
         .example("yes"),
+    Field::new("batch", "Batch", Number(2, BATCH_MAX as i64))
+        .help(
+            "Store deliveries in batches of up to this many, which costs the database less. In \
+             order, keys then share 16 lanes. Not with unordered lanes or a rate limit.",
+        )
+        .flag("--batch N")
+        .example("100"),
 ];
 
 const OF_KIND: &[Field] = &[Field::new("sink", "Sink", Choice("", &["handler", "pull"]))

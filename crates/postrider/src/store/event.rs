@@ -207,12 +207,8 @@ pub(crate) fn event(row: &Row) -> Result<Event, Error> {
 
 /// Reads an event whose `data` and `body` may come from a separate row.
 pub(super) fn event_with(row: &Row, payload: &Row) -> Result<Event, Error> {
-    let gone = || {
-        Error::new(ErrorKind::Bug, "a job's event has no row in event")
-            .with_hint("its partition was dropped or its row deleted by hand")
-    };
     if row.try_get::<_, Option<Uuid>>("event_id")?.is_none() {
-        return Err(gone());
+        return Err(event_gone());
     }
     let data: Option<Json<Box<RawValue>>> = payload.try_get("data")?;
     let headers: Option<Json<BTreeMap<String, String>>> = row.try_get("headers")?;
@@ -238,4 +234,10 @@ pub(super) fn event_with(row: &Row, payload: &Row) -> Result<Event, Error> {
         payload,
         headers: headers.map(|Json(headers)| headers).unwrap_or_default(),
     })
+}
+
+/// The error of a job whose event cannot be found.
+pub(super) fn event_gone() -> Error {
+    Error::new(ErrorKind::Bug, "a job's event has no row in event")
+        .with_hint("its partition was dropped or its row deleted by hand")
 }

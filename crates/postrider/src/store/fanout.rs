@@ -8,6 +8,7 @@
 //! waited behind it. The others exist for speed:
 //!
 //! * `fanout_batch` raises the relay's rate by about a quarter where no subscription is special.
+//! * `fanout_into_batches` is the only one that puts several jobs into one row.
 //! * `fanout_single` cuts the idle latency by about a third.
 //!
 //! A batch leaves its jobs to the workers' claims. Starting them would make a transaction of
@@ -51,6 +52,8 @@ pub(crate) struct Fanned {
     pub(crate) is_special: bool,
     /// Whether some of the events went to a subscription that filters, coalesces or has lanes.
     pub(crate) has_special: bool,
+    /// Whether some of the events went to a batched subscription, which is special too.
+    pub(crate) has_batched: bool,
 }
 
 /// An object from the id of a subscription to the error of its filter.
@@ -66,15 +69,18 @@ pub(crate) enum Started {
 
 impl Store {
     /// Fans out up to `batch_max` owed events above `bound` in one transaction. Passing the
-    /// watermark's `checkpoint` selects the statement for filters, coalescing and lanes.
+    /// watermark's `checkpoint` selects the statement for filters, coalescing and lanes,
+    /// which `makes_batches` if asked.
     pub(crate) async fn fan_out_batch(
         &self,
         (bound, batch_max): (i64, i32),
         checkpoint: Option<Vec<i64>>,
+        makes_batches: bool,
     ) -> Result<Fanned, Error> {
         let (shift, bounds) =
             (self.clock.shift(), checkpoint.map(|checkpoint| above(bound, checkpoint)));
         let (statement, bound): (_, super::Param<'_>) = match &bounds {
+            Some(bounds) if makes_batches => (&self.statements.fanout_into_batches, bounds),
             Some(bounds) => (&self.statements.fanout_batch_special, bounds),
             None => (&self.statements.fanout_batch, &bound),
         };
@@ -132,6 +138,7 @@ impl Store {
             held_back: row.try_get("held_back")?,
             is_special: false,
             has_special: row.try_get("has_special")?,
+            has_batched: row.try_get("has_batched")?,
         })
     }
 

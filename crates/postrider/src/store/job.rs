@@ -134,7 +134,7 @@ impl Store {
                 Retried::SubscriptionDeleted
             }
             JobState::Discarded | JobState::Cancelled => Retried::EventGone,
-            // Another caller retried the job since the first statement.
+            // The job is in a batch, or another caller retried it since the first statement.
             JobState::Pending => Retried::WasDue,
             state @ (JobState::Running | JobState::Completed) => Retried::Conflict(state),
         })
@@ -148,6 +148,8 @@ impl Store {
     ) -> Result<Option<JobState>, Error> {
         let mut connection = self.connection().await?;
         let transaction = connection.begin().await?;
+        let alone: &[Param<'_>] = &[&vec![id], &None::<&[i64]>, &false];
+        self.query_on(&transaction, &self.statements.batch_split, alone).await?;
         let params: &[Param<'_>] = &[&id, &reason, &self.clock.shift()];
         let rows = self.query_on(&transaction, &self.statements.job_cancel, params).await?;
         let Some(row) = rows.first() else { return Ok(None) };

@@ -67,6 +67,14 @@ impl Store {
             &run_at,
         ];
         let statement = self.bulk_statement(jobs, action, only_counts);
+        match (jobs, action) {
+            // The jobs of a batch are due or completed, so a retry has nothing to change.
+            _ if only_counts || matches!(action, BulkAction::Retry) => {}
+            (Jobs::Unfinished, _) => drop(self.query(&self.statements.bulk_split, params).await?),
+            (Jobs::Finished, _) => {
+                self.query(&self.statements.bulk_split_completed, params).await?;
+            }
+        }
         let rows = match (jobs, action) {
             (Jobs::Finished, BulkAction::Retry) | (Jobs::Unfinished, BulkAction::Cancel)
                 if !only_counts =>

@@ -12,7 +12,7 @@ use uuid::Uuid;
 
 use super::lane::LaneClaim;
 use super::lease::Taken;
-use super::{Call, InLane, Param, Store};
+use super::{Call, InLane, Param, RecentEvents, Store};
 use crate::model::scan_bounds::{Scope, Since};
 use crate::{Error, JobLease};
 
@@ -36,6 +36,10 @@ pub(crate) struct Claimed {
     pub(crate) found: Result<Found, Error>,
     /// The job's own key, such as the endpoint of a webhook delivery.
     pub(crate) key: Option<String>,
+    /// Whether the job may be in a batch.
+    pub(crate) is_batched: bool,
+    /// Whether a batch handler must get the job in a call of its own, as after a failure.
+    pub(crate) runs_alone: bool,
 }
 
 impl Claimed {
@@ -114,6 +118,10 @@ pub(crate) struct ClaimRequest<'a> {
     pub(crate) scope: Scope<'a>,
     /// The maximum number of jobs or, in ordered lanes, of lanes.
     pub(crate) most: usize,
+    /// How many more jobs may come, rather than that a batch is split.
+    pub(crate) surplus: usize,
+    /// Where the events of batches are shared with other claims.
+    pub(crate) recent: Option<&'a RecentEvents>,
     /// The maximum number of jobs from each ordered lane.
     pub(crate) depth: usize,
     /// Jobs return to pending once the payloads before them reach this size.
@@ -130,6 +138,8 @@ impl<'a> ClaimRequest<'a> {
             session,
             scope,
             most,
+            surplus: 0,
+            recent: None,
             depth: 1,
             bytes_max: usize::MAX,
             is_repeated: true,

@@ -30,11 +30,16 @@ impl Store {
             return Ok((0, 0));
         }
         let params: &[Param<'_>] = &[&leases_max, &self.clock.shift(), &lately];
-        let rows = self.query(&self.statements.rescue_jobs, params).await?;
-        let Some(row) = rows.first() else { return Ok((0, 0)) };
-        let tokens: Vec<i64> = row.try_get("tokens")?;
-        self.let_go(&tokens).await?;
-        Ok((tokens.len(), row.try_get("rescued")?))
+        let (mut leases, mut jobs) = (0, 0);
+        loop {
+            let row = self.only_row(&self.statements.rescue_jobs, params).await?;
+            let tokens: Vec<i64> = row.try_get("tokens")?;
+            self.let_go(&tokens).await?;
+            (leases, jobs) = (tokens.len().max(leases), jobs + row.try_get::<_, i64>("rescued")?);
+            if !row.try_get::<_, bool>("has_split")? {
+                return Ok((leases, jobs));
+            }
+        }
     }
 
     /// Frees the lane slots of emptied leases, and deletes the leases.

@@ -3,7 +3,7 @@
 //! A settle changes a job only while the job is held under the given token. A failed settle has
 //! changed nothing and may be repeated.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 
 use serde_json::value::RawValue;
 use tokio_postgres::Row;
@@ -55,6 +55,24 @@ pub(super) struct FailedHead<'a> {
     pub(super) error: &'a str,
 }
 
+/// The lanes of the jobs to settle, and whether any of the jobs may be in a batch.
+pub(crate) type Whereabouts<'a> = (&'a [i64], bool);
+
+/// The ids and tokens of the jobs that leave their batches: first one by one, and then those that
+/// have nothing of their own to store, and so stay together.
+#[derive(Default)]
+struct Splits([(Vec<i64>, Vec<i64>); 2]);
+
+impl Splits {
+    fn of(in_batches: bool, jobs: impl Iterator<Item = (JobLease, bool)>) -> Self {
+        let mut splits = Self::default();
+        for (lease, stays_together) in jobs.take_while(|_| in_batches) {
+            splits.0[usize::from(stays_together)].extend([(lease.job_id, lease.token)]);
+        }
+        splits
+    }
+}
+
 impl Store {
     /// Completes jobs, frees their `lanes`, and deletes the leases in `over` that are now empty.
     /// Returns the ids settled.
@@ -63,20 +81,23 @@ impl Store {
         session: Uuid,
         done: &[(JobLease, Option<Box<RawValue>>)],
         over: &[i64],
-        lanes: &[i64],
+        (lanes, in_batches): Whereabouts<'_>,
     ) -> Result<HashSet<i64>, Error> {
         let ids: Vec<i64> = done.iter().map(|(lease, _)| lease.job_id).collect();
         let tokens: Vec<i64> = done.iter().map(|(lease, _)| lease.token).collect();
         let shift = self.clock.shift();
         let silent: [Param<'_>; 5] = [&ids, &tokens, &session, &shift, &over];
+        let splits =
+            Splits::of(in_batches, done.iter().map(|(job, output)| (*job, output.is_none())));
         if done.iter().all(|(_, output)| output.is_none()) {
-            let rows = self.settle(&self.statements.settle_completed, &silent, lanes, &[]);
-            return settled(rows.await?);
+            return self
+                .settle(&self.statements.settle_completed, &silent, splits, lanes, &[])
+                .await;
         }
         let outputs: Vec<Option<Json<&RawValue>>> =
             done.iter().map(|(_, output)| output.as_deref().map(Json)).collect();
         let params = [&silent[..], &[&outputs]].concat();
-        settled(self.settle(&self.statements.settle_with_output, &params, lanes, &[]).await?)
+        self.settle(&self.statements.settle_with_output, &params, splits, lanes, &[]).await
     }
 
     /// Makes running jobs pending again. Returns the ids settled.
@@ -84,7 +105,7 @@ impl Store {
         &self,
         session: Uuid,
         back: &[PendingAgain],
-        lanes: &[i64],
+        (lanes, in_batches): Whereabouts<'_>,
     ) -> Result<HashSet<i64>, Error> {
         let ids: Vec<i64> = back.iter().map(|job| job.lease.job_id).collect();
         let tokens: Vec<i64> = back.iter().map(|job| job.lease.token).collect();
@@ -104,7 +125,10 @@ impl Store {
             })
         });
         let failed: Vec<FailedHead<'_>> = blocked.collect();
-        settled(self.settle(&self.statements.settle_pending, params, lanes, &failed).await?)
+        let unstarted =
+            back.iter().map(|job| (job.lease, job.outcome == AttemptOutcome::Unstarted));
+        let splits = Splits::of(in_batches, unstarted);
+        self.settle(&self.statements.settle_pending, params, splits, lanes, &failed).await
     }
 
     /// Discards or cancels running jobs. Returns the ids settled.
@@ -112,7 +136,7 @@ impl Store {
         &self,
         session: Uuid,
         ended: &[Ended],
-        lanes: &[i64],
+        (lanes, in_batches): Whereabouts<'_>,
     ) -> Result<HashSet<i64>, Error> {
         let ids: Vec<i64> = ended.iter().map(|job| job.lease.job_id).collect();
         let tokens: Vec<i64> = ended.iter().map(|job| job.lease.token).collect();
@@ -130,20 +154,26 @@ impl Store {
             })
         });
         let failed: Vec<FailedHead<'_>> = parked.collect();
-        settled(self.settle(&self.statements.settle_discarded, params, lanes, &failed).await?)
+        let splits = Splits::of(in_batches, ended.iter().map(|job| (job.lease, false)));
+        self.settle(&self.statements.settle_discarded, params, splits, lanes, &failed).await
     }
 
-    /// Runs a settle statement and frees the slots in `lanes` in the same transaction.
-    pub(super) async fn settle(
+    /// Splits batches, runs a settle statement and frees the slots in `lanes`, in one transaction.
+    async fn settle(
         &self,
         statement: &Statement,
         params: &[Param<'_>],
+        splits: Splits,
         lanes: &[i64],
         failed: &[FailedHead<'_>],
-    ) -> Result<Vec<Row>, Error> {
-        if lanes.is_empty() {
-            return self.query(statement, params).await;
+    ) -> Result<HashSet<i64>, Error> {
+        let splits = splits.0.iter().zip(&[false, true]).filter(|((ids, _), _)| !ids.is_empty());
+        let splits: Vec<[Param<'_>; 3]> =
+            splits.map(|((ids, tokens), together)| [ids as Param<'_>, tokens, together]).collect();
+        if lanes.is_empty() && splits.is_empty() {
+            return settled(&self.query(statement, params).await?);
         }
+        let lanes = Vec::from_iter(BTreeSet::from_iter(lanes));
         let (lock, free) = (&self.statements.lanes_lock, &self.statements.lanes_free);
         let shift = self.clock.shift();
         let failed_lanes: Vec<i64> = failed.iter().map(|head| head.lane).collect();
@@ -151,13 +181,22 @@ impl Store {
         let held: Vec<&str> = failed.iter().map(|head| head.held).collect();
         let errors: Vec<&str> = failed.iter().map(|head| head.error).collect();
         let note: &[Param<'_>] = &[&failed_lanes, &heads, &held, &errors];
-        let (lanes, freed): (&[Param<'_>], &[Param<'_>]) = (&[&lanes], &[&lanes, &shift]);
-        let mut batch = vec![(statement, params), (lock, lanes)];
-        if !failed.is_empty() {
-            batch.push((&self.statements.lanes_fail, note));
+        let (locked, freed): (&[Param<'_>], &[Param<'_>]) = (&[&lanes], &[&lanes, &shift]);
+        let mut all =
+            Vec::from_iter(splits.iter().map(|it| (&self.statements.batch_split, &it[..])));
+        all.push((statement, params));
+        if !lanes.is_empty() {
+            all.push((lock, locked));
+            all.extend((!failed.is_empty()).then_some((&self.statements.lanes_fail, note)));
+            all.push((free, freed));
         }
-        batch.push((free, freed));
-        Ok(self.together(&batch).await?.into_iter().next().unwrap_or_default())
+        let answers = self.together(&all).await?;
+        // The statement names only the first job of each batch.
+        let mut ids = settled(&answers[splits.len()])?;
+        for row in answers[..splits.len()].iter().flatten() {
+            ids.extend(row.try_get::<_, Vec<i64>>("ids")?);
+        }
+        Ok(ids)
     }
 }
 
@@ -168,6 +207,6 @@ fn reports<'a>(
     reports.map(|report| report.map(Json)).collect()
 }
 
-fn settled(rows: Vec<Row>) -> Result<HashSet<i64>, Error> {
+fn settled(rows: &[Row]) -> Result<HashSet<i64>, Error> {
     rows.iter().map(|row| Ok(row.try_get("id")?)).collect()
 }

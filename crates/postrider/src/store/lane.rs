@@ -53,6 +53,8 @@ pub(crate) struct InLane {
     pub(crate) id: i64,
     /// For an ordered lane, the reaction to a permanent failure.
     pub(crate) on_failure: Option<postrider_core::OnFailure>,
+    /// Whether jobs of other keys run in this ordered lane at the same time.
+    pub(crate) is_crowded: bool,
 }
 
 /// Identifies a lane by subscription, tenant and key. Parts that the subscription's `lane_by` does
@@ -242,5 +244,5 @@ impl Store {
 pub(super) fn in_lane(row: &Row) -> Result<InLane, Error> {
     let on_failure: Option<&str> = row.try_get("lane_on_failure")?;
     let on_failure = on_failure.map(str::parse).transpose()?;
-    Ok(InLane { id: row.try_get("lane_id")?, on_failure })
+    Ok(InLane { id: row.try_get("lane_id")?, on_failure, is_crowded: row.try_get("is_crowded")? })
 }

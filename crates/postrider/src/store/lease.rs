@@ -18,11 +18,12 @@ use serde_json::value::RawValue;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 use tokio_postgres::types::{FromSql, Json, Type};
-use uuid::Uuid;
 
 use super::event::event_with;
 use super::job_claim::{AttemptBudget, EnqueuedJob, policy};
-use super::{ClaimPolicy, Claimed, Found, InLane, Param, PendingAgain, Store, micros};
+use super::{
+    ClaimPolicy, ClaimRequest, Claimed, Found, InLane, Param, PendingAgain, Store, micros,
+};
 use crate::model::attempt::AttemptOutcome;
 use crate::sql::Statement;
 use crate::{Error, JobLease};
@@ -35,13 +36,15 @@ const ANSWER_JOBS: usize = 32;
 /// The lease of one claim, with the policy of its subscription.
 #[derive(Debug)]
 pub(crate) struct Taken {
-    token: i64,
-    policy: Arc<ClaimPolicy>,
-    is_in_lanes: bool,
+    pub(super) token: i64,
+    pub(super) policy: Arc<ClaimPolicy>,
+    pub(super) is_in_lanes: bool,
+    /// Whether the jobs may be in batches.
+    is_batched: bool,
     /// Whether the jobs are expected to have arguments, and no events.
     is_kind: bool,
     /// For ordered lanes, the reaction to a permanent failure.
-    on_failure: Option<OnFailure>,
+    pub(super) on_failure: Option<OnFailure>,
     /// Without lanes: the earliest due time at the claim's priority, in any of its subscriptions.
     pub(crate) first_due_at: Option<OffsetDateTime>,
 }
@@ -66,8 +69,16 @@ impl Taken {
         let Some(row) = row else { return Ok(None) };
         let Some(token) = row.try_get("lease_token")? else { return Ok(None) };
         let policy = Arc::new(policy(row)?);
-        let (is_in_lanes, is_kind) = (false, false);
-        Ok(Some(Self { token, policy, is_in_lanes, is_kind, on_failure: None, first_due_at: None }))
+        let (is_in_lanes, is_kind, is_batched) = (false, false, row.try_get("is_batched")?);
+        Ok(Some(Self {
+            token,
+            policy,
+            is_in_lanes,
+            is_batched,
+            is_kind,
+            on_failure: None,
+            first_due_at: None,
+        }))
     }
 }
 
@@ -102,21 +113,23 @@ impl Store {
         Ok(())
     }
 
-    /// Reads the jobs of a claim in execution order, until their payloads reach `bytes_max`. The
-    /// rest return to pending.
+    /// Reads the jobs of a claim in execution order, until their payloads reach the request's
+    /// limit. The rest return to pending.
     pub(crate) async fn read_taken(
         &self,
-        session: Uuid,
         taken: Option<Taken>,
-        bytes_max: usize,
+        request: &ClaimRequest<'_>,
     ) -> Result<Vec<Claimed>, Error> {
         let Some(taken) = taken else { return Ok(Vec::new()) };
+        if taken.is_batched {
+            return self.read_batches(&taken, request).await;
+        }
         let statement = match taken.is_kind {
             true => &self.statements.lease_jobs_enqueued,
             false => &self.statements.lease_jobs,
         };
         let Read { rows, mut large, unread } =
-            self.read_lease(statement, taken.token, false, bytes_max).await?;
+            self.read_lease(statement, taken.token, false, request.bytes_max).await?;
         let (mut jobs, mut left, mut lanes) =
             (Vec::with_capacity(rows.len()), Vec::new(), Vec::new());
         for row in &rows {
@@ -126,7 +139,7 @@ impl Store {
             } else if let Some(mut job) = claimed(row, &taken.policy, &mut large)? {
                 if taken.is_in_lanes {
                     let id = row.try_get("lane_id")?;
-                    job.lane = Some(InLane { id, on_failure: taken.on_failure });
+                    job.lane = Some(InLane { id, on_failure: taken.on_failure, is_crowded: false });
                     job.key = row.try_get("job_key")?;
                 }
                 jobs.push(job);
@@ -134,7 +147,7 @@ impl Store {
         }
         self.add_replay_ids(&mut jobs).await?;
         if !left.is_empty() {
-            self.settle_pending(session, &left, &lanes).await?;
+            self.settle_pending(request.session, &left, (&lanes, false)).await?;
         }
         Ok(jobs)
     }
@@ -179,7 +192,20 @@ impl Store {
                 apart.push(*id);
             }
         }
-        let (mut large, mut at_once) = (HashMap::new(), ANSWER_JOBS);
+        let large = self.read_large(token, &mut apart, bytes_max.saturating_sub(bytes)).await?;
+        let rows = placed.into_iter().map(|(_, row)| row).collect();
+        Ok(Read { rows, large, unread: apart })
+    }
+
+    /// Reads the payloads of the jobs in `apart` until they reach `bytes_max`, and leaves the
+    /// unread jobs there.
+    pub(super) async fn read_large(
+        &self,
+        token: i64,
+        apart: &mut Vec<i64>,
+        bytes_max: usize,
+    ) -> Result<HashMap<i64, Result<Row, Error>>, Error> {
+        let (mut large, mut at_once, mut bytes) = (HashMap::new(), ANSWER_JOBS, 0);
         while !apart.is_empty() && bytes < bytes_max {
             let count = apart.len().min(at_once);
             let params: &[Param<'_>] = &[&token, &&apart[..count], &ANSWER_BYTES];
@@ -204,8 +230,7 @@ impl Store {
                 }
             }
         }
-        let rows = placed.into_iter().map(|(_, row)| row).collect();
-        Ok(Read { rows, large, unread: apart })
+        Ok(large)
     }
 }
 
@@ -246,8 +271,17 @@ fn claimed(
         None if is_apart(row)? => return Ok(None),
         None => found(row, row),
     };
-    Ok(Some(Claimed {
-        lease: JobLease { job_id, token: row.try_get("lease_token")? },
+    claimed_with(row, policy, found).map(Some)
+}
+
+/// Reads all of a job but its payload.
+pub(super) fn claimed_with(
+    row: &Row,
+    policy: &Arc<ClaimPolicy>,
+    found: Result<Found, Error>,
+) -> Result<Claimed, Error> {
+    Ok(Claimed {
+        lease: JobLease { job_id: row.try_get("id")?, token: row.try_get("lease_token")? },
         subscription_id: row.try_get("subscription_id")?,
         attempt: row.try_get("attempt")?,
         budget: AttemptBudget::of(row, policy)?,
@@ -259,7 +293,9 @@ fn claimed(
         lane: None,
         found,
         key: None,
-    }))
+        is_batched: false,
+        runs_alone: true,
+    })
 }
 
 /// Reads a job's payload, which may come from a separate row.
@@ -277,7 +313,7 @@ fn found(row: &Row, payload: &Row) -> Result<Found, Error> {
 }
 
 /// Returns an unread job to pending without changing its position among the due jobs.
-fn as_it_was(row: &Row) -> Result<PendingAgain, Error> {
+pub(super) fn as_it_was(row: &Row) -> Result<PendingAgain, Error> {
     let (due_at, started_at): (OffsetDateTime, OffsetDateTime) =
         (row.try_get("due_at")?, row.try_get("started_at")?);
     let waited = Duration::try_from(started_at - due_at).unwrap_or_default();
@@ -300,9 +336,14 @@ fn is_of_a_value(error: &Error) -> bool {
 
 /// Whether the job's payload must be read separately.
 fn is_apart(row: &Row) -> Result<bool, Error> {
-    let has = |name| row.try_get::<_, Option<Anything>>(name).map(|value| value.is_some());
+    let has = |name| has(row, name);
     if has("data")? || has("body")? || has("arguments")? {
         return Ok(false);
     }
     Ok(has("event_id")? || row.try_get::<_, &str>("origin")? == "enqueue")
+}
+
+/// Whether a column is not null.
+pub(super) fn has(row: &Row, name: &str) -> Result<bool, Error> {
+    Ok(row.try_get::<_, Option<Anything>>(name)?.is_some())
 }

@@ -64,6 +64,8 @@ pub(crate) struct RetryState {
     pub(crate) is_cancelled: bool,
     /// Whether this is an enqueued job that has exceeded its timeout.
     pub(crate) has_timed_out: bool,
+    /// Whether the job is in a batch.
+    pub(crate) is_batched: bool,
 }
 
 impl Store {
@@ -171,7 +173,9 @@ impl Store {
                 let lease = JobLease { job_id: row.try_get("id")?, token: row.try_get("token")? };
                 let is_cancelled = row.try_get("is_cancelled")?;
                 let has_timed_out = row.try_get("has_timed_out")?;
-                let left = RetryState { budget, policy, lane, is_cancelled, has_timed_out };
+                let is_batched = row.try_get("is_batched")?;
+                let left =
+                    RetryState { budget, policy, lane, is_cancelled, has_timed_out, is_batched };
                 Ok(((row.try_get("session_id")?, lease), left))
             })
             .collect()

@@ -38,6 +38,7 @@ impl Store {
                     recorded: row.try_get("recorded")?,
                     enqueued: row.try_get("enqueued")?,
                     completed: row.try_get("completed")?,
+                    batched: row.try_get("batched")?,
                     failed: row.try_get("failed")?,
                     owed: row.try_get("owed")?,
                     owed_age_ms: row.try_get("owed_age_ms")?,

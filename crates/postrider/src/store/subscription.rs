@@ -263,6 +263,7 @@ impl Store {
             &rate.map(|rate| rate.per_ms),
             &settings,
             &custom_sink,
+            &new.batch_max(),
         ];
         let rows = self.query_on(transaction, statement, params).await?;
         match (rows.first(), known) {

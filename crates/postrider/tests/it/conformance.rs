@@ -13,7 +13,7 @@ use postrider::admin::Cancelled;
 use postrider::{Backoff, LaneBy, Lanes, OnFailure, Policy};
 
 use self::consumers::{Consumer, Reply};
-use self::stage::Stage;
+use self::stage::{RUNNING, Setup, Stage};
 use crate::fixture::PATIENCE;
 
 /// Makes a test for each scenario and consumer. Leaving one out without a reason does not compile.
@@ -41,7 +41,8 @@ macro_rules! conformance {
         #[tokio::test(flavor = "multi_thread")]
         $(#[$tier])?
         async fn $test() {
-            super::$scenario(conformance!(@consumer $test)).await;
+            let kind = conformance!(@consumer $test);
+            super::$scenario(super::Setup { kind, is_batched: super::IS_BATCHED }).await;
         }
     };
     (@consumer python) => { Consumer::Python };
@@ -75,6 +76,43 @@ conformance! {
     output: handler python python_async node sink sql webhook pulled_events pulled_jobs;
 }
 
+const IS_BATCHED: bool = false;
+
+/// The same with each job at the end of a batch. Lanes with limits cannot have batches.
+mod batched {
+    use super::*;
+
+    const IS_BATCHED: bool = true;
+
+    macro_rules! of_subscriptions {
+        ($($scenario:ident: $($test:ident)+ $(, but not [$not:ident] because $why:literal)*;)+) => {
+            conformance! {$(
+                $scenario: $($test)+ $(, but not [$not] because $why)*,
+                    but not [webhook pulled_jobs] because "only subscriptions are batched";
+            )+}
+        };
+    }
+
+    of_subscriptions! {
+        backoff: handler python python_async node sink sql pulled_events;
+        timeout: handler python python_async node sink sql,
+            but not [pulled_events] because "a client keeps an event while it extends the lease";
+        snooze: handler python python_async node sink pulled_events,
+            but not [sql] because "a function can only return or raise";
+        cancel: handler python python_async node sql pulled_events,
+            but not [sink] because "its call goes on for the other events";
+        order: handler python python_async node sink sql pulled_events;
+        queue_limit: handler python python_async node sink sql pulled_events;
+        priority: handler python python_async node sink sql pulled_events;
+        pause: handler python python_async node sink sql pulled_events;
+        lost_lease: handler python python_async node sink sql pulled_events;
+        shutdown_drains: handler python python_async node sink sql pulled_events;
+        shutdown_stops: handler python python_async node sink sql,
+            but not [pulled_events] because "an engine does not hold what a client holds";
+        output: handler python python_async node sink sql pulled_events;
+    }
+}
+
 const HOUR: Duration = Duration::from_secs(3600);
 
 /// A policy that retries at once.
@@ -84,7 +122,7 @@ fn eager() -> Policy {
 }
 
 /// A failed job waits for its backoff, however long, until it has no attempt left.
-async fn backoff(consumer: Consumer) {
+async fn backoff(consumer: Setup) {
     let policy =
         Policy { max_attempts: 2, backoff: Backoff::list([HOUR * 48]).unwrap(), ..eager() };
     let mut stage = Stage::new(consumer, policy).await;
@@ -100,7 +138,7 @@ async fn backoff(consumer: Consumer) {
 }
 
 /// An attempt that outlasts the declared timeout is stopped, and counts as a failure.
-async fn timeout(consumer: Consumer) {
+async fn timeout(consumer: Setup) {
     let stage = Stage::new(consumer, Policy { max_attempts: 1, timeout_ms: 2000, ..eager() }).await;
     let job = stage.add("a").await;
     stage.wait_job(job, "discarded after 1").await;
@@ -110,7 +148,7 @@ async fn timeout(consumer: Consumer) {
 }
 
 /// A snooze postpones a job and uses no attempt, not even the last.
-async fn snooze(consumer: Consumer) {
+async fn snooze(consumer: Setup) {
     let mut stage = Stage::new(consumer, Policy { max_attempts: 1, ..eager() }).await;
     let job = stage.add("a").await;
     stage.next().await.reply(Reply::Snooze(HOUR * 3));
@@ -120,7 +158,7 @@ async fn snooze(consumer: Consumer) {
 }
 
 /// Cancelling a running job stops its consumer, and the job is not retried.
-async fn cancel(consumer: Consumer) {
+async fn cancel(consumer: Setup) {
     let mut stage = Stage::new(consumer, eager()).await;
     let job = stage.add("a").await;
     let mut run = stage.next().await;
@@ -131,7 +169,7 @@ async fn cancel(consumer: Consumer) {
 }
 
 /// The jobs of a key run one at a time and in order, also across a retry.
-async fn order(consumer: Consumer) {
+async fn order(consumer: Setup) {
     let lanes = Some(Lanes::in_order(OnFailure::Park));
     let mut stage = Stage::new(consumer, Policy { lanes, ..eager() }).await;
     stage.add_together(&["a", "b", "c"], "").await;
@@ -147,33 +185,35 @@ async fn order(consumer: Consumer) {
 }
 
 /// A lane runs as many jobs as its limit, and no more.
-async fn lane_limit(consumer: Consumer) {
+async fn lane_limit(consumer: Setup) {
     let lanes = Some(Lanes::by(LaneBy::Key, 2));
     keeps_to_two(Stage::new(consumer, Policy { lanes, ..eager() }).await).await;
 }
 
 /// A queue runs as many jobs as its limit, and no more.
-async fn queue_limit(consumer: Consumer) {
+async fn queue_limit(consumer: Setup) {
     let stage = Stage::new(consumer, eager()).await;
     stage.limit_queue(2).await;
     keeps_to_two(stage).await;
 }
 
 async fn keeps_to_two(mut stage: Stage) {
-    let running = "select count(*) from postrider.job where state = 'running'";
     stage.add_together(&["a", "b", "c", "d", "e"], "").await;
-    stage.fixture.wait_count(running, 2).await;
+    // The other jobs of a batch take slots too.
+    if !stage.is_batched {
+        stage.fixture.wait_count(RUNNING, 2).await;
+    }
     for _ in 0..5 {
         let run = stage.next().await;
         stage.pass_a_round().await;
-        assert!(stage.fixture.count(running).await <= 2);
+        assert!(stage.fixture.count(RUNNING).await <= 2);
         run.reply(Reply::Done);
     }
     stage.fixture.wait_finished().await;
 }
 
 /// An urgent job overtakes older ones.
-async fn priority(consumer: Consumer) {
+async fn priority(consumer: Setup) {
     let mut stage = Stage::new(consumer, eager()).await;
     stage.limit_queue(1).await;
     stage.add_together(&["a", "b", "urgent"], "urgent").await;
@@ -181,9 +221,9 @@ async fn priority(consumer: Consumer) {
 }
 
 /// No job starts while its subscription or its queue is paused.
-async fn pause(consumer: Consumer) {
+async fn pause(consumer: Setup) {
     let mut stage = Stage::new(consumer, eager()).await;
-    let (admin, name, queue) = (stage.admin.clone(), consumer.name(), consumer.queue());
+    let (admin, name, queue) = (stage.admin.clone(), consumer.kind.name(), consumer.kind.queue());
     admin.pause_subscription(name).await.unwrap();
     stage.add("a").await;
     stage.assert_nothing_starts().await;
@@ -196,7 +236,7 @@ async fn pause(consumer: Consumer) {
 }
 
 /// A job whose session has ended runs again, and the late result of its first run changes nothing.
-async fn lost_lease(consumer: Consumer) {
+async fn lost_lease(consumer: Setup) {
     let mut stage = Stage::new(consumer, eager()).await;
     let job = stage.add("a").await;
     let first = stage.next().await;
@@ -204,7 +244,10 @@ async fn lost_lease(consumer: Consumer) {
         where id in (select session_id from postrider.lease)";
     stage.fixture.sql(end).await;
     stage.engine().maintain().await.unwrap();
-    stage.fixture.wait_count("select count(*) from postrider.job_attempt", 1).await;
+    stage
+        .fixture
+        .wait_count(&format!("select count(*) from postrider.job_attempt where job_id = {job}"), 1)
+        .await;
     first.reply(Reply::Done);
     let second = stage.next().await;
     assert!(stage.job(job).await.starts_with("running"));
@@ -214,7 +257,7 @@ async fn lost_lease(consumer: Consumer) {
 }
 
 /// A job that finishes during a shutdown counts as done.
-async fn shutdown_drains(consumer: Consumer) {
+async fn shutdown_drains(consumer: Setup) {
     let mut stage = Stage::draining_for(consumer, eager(), PATIENCE).await;
     let job = stage.add("a").await;
     let run = stage.next().await;
@@ -225,7 +268,7 @@ async fn shutdown_drains(consumer: Consumer) {
 }
 
 /// A job that outlasts the drain is stopped, and is due again without having used an attempt.
-async fn shutdown_stops(consumer: Consumer) {
+async fn shutdown_stops(consumer: Setup) {
     let mut stage = Stage::draining_for(consumer, eager(), Duration::ZERO).await;
     let job = stage.add("a").await;
     let mut run = stage.next().await;
@@ -237,7 +280,7 @@ async fn shutdown_stops(consumer: Consumer) {
 }
 
 /// What a consumer returns is kept with the job.
-async fn output(consumer: Consumer) {
+async fn output(consumer: Setup) {
     let mut stage = Stage::new(consumer, eager()).await;
     let job = stage.add("a").await;
     stage.next().await.reply(Reply::Done);

@@ -11,6 +11,7 @@ mod alerts;
 mod attention;
 mod awaiting;
 mod backpressure;
+mod batches;
 mod broken_text;
 mod bulk;
 mod claims;

@@ -28,12 +28,19 @@ const ALL: &str = r#"
     order by 1"#;
 
 /// Privileges that no plan shows a need for.
-const BESIDE: [&str; 13] = [
+const BESIDE: [&str; 18] = [
     // For the version check, for handlers that settle in their transaction, and for a default.
     "select on table \"postrider\".migration",
     "select on table \"postrider\".function_set",
     "execute on function \"postrider\".complete(job_id bigint, token bigint, output jsonb)",
     "usage on sequence \"postrider\".job_id_seq",
+    "execute on function \"postrider\".complete_many(job_ids bigint[], token bigint)",
+    // Used inside the functions for batches and lanes, which run with the caller's privileges.
+    "execute on function \"postrider\".shares_lanes(subscription_id integer)",
+    "execute on function \"postrider\".split_batch(b postrider.job, chosen bigint[], size integer)",
+    "execute on function \"postrider\".batch_parts(postrider.job_batch, chosen bigint[], \
+     size integer)",
+    "execute on function \"postrider\".key_hashes(postrider.job_batch)",
     // For older programs.
     "execute on function \"postrider\".drop_event_day(day date, pinned_max integer)",
     // Used inside the replay functions, which run with the caller's privileges.

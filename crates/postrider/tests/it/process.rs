@@ -26,6 +26,7 @@ async fn part() {
     let database = Database::new(&std::env::var(URL).unwrap()).unwrap().pool_size(8);
     match part.as_str() {
         "aborts" => aborts(database).await,
+        "aborts in a batch" => aborts_in_a_batch(database).await,
         "aborts in order" => aborts_in_order(database).await,
         "keeps to a rate" => keeps_to_a_rate(database).await,
         "never finishes" => never_finishes(database).await,
@@ -79,6 +80,17 @@ async fn aborts(database: Database) {
         .subscribe(eager("deadly", &["a.b"], 3), deadly)
         .subscribe(eager("other", &["a.c"], 3), async |_: Delivery| ());
     take_over(&database, engine).await;
+}
+
+/// The same for a batched subscription, one event at a time.
+async fn aborts_in_a_batch(database: Database) {
+    let deadly = async |delivery: Delivery| {
+        if delivery.event.subject == "deadly1" {
+            std::process::abort();
+        }
+    };
+    let engine = relay(&database).queue("default", 1);
+    take_over(&database, engine.subscribe(eager("s", &["a.b"], 1).batch(20), deadly)).await;
 }
 
 /// The same for a subscription in order.

@@ -239,7 +239,7 @@ async fn a_role_that_may_only_record_can_do_nothing_else() {
           where relnamespace = 'postrider'::regnamespace and relkind = 'S'
         union all
         select format('select postrider.%I(%s)', proname, (
-            select string_agg(format('null::%s', format_type(a, null)),
+            select string_agg(format('(select null::%s)', format_type(a, null)),
               ', ') from unnest(proargtypes) a))
           from pg_proc where pronamespace = 'postrider'::regnamespace
             and proname not in ('record', 'record_many')";

@@ -2,6 +2,12 @@
 
 /// What `schema.rs` runs beside the rest: table, rule, SQL.
 pub(crate) const OF_LANES: &[(&str, &str, &str)] = &[
+    ("subscription", "batch_is_bounded", "update postrider.subscription set batch_max = 1001"),
+    (
+        "subscription",
+        "batches_are_of_events_without_limits",
+        "update postrider.subscription set batch_max = 2, lane_by = 'key', lane_running_max = 1",
+    ),
     (
         "subscription",
         "lane_by_is_known",

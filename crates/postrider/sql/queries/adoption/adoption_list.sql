@@ -24,7 +24,11 @@ with oldest as materialized (
   limit 20000
 ), fanned_out as materialized (
   select s.seq, f.job_ids from sampled s cross join lateral (
-    select f.job_ids from {schema}.fanout f where f.seq = s.seq and f.occurred_at = s.occurred_at limit 1) f
+    select array(
+      select case when u.of in (select k.id from {schema}.subscription k where k.batch_max is not null)
+        then {schema}.row_of(u.id) else u.id end
+      from unnest(f.subscription_ids, f.job_ids) u(of, id)) as job_ids
+    from {schema}.fanout f where f.seq = s.seq and f.occurred_at = s.occurred_at limit 1) f
 ), jobs as (
   -- The job of `webhook.fanout` only passes the event on, so its completion delivers nothing.
   select f.seq, j.* from fanned_out f cross join lateral (
@@ -38,7 +42,7 @@ with oldest as materialized (
   -- The newest delivery counts, since a redelivery may have made up for an earlier one.
   select d.seq, j.state, j.last_error from addressed d cross join lateral (
     select j.id, j.state, j.last_error from {schema}.subscription k
-    join {schema}.job j on j.lane_id = {schema}.lane_of(k.id, k.lane_by, d.tenant, d.key)
+    join {schema}.job j on j.lane_id = {schema}.lane_of(k.id, k.lane_by, d.tenant, d.key, false)
       and j.event_seq = d.seq and j.key = d.key
     where k.name = 'webhook.delivery' and k.deleted_at is null
     union all

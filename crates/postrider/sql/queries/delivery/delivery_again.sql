@@ -11,7 +11,7 @@ with stage as materialized (
   -- As in a replay, live deliveries go first.
   select d.id, n.tenant, n.subject_patterns, n.filter,
     case when $10 is null then 4 else d.priority end as priority,
-    {schema}.lane_of(d.id, d.lane_by, n.tenant, n.id::text) as lane_id,
+    {schema}.lane_of(d.id, d.lane_by, n.tenant, n.id::text, false) as lane_id,
     array(select m.type from {schema}.endpoint_glob g
       join {schema}.endpoint_type m on m.glob = g.glob
       join {schema}.event_type t on t.type = m.type and t.exposure = 'external'

@@ -3,7 +3,7 @@
 -- Indexes: job_of_endpoint, job_history_of_endpoint, lane_pkey, job_pkey. One row per state.
 -- The limits are subqueries: a planner that expects fewer rows than a known limit reads and sorts them all.
 with stage as materialized (
-  select d.id, {schema}.lane_of(d.id, d.lane_by, $2, $1::text) as lane_id from {schema}.subscription d
+  select d.id, {schema}.lane_of(d.id, d.lane_by, $2, $1::text, false) as lane_id from {schema}.subscription d
   where d.name = 'webhook.delivery' and d.deleted_at is null
 )
 select 'pending' as state, count(*) filter (where j.state = 'pending') as counted, count(*) = $3 as is_cut

@@ -18,7 +18,7 @@ left join lateral (
   select w.id, w.state from (
     select j.id, j.state::text as state from {schema}.job j
     where j.event_seq = e.seq and j.key = n.id::text and j.lane_id = (
-      select {schema}.lane_of(s.id, s.lane_by, e.tenant, n.id::text) from stage s)
+      select {schema}.lane_of(s.id, s.lane_by, e.tenant, n.id::text, false) from stage s)
     union all
     select h.id, h.state::text from {schema}.job_history h
     where h.key = n.id::text and h.event_seq = e.seq and h.subscription_id = (select id from stage)) w

@@ -3,7 +3,7 @@
 -- microseconds, $7 only these events, or null.
 -- Indexes: job_of_endpoint, job_history_of_endpoint, job_attempt_of_job, event_is_one.
 with stage as materialized (
-  select d.id, {schema}.lane_of(d.id, d.lane_by, $2, $1::text) as lane_id from {schema}.subscription d
+  select d.id, {schema}.lane_of(d.id, d.lane_by, $2, $1::text, false) as lane_id from {schema}.subscription d
   where d.name = 'webhook.delivery' and d.deleted_at is null
 ), page as (
   (select j.id, j.event_seq, j.event_occurred_at, j.state, j.origin, j.attempt, j.due_at, j.started_at,

@@ -3,7 +3,7 @@
 -- Indexes: job_of_endpoint, job_history_of_endpoint, event_is_one.
 -- Always one row: the events, and the last event scanned if the limit was reached.
 with stage as materialized (
-  select d.id, {schema}.lane_of(d.id, d.lane_by, $2, $1::text) as lane_id from {schema}.subscription d
+  select d.id, {schema}.lane_of(d.id, d.lane_by, $2, $1::text, false) as lane_id from {schema}.subscription d
   where d.name = 'webhook.delivery' and d.deleted_at is null
 ), scanned as materialized (
   (select j.event_seq, j.event_occurred_at from {schema}.job j

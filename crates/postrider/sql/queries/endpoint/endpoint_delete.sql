@@ -10,6 +10,6 @@ with gone as (
     held = null, held_reason = null, held_until = null, held_at = null, held_job_id = null,
     next_due_at = now() + $3 * interval '1 microsecond', version = l.version + 1
   from gone g join {schema}.subscription s on s.name = 'webhook.delivery' and s.deleted_at is null
-  where l.id = {schema}.lane_of(s.id, s.lane_by, g.tenant, g.id::text)
+  where l.id = {schema}.lane_of(s.id, s.lane_by, g.tenant, g.id::text, false)
 )
 select g.id from gone g

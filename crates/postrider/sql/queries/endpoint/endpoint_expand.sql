@@ -56,7 +56,7 @@ with moment as materialized (
       from {schema}.event_at(w.event_seq, w.event_occurred_at) e) end as failure
   from found w where w.place <= $2
 ), delivery as materialized (
-  select w.*, {schema}.lane_of(s.delivery_id, s.lane_by, w.tenant, w.endpoint_id::text) as lane_id
+  select w.*, {schema}.lane_of(s.delivery_id, s.lane_by, w.tenant, w.endpoint_id::text, false) as lane_id
   from wanted w cross join stage s
   where w.failure is distinct from 'no'
 ), jobs as (

@@ -6,7 +6,7 @@ select n.failures, w.waiting,
 from {schema}.endpoint n
 left join {schema}.subscription s on s.name = 'webhook.delivery' and s.deleted_at is null
 left join {schema}.queue q on q.name = s.queue collate "C"
-cross join lateral (select {schema}.lane_of(s.id, s.lane_by, n.tenant, n.id::text) as id offset 0) own
+cross join lateral (select {schema}.lane_of(s.id, s.lane_by, n.tenant, n.id::text, false) as id offset 0) own
 left join lateral (select * from {schema}.lane l where l.id = own.id limit 1) l on true
 cross join lateral (
   select count(*) as waiting, min(j.due_at) as due_at

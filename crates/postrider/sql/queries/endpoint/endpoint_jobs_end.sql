@@ -2,7 +2,7 @@
 -- $1 endpoint, $2 its tenant, $3 reason, $4 maximum jobs, $5 clock shift in microseconds.
 -- Index: job_due_in_lane. Always one row: the number discarded.
 with stage as materialized (
-  select d.id, {schema}.lane_of(d.id, d.lane_by, $2, $1::text) as lane_id from {schema}.subscription d
+  select d.id, {schema}.lane_of(d.id, d.lane_by, $2, $1::text, false) as lane_id from {schema}.subscription d
   where d.name = 'webhook.delivery' and d.deleted_at is null
 ), doomed as materialized (
   select j.id from {schema}.job j

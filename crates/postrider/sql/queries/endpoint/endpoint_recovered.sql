@@ -9,7 +9,7 @@ where n.id = $1 and n.failing_since is not null
     select from {schema}.subscription s
     cross join lateral (
       select * from {schema}.lane l
-      where l.id = {schema}.lane_of(s.id, s.lane_by, n.tenant, n.id::text) limit 1) l
+      where l.id = {schema}.lane_of(s.id, s.lane_by, n.tenant, n.id::text, false) limit 1) l
     where s.id = $2 and l.held = 'failing' and l.held_reason like '% with Retry-After'
       and l.held_until > now() + $3 * interval '1 microsecond')
 returning n.id, n.tenant, false as is_failing, n.running_max, n.rate_jobs, n.rate_per_ms,

@@ -4,7 +4,7 @@
 with later as materialized (
   select j.id from generate_series(1, 4) p(priority) cross join lateral (
     select j.id from {schema}.job j
-    where j.lane_id = (select {schema}.lane_of(s.id, s.lane_by, $2, $3) from {schema}.subscription s where s.id = $1)
+    where j.lane_id = (select {schema}.lane_of(s.id, s.lane_by, $2, $3, false) from {schema}.subscription s where s.id = $1)
       and j.place is null and j.priority = p.priority and j.due_at > now() + $4 * interval '1 microsecond'
     order by j.due_at, j.id limit $5) j
   where (select true from {schema}.job_attempt a where a.job_id = j.id limit 1)

@@ -7,7 +7,8 @@ from {schema}.fanout f
 cross join lateral unnest(f.subscription_ids, f.job_ids, f.coalesced_into)
   u(subscription_id, job_id, coalesced_seq)
 join {schema}.subscription s on s.id = u.subscription_id
-left join {schema}.job j on j.id = u.job_id
-left join {schema}.job_history h on h.id = u.job_id
+cross join {schema}.row_of(u.job_id) r(id)
+left join {schema}.job j on j.id = r.id
+left join {schema}.job_history h on h.id = r.id
 where f.seq = $1 and f.occurred_at = $2
 order by s.name

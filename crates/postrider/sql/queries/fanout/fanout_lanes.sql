@@ -3,7 +3,7 @@
 -- subscription_pkey.
 laned as materialized (
   select k.*, case when s.lane_on_failure is not null then k.seq end as place,
-    {schema}.lane_of(k.subscription_id, s.lane_by, k.tenant, f.key) as lane_id
+    {schema}.lane_of(k.subscription_id, s.lane_by, k.tenant, f.key, s.batch_max is not null) as lane_id
   from kept k
   join {schema}.subscription s on s.id = k.subscription_id and s.lane_by is not null
   join fact f on f.seq = k.seq

@@ -2,18 +2,19 @@
 -- by priority, then by due time. A replayed head ranks last. The worker repeats this for each queue
 -- with free slots.
 -- $1 session, $2 subscriptions that the process handles, $3 maximum jobs, $4 clock shift in
--- microseconds, $5 scan bound per priority.
+-- microseconds, $5 scan bound per priority. One batch may exceed the maximum.
 -- Index: job_next, one probe per subscription and priority, then a range. Both start at $5, to skip
 -- entries of finished jobs that an old snapshot keeps from being vacuumed.
 -- One row: the lease, whose jobs `lease_jobs` reads after the commit, the subscription's policy, and
 -- the earliest due time of any head with the same priority.
 -- No row: nothing is due, or the session has ended.
 with pick as materialized (
-  select s.id, p.priority, head.due_at, min(head.due_at) over (partition by p.priority) as first_due_at
+  select s.id, p.priority, head.due_at, min(head.due_at) over (partition by p.priority) as first_due_at,
+    coalesce(s.batch_max, head.batch_size) is not null as is_batched
   from {schema}.subscription s
   cross join generate_series(1, 4) p(priority)
   cross join lateral (
-    select j.due_at, j.origin = 'replay' and j.attempt = 0 as is_replayed from {schema}.job j
+    select j.due_at, j.batch_size, j.origin = 'replay' and j.attempt = 0 as is_replayed from {schema}.job j
     where j.subscription_id = s.id and j.priority = p.priority and j.state = 'pending'
       and j.due_at >= $5[p.priority] and j.due_at <= now() + $4 * interval '1 microsecond'
     order by j.due_at, j.id limit 1) head
@@ -34,11 +35,13 @@ with pick as materialized (
     -- In this snapshot, no pending job is due before the head.
     and j.due_at >= (select due_at from pick)
   order by j.due_at, j.id
-  limit $3
+  limit (select case when p.is_batched
+    then {schema}.rows_to_claim(p.id, p.priority, p.due_at, now() + $4 * interval '1 microsecond', $3) else $3 end from pick p)
   for no key update skip locked
 ), leased as (
   insert into {schema}.lease (session_id, job_ids, claimed_at)
-  select $1, array_agg(c.id), now() from claimed c having count(*) > 0
+  select $1, case when (select is_batched from pick) then {schema}.claimed_jobs(array_agg(c.id)) else array_agg(c.id) end, now()
+  from claimed c having count(*) > 0
   returning token
 ), running as (
   update {schema}.job j
@@ -50,5 +53,5 @@ with pick as materialized (
   where j.ctid = any(array(select place from claimed))
 )
 select l.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms, s.source = 'enqueue' as is_kind,
-  (select first_due_at from pick) as first_due_at
-from leased l join {schema}.subscription s on s.id = (select id from pick)
+  p.first_due_at, p.is_batched
+from leased l, pick p, {schema}.subscription s where s.id = (select id from pick)

@@ -14,7 +14,7 @@ with lost as materialized (
   set state = 'pending', lease_token = null, started_at = null, cancel_requested_at = null,
     due_at = now() + $3 * interval '1 microsecond', attempt = j.attempt - 1
   where j.id = any(array(select id from held where not is_cancelled))
-  returning j.id
+  returning coalesce(j.batch_size, 1) as jobs
 ), gone as (
   delete from {schema}.job j where j.id = any(array(select id from held where is_cancelled))
   returning j.*
@@ -28,4 +28,4 @@ with lost as materialized (
   from gone g
 )
 select array(select token from lost) as tokens,
-  (select count(*) from back) as jobs
+  (select coalesce(sum(jobs), 0) from back) as jobs, {schema}.keep_batches_whole(true)

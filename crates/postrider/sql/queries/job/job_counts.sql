@@ -14,9 +14,9 @@ with interest as materialized (
     order by j.due_at, j.id limit $5) j
   limit $5
 )
-select 'pending' as state, count(*) as jobs, false as is_cut from (
-  select from interest s cross join generate_series(1, 4) p(priority) cross join lateral (
-    select from {schema}.job j
+select 'pending' as state, least(count(*) + coalesce(sum(j.batch_size - 1), 0), $4 + 1) as jobs, false as is_cut from (
+  select j.batch_size from interest s cross join generate_series(1, 4) p(priority) cross join lateral (
+    select j.batch_size from {schema}.job j
     where j.subscription_id = s.id and j.priority = p.priority and j.state = 'pending'
       and j.due_at <= now() + $1 * interval '1 microsecond'
     order by j.due_at desc, j.id desc limit $4 + 1) j
@@ -26,13 +26,15 @@ select 'scheduled', count(*) filter (where not was_tried), count(*) = $5 from la
 union all
 select 'retryable', count(*) filter (where was_tried), count(*) = $5 from later
 union all
-select 'running', count(*) filter (where j.subscription_id in (select id from interest)), count(*) = $5 from (
-  select j.subscription_id from {schema}.lease l cross join unnest(l.job_ids) u(id) cross join lateral (
-    select j.subscription_id from {schema}.job j where j.id = u.id and j.lease_token = l.token limit 1) j
+select 'running', coalesce(sum(j.jobs) filter (where j.subscription_id in (select id from interest)), 0), count(*) = $5 from (
+  select j.* from {schema}.lease l cross join unnest(l.job_ids) u(id) cross join lateral (
+    select j.subscription_id, coalesce(j.batch_size, 1) as jobs from {schema}.job j
+    where j.id = u.id and j.lease_token = l.token limit 1) j
   limit $5) j
 union all
-select 'completed', count(*) filter (where h.subscription_id in (select id from interest)), count(*) = $5 from (
-  select h.subscription_id from {schema}.job_history h where h.state = 'completed' order by h.id desc limit $5) h
+select 'completed', coalesce(sum(h.jobs) filter (where h.subscription_id in (select id from interest)), 0), count(*) = $5 from (
+  select h.subscription_id, coalesce(h.batch_size, 1) as jobs from {schema}.job_history h
+  where h.state = 'completed' order by h.id desc limit $5) h
 union all
 select 'discarded', count(*), false from (
   select from interest s cross join lateral (

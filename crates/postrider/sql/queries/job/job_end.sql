@@ -2,6 +2,6 @@
 -- them is still found. $1 id. Indexes: the primary keys of job and job_history.
 -- No row: the job does not exist or is past its retention.
 select j.state::text as state, null::jsonb as output, j.last_error
-from {schema}.job j where j.id = $1
+from {schema}.job j where j.id = (select {schema}.unfinished_row_of($1))
 union all
-select h.state::text, h.output, h.last_error from {schema}.job_history h where h.id = $1
+select h.state::text, h.output, h.last_error from {schema}.job_history h where h.id = (select {schema}.row_of($1))

@@ -2,11 +2,14 @@
 -- Indexes: the primary keys of job, job_history and event, one probe per job.
 select w.id, w.arguments, e.data, e.headers
 from (
-  select j.id, j.event_seq, j.event_occurred_at, j.arguments from {schema}.job j
-  where j.id = any($1)
-  union all
-  select h.id, h.event_seq, h.event_occurred_at, h.arguments from {schema}.job_history h
-  where h.id = any($1)) w
+  select n.id, j.arguments, coalesce(m.event_seq, j.event_seq) as event_seq,
+    coalesce(m.event_occurred_at, j.event_occurred_at) as event_occurred_at
+  from (select distinct unnest($1) as id) n cross join {schema}.row_of(n.id) r(id) cross join lateral (
+    select j.event_seq, j.event_occurred_at, j.arguments, j.batch from {schema}.job j where j.id = r.id
+    union all
+    select h.event_seq, h.event_occurred_at, h.arguments, h.batch from {schema}.job_history h where h.id = r.id
+    limit 1) j
+  left join {schema}.members(j.batch) m on m.id = n.id) w
 left join {schema}.event_at(w.event_seq, w.event_occurred_at) e on true
 where (w.event_seq is null or e.seq is not null and e.body is null)
   -- The stored size is cheap to know, but may be that of a compressed value.

@@ -5,6 +5,9 @@
 -- a repeated crash, so that the culprit does not exhaust the same neighbours' attempts. In an
 -- ordered lane only the first job had started; prefetched jobs return unchanged.
 --
+-- Jobs of a batched subscription that were claimed together for their first attempt are spared: it
+-- does not count, and they are next claimed alone. A batch is split, and the caller repeats this for its other jobs.
+--
 -- $1 maximum leases, $2 clock shift in microseconds, $3 maximum time since a session ended, in
 -- microseconds, because an old snapshot keeps the dead lease entries of past sessions in the index.
 -- Indexes: lease_of_session, job_pkey. Always one row: the tokens examined and the job count.
@@ -15,31 +18,33 @@ with dead as materialized (
   order by l.token
   limit $1
 ), held as materialized (
-  select j.*, d.session_id, d.name from dead d
+  select j.*, d.session_id, d.name, cardinality(d.job_ids) > 1 and j.last_error is null as ran_with_others from dead d
   cross join unnest(d.job_ids) h(id)
   cross join lateral (
     select j.id, j.attempt, j.extra_attempts, j.started_at, j.subscription_id, j.cancel_requested_at,
-      j.lane_id, j.place, j.lease_token, j.event_seq, j.event_occurred_at, j.tenant, j.key
+      j.lane_id, j.place, j.lease_token, j.event_seq, j.event_occurred_at, j.tenant, j.key,
+      j.last_error, j.batch_size
     from {schema}.job j where j.id = h.id and j.lease_token = d.token
     limit 1 for no key update skip locked) j
 ), judged as materialized (
   select h.id, h.session_id, h.attempt, h.started_at,
     case when h.cancel_requested_at is not null then 'cancelled'
-         when s.lane_on_failure = 'block' or b.is_behind then null
+         when s.lane_on_failure = 'block' or b.is_behind or p.is_spared then null
          when h.attempt >= s.max_attempts::bigint + h.extra_attempts then 'discarded' end as final_state,
     s.lane_on_failure = 'park' as parks, h.lane_id, h.event_seq, h.event_occurred_at, h.tenant, h.key,
-    b.is_behind, format('attempt %s of %s died with its process (%s)',
+    b.is_behind, p.is_spared, format('attempt %s of %s died with its process (%s)',
       h.attempt, s.max_attempts::bigint + h.extra_attempts, h.name) as error
   from held h join {schema}.subscription s on s.id = h.subscription_id
-  cross join lateral (select h.place is not null and exists (
+  cross join lateral (select s.batch_max is not null and h.ran_with_others as is_spared) p
+  cross join lateral (select h.place is not null and not p.is_spared and exists (
     select from {schema}.job o where o.lane_id = h.lane_id and o.place is not null
       and (o.place, o.id) < (h.place, h.id) and o.lease_token = h.lease_token) as is_behind) b
 ), back as (
   update {schema}.job j
   set state = 'pending', lease_token = null, started_at = null, cancel_requested_at = null,
     due_at = now() + $2 * interval '1 microsecond'
-      + random() * case t.attempt when 1 then interval '1 second' else interval '5 seconds' end,
-    attempt = j.attempt - t.is_behind::integer,
+      + random() * case when t.attempt = 1 and not t.is_spared then interval '1 second' else interval '5 seconds' end,
+    attempt = j.attempt - (t.is_behind or t.is_spared)::integer,
     last_error = case when t.is_behind then j.last_error else t.error end
   from judged t
   where j.id = any(array(select id from judged where final_state is null)) and j.id = t.id
@@ -74,5 +79,5 @@ with dead as materialized (
   from judged t where not t.is_behind
 )
 select array(select token from dead) as tokens,
-  (select count(*) from judged) as rescued,
+  (select count(*) from judged) as rescued, exists (select from held where batch_size is not null) as has_split,
   (select count(*) from judged where final_state is not null) as ended

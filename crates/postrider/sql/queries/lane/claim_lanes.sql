@@ -2,7 +2,8 @@
 -- lane supplies the jobs that its limits allow, up to a fair share (at least one) of the claim.
 -- $1 session, $2 subscriptions that the process handles, $3 maximum jobs, $4 clock shift in
 -- microseconds, $5 scan bound on turns, which skips index entries that an old snapshot keeps from
--- being vacuumed, $6 prefetch depth of ordered lanes, for which $3 counts lanes.
+-- being vacuumed, $6 prefetch depth of ordered lanes, for which $3 counts lanes. A batched
+-- subscription prefetches nothing, and its batches may exceed the maximum.
 -- Indexes: lane_turn, job_due_in_lane or job_place_in_lane, a few probes per lane. The backlog
 -- behind a lane's first jobs is never read.
 -- Always one row: the number of lanes served and how many had further due jobs, or else the time
@@ -11,10 +12,11 @@ with moment as materialized (
   select now() + $4 * interval '1 microsecond' as at, random() < 0.125 as for_the_aged
 ), pick as materialized (
   select s.id, s.lane_running_max, s.lane_on_failure is not null as in_order, s.lane_rate_jobs,
-    s.lane_rate_per_ms, head.turn_at, min(head.turn_at) over () as first_turn_at
+    s.lane_rate_per_ms, head.turn_at, min(head.turn_at) over () as first_turn_at,
+    s.batch_max is not null as is_batched, head.id as first_lane
   from {schema}.subscription s
   cross join lateral (
-    select l.turn_at from {schema}.lane l
+    select l.id, l.turn_at from {schema}.lane l
     where l.subscription_id = s.id and l.turn_at >= $5 and l.turn_at <= (select at from moment)
     order by l.turn_at limit 1) head
   where s.id = any($2) and s.lane_by is not null and s.lanes_change_up_to is null and s.paused_at is null and s.deleted_at is null
@@ -29,13 +31,14 @@ with moment as materialized (
     -- In this snapshot, no lane's turn precedes the head's.
     and l.turn_at >= (select turn_at from pick)
   order by l.turn_at
-  limit $3
+  limit (select case when p.is_batched then {schema}.lanes_to_claim(p.first_lane, $3) else $3 end from pick p)
   for no key update skip locked
 ), served as materialized (
   -- The lock gets the lane's newest version, but its jobs are read from this statement's snapshot.
   -- If `version` differs between the two, the lane waits for the next claim.
   select l.id, l.ctid as spot, cardinality(l.running) as running, n.running_max, n.rate_jobs, n.rate_per, n.full_at,
-    case when p.in_order and n.rate_jobs is null then case l.running when '{}' then $6 else 0 end
+    case when p.in_order and n.rate_jobs is null then case when l.running <> '{}' then 0
+      when p.is_batched then {schema}.rows_at_once(l.id, $3 / (select count(*) from turn)) else $6 end
     else greatest(0, least(n.running_max - cardinality(l.running),
       greatest(1, $3 / (select count(*) from turn)),
       -- The extra hundredth compensates for rounding in the division.
@@ -92,7 +95,8 @@ with moment as materialized (
       and c.is_due and c.rank <= c.capacity and c.id not in (select id from locked)))
 ), leased as (
   insert into {schema}.lease (session_id, job_ids, claimed_at, lane_ids)
-  select $1, array_agg(c.id), now(), array_agg(distinct c.lane_id) from claimed c having count(*) > 0
+  select $1, case when (select is_batched from pick) then {schema}.claimed_jobs(array_agg(c.id)) else array_agg(c.id) end,
+    now(), array_agg(distinct c.lane_id) from claimed c having count(*) > 0
   returning token
 ), running as (
   update {schema}.job j
@@ -100,7 +104,9 @@ with moment as materialized (
     attempt = least(j.attempt, 2147483646) + 1, started_at = (select at from moment)
   where j.id = any(array(select id from claimed))
 ), seen as materialized (
-  select c.lane_id, array_agg(k.id) filter (where k.id is not null) as started,
+  select c.lane_id, case when (select is_batched from pick)
+      then {schema}.claimed_jobs(array_agg(k.id) filter (where k.id is not null))
+      else array_agg(k.id) filter (where k.id is not null) end as started,
     -- Ordered: an unclaimed head sets the turn. Sorting would cost a third of the claim.
     coalesce(min(c.due_at) filter (where k.id is null and c.tells = 1),
       min(c.due_at) filter (where k.id is null)) as next_due_at,
@@ -121,7 +127,7 @@ with moment as materialized (
 ), moved as (
   update {schema}.lane l
   set running = l.running || r.started, version = l.version + 1,
-    in_order = (select in_order from pick), is_full = r.running + r.count >= r.running_max,
+    in_order = (select in_order and not is_batched from pick), is_full = r.running + r.count >= r.running_max,
     next_due_at = coalesce(r.next_due_at,
       case when r.running + r.count = 0 and r.full_then > (select at from moment) then r.full_then end),
     served_at = case when r.is_kept_back then (select at from moment) + interval '100 milliseconds'
@@ -138,5 +144,6 @@ select (select count(*) from turn) as looked_at, (select first_turn_at from pick
     from unnest($2) w(id) cross join lateral (
       select l.turn_at from {schema}.lane l where l.subscription_id = w.id and l.turn_at > (select at from moment)
         and l.turn_at < 'infinity' order by l.turn_at limit 1) n) end as next_turn_us,
-  h.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms, s.lane_on_failure
+  h.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms, s.lane_on_failure,
+  s.batch_max is not null as is_batched
 from moment left join leased h on true left join {schema}.subscription s on s.id = (select id from pick)

@@ -9,11 +9,11 @@ cross join lateral (
     and ($4 is null or l.held_at >= $4 and (l.held_at, l.id) > ($4, $5))
   order by l.held_at, l.id limit $2) l
 cross join lateral (
-  select count(*) as waiting from (
-    (select from {schema}.job j
+  select least(count(*) + coalesce(sum(j.batch_size - 1), 0), $3 + 1) as waiting from (
+    (select j.batch_size from {schema}.job j
      where j.lane_id = l.id and j.place is not null and j.state = 'pending' limit $3 + 1)
     union all
-    (select from {schema}.job j
+    (select j.batch_size from {schema}.job j
      where j.lane_id = l.id and j.place is null and j.state = 'pending' limit $3 + 1)) j) w
 where s.deleted_at is null and ($1 is null or s.name = $1)
 order by l.held_at, l.id

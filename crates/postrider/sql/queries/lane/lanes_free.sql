@@ -7,7 +7,8 @@
 with moment as materialized (
   select now() + $2 * interval '1 microsecond' as at
 ), left_running as materialized (
-  select l.id, l.ctid as spot, l.next_due_at, l.bucket_full_at, r.still, r.due_again_at,
+  select l.id, l.ctid as spot, l.next_due_at, l.bucket_full_at, r.due_again_at,
+    case when r.has_batch then {schema}.jobs_of_rows(r.rows_running) else r.rows_running end as still,
     case when s.lane_on_failure is not null then 1
       else coalesce(l.running_max, s.lane_running_max, 1000) end as running_max,
     coalesce(l.held_job_id is not null and l.held = case when (
@@ -17,10 +18,11 @@ with moment as materialized (
   from {schema}.lane l
   left join {schema}.subscription s on s.id = l.subscription_id
   cross join lateral (
-    select coalesce(array_agg(u.id) filter (where j.state = 'running'), '{}') as still,
+    select coalesce(array_agg(u.id) filter (where j.state = 'running'), '{}') as rows_running,
+      bool_or(j.state = 'running' and j.batch_size is not null) as has_batch,
       min(j.due_at) filter (where j.state = 'pending') as due_again_at
     from unnest(l.running) u(id)
-    left join lateral (select j.state, j.due_at from {schema}.job j where j.id = u.id limit 1) j on true) r
+    left join lateral (select j.state, j.due_at, j.batch_size from {schema}.job j where j.id = u.id limit 1) j on true) r
   where l.id = any((select $1)::bigint[])
 ), result as materialized (
   select f.id, f.spot, f.still, cardinality(f.still) >= f.running_max as is_full,

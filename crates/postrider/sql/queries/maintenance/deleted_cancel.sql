@@ -1,15 +1,19 @@
 -- Cancels jobs of deleted subscriptions: waiting ones at once, running ones are asked to stop.
 -- $1 maximum jobs, $2 clock shift in microseconds. Index: job_next, one range per deleted subscription.
-with doomed as materialized (
-  select j.id, j.state from {schema}.subscription s
+with locked as materialized (
+  select j.id, j.state, j.batch_size from {schema}.subscription s
   join lateral (
-    select id, state, cancel_requested_at from {schema}.job j
+    select id, state, cancel_requested_at, batch_size from {schema}.job j
     where j.subscription_id = s.id
       and (j.state = 'pending' or j.cancel_requested_at is null)
     order by j.priority, j.due_at, j.id
     limit $1 for no key update skip locked) j on true
   where s.deleted_at is not null
   limit $1
+), doomed as materialized (
+  select * from locked where batch_size is null
+  union all
+  (select * from locked where batch_size is not null limit 100)
 ), gone as (
   delete from {schema}.job j where j.id = any(array(select id from doomed where state = 'pending'))
     and j.state = 'pending'
@@ -28,4 +32,6 @@ with doomed as materialized (
     g.tick_at
   from gone g
 )
-select (select count(*) from gone) as cancelled, (select count(*) from doomed) as looked_at
+-- A batch is only split, so another round must follow.
+select (select count(*) from gone) as cancelled,
+  (select case when count(batch_size) > 0 then $1 else count(*) end from doomed) as looked_at

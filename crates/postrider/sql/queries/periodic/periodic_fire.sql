@@ -10,7 +10,7 @@ with due as materialized (
   for no key update
 ), kind as materialized (
   select s.id, coalesce(d.priority, s.priority) as priority,
-    {schema}.lane_of(s.id, s.lane_by, '', d.name) as lane_id,
+    {schema}.lane_of(s.id, s.lane_by, '', d.name, false) as lane_id,
     s.lane_on_failure is not null as in_order
   from due d join {schema}.subscription s
     on s.name = d.kind and s.source = 'enqueue' and s.deleted_at is null

@@ -3,7 +3,7 @@
 -- declared.
 with wanted as materialized (
   select p.id, p.name, p.arguments, s.id as kind_id, coalesce(p.priority, s.priority) as priority,
-    {schema}.lane_of(s.id, s.lane_by, '', p.name) as lane_id,
+    {schema}.lane_of(s.id, s.lane_by, '', p.name, false) as lane_id,
     case when s.id is not null then nextval('{schema_in_literal}.job_id_seq') end as job_id,
     s.lane_on_failure is not null as in_order
   from {schema}.periodic p

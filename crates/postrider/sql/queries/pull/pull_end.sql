@@ -3,8 +3,8 @@
 -- $1 sessions. Indexes: session_pkey, lease_of_session, job_pkey; queue_share is small.
 with left_over as (
   update {schema}.queue_share h set places = least(h.places, (
-    select count(*) from {schema}.lease l cross join unnest(l.job_ids) u(id)
-    cross join lateral (select j.lease_token from {schema}.job j where j.id = u.id limit 1) j
+    select coalesce(sum(coalesce(j.batch_size, 1)), 0) from {schema}.lease l cross join unnest(l.job_ids) u(id)
+    cross join lateral (select j.lease_token, j.batch_size from {schema}.job j where j.id = u.id limit 1) j
     where l.session_id = h.session_id and j.lease_token = l.token))
   where h.session_id = any($1)
     and exists (select from {schema}.lease l where l.session_id = h.session_id)

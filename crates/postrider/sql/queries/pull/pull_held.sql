@@ -1,15 +1,21 @@
 -- The jobs that pull clients hold, with their retry state. Ids and tokens are sequential, so the
 -- unguessable session is the proof of ownership.
 -- $1 job ids, $2 tokens, $3 sessions, $4 the `version` of pull sessions.
--- Indexes: the primary keys of job, lease and session. A missing job is stale or held elsewhere.
-select j.id, l.token, l.session_id, j.attempt, j.extra_attempts, j.attempts_before, j.lane_id,
+-- Indexes: the primary keys of job, lease and session; job_batches. A missing job is stale or held elsewhere.
+select m.id, l.token, l.session_id, j.attempt, j.extra_attempts, j.attempts_before, j.lane_id,
   s.lane_on_failure, s.max_attempts, s.backoff, s.timeout_ms,
-  j.cancel_requested_at is not null as is_cancelled,
+  j.cancel_requested_at is not null as is_cancelled, j.batch_size is not null as is_batched,
+  s.batch_max is not null and (select cardinality(n.running) > 1 from {schema}.lane n where n.id = j.lane_id) is true as is_crowded,
   s.source = 'enqueue' and now() > p.started_at + s.timeout_ms * interval '1 millisecond' as has_timed_out
 from {schema}.job j
 join {schema}.lease l on l.token = j.lease_token
 join {schema}.session p on p.id = l.session_id and p.version = $4
 -- The limit keeps the planner from finding the jobs by their subscription.
 cross join lateral (select * from {schema}.subscription s where s.id = j.subscription_id limit 1) s
-where j.id = any($1) and (j.id, l.token, l.session_id) in (
-  select r.id, r.token, r.session_id from unnest($1, $2, $3) r(id, token, session_id))
+cross join lateral (select unnest(coalesce((j.batch).ids, array[j.id])) as id) m
+where j.id = any($1 || array(
+    select b.id from (select min(i), max(i) from unnest($1) i group by i / 1000) r cross join lateral (
+      select b.id from {schema}.job b
+      where b.batch_size is not null and b.id > greatest(r.min, 0) - 1000 and b.id <= r.max offset 0) b))
+  and ((m.id, l.token, l.session_id) in (
+  select r.id, r.token, r.session_id from unnest($1, $2, $3) r(id, token, session_id))) is true

@@ -9,6 +9,7 @@ cross join lateral (
   select array_agg(j.id) as ids, array_agg(j.id) filter (where j.cancel_requested_at is not null) as cancelled
   from unnest(l.job_ids) u(id)
   cross join lateral (
-    select j.id, j.lease_token, j.cancel_requested_at from {schema}.job j where j.id = u.id limit 1) j
+    select unnest(coalesce((j.batch).ids, array[j.id])) as id, j.lease_token, j.cancel_requested_at
+    from {schema}.job j where j.id = u.id) j
   where j.lease_token = l.token) held
 where s.worker_id = $1 and s.ended_at is null

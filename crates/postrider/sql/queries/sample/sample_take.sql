@@ -1,5 +1,5 @@
--- Stores the current ten-second sample. Totals come from sequences and server statistics, so no
--- rows are counted.
+-- Stores the current ten-second sample. Totals come from sequences and server statistics, so only
+-- unfinished batches are counted.
 -- $1 clock shift in microseconds, $2 owed events, $3 age of the oldest, $4 the count at which $2 is
 -- only a lower bound. No row: another process stored the sample.
 with moment as materialized (
@@ -11,13 +11,16 @@ with moment as materialized (
   group by p.parent
 )
 insert into {schema}.sample
-  (at, recorded, enqueued, completed, failed, owed, owed_age_ms, unfinished)
+  (at, recorded, enqueued, completed, failed, owed, owed_age_ms, unfinished, batched)
 select m.at, (select last_value from {schema}.event_seq), (select last_value from {schema}.job_id_seq),
   coalesce((select w.written from written w where w.parent = 'job_completed'), 0),
   coalesce((select w.written from written w where w.parent = 'job_attempt'), 0),
   case when $2 < $4 then $2
     else greatest($2, pg_stat_get_live_tuples(to_regclass({schema_literal} || '.owed'))) end,
-  $3, pg_stat_get_live_tuples(to_regclass({schema_literal} || '.job'))
+  $3, pg_stat_get_live_tuples(to_regclass({schema_literal} || '.job')) + (
+    select coalesce(sum(j.batch_size - 1), 0) from (
+      select j.batch_size from {schema}.job j where j.batch_size is not null order by j.id desc limit 100000) j),
+  (select last_value - (not is_called)::integer from {schema}.batched_count)
 from moment m
 where not exists (select from {schema}.sample s where s.at = m.at)
 on conflict do nothing

@@ -1,6 +1,6 @@
 -- Opens a session. $1 id, $2 name, $3 version of the program, $4 whether it runs a relay,
 -- $5 lease in microseconds, $6 master key ids. Index: session_pkey. Always one row: when that was,
 -- and when the server was started.
-insert into {schema}.session (id, name, version, runs_relay, started_at, expires_at, master_key_ids)
-values ($1, left($2, 255), $3, $4, clock_timestamp(), clock_timestamp() + $5 * interval '1 microsecond', $6)
+insert into {schema}.session (id, name, version, runs_relay, started_at, expires_at, master_key_ids, knows_batches)
+values ($1, left($2, 255), $3, $4, clock_timestamp(), clock_timestamp() + $5 * interval '1 microsecond', $6, true)
 returning started_at as at, pg_postmaster_start_time() as server_started_at

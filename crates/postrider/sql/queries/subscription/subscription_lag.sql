@@ -9,12 +9,14 @@ with estimate as materialized (
   where p.tablename = 'job' and p.attname = 'subscription_id'
     and quote_ident(p.schemaname) = {schema_literal}::regnamespace::text
 )
-select s.id, waiting.jobs, case when waiting.jobs > $1 then greatest(estimate.jobs, $1) end as about,
+select s.id, least(waiting.jobs, $1 + 1) as jobs,
+  case when waiting.stored > $1 then greatest(estimate.jobs, $1) * waiting.jobs / waiting.stored
+    when waiting.jobs > $1 then waiting.jobs end as about,
   (extract(epoch from now() + $2 * interval '1 microsecond' - oldest.due_at) * 1000)::bigint as oldest_age_ms
 from {schema}.subscription s
 cross join lateral (
-  select count(*) as jobs from (
-    select from {schema}.job j
+  select count(*) as stored, count(*) + coalesce(sum(counted.batch_size - 1), 0) as jobs from (
+    select j.batch_size from {schema}.job j
     where j.subscription_id = s.id and j.state = 'pending'
     -- Index order; otherwise a large table would be scanned sequentially.
     order by j.subscription_id, j.priority, j.due_at, j.id limit $1 + 1) counted) waiting

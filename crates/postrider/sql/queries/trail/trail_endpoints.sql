@@ -48,7 +48,7 @@ cross join lateral (
 cross join lateral (
   select max(j.id) as job_id from kind k cross join lateral (
     select j.id from {schema}.job j
-    where j.lane_id = {schema}.lane_of(k.id, k.lane_by, e.tenant, c.id::text)
+    where j.lane_id = {schema}.lane_of(k.id, k.lane_by, e.tenant, c.id::text, false)
       and j.event_seq = $1 and j.key = c.id::text
     union all
     select f.id from {schema}.job_history f

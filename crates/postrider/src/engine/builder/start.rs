@@ -131,13 +131,20 @@ impl EngineBuilder {
 
     fn check_subscriptions(&self) -> Result<(), Error> {
         let mut names = std::collections::HashSet::new();
-        for (subscription, _) in &self.subscriptions {
+        for (subscription, handler) in &self.subscriptions {
             subscription.check()?;
             admin::reserved::reject("name", &subscription.name)?;
             if subscription.sink != SinkKind::Handler {
                 let message =
                     format!("`{}` has a handler, so its sink must be `handler`", subscription.name);
                 return Err(Error::new(ErrorKind::Configuration, message).with_field("sink"));
+            }
+            if handler.takes_batches() && subscription.batch_max().is_none() {
+                let message =
+                    format!("`{}` has a batch handler, but no batch size", subscription.name);
+                return Err(Error::new(ErrorKind::Configuration, message)
+                    .with_field("batch")
+                    .with_hint("declare it with `batch`, such as 200"));
             }
             if !names.insert(&subscription.name) {
                 let message = format!("two handlers for the subscription `{}`", subscription.name);

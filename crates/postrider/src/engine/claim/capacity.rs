@@ -5,7 +5,7 @@
 //! limit.
 //!
 //! A slot is taken before its job is claimed and released when the job is settled. Neither limit is
-//! ever exceeded.
+//! ever exceeded. Only the jobs of a batch may be claimed without a slot, and then wait for one.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -190,7 +190,7 @@ impl Capacity {
     }
 
     /// Takes up to `most` of the free slots.
-    pub(super) fn reserve(self: &Arc<Self>, most: usize) -> Reserved {
+    pub(crate) fn reserve(self: &Arc<Self>, most: usize) -> Reserved {
         let most = most.min(self.queue.slots.free());
         let got = self.own.take_of(|free| free.min(most));
         let count = self.queue.slots.take_of(|free| free.min(got));

@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::{OwnedRwLockReadGuard, RwLock};
 use uuid::Uuid;
 
+use super::capacity::Reserved;
 use super::taker::{Held, Takers};
 use crate::Error;
 use crate::model::scan_bounds::ScanBounds;
@@ -40,24 +41,26 @@ impl Holdings {
     }
 
     /// Gives the jobs of one lease to their takers. `reserved` are the slots set aside for them.
-    pub(super) fn hand_out(&self, jobs: Vec<Claimed>, takers: &Takers, reserved: impl Sized) {
+    pub(super) fn hand_out(&self, jobs: Vec<Claimed>, takers: &Takers, reserved: Vec<Reserved>) {
         let Some(token) = jobs.first().map(|job| job.lease.token) else { return };
         let unsettled = Arc::new(AtomicUsize::new(jobs.len()));
         self.known().push((token, Arc::clone(&unsettled)));
         let mut held: BTreeMap<i32, Vec<Held>> = BTreeMap::new();
         let mut heads: BTreeMap<i64, usize> = BTreeMap::new();
+        let mut slots = 0..reserved.iter().map(Reserved::count).sum::<usize>();
         for job in jobs {
             let Some(taker) = takers.get(&job.subscription_id) else {
                 tracing::error!(job = job.lease.job_id, "claimed a job without a consumer");
                 continue;
             };
             let held = held.entry(job.subscription_id).or_default();
-            let ordered = job.lane.filter(|lane| lane.on_failure.is_some());
+            let ordered = job.lane.filter(|lane| lane.on_failure.is_some() && !job.is_batched);
             let at = ordered.map(|lane| *heads.entry(lane.id).or_insert(held.len()));
             match at.and_then(|at| held.get_mut(at)) {
                 Some(head) => head.prefetched.push(job),
                 None => {
-                    let (slot, unsettled) = (taker.capacity().occupy(), Arc::clone(&unsettled));
+                    let slot = slots.next().map(|_| taker.capacity().occupy());
+                    let unsettled = Arc::clone(&unsettled);
                     held.push(Held { job, prefetched: Vec::new(), slot, unsettled });
                 }
             }

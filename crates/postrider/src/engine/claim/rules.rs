@@ -72,7 +72,9 @@ impl Rules {
         let taken = queues.iter().map(|slots| i32::try_from(slots.freeze()).unwrap_or(i32::MAX));
         let taken: Vec<i32> = taken.collect();
         // Handlers are registered when the session opens; sinks come and go.
-        let sinks = takers.iter().filter(|(_, taker)| taker.room() != Room::FreeSlots);
+        let sinks = takers
+            .iter()
+            .filter(|(_, taker)| !matches!(taker.room(), Room::FreeSlots | Room::OneSlot(_)));
         let sinks: Vec<i32> = sinks.map(|(id, _)| *id).collect();
         self.has_served_sinks |= !sinks.is_empty();
         let sinks = self.has_served_sinks.then_some(&sinks[..]);

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use postrider_core::BATCH_MAX;
 use tokio::time::Instant;
 
 use super::capacity::{Capacity, Queues};
@@ -19,7 +20,7 @@ use super::rules::Rules;
 use super::taker::{Room, Takers};
 use crate::Error;
 use crate::model::scan_bounds::Scope;
-use crate::store::{ClaimRequest, Claimed};
+use crate::store::{ClaimRequest, Claimed, RecentEvents};
 
 /// The maximum number of jobs per claim, which keeps the lease row and the transaction small.
 const CLAIM_MAX: usize = 500;
@@ -39,6 +40,7 @@ const POLL_MAX: Duration = Duration::from_secs(1);
 pub(crate) struct Scheduler {
     holdings: Arc<Holdings>,
     rules: Rules,
+    recent: RecentEvents,
     /// When each group last got jobs or failed, and whether jobs filled its slots.
     turns: BTreeMap<Kind, (Instant, bool)>,
     check_every: Duration,
@@ -50,7 +52,7 @@ pub(crate) struct Scheduler {
 struct Kind {
     /// Identifies the slots for which they compete; zero if there are none.
     slots: usize,
-    batch: Option<usize>,
+    room: Room,
     in_lanes: bool,
 }
 
@@ -63,9 +65,9 @@ struct Group {
 
 impl Scheduler {
     pub(crate) fn new(holdings: Arc<Holdings>, poll: Duration) -> Self {
-        let (rules, turns) = Default::default();
+        let (rules, recent, turns) = Default::default();
         let check_every = poll.min(POLL_MAX) * POLLS_PER_CHECK;
-        Self { holdings, rules, turns, check_every, checked_at: Instant::now() }
+        Self { holdings, rules, recent, turns, check_every, checked_at: Instant::now() }
     }
 
     /// The queues from which takers draw their slots.
@@ -85,6 +87,7 @@ impl Scheduler {
             self.checked_at = Instant::now();
             self.holdings.doubt();
         }
+        self.recent.trim();
         self.holdings.return_lost().await?;
         self.rules.refresh(&self.holdings, takers).await?;
         let (groups, mut again_in) = groups(takers, &self.rules.with_lanes);
@@ -104,9 +107,13 @@ impl Scheduler {
         group: &Group,
         takers: &Takers,
     ) -> Result<Duration, Error> {
-        let (capacity, mut most) =
-            (&group.capacity, kind.batch.unwrap_or(CLAIM_MAX).min(CLAIM_MAX));
-        if kind.in_lanes && kind.batch.is_none() {
+        let capacity = &group.capacity;
+        let mut most = match kind.room {
+            Room::OwnSlots(jobs) => jobs.min(CLAIM_MAX),
+            Room::OneSlot(_) => 1,
+            _ => CLAIM_MAX,
+        };
+        if kind.in_lanes && kind.room == Room::FreeSlots {
             let filled_at = self.turns.get(&kind).filter(|(_, is_filled)| *is_filled);
             let gathering =
                 filled_at.map_or(Duration::ZERO, |(at, _)| GATHER.saturating_sub(at.elapsed()));
@@ -128,7 +135,22 @@ impl Scheduler {
         if kind.in_lanes {
             (request.depth, request.most) = capacity.prefetch().limits(slots);
         }
-        let claim = claim(store, bounds, &request).await.inspect_err(|_| {
+        match kind.room {
+            Room::OneSlot(jobs) => (request.depth, request.most) = (1, jobs),
+            Room::FreeSlots => request.surplus = BATCH_MAX.unsigned_abs() as usize,
+            _ => {}
+        }
+        request.recent = (takers.len() > 1).then_some(&self.recent);
+        let claiming = async {
+            let claim = claim(store, bounds, &request).await?;
+            if let [job @ Claimed { is_batched: true, .. }, _, ..] = &claim.jobs[..]
+                && takers[&job.subscription_id].completes_singly()
+            {
+                store.split_claimed(&claim.jobs).await?;
+            }
+            Ok::<_, Error>(claim)
+        };
+        let claim = claiming.await.inspect_err(|_| {
             self.holdings.doubt();
             capacity.prefetch().forget();
             // The others go first from now on, in case this claim keeps failing.
@@ -147,7 +169,7 @@ impl Scheduler {
             let used = stats.map_or(claim.jobs.len(), |stats| stats.keys);
             self.turns.insert(kind, (Instant::now(), used >= slots));
         }
-        self.holdings.hand_out(claim.jobs, takers, reserved);
+        self.holdings.hand_out(claim.jobs, takers, vec![reserved]);
         Ok(claim.again_in)
     }
 }
@@ -156,25 +178,25 @@ impl Scheduler {
 fn groups(takers: &Takers, with_lanes: &HashSet<i32>) -> (BTreeMap<Kind, Group>, Duration) {
     let (mut groups, mut again_in) = (BTreeMap::new(), Duration::MAX);
     for (id, taker) in takers {
-        let capacity = taker.capacity();
-        let (slots, batch) = match taker.room() {
-            Room::FreeSlots => (Arc::as_ptr(capacity).addr(), None),
-            Room::Batch(jobs) => (capacity.bounded_queue().unwrap_or(0), Some(jobs)),
+        let (capacity, room) = (taker.capacity(), taker.room());
+        let slots = match room {
+            Room::FreeSlots | Room::OneSlot(_) => Arc::as_ptr(capacity).addr(),
+            Room::OwnSlots(_) => capacity.bounded_queue().unwrap_or(0),
             Room::NoneFor(wait) => {
                 again_in = again_in.min(wait);
                 continue;
             }
         };
         let new = || Group { capacity: Arc::clone(capacity), subscriptions: Vec::new() };
-        let kind = Kind { slots, batch, in_lanes: with_lanes.contains(id) };
+        let kind = Kind { slots, room, in_lanes: with_lanes.contains(id) };
         groups.entry(kind).or_insert_with(new).subscriptions.push(*id);
     }
     (groups, again_in)
 }
 
-/// Measures a claim in ordered lanes; `None` for any other.
+/// Measures a claim that may prefetch; `None` for any other.
 fn stats(jobs: &[Claimed], more: usize) -> Option<ClaimStats> {
-    jobs.first()?.lane?.on_failure?;
+    jobs.first().filter(|job| !job.is_batched)?.lane?.on_failure?;
     let lanes: HashSet<i64> = jobs.iter().filter_map(|job| Some(job.lane?.id)).collect();
     let bytes = jobs.iter().map(Claimed::payload_bytes).sum();
     Some(ClaimStats { jobs: jobs.len(), keys: lanes.len(), more, bytes })

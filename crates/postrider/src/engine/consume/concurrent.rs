@@ -1,15 +1,18 @@
-//! Gives each job an attempt of its own, as soon as it is claimed.
+//! Gives each job an attempt of its own, as soon as it is claimed. The jobs of a batched
+//! subscription run [`together`] instead.
 //!
 //! The prefetched jobs of an ordered lane follow their head one by one, each after its
 //! predecessor's completion has committed. Anything but a fast success returns them unstarted.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
-use postrider_core::Outcome;
+use postrider_core::{Outcome, Subscription};
 use tokio::sync::oneshot;
 
 use super::consumer::Consumer;
 use super::supervisor::{Charge, Supervision, Supervisor};
+use super::together;
 use crate::engine::claim::{Capacity, Held, Room, Taker};
 use crate::engine::lease::{Phase, Status};
 use crate::engine::settle::{End, Then};
@@ -18,17 +21,38 @@ use crate::engine::settle::{End, Then};
 pub(crate) struct Concurrent {
     supervisor: Arc<Supervisor>,
     capacity: Arc<Capacity>,
+    /// The most jobs in one attempt.
+    call_max: usize,
 }
 
 impl Concurrent {
     pub(crate) fn new(
-        name: &str,
+        declared: &Subscription,
         consumer: Arc<dyn Consumer>,
         capacity: Arc<Capacity>,
         session: Supervision,
     ) -> Self {
-        let supervisor = Supervisor { name: name.into(), consumer, session, is_serial: false };
-        Self { supervisor: Arc::new(supervisor), capacity }
+        let batch_max = declared.batch_max().filter(|_| consumer.takes_batches());
+        let call_max = batch_max.and_then(|jobs| usize::try_from(jobs).ok()).unwrap_or(1);
+        let supervisor = Supervisor::new(&declared.name, consumer, session, false);
+        Self { supervisor: Arc::new(supervisor), capacity, call_max }
+    }
+
+    /// Divides the jobs of a claim into attempts, and starts them.
+    fn take_together(&self, jobs: Vec<Held>) {
+        let (mut attempts, mut slots) = (VecDeque::with_capacity(jobs.len()), Vec::new());
+        let mut call = Vec::new();
+        for Held { job, slot, unsettled, .. } in jobs {
+            slots.extend(slot);
+            let is_alone = job.runs_alone || self.call_max == 1;
+            let job = self.supervisor.charge(job, &unsettled, None);
+            if is_alone { attempts.push_back(vec![job]) } else { call.push(job) }
+        }
+        if !call.is_empty() {
+            attempts.push_front(call);
+        }
+        let (supervisor, capacity) = (Arc::clone(&self.supervisor), Arc::clone(&self.capacity));
+        tokio::spawn(together::run(supervisor, capacity, attempts, slots));
     }
 }
 
@@ -38,15 +62,22 @@ impl Taker for Concurrent {
     }
 
     fn room(&self) -> Room {
-        Room::FreeSlots
+        if self.call_max > 1 { Room::OneSlot(self.call_max) } else { Room::FreeSlots }
+    }
+
+    fn completes_singly(&self) -> bool {
+        self.supervisor.completes_singly()
     }
 
     fn take(&self, jobs: Vec<Held>) {
+        if self.call_max > 1 || jobs.iter().any(|held| held.job.is_batched) {
+            return self.take_together(jobs);
+        }
         for Held { job, prefetched, slot, unsettled } in jobs {
             let charge = |job, slot| self.supervisor.charge(job, &unsettled, slot);
             let rest = prefetched.into_iter().map(|job| charge(job, None)).collect();
             let (supervisor, capacity) = (Arc::clone(&self.supervisor), Arc::clone(&self.capacity));
-            tokio::spawn(run(supervisor, capacity, charge(job, Some(slot)), rest));
+            tokio::spawn(run(supervisor, capacity, charge(job, slot), rest));
         }
     }
 }

@@ -1,6 +1,5 @@
 //! The interface between the engine and whatever does the work of a job.
 
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -23,6 +22,16 @@ pub(crate) trait Consumer: Send + Sync {
     /// Whether the work goes on when its future is dropped. If so, the supervisor only asks the
     /// consumer to stop, and the job stays held until the future ends or the process stops.
     fn outlives_its_future(&self) -> bool {
+        false
+    }
+
+    /// Whether it is a batch handler, which gets several jobs in one call.
+    fn takes_batches(&self) -> bool {
+        false
+    }
+
+    /// Whether it always completes its jobs in a transaction.
+    fn is_transactional(&self) -> bool {
         false
     }
 
@@ -108,15 +117,15 @@ pub(super) struct Reported {
 /// What a consumer and its supervisor share during one attempt.
 #[derive(Debug)]
 pub(crate) struct Attempt {
-    jobs: Mutex<Vec<Reported>>,
-    is_settled: AtomicBool,
+    /// Each with whether the consumer settled it in its own transaction.
+    jobs: Mutex<Vec<(Reported, bool)>>,
     stops: watch::Sender<Option<Stop>>,
 }
 
 impl Attempt {
     pub(super) fn new(jobs: usize) -> Arc<Self> {
-        let jobs = Mutex::new((0..jobs).map(|_| Reported::default()).collect());
-        Arc::new(Self { jobs, is_settled: AtomicBool::new(false), stops: watch::Sender::new(None) })
+        let jobs = Mutex::new((0..jobs).map(|_| Default::default()).collect());
+        Arc::new(Self { jobs, stops: watch::Sender::new(None) })
     }
 
     /// Says how the job at `index` ends unless a later call says otherwise. `None` withdraws that.
@@ -126,23 +135,40 @@ impl Attempt {
 
     /// Like [`Attempt::set`], with a report.
     pub(super) fn report(&self, index: usize, reported: Reported) {
-        if let Some(job) = self.jobs().get_mut(index) {
+        if let Some((job, _)) = self.jobs().get_mut(index) {
             *job = reported;
         }
     }
 
+    /// Says how a batch handler's call ended, for the jobs that have no end of their own.
+    pub(super) fn set_rest(&self, end: End) {
+        let mut jobs = self.jobs();
+        if jobs.iter().all(|(job, _)| job.end.is_some()) {
+            return;
+        }
+        let end = end.shared_by(jobs.len());
+        for (job, _) in jobs.iter_mut() {
+            job.end.get_or_insert_with(|| end.clone());
+        }
+    }
+
+    /// The indexes of the jobs that have neither ended nor been settled; `None` once it is closed.
+    pub(super) fn rest(&self) -> Option<Vec<usize>> {
+        let jobs = self.jobs();
+        let is_open = |index: &usize| matches!(&jobs[*index], (Reported { end: None, .. }, false));
+        (!jobs.is_empty()).then(|| (0..jobs.len()).filter(is_open).collect())
+    }
+
     /// Takes what was reported. Later reports are ignored.
-    pub(super) fn close(&self) -> Vec<Reported> {
+    pub(super) fn close(&self) -> Vec<(Reported, bool)> {
         std::mem::take(&mut self.jobs())
     }
 
-    /// Notes that the consumer settled its job in its own transaction.
-    pub(super) fn note_settled(&self) {
-        self.is_settled.store(true, Ordering::Release);
-    }
-
-    pub(super) fn is_settled(&self) -> bool {
-        self.is_settled.load(Ordering::Acquire)
+    /// Notes that the consumer settled the job at `index` in its own transaction.
+    pub(super) fn note_settled(&self, index: usize) {
+        if let Some((_, is_settled)) = self.jobs().get_mut(index) {
+            *is_settled = true;
+        }
     }
 
     /// Asks the consumer to stop. Returns whether it is awaiting that request.
@@ -160,7 +186,7 @@ impl Attempt {
         reason.ok().flatten().unwrap_or(Stop::Shutdown)
     }
 
-    fn jobs(&self) -> MutexGuard<'_, Vec<Reported>> {
+    fn jobs(&self) -> MutexGuard<'_, Vec<(Reported, bool)>> {
         // A panic cannot leave the list inconsistent.
         self.jobs.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -27,6 +27,8 @@ pub struct Delivery {
     pub(super) replay_id: Option<i64>,
     pub(super) recorder: Arc<Recorder>,
     pub(super) running: Arc<Attempt>,
+    /// Its position in that attempt.
+    pub(super) index: usize,
 }
 
 impl Delivery {
@@ -88,7 +90,7 @@ impl Delivery {
         output: Option<&RawValue>,
     ) -> Result<(), Error> {
         self.recorder.complete(transaction, self.lease, output).await?;
-        self.running.note_settled();
+        self.running.note_settled(self.index);
         Ok(())
     }
 }

@@ -1,4 +1,5 @@
-//! The consumer that calls a function of the program. Each attempt has one job.
+//! The consumer that calls a function of the program. Only a batch handler's attempt has several
+//! jobs.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -9,6 +10,7 @@ use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 use tokio_postgres::Transaction as PgTransaction;
 
+use super::batch::{Batch, complete_rest};
 use super::consumer::{Attempt, Consumer, Input};
 use super::delivery::Delivery;
 use super::job::Job;
@@ -23,11 +25,14 @@ pub(crate) enum Work {
     Delivery(Delivery),
     /// A job that an application enqueued.
     Job(Job<Box<RawValue>>),
+    /// The events for a batch handler.
+    Batch(Batch),
 }
 
 /// A handler, with what it needs of the engine.
 struct Handling {
     function: Function,
+    takes_batches: bool,
     store: Store,
     recorder: Arc<Recorder>,
 }
@@ -35,31 +40,64 @@ struct Handling {
 impl Consumer for Handling {
     fn consume(self: Arc<Self>, jobs: Vec<Input>, attempt: Arc<Attempt>) -> BoxFuture<'static, ()> {
         Box::pin(async move {
-            let Some(job) = jobs.into_iter().next() else { return };
-            let (lease, timeout) = (job.lease, job.policy.timeout);
-            let work = self.work(job, Arc::clone(&attempt));
+            let leases = Vec::from_iter(jobs.iter().map(|job| job.lease));
+            let timeout = jobs.first().map(|job| job.policy.timeout);
+            let Some((work, timeout)) = self.work_of(jobs, &attempt).zip(timeout) else { return };
             let outcome = match &self.function {
                 Function::Plain(function) => function(work).await,
                 Function::InTransaction(function) => {
                     let done = in_transaction(&self.store, timeout, async |transaction| {
                         let output = function(work, transaction).await?;
-                        self.recorder
-                            .complete(&mut &*transaction, lease, output.as_deref())
-                            .await?;
-                        attempt.note_settled();
+                        let transaction = &mut &*transaction;
+                        if self.takes_batches {
+                            complete_rest(&self.recorder, transaction, &leases, &attempt).await?;
+                        } else {
+                            self.recorder
+                                .complete(transaction, leases[0], output.as_deref())
+                                .await?;
+                            attempt.note_settled(0);
+                        }
                         Ok(())
                     });
                     // Boxed, so that other handlers do not allocate room for a transaction.
                     Box::pin(done).await.into_outcome()
                 }
             };
-            attempt.set(0, End::Outcome(outcome));
+            match self.takes_batches {
+                true => attempt.set_rest(End::Outcome(outcome)),
+                false => attempt.set(0, End::Outcome(outcome)),
+            }
         })
+    }
+
+    fn takes_batches(&self) -> bool {
+        self.takes_batches
+    }
+
+    fn is_transactional(&self) -> bool {
+        matches!(self.function, Function::InTransaction(_))
     }
 }
 
 impl Handling {
-    fn work(&self, job: Input, running: Arc<Attempt>) -> Work {
+    fn work_of(&self, jobs: Vec<Input>, attempt: &Arc<Attempt>) -> Option<Work> {
+        let mut each = (0..).zip(jobs).map(|(at, job)| self.work(job, at, Arc::clone(attempt)));
+        if !self.takes_batches {
+            return each.next();
+        }
+        let deliveries = each.map(|work| match work {
+            Work::Delivery(delivery) => Some(delivery),
+            _ => None,
+        });
+        let (recorder, running) = (Arc::clone(&self.recorder), Arc::clone(attempt));
+        Some(Work::Batch(Batch {
+            deliveries: deliveries.collect::<Option<_>>()?,
+            recorder,
+            running,
+        }))
+    }
+
+    fn work(&self, job: Input, index: usize, running: Arc<Attempt>) -> Work {
         let Input { found, subscription, attempt, is_replay, replay_id, lease, .. } = job;
         let recorder = Arc::clone(&self.recorder);
         match found {
@@ -72,6 +110,7 @@ impl Handling {
                 replay_id,
                 recorder,
                 running,
+                index,
             }),
             Found::Enqueued(job) => Work::Job(Job {
                 arguments: job.arguments,
@@ -92,6 +131,8 @@ impl Handling {
 pub(crate) enum Handler {
     /// A function of this program.
     Function(Function),
+    /// One that takes a [`Batch`].
+    OfBatches(Function),
     /// A consumer that needs nothing of the engine.
     Consumer(Arc<dyn Consumer>),
 }
@@ -125,7 +166,7 @@ impl Handler {
     {
         Self::Function(Function::Plain(Box::new(move |work| match work {
             Work::Delivery(delivery) => boxed(function(delivery)),
-            Work::Job(_) => Box::pin(async { Err::<(), _>(misplaced("delivery")).into_outcome() }),
+            _ => Box::pin(async { Err::<(), _>(misplaced("delivery")).into_outcome() }),
         })))
     }
 
@@ -139,7 +180,35 @@ impl Handler {
     {
         Self::Function(Function::InTransaction(Box::new(move |work, transaction| match work {
             Work::Delivery(delivery) => function(delivery, transaction),
-            Work::Job(_) => Box::pin(async { Err(misplaced("delivery")) }),
+            _ => Box::pin(async { Err(misplaced("delivery")) }),
+        })))
+    }
+
+    /// Wraps an async function over batches.
+    pub(crate) fn batch<F, Fut>(function: F) -> Self
+    where
+        F: Fn(Batch) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output: IntoOutcome> + Send + 'static,
+    {
+        Self::OfBatches(Function::Plain(Box::new(move |work| match work {
+            Work::Batch(batch) => boxed(function(batch)),
+            _ => Box::pin(async { Err::<(), _>(misplaced("batch")).into_outcome() }),
+        })))
+    }
+
+    /// Wraps a function over batches that works in a transaction of the engine.
+    pub(crate) fn batch_in_transaction<F>(function: F) -> Self
+    where
+        F: for<'a> Fn(Batch, &'a PgTransaction<'a>) -> BoxFuture<'a, Result<(), HandlerError>>
+            + Send
+            + Sync
+            + 'static,
+    {
+        Self::OfBatches(Function::InTransaction(Box::new(move |work, transaction| match work {
+            Work::Batch(batch) => {
+                Box::pin(function(batch, transaction).map(|end| end.map(|()| None)))
+            }
+            _ => Box::pin(async { Err(misplaced("batch")) }),
         })))
     }
 
@@ -175,14 +244,28 @@ impl Handler {
 
     /// Whether the handler holds a pooled connection while it runs.
     pub(crate) fn holds_connection(&self) -> bool {
-        matches!(self, Self::Function(Function::InTransaction(_)))
+        matches!(
+            self,
+            Self::Function(Function::InTransaction(_))
+                | Self::OfBatches(Function::InTransaction(_))
+        )
+    }
+
+    /// Whether it is a batch handler.
+    pub(crate) fn takes_batches(&self) -> bool {
+        match self {
+            Self::Consumer(consumer) => consumer.takes_batches(),
+            function => matches!(function, Self::OfBatches(_)),
+        }
     }
 
     /// Makes the handler a consumer of the engine that has this store and recorder.
     pub(crate) fn consumer(self, store: &Store, recorder: &Arc<Recorder>) -> Arc<dyn Consumer> {
+        let takes_batches = self.takes_batches();
         match self {
-            Self::Function(function) => Arc::new(Handling {
+            Self::Function(function) | Self::OfBatches(function) => Arc::new(Handling {
                 function,
+                takes_batches,
                 store: store.clone(),
                 recorder: Arc::clone(recorder),
             }),

@@ -85,7 +85,7 @@ impl<A> Job<A> {
         A: Sync,
     {
         self.recorder.complete(transaction, self.lease, output).await?;
-        self.running.note_settled();
+        self.running.note_settled(0);
         Ok(())
     }
 

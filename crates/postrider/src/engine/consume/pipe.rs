@@ -23,25 +23,29 @@ use crate::engine::settle::{End, not_stored};
 /// The time that a stuck worker needs to end, besides the drain.
 const EXIT_WITHIN: Duration = STOP_GRACE.saturating_mul(6);
 
-/// A worker's handlers.
+/// A worker's handler.
 pub(crate) struct Piped {
     pub(crate) link: Arc<Link>,
     /// How long a handler may go on after it was asked to stop.
     pub(crate) stuck_after: Duration,
     /// How long handlers may go on when the worker stops.
     pub(crate) drain_limit: Duration,
+    pub(crate) takes_batches: bool,
 }
 
 impl Consumer for Piped {
     fn consume(self: Arc<Self>, jobs: Vec<Input>, attempt: Arc<Attempt>) -> BoxFuture<'static, ()> {
         Box::pin(async move {
-            let Some(job) = jobs.first() else { return };
-            let end = match self.send(job, &attempt).await {
-                Some(sent) => self.await_answer(job, sent, &attempt).await,
+            let end = match self.send(&jobs, &attempt).await {
+                Some(sent) => self.await_answer(&jobs, sent, &attempt).await,
                 None => End::Stopped(None),
             };
-            attempt.set(0, end);
+            if self.takes_batches { attempt.set_rest(end) } else { attempt.set(0, end) }
         })
+    }
+
+    fn takes_batches(&self) -> bool {
+        self.takes_batches
     }
 
     fn outlives_its_future(&self) -> bool {
@@ -50,10 +54,12 @@ impl Consumer for Piped {
 }
 
 impl Piped {
-    /// Sends a job, once the worker has ended any attempt at it from a session that was lost.
-    async fn send(&self, job: &Input, attempt: &Attempt) -> Option<Sent> {
+    /// Sends jobs, once the worker has ended any attempt at them from a session that was lost.
+    async fn send(&self, jobs: &[Input], attempt: &Attempt) -> Option<Sent> {
+        let first = jobs.first()?;
+        let line = if self.takes_batches { ToWorker::batch(first, jobs) } else { first.into() };
         loop {
-            match self.link.send_job(job) {
+            match self.link.send_jobs(jobs, &line) {
                 Ok(sent) => return Some(sent),
                 Err(Refused::Gone) => return None,
                 Err(Refused::StillRunning(ended)) => tokio::select! {
@@ -64,18 +70,19 @@ impl Piped {
         }
     }
 
-    async fn await_answer(&self, job: &Input, mut sent: Sent, attempt: &Attempt) -> End {
+    async fn await_answer(&self, jobs: &[Input], mut sent: Sent, attempt: &Attempt) -> End {
+        let job = &jobs[0];
         let (id, name) = (job.lease.job_id, &*job.subscription);
         let reason = tokio::select! {
             biased;
-            answer = &mut sent => return end(answer.ok(), None, attempt),
+            answer = &mut sent => return end(answer.ok(), None, jobs, attempt),
             reason = attempt.stop_requested() => reason,
         };
         self.link.send(&ToWorker::Interrupt { id, reason });
         let timeout =
             (reason == Stop::Timeout).then(|| self.explain(&Silence::Timeout(job.policy.timeout)));
         if let Ok(answer) = tokio::time::timeout(self.stuck_after, sent).await {
-            return end(answer.ok(), timeout, attempt);
+            return end(answer.ok(), timeout, jobs, attempt);
         }
         let stuck = format!("did not stop within {} ms", self.stuck_after.as_millis());
         self.link.close(Closed::Stuck(format!(
@@ -84,12 +91,15 @@ impl Piped {
         // Other interruptions are no failures, so the job returns with the rest of the shutdown.
         let Some(timeout) = timeout else { return std::future::pending().await };
         let error = format!("{timeout}, and {stuck}; its worker was ended");
-        End::Failed { error, delay: self.drain_limit + EXIT_WITHIN, is_permanent: false }
+        let end = End::Failed { error, delay: self.drain_limit + EXIT_WITHIN, is_permanent: false };
+        // No job may start elsewhere until the worker is gone.
+        (0..jobs.len()).for_each(|index| attempt.set(index, end.clone()));
+        end
     }
 }
 
 /// Converts a worker's answer. `timeout` describes the timeout, if the answer came after it.
-fn end(answer: Option<Answer>, timeout: Option<String>, attempt: &Attempt) -> End {
+fn end(answer: Option<Answer>, timeout: Option<String>, jobs: &[Input], attempt: &Attempt) -> End {
     let explained = |error: &str| match &timeout {
         Some(timeout) => format!("{timeout}\n{error}").trim_end().to_owned(),
         None => error.to_owned(),
@@ -98,7 +108,12 @@ fn end(answer: Option<Answer>, timeout: Option<String>, attempt: &Attempt) -> En
         return End::Outcome(Outcome::Retry(explained("the worker exited during this attempt")));
     };
     if answer.in_transaction {
-        attempt.note_settled();
+        (0..jobs.len()).for_each(|index| attempt.note_settled(index));
+    }
+    for own in answer.except {
+        if let Some(index) = jobs.iter().position(|job| Some(job.lease.job_id) == own.id) {
+            attempt.set(index, end(Some(own), None, &[], attempt));
+        }
     }
     let delay = answer.delay_ms.map(Duration::from_millis);
     End::Outcome(match (answer.said, delay) {

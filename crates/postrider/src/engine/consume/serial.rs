@@ -58,7 +58,7 @@ impl Serial {
         queue: Arc<QueueSlots>,
         session: Supervision,
     ) -> Self {
-        let supervisor = Supervisor { name: name.into(), consumer, session, is_serial: true };
+        let supervisor = Supervisor::new(name, consumer, session, true);
         let (waiting, jobs) = mpsc::unbounded_channel();
         let capacity = Capacity::new(intake.claim * 2, queue);
         let line = Arc::new(Line { supervisor, intake, cooldown: Cooldown::default() });
@@ -84,17 +84,21 @@ impl Taker for Serial {
         let is_probing = cooldown.outages.load(Ordering::Relaxed) >= OUTAGES_BEFORE_PROBING;
         let (jobs, in_use_max) = if is_probing { (1, 0) } else { (intake.claim, intake.claim) };
         match cooldown.left() {
-            Duration::ZERO if self.capacity.in_use() <= in_use_max => Room::Batch(jobs),
+            Duration::ZERO if self.capacity.in_use() <= in_use_max => Room::OwnSlots(jobs),
             Duration::ZERO => Room::NoneFor(Duration::MAX),
             left => Room::NoneFor(left),
         }
+    }
+
+    fn completes_singly(&self) -> bool {
+        self.line.supervisor.completes_singly()
     }
 
     fn take(&self, jobs: Vec<Held>) {
         // Nothing is prefetched, because no attempt here counts as fast.
         for Held { job, slot, unsettled, .. } in jobs {
             // The task lives as long as this sender.
-            let _ = self.waiting.send(self.line.supervisor.charge(job, &unsettled, Some(slot)));
+            let _ = self.waiting.send(self.line.supervisor.charge(job, &unsettled, slot));
         }
     }
 }

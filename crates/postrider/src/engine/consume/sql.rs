@@ -44,6 +44,10 @@ impl Consumer for Caller {
         })
     }
 
+    fn is_transactional(&self) -> bool {
+        true
+    }
+
     fn explain(&self, silence: &Silence) -> String {
         match silence {
             Silence::Timeout(limit) => {
@@ -86,7 +90,7 @@ impl Caller {
             let output = output.map_err(|error| HandlerError::retry(error.chain()))?;
             let output = output.map(RawValue::from_string).transpose()?;
             self.recorder.complete(&mut &*transaction, lease, output.as_deref()).await?;
-            attempt.note_settled();
+            attempt.note_settled(0);
             Ok(())
         })
         .await?;

@@ -7,7 +7,7 @@
 //! that a database outage does not waste their work.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use postrider_core::Outcome;
@@ -71,13 +71,30 @@ enum Over {
 /// Supervises the attempts of one subscription.
 pub(super) struct Supervisor {
     pub(super) name: Arc<str>,
-    pub(super) consumer: Arc<dyn Consumer>,
+    consumer: Arc<dyn Consumer>,
     pub(super) session: Supervision,
     /// Whether an attempt must have exited before the next begins.
-    pub(super) is_serial: bool,
+    is_serial: bool,
+    /// Whether the consumer is known to complete jobs in its transactions.
+    is_transactional: AtomicBool,
 }
 
 impl Supervisor {
+    pub(super) fn new(
+        name: &str,
+        consumer: Arc<dyn Consumer>,
+        session: Supervision,
+        is_serial: bool,
+    ) -> Self {
+        let is_transactional = consumer.is_transactional().into();
+        Self { name: name.into(), consumer, session, is_serial, is_transactional }
+    }
+
+    /// Whether the consumer completes its jobs in a transaction each.
+    pub(super) fn completes_singly(&self) -> bool {
+        self.is_transactional.load(Ordering::Relaxed) && !self.consumer.takes_batches()
+    }
+
     /// Takes charge of a job. It counts as unstarted until [`Supervisor::run`].
     pub(super) fn charge(
         &self,
@@ -124,7 +141,9 @@ impl Supervisor {
     /// Makes one attempt at those of `jobs` that may start, and sets the end of each. Returns how
     /// long that took.
     pub(super) async fn run(&self, jobs: &mut [Charge]) -> Duration {
-        let (mut started, mut inputs, began) = (Vec::new(), Vec::new(), Instant::now());
+        let (mut started, mut inputs, began) =
+            (Vec::new(), Vec::with_capacity(jobs.len()), Instant::now());
+        let is_shared = jobs.iter().any(Charge::is_in_shared_queue);
         for job in jobs.iter_mut() {
             let Some(mut input) = job.input.take() else { continue };
             job.started = began;
@@ -137,7 +156,7 @@ impl Supervisor {
             inputs.push(input);
         }
         if !started.is_empty() {
-            self.attempt(&mut started, inputs).await;
+            self.attempt(&mut started, inputs, is_shared).await;
         }
         let took = began.elapsed();
         for job in jobs {
@@ -148,15 +167,14 @@ impl Supervisor {
         took
     }
 
-    async fn attempt(&self, jobs: &mut [&mut Charge], inputs: Vec<Input>) {
+    async fn attempt(&self, jobs: &mut [&mut Charge], inputs: Vec<Input>, is_shared: bool) {
         let (attempt, terms) = (Attempt::new(jobs.len()), &jobs[0].ending.terms);
         let (lane, timeout) = (terms.lane, terms.policy.timeout);
         let span = if self.is_serial { Span::none() } else { jobs[0].span.clone() };
         let work = Arc::clone(&self.consumer).consume(inputs, Arc::clone(&attempt));
         let mut task = tokio::spawn(work.instrument(span));
         let is_lost = |status: &Status| {
-            status.phase == Phase::Lost
-                || status.is_expired && (lane.is_some() || jobs[0].is_in_shared_queue())
+            status.phase == Phase::Lost || status.is_expired && (lane.is_some() || is_shared)
         };
         let must_stop = |status: &Status| match status {
             _ if is_lost(status) => Some(Stop::LeaseLost),
@@ -179,9 +197,16 @@ impl Supervisor {
         if self.is_serial || is_ordered || matches!(over, Over::Stopped(Stop::LeaseLost)) {
             exit_of(&mut task).await;
         }
-        for (job, reported) in jobs.iter_mut().zip(attempt.close()) {
-            (job.ending.report, job.ending.may_be_settled) =
-                (reported.report, attempt.is_settled());
+        if let (Over::Silence(silence @ (Silence::Timeout(_) | Silence::Panic(_))), true) =
+            (&over, self.consumer.takes_batches())
+        {
+            attempt.set_rest(End::Outcome(Outcome::Retry(self.consumer.explain(silence))));
+        }
+        for (job, (reported, is_settled)) in jobs.iter_mut().zip(attempt.close()) {
+            (job.ending.report, job.ending.may_be_settled) = (reported.report, is_settled);
+            if is_settled {
+                self.is_transactional.store(true, Ordering::Relaxed);
+            }
             job.ending.end = match (reported.end, &over) {
                 (None, Over::Silence(silence)) => {
                     End::Outcome(Outcome::Retry(self.consumer.explain(silence)))

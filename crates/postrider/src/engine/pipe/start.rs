@@ -34,6 +34,8 @@ struct Line {
     subscriptions: Vec<Box<RawValue>>,
     /// Where new subscriptions start, by name.
     backfills: BTreeMap<String, String>,
+    /// The subscriptions whose deliveries come in batches.
+    batch_handlers: Vec<String>,
     kinds: Vec<Box<RawValue>>,
     periodic: Vec<Box<RawValue>>,
 }
@@ -51,6 +53,7 @@ impl Default for Line {
             types: Vec::new(),
             subscriptions: Vec::new(),
             backfills: BTreeMap::new(),
+            batch_handlers: Vec::new(),
             kinds: Vec::new(),
             periodic: Vec::new(),
         }
@@ -67,6 +70,7 @@ pub(super) struct Start {
     types: Vec<EventType>,
     /// Subscriptions and job kinds.
     handled: Vec<(Subscription, Option<Since>)>,
+    batch_handlers: Vec<String>,
     periodic: Vec<Periodic>,
 }
 
@@ -80,9 +84,12 @@ impl Start {
         let periodic = |given: Given<Periodic>| given.values.into_periodic();
         let (mut handled, mut queues) = (Vec::new(), BTreeMap::new());
         let subscriptions = each("subscription", &line.subscriptions, subscription)?;
-        let is_declared = |name: &&String| subscriptions.iter().any(|own| own.name == **name);
-        if let Some(name) = line.backfills.keys().find(|name| !is_declared(name)) {
-            return Err(Invalid::new("backfills", format!("`{name}` is not a subscription")).into());
+        let is_declared = |name: &str| subscriptions.iter().any(|own| own.name == name);
+        let named = line.backfills.keys().map(|name| ("backfills", name));
+        let mut named =
+            named.chain(line.batch_handlers.iter().map(|name| ("batch_handlers", name)));
+        if let Some((field, name)) = named.find(|(_, name)| !is_declared(name)) {
+            return Err(Invalid::new(field, format!("`{name}` is not a subscription")).into());
         }
         for own in subscriptions.into_iter().chain(each("job kind", &line.kinds, kind)?) {
             let since = line.backfills.get(&own.name).map(|since| Since::parse("backfill", since));
@@ -97,15 +104,18 @@ impl Start {
             stuck_after: bounded(Duration::from_millis(line.stuck_after_ms)),
             types: each("event type", &line.types, Type::declared)?,
             handled,
+            batch_handlers: line.batch_handlers,
             periodic: each("periodic job", &line.periodic, periodic)?,
         })
     }
 
     pub(super) fn configure(&self, mut builder: EngineBuilder, link: &Arc<Link>) -> EngineBuilder {
         let Self { drain_limit, stuck_after, .. } = *self;
-        let consumer = Arc::new(Piped { link: Arc::clone(link), stuck_after, drain_limit });
         for (subscription, since) in &self.handled {
-            builder = builder.consume(subscription.clone(), consumer.clone());
+            let takes_batches = self.batch_handlers.contains(&subscription.name);
+            let consumer =
+                Piped { link: Arc::clone(link), stuck_after, drain_limit, takes_batches };
+            builder = builder.consume(subscription.clone(), Arc::new(consumer));
             builder = since.iter().copied().fold(builder, EngineBuilder::backfill);
         }
         for (queue, limit) in &self.queues {

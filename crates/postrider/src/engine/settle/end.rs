@@ -23,13 +23,30 @@ pub(crate) enum End {
     /// The receiver was unreachable, which is not the job's fault.
     Unreached(Unreached),
     /// The job was cancelled, the process is stopping, or another process may have taken the job.
-    /// A pull client says why.
+    /// A pull client says why, and so does a call with several jobs that failed as a whole.
     Stopped(Option<String>),
     /// The job was claimed but never started, so no attempt is logged.
     Unstarted,
 }
 
 impl End {
+    /// Returns the end of one of the `jobs` of a call that ended like this. A failure of several
+    /// counts against none: its error makes each run alone, which shows whose fault it was.
+    pub(crate) fn shared_by(self, jobs: usize) -> Self {
+        match self {
+            Self::Outcome(Outcome::Done(_)) => Self::Outcome(Outcome::Done(None)),
+            Self::Outcome(Outcome::Retry(error) | Outcome::Discard(error))
+            | Self::Failed { error, .. }
+                if jobs > 1 =>
+            {
+                tracing::warn!(jobs, error, "a batch handler failed; its events run again");
+                // The error may quote any event's payload, which must not stay with the others.
+                Self::Stopped(Some(format!("its batch of {jobs} failed as a whole")))
+            }
+            end => end,
+        }
+    }
+
     /// Returns the outcome without its data.
     pub(crate) fn outcome(&self) -> AttemptOutcome {
         match self {
@@ -50,6 +67,8 @@ pub(crate) struct Terms {
     pub(crate) budget: AttemptBudget,
     pub(crate) policy: Arc<ClaimPolicy>,
     pub(crate) lane: Option<InLane>,
+    /// Whether the job may be in a batch.
+    pub(crate) is_batched: bool,
 }
 
 /// An attempt that has ended.
@@ -72,7 +91,12 @@ impl Ending {
 
     /// The ending of a job that this process has claimed.
     pub(crate) fn of(job: &Claimed, end: End) -> Self {
-        let terms = Terms { budget: job.budget, policy: Arc::clone(&job.policy), lane: job.lane };
+        let terms = Terms {
+            budget: job.budget,
+            policy: Arc::clone(&job.policy),
+            lane: job.lane,
+            is_batched: job.is_batched,
+        };
         Self::new(job.lease, terms, end)
     }
 }

@@ -91,6 +91,10 @@ fn pending(delay: Duration, outcome: AttemptOutcome, error: Option<&str>) -> Nex
 /// waits for `delay`, or for the longest delay of its backoff.
 fn failed(terms: &Terms, error: &str, delay: Option<Duration>, chance: f64) -> Next {
     let (error, on_failure) = (storable(error), terms.lane.and_then(|lane| lane.on_failure));
+    // A lane is parked by one job, so those that failed side by side fail again, one at a time.
+    if on_failure == Some(OnFailure::Park) && terms.lane.is_some_and(|lane| lane.is_crowded) {
+        return pending(Duration::ZERO, AttemptOutcome::Released, Some(&error));
+    }
     if on_failure != Some(OnFailure::Block) {
         return Next::Discarded { error, parks_lane: on_failure == Some(OnFailure::Park) };
     }
@@ -121,7 +125,8 @@ mod tests {
         let terms = Terms {
             budget: AttemptBudget { step: attempt, left: 3 - attempt },
             policy: Arc::new(ClaimPolicy { max_attempts: 3, backoff, timeout: DAY }),
-            lane: order.map(|order| InLane { id: 1, on_failure: Some(order) }),
+            lane: order.map(|order| InLane { id: 1, on_failure: Some(order), is_crowded: false }),
+            is_batched: false,
         };
         match next(&Ending::new(JobLease { job_id: 1, token: 1 }, terms, end), outage, 0.0) {
             Next::Completed(output) => format!("completed {}", output.unwrap_or_default()),

@@ -14,7 +14,7 @@ use postrider_core::Outcome;
 use tokio::sync::{mpsc, oneshot};
 use uuid::Uuid;
 
-use super::batch::Batch;
+use super::decisions::Decisions;
 use super::end::{End, Ending};
 use super::rule::Outage;
 use super::write::write;
@@ -128,7 +128,7 @@ impl Settler {
         // Jobs that leave a lane are written separately, so other jobs do not pay for freeing lane
         // slots. A lease with jobs in both batches is released with the one written last.
         let (mut loose, mut in_lanes, mut tokens) =
-            (Batch::default(), Batch::default(), HashSet::new());
+            (Decisions::default(), Decisions::default(), HashSet::new());
         let outages = self.outages(attempts).await;
         for (Finished { ending, then, .. }, outage) in attempts.iter().zip(outages) {
             if ending.terms.lane.is_some() && matches!(then, Then::Release(_)) {
@@ -189,7 +189,7 @@ impl Settler {
         Unsettled { stale, refused }
     }
 
-    async fn write_both(&self, [loose, in_lanes]: &mut [Batch; 2]) -> Result<(), Error> {
+    async fn write_both(&self, [loose, in_lanes]: &mut [Decisions; 2]) -> Result<(), Error> {
         write(&self.store, self.session, loose).await?;
         write(&self.store, self.session, in_lanes).await
     }

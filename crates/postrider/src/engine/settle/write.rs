@@ -7,7 +7,7 @@ use std::collections::HashSet;
 
 use uuid::Uuid;
 
-use super::batch::Batch;
+use super::decisions::Decisions;
 use crate::store::Store;
 use crate::{Error, ErrorKind, JobLease};
 
@@ -15,7 +15,11 @@ use crate::{Error, ErrorKind, JobLease};
 const QUERY_CANCELED: &str = "57014";
 
 /// Writes the outcomes that remain in `batch`.
-pub(crate) async fn write(store: &Store, session: Uuid, batch: &mut Batch) -> Result<(), Error> {
+pub(crate) async fn write(
+    store: &Store,
+    session: Uuid,
+    batch: &mut Decisions,
+) -> Result<(), Error> {
     match write_together(store, session, batch).await {
         Err(error) if is_refusal(&error) => write_singly(store, session, batch).await?,
         written => written?,
@@ -27,13 +31,13 @@ pub(crate) async fn write(store: &Store, session: Uuid, batch: &mut Batch) -> Re
     Ok(())
 }
 
-async fn write_together(store: &Store, session: Uuid, batch: &mut Batch) -> Result<(), Error> {
-    let lanes = &batch.lanes;
+async fn write_together(store: &Store, session: Uuid, batch: &mut Decisions) -> Result<(), Error> {
+    let at = (&batch.lanes[..], batch.in_batches);
     if !batch.completed.is_empty() {
         // The usual batch has nothing else to settle, so its leases go in the same statement.
         let is_all = batch.pending.is_empty() && batch.ended.is_empty();
         let over: &[i64] = if is_all { &batch.over } else { &[] };
-        let settled = store.settle_completed(session, &batch.completed, over, lanes).await?;
+        let settled = store.settle_completed(session, &batch.completed, over, at).await?;
         let leases = batch.completed.iter().map(|(lease, _)| lease);
         batch.stale.extend(warn_stale(&settled, leases));
         batch.completed.clear();
@@ -42,13 +46,13 @@ async fn write_together(store: &Store, session: Uuid, batch: &mut Batch) -> Resu
         }
     }
     if !batch.pending.is_empty() {
-        let settled = store.settle_pending(session, &batch.pending, lanes).await?;
+        let settled = store.settle_pending(session, &batch.pending, at).await?;
         let expected = batch.pending.iter().filter(|job| !job.may_be_settled);
         batch.stale.extend(warn_stale(&settled, expected.map(|job| &job.lease)));
         batch.pending.clear();
     }
     if !batch.ended.is_empty() {
-        let settled = store.settle_ended(session, &batch.ended, lanes).await?;
+        let settled = store.settle_ended(session, &batch.ended, at).await?;
         let expected = batch.ended.iter().filter(|job| !job.may_be_settled);
         batch.stale.extend(warn_stale(&settled, expected.map(|job| &job.lease)));
         batch.ended.clear();
@@ -57,7 +61,7 @@ async fn write_together(store: &Store, session: Uuid, batch: &mut Batch) -> Resu
 }
 
 /// Writes each outcome in a transaction of its own.
-async fn write_singly(store: &Store, session: Uuid, batch: &mut Batch) -> Result<(), Error> {
+async fn write_singly(store: &Store, session: Uuid, batch: &mut Decisions) -> Result<(), Error> {
     let mut left = batch.singles();
     while let Some(mut single) = left.pop() {
         let job = single.jobs().next();

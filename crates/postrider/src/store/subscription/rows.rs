@@ -44,29 +44,33 @@ pub(super) fn stored_subscription(row: &Row) -> Result<StoredSubscription, Error
     let globs = |column: &str| -> Result<Globs, Error> {
         Ok(Globs::parse(row.try_get::<_, Vec<String>>(column)?)?)
     };
+    let declared = Subscription {
+        name: row.try_get("name")?,
+        globs: globs("declared_globs")?,
+        source: match row.try_get("source")? {
+            "enqueue" => Source::Enqueue,
+            _ => Source::Events,
+        },
+        tenant: row.try_get("tenant")?,
+        filter: row.try_get("filter")?,
+        sink: sink.parse().or_else(|_| SinkKind::custom(sink))?,
+        settings: row.try_get::<_, Json<Settings>>("settings")?.0,
+        coalesce: row.try_get("coalesces")?,
+        policy: Policy {
+            queue: row.try_get("queue")?,
+            max_attempts: row.try_get("max_attempts")?,
+            backoff,
+            timeout_ms: row.try_get("timeout_ms")?,
+            priority,
+            lanes: stored_lanes(row)?,
+        },
+        version: row.try_get("version")?,
+    };
     Ok(StoredSubscription {
         id: row.try_get("id")?,
-        declared: Subscription {
-            name: row.try_get("name")?,
-            globs: globs("declared_globs")?,
-            source: match row.try_get("source")? {
-                "enqueue" => Source::Enqueue,
-                _ => Source::Events,
-            },
-            tenant: row.try_get("tenant")?,
-            filter: row.try_get("filter")?,
-            sink: sink.parse().or_else(|_| SinkKind::custom(sink))?,
-            settings: row.try_get::<_, Json<Settings>>("settings")?.0,
-            coalesce: row.try_get("coalesces")?,
-            policy: Policy {
-                queue: row.try_get("queue")?,
-                max_attempts: row.try_get("max_attempts")?,
-                backoff,
-                timeout_ms: row.try_get("timeout_ms")?,
-                priority,
-                lanes: stored_lanes(row)?,
-            },
-            version: row.try_get("version")?,
+        declared: match row.try_get("batch_max")? {
+            Some(events) => declared.batch(events),
+            None => declared,
         },
         globs: globs("globs")?,
         registered: globs("registered_globs")?,

@@ -26,6 +26,9 @@ use crate::webhooks::webhooks;
 /// What each consumer returns on success, as JSON.
 pub(super) const OUTPUT: &str = "\"a result\"";
 
+/// The payload of the events that share a batch with the test's own, and succeed unasked.
+pub(super) const FILLER: &str = "filler";
+
 /// How often a client extends its lease, and how often the calls of the function are listed.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
@@ -81,6 +84,9 @@ impl Script {
 
     /// Reports the run of the job whose payload is `json`, and waits for its end.
     pub(super) async fn ask(&self, json: &str) -> Reply {
+        if json.trim_matches('"') == FILLER {
+            return Reply::Done;
+        }
         let (reply, replied) = oneshot::channel();
         let _ = self.0.send(Run { subject: json.trim_matches('"').to_owned(), reply });
         match replied.await {
@@ -117,11 +123,12 @@ impl Consumer {
         self,
         fixture: &Fixture,
         engine: EngineBuilder,
-        (policy, drain_limit): (Policy, Duration),
+        (policy, batch, drain_limit): (Policy, Option<i32>, Duration),
         script: Script,
         pulled: watch::Sender<()>,
     ) -> Handle {
         let subscription = Subscription::new("s", ["a.b"]).unwrap().policy(policy.clone());
+        let subscription = batch.into_iter().fold(subscription, Subscription::batch);
         let admin = fixture.admin().await;
         let engine = match self {
             Self::Handler => engine.subscribe(subscription, move |delivery: Delivery| {
@@ -129,7 +136,9 @@ impl Consumer {
                 async move { script.outcome(delivery.event.payload.as_json()).await }
             }),
             Self::Python | Self::PythonAsync | Self::Node => {
-                languages::connect(self, &policy, drain_limit, script).await.configure(engine)
+                languages::connect(self, (&policy, batch), drain_limit, script)
+                    .await
+                    .configure(engine)
             }
             Self::Sink | Self::Sql => {
                 let sink = sink(fixture, self, script).await;

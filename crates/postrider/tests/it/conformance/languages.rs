@@ -23,7 +23,7 @@ const WORKERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/conformance
 /// Starts a worker that subscribes with `policy`. It is killed at the end of the test.
 pub(super) async fn connect(
     consumer: Consumer,
-    policy: &Policy,
+    (policy, batch): (&Policy, Option<i32>),
     grace: Duration,
     script: Script,
 ) -> Arc<Pipe> {
@@ -40,6 +40,7 @@ pub(super) async fn connect(
     }
     let settings = json!({
         "policy": policy,
+        "batch": batch,
         "backoff_ms": policy.backoff.delay(1, 0.0).as_millis(),
         "grace_ms": grace.as_millis(),
     });

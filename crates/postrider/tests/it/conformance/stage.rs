@@ -8,13 +8,23 @@ use postrider_testkit::wait_until;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 
-use super::consumers::{Consumer, Run, Script};
+use super::consumers::{Consumer, FILLER, Run, Script};
 use crate::fixture::{Fixture, PATIENCE};
 
 /// A kind whose jobs show that the worker has made its claims.
 const WITNESS: &str = "witness";
 
+/// Counts the running jobs that the test has added.
+pub(super) const RUNNING: &str = "select count(*) from added where state = 'running'";
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Setup {
+    pub(super) kind: Consumer,
+    pub(super) is_batched: bool,
+}
+
 pub(super) struct Stage {
+    pub(super) is_batched: bool,
     pub(super) fixture: Fixture,
     pub(super) admin: Admin,
     consumer: Consumer,
@@ -25,23 +35,37 @@ pub(super) struct Stage {
 }
 
 impl Stage {
-    pub(super) async fn new(consumer: Consumer, policy: Policy) -> Self {
+    pub(super) async fn new(consumer: Setup, policy: Policy) -> Self {
         Self::draining_for(consumer, policy, Duration::ZERO).await
     }
 
-    pub(super) async fn draining_for(consumer: Consumer, policy: Policy, limit: Duration) -> Self {
+    pub(super) async fn draining_for(setup: Setup, policy: Policy, limit: Duration) -> Self {
+        let Setup { kind: consumer, is_batched } = setup;
         let fixture = Fixture::new().await;
         let external =
             "insert into postrider.event_type (type, exposure) values ('a.b', 'external')";
         fixture.sql(external).await;
+        fixture.sql(crate::batches::EACH_JOB).await;
+        let added = format!(
+            "create view added as select * from each_job
+             where name = '{}' and data is distinct from '\"{FILLER}\"'",
+            consumer.name()
+        );
+        fixture.sql(&added).await;
         let ((script, runs), (pulled, pulls)) = (Script::new(), watch::channel(()));
         let apart = Policy { queue: WITNESS.into(), ..Policy::default() };
         let witness = Kind::<serde_json::Value>::named(WITNESS).unwrap().policy(apart);
         let engine = fixture.engine().drain_limit(limit).handle(witness, async |_: Job<_>| ());
-        let engine =
-            Box::pin(consumer.start(&fixture, engine, (policy, limit), script, pulled)).await;
+        let engine = Box::pin(consumer.start(
+            &fixture,
+            engine,
+            (policy, is_batched.then_some(10), limit),
+            script,
+            pulled,
+        ))
+        .await;
         let admin = fixture.admin().await;
-        Self { fixture, admin, consumer, engine: Some(engine), runs, pulls }
+        Self { is_batched, fixture, admin, consumer, engine: Some(engine), runs, pulls }
     }
 
     pub(super) fn engine(&self) -> &Handle {
@@ -58,21 +82,25 @@ impl Stage {
 
     /// Adds a job with the key that all jobs have, and returns its id.
     pub(super) async fn add(&self, subject: &str) -> i64 {
-        let newest = format!(
-            "select coalesce(max(j.id), 0) from (
-               select id, subscription_id from postrider.job
-               union all select id, subscription_id from postrider.job_history) j
-             join postrider.subscription s on s.id = j.subscription_id and s.name = '{}'",
-            self.consumer.name()
-        );
-        let before = self.fixture.count(&newest).await;
+        let newest = "select coalesce(max(id), 0) from added";
+        let before = self.fixture.count(newest).await;
         let add = match self.consumer {
             Consumer::PulledJobs => "select postrider.enqueue('s', to_jsonb($1::text), key => 'k')",
+            // Keys of one lane. The first event may be fanned out alone.
+            _ if self.is_batched => {
+                "select postrider.record('a.b', k.key,
+                  to_jsonb(case k.key when 'k' then $1 else 'filler' end))
+                from ((select n::text as key
+                  from generate_series(1, 999) n, postrider.subscription s
+                  where s.name = 's' and postrider.lane_of(s.id, 'key', '', n::text, true)
+                    = postrider.lane_of(s.id, 'key', '', 'k', true) limit 2)
+                  union all select 'k') k"
+            }
             _ => "select postrider.record('a.b', 'k', to_jsonb($1::text))",
         };
         self.fixture.client.execute(add, &[&subject]).await.unwrap();
         wait_until("the job exists", PATIENCE, async || {
-            Some(self.fixture.count(&newest).await).filter(|id| *id > before).ok_or("no".to_owned())
+            Some(self.fixture.count(newest).await).filter(|id| *id > before).ok_or("no".to_owned())
         })
         .await
     }
@@ -83,7 +111,9 @@ impl Stage {
         for subject in subjects {
             let job = self.add(subject).await;
             if *subject == urgent {
-                let raise = format!("update postrider.job set priority = 1 where id = {job}");
+                let raise = format!(
+                    "update postrider.job set priority = 1 where id = postrider.row_of({job})"
+                );
                 self.fixture.sql(&raise).await;
             }
         }
@@ -117,19 +147,15 @@ impl Stage {
     }
 
     pub(super) async fn assert_nothing_starts(&mut self) {
-        let running = "select count(*) from postrider.job where state = 'running'";
-        let before = self.fixture.count(running).await;
+        let before = self.fixture.count(RUNNING).await;
         self.pass_a_round().await;
-        assert_eq!(self.fixture.count(running).await, before);
+        assert_eq!(self.fixture.count(RUNNING).await, before);
         assert!(self.runs.is_empty());
     }
 
     /// A job's state, and how many attempts it has used.
     pub(super) async fn job(&self, id: i64) -> String {
-        let sql = format!(
-            "select state || ' after ' || attempt from postrider.job where id = {id} union all
-             select state || ' after ' || attempt from postrider.job_history where id = {id}"
-        );
+        let sql = format!("select state || ' after ' || attempt from added where id = {id}");
         self.fixture.texts(&sql).await.concat()
     }
 
@@ -148,7 +174,8 @@ impl Stage {
 
     /// Waits until the log of attempts has these outcomes.
     pub(super) async fn wait_attempts(&self, expected: &[&str]) {
-        let sql = "select outcome from postrider.job_attempt order by finished_at";
+        let sql = "select outcome from postrider.job_attempt
+            where job_id in (select id from added) order by finished_at";
         wait_until("the attempts are logged", PATIENCE, async || {
             let found = self.fixture.texts(sql).await;
             (found == expected).then_some(()).ok_or(format!("{found:?}"))

@@ -5,11 +5,12 @@ import { connect } from "node:net";
 import { createInterface } from "node:readline";
 
 const { App, Snooze } = await import(process.argv[2]);
-const { policy, backoff_ms, grace_ms } = JSON.parse(process.argv[3]);
+const { policy, batch, backoff_ms, grace_ms } = JSON.parse(process.argv[3]);
 const options = {
   maxAttempts: policy.max_attempts,
   timeoutMs: policy.timeout_ms,
   backoff: [backoff_ms],
+  batch: batch ?? undefined,
   inOrder: policy.lanes?.in_order,
   lanes: policy.lanes?.by,
   runningMax: policy.lanes?.running_max,

@@ -46,6 +46,7 @@ app.subscription(
     max_attempts=policy["max_attempts"],
     timeout=policy["timeout_ms"] / 1000,
     backoff=[settings["backoff_ms"] / 1000],
+    **({"batch": settings["batch"]} if settings["batch"] else {}),
     **{"lanes" if key == "by" else key: value for key, value in lanes.items()},
 )({"thread": thread, "coroutine": coroutine}[sys.argv[1]])
 app.run(grace=settings["grace_ms"] / 1000)

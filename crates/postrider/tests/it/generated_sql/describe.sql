@@ -30,6 +30,10 @@ with line as (
     (select string_agg(e'\n  ' || l.text, '' order by l.text) from line l where l.relation = t.oid))
   from pg_type t join pg_type b on b.oid = t.typbasetype where t.typnamespace = 'postrider'::regnamespace
   union all
+  select 2, c.reltype, format('CREATE TYPE %I AS (%s);', c.relname,
+    (select string_agg(l.text, ', ' order by l.position) from line l where l.relation = c.oid))
+  from pg_class c where c.relnamespace = 'postrider'::regnamespace and c.relkind = 'c'
+  union all
   select 3, c.oid, format('CREATE SEQUENCE %I;', c.relname) from pg_class c
   where c.relnamespace = 'postrider'::regnamespace and c.relkind = 'S'
     and not exists (select from pg_depend d where d.objid = c.oid and d.deptype = 'i')

@@ -9,7 +9,7 @@
   order by u.hash for no key update skip locked
 ), changed as (
   delete from {schema}.job_history h
-  where h.id = any(array(
+  where h.batch_size is null and h.id = any(array(
     select id from picked except (select job_id from keyed except select job_id from locked)))
   returning h.id, h.state, h.origin
 ), noted as (

@@ -14,5 +14,5 @@
   where c.lane_id is not null
 )
 select max(l.id) as last_id, count(*) as looked_at, (select count(*) from changed) as changed,
-  array(select p.id from picked p where p.id not in (select h.id from held h)) as held_by_others
+  array(select p.id from picked p where not p.is_batched and p.id not in (select h.id from held h)) as held_by_others
 from scanned l

@@ -22,7 +22,9 @@ with result as materialized (
   update {schema}.job j
   set state = 'pending', lease_token = null, started_at = null,
     (due_at, attempt, unreached_since, last_error) = (
-      select now() + ($7 + h.delay) * interval '1 microsecond',
+      -- What is left of a batch keeps its turn.
+      select case when h.outcome = 'unstarted' and current_setting('postrider.batches', true) = 'whole' then j.due_at
+          else now() + ($7 + h.delay) * interval '1 microsecond' end,
         case when h.outcome = 'retry' then j.attempt else j.attempt - 1 end,
         case when h.outcome = 'unreached' then coalesce(j.unreached_since, j.started_at)
           -- A snooze without a report may come from the engine, and says nothing about the receiver.

@@ -4,7 +4,6 @@
 //! unread lines are bounded by its slots.
 
 use std::collections::HashMap;
-use std::collections::hash_map::Entry;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tokio::io::{
@@ -50,13 +49,17 @@ pub(crate) struct Link {
 #[derive(Default)]
 struct State {
     unsent: Vec<u8>,
-    /// By job id.
+    /// By the id of their first job.
     running: HashMap<i64, Running>,
+    /// That id, by the id of each job in a batch.
+    first_ids: HashMap<i64, i64>,
     is_gone: bool,
 }
 
 struct Running {
     answer: oneshot::Sender<Answer>,
+    /// The jobs of a batch; empty for a single job.
+    batch: Vec<i64>,
     /// Later attempts at the job, which wake when this is dropped.
     waiting: Vec<oneshot::Sender<()>>,
 }
@@ -66,22 +69,26 @@ impl Link {
         self.queue(&mut self.state(), message);
     }
 
-    pub(super) fn send_job(&self, job: &Input) -> Result<Sent, Refused> {
+    pub(super) fn send_jobs(&self, jobs: &[Input], line: &ToWorker<'_>) -> Result<Sent, Refused> {
         let mut state = self.state();
         if state.is_gone {
             return Err(Refused::Gone);
         }
-        let (answer, sent) = oneshot::channel();
-        match state.running.entry(job.lease.job_id) {
-            Entry::Vacant(free) => free.insert(Running { answer, waiting: Vec::new() }),
-            Entry::Occupied(mut earlier) => {
+        let ids = || jobs.iter().map(|job| job.lease.job_id);
+        for id in ids() {
+            let first = state.first_ids.get(&id).copied().unwrap_or(id);
+            if let Some(earlier) = state.running.get_mut(&first) {
                 let (waiter, ended) = oneshot::channel();
-                earlier.get_mut().waiting.retain(|waiter| !waiter.is_closed());
-                earlier.get_mut().waiting.push(waiter);
+                earlier.waiting.retain(|waiter| !waiter.is_closed());
+                earlier.waiting.push(waiter);
                 return Err(Refused::StillRunning(ended));
             }
-        };
-        self.queue(&mut state, &job.into());
+        }
+        let ((answer, sent), first) = (oneshot::channel(), jobs[0].lease.job_id);
+        let batch: Vec<i64> = ids().filter(|_| matches!(line, ToWorker::Batch { .. })).collect();
+        state.first_ids.extend(batch.iter().map(|id| (*id, first)));
+        state.running.insert(first, Running { answer, batch, waiting: Vec::new() });
+        self.queue(&mut state, line);
         Ok(sent)
     }
 
@@ -164,9 +171,19 @@ impl Link {
         }
         let id = answer.id.ok_or("missing field `id`")?;
         let mut state = self.state();
+        let is_exception = |own: &Answer| {
+            matches!(own.said, Said::Failed | Said::Snoozed)
+                && own.id.and_then(|own| state.first_ids.get(&own)) == Some(&id)
+        };
+        if !answer.except.iter().all(is_exception) {
+            return Err(format!("`except` can only fail or snooze deliveries of the batch {id}"));
+        }
         match state.running.remove(&id) {
-            // The attempt is over already if the engine gave up on it.
-            Some(running) => drop(running.answer.send(answer)),
+            Some(running) => {
+                running.batch.iter().for_each(|job| _ = state.first_ids.remove(job));
+                // The attempt is over already if the engine gave up on it.
+                drop(running.answer.send(answer));
+            }
             None if state.is_gone => {}
             None => return Err(format!("job {id} is not running")),
         }

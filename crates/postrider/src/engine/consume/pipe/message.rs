@@ -37,10 +37,25 @@ pub(crate) enum ToWorker<'a> {
         replay_id: Option<i64>,
         event: &'a Event,
     },
+    Batch {
+        /// The id of the first delivery.
+        id: i64,
+        token: String,
+        subscription: &'a str,
+        deliveries: Vec<Self>,
+    },
     Interrupt {
         id: i64,
         reason: Stop,
     },
+}
+
+impl<'a> ToWorker<'a> {
+    pub(super) fn batch(first: &'a Input, all: &'a [Input]) -> Self {
+        let (id, token) = (first.lease.job_id, first.lease.token.to_string());
+        let deliveries = all.iter().map(Self::from).collect();
+        Self::Batch { id, token, subscription: &first.subscription, deliveries }
+    }
 }
 
 impl<'a> From<&'a Input> for ToWorker<'a> {
@@ -86,6 +101,9 @@ pub(crate) struct Answer {
     /// Whether the handler completed the job in its own transaction.
     #[serde(default)]
     pub(super) in_transaction: bool,
+    /// The deliveries of a batch that ended otherwise.
+    #[serde(default)]
+    pub(super) except: Vec<Self>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]

@@ -12,7 +12,7 @@ use uuid::Uuid;
 use super::receipt::Receipt;
 use super::request::{PULL_MAX, PullRequest, check};
 use crate::admin::Admin;
-use crate::engine::settle::{Batch, End, Ending, Outage, Terms, write};
+use crate::engine::settle::{Decisions, End, Ending, Outage, Terms, write};
 use crate::store::RetryState;
 use crate::{Error, ErrorKind, JobLease};
 
@@ -148,12 +148,17 @@ impl Admin {
     ) -> Result<Vec<ReceiptStatus>, Error> {
         let holds = holds(receipts)?;
         let positions: HashMap<&Hold, usize> = holds.iter().zip(0..).collect();
-        let (mut batches, mut accepted) = (BTreeMap::<Uuid, Batch>::new(), HashSet::new());
+        let (mut batches, mut accepted) = (BTreeMap::<Uuid, Decisions>::new(), HashSet::new());
         let mut may_free_others = false;
         for (hold @ (session, lease), job) in self.store.held_by_clients(&holds).await? {
             let end = end(positions[&hold], &job);
             may_free_others |= job.lane.is_some() || matches!(end, End::Unstarted);
-            let terms = Terms { budget: job.budget, policy: Arc::new(job.policy), lane: job.lane };
+            let terms = Terms {
+                budget: job.budget,
+                policy: Arc::new(job.policy),
+                lane: job.lane,
+                is_batched: job.is_batched,
+            };
             let ending = Ending::new(lease, terms, end);
             batches.entry(session).or_default().add(&ending, Outage::default());
             accepted.insert(hold);

@@ -18,7 +18,7 @@ use super::request::{PullRequest, check};
 use crate::admin::{Admin, reserved, subscriptions};
 use crate::engine::claim::claimer::claim;
 use crate::engine::consume::consumer::mark_replay;
-use crate::engine::settle::{Batch, End, Ending, Outage, write};
+use crate::engine::settle::{Decisions, End, Ending, Outage, write};
 use crate::model::scan_bounds::Scope;
 use crate::store::{ClaimRequest, Claimed, Found, Pullable};
 use crate::{Error, ErrorKind, Event, REPLAY_ID_HEADER, SinkKind, Source};
@@ -247,7 +247,7 @@ impl Admin {
         session: Uuid,
         claimed: Vec<Claimed>,
     ) -> Result<Leased, Error> {
-        let (mut leased, mut broken) = (Leased::default(), Batch::default());
+        let (mut leased, mut broken) = (Leased::default(), Decisions::default());
         for job in claimed {
             let (lease, attempt, is_replay) = (job.lease, job.attempt, job.is_replay());
             let receipt = Receipt { session, lease, lane: job.lane.map(|lane| lane.id) };

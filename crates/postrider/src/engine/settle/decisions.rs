@@ -13,12 +13,14 @@ use crate::{Error, JobLease};
 
 /// Outcomes grouped by the statement that writes them.
 #[derive(Default)]
-pub(crate) struct Batch {
+pub(crate) struct Decisions {
     pub(super) completed: Vec<(JobLease, Option<Box<RawValue>>)>,
     pub(super) pending: Vec<PendingAgain>,
     pub(super) ended: Vec<Ended>,
     /// The lanes of these jobs.
     pub(super) lanes: Vec<i64>,
+    /// Whether any of these jobs may be in a batch.
+    pub(super) in_batches: bool,
     /// Whether the lanes' slots still need freeing, because the jobs were written singly.
     pub(super) frees_lanes: bool,
     /// The tokens of leases that this batch empties.
@@ -29,7 +31,7 @@ pub(crate) struct Batch {
     pub(crate) refused: Vec<(i64, Error)>,
 }
 
-impl Batch {
+impl Decisions {
     /// Adds a job that frees its slot in its lane, if it has one.
     pub(crate) fn add(&mut self, ending: &Ending, outage: Outage) {
         self.lanes.extend(ending.terms.lane.map(|lane| lane.id));
@@ -40,6 +42,7 @@ impl Batch {
     pub(super) fn decide(&mut self, ending: &Ending, outage: Outage) {
         let Ending { lease, may_be_settled, .. } = *ending;
         let (report, lane) = (ending.report.clone(), ending.terms.lane.map(|lane| lane.id));
+        self.in_batches |= ending.terms.is_batched;
         match rule::next(ending, outage, chance()) {
             Next::Completed(output) => self.completed.push((lease, output)),
             Next::Pending { delay, outcome, error, blocks_lane } => {
@@ -84,7 +87,8 @@ impl Batch {
             let lanes = job.parks.into_iter().collect();
             Self { ended: vec![job], lanes, ..Self::default() }
         });
-        completed.chain(pending).chain(ended).collect()
+        let in_batches = self.in_batches;
+        completed.chain(pending).chain(ended).map(|single| Self { in_batches, ..single }).collect()
     }
 
     /// Restores an outcome that [`Self::singles`] split off.
@@ -126,6 +130,7 @@ impl Batch {
             pending: pending.collect(),
             ended: ended.collect(),
             lanes: self.lanes.clone(),
+            in_batches: self.in_batches,
             ..Self::default()
         }
     }

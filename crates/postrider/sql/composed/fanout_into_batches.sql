@@ -1,0 +1,221 @@
+-- Generated for readers by the test `generated_sql`. Edit, in `queries`:
+--   fanout/fanout_claim_in_order.sql
+--   fanout/fanout_interest.sql
+--   fanout/fanout_batches.sql
+--   fanout/fanout_record.sql
+--   fanout/fanout_done.sql
+--   fanout/fanout_answer.sql
+
+-- Fan-out of a batch, first part: claims events in key order across relays. The caller holds
+-- the routing lock in share mode.
+--
+-- Two relays could otherwise commit a key's later event first. An event whose type goes to an
+-- ordered subscription is therefore skipped while an earlier event of its key is owed outside this
+-- claim. If an earlier event of such a type is failing, the event moves to fanout_failure with
+-- `is_behind`, so that it does not clog later claims.
+--
+-- $1 lower bound of seq, followed by the checkpoint (see `watermark_checkpoint`), whose
+-- transactions may have finished by now; $2 maximum events, $3 clock shift in microseconds.
+-- Indexes: owed_pkey from the watermark, event_is_one of the day's partition,
+-- fanout_failure_of_key. Nothing to claim: one row of zeros.
+with in_order as materialized (
+  select distinct r.type from "postrider".subscription s
+  join "postrider".route r on r.subscription_id = s.id
+  where s.lane_on_failure is not null and s.deleted_at is null
+), watermark as materialized (
+  select least($1[2], min($1[p + 1])) as seq from generate_series(3, cardinality($1), 2) p
+  where pg_visible_in_snapshot($1[p]::text::xid8, pg_current_snapshot())
+), claimed as materialized (
+  select o.ctid as place, o.seq, o.occurred_at from "postrider".owed o
+  where o.seq > $1[1]
+  order by o.seq
+  limit (select least($2, r.batch_max) from "postrider".routing r)
+  for no key update skip locked
+), keyed as materialized (
+  select c.seq, e.tenant, e.key, e.type from claimed c cross join lateral (
+    select v.type, v.tenant::text as tenant, v.key::text as key from "postrider".event_at(c.seq, c.occurred_at) v) e
+  where (select count(*) from in_order) > 0 and e.type in (select type from in_order)
+), others as materialized (
+  -- Visible but not claimed: other relays hold these rows or have just fanned them out.
+  select o.seq, o.occurred_at from "postrider".owed o
+  where o.seq > (select seq from watermark) and o.seq < (select max(k.seq) from keyed k)
+    and not exists (select from claimed c where c.seq = o.seq)
+), earlier as materialized (
+  select e.tenant, e.key, min(o.seq) as seq from others o cross join lateral (
+    select v.type, v.tenant::text as tenant, v.key::text as key from "postrider".event_at(o.seq, o.occurred_at) v) e
+  where e.type in (select type from in_order)
+  group by e.tenant, e.key
+), held_back as materialized (
+  select k.seq from keyed k join earlier e on e.tenant = k.tenant and e.key = k.key and e.seq < k.seq
+), behind as materialized (
+  select k.seq, k.tenant, k.key, k.type, f.seq as first_seq from keyed k cross join lateral (
+    select f.seq from "postrider".fanout_failure f
+    where f.tenant = k.tenant and f.key = k.key and f.seq < k.seq
+      and (f.type is null or f.type = any(array(select type from in_order)))
+    order by f.seq limit 1) f
+  where k.seq not in (select seq from held_back)
+), removed as (
+  -- An owed row is never updated and is locked here, so its ctid is stable.
+  delete from "postrider".owed o
+  where o.ctid = any(array(
+    select c.place from claimed c where c.seq not in (select seq from held_back)))
+  returning o.seq, o.occurred_at
+), set_aside as (
+  insert into "postrider".fanout_failure
+    (seq, occurred_at, tenant, key, type, retry_at, is_behind, last_error)
+  select r.seq, r.occurred_at, b.tenant, b.key, b.type, 'infinity', true,
+    format('waits for event %s (same key)', b.first_seq)
+  from removed r join behind b on b.seq = r.seq
+), taken as materialized (
+  select r.seq, r.occurred_at from removed r where r.seq not in (select seq from behind)
+),
+-- Fan-out, second part, after `taken (seq, occurred_at)`: the events and their candidate
+-- subscriptions.
+-- Indexes: event_is_one of the day's partition, a_type_routes_once, subscription_pkey.
+fact as materialized (
+  -- Read the whole event once: opening its partitions is the main cost of a small fan-out.
+  select e.*, now() + $3 * interval '1 microsecond' as at
+  from taken t cross join "postrider".event_at(t.seq, t.occurred_at) e
+), types as materialized (
+  select distinct f.type from fact f
+), interest as materialized (
+  -- Only this batch's types, so that the join stays small however many are declared.
+  select r.type, s.id as subscription_id, s.tenant, s.priority, s.coalesces, s.filter,
+    s.paused_at is not null as is_paused, s.batch_max,
+    s.coalesces or s.filter is not null or s.lane_by is not null or s.batch_max is not null as is_special
+  from "postrider".route r
+  join "postrider".subscription s on s.id = r.subscription_id
+  where r.type = any(array(select type from types)) and s.deleted_at is null
+),
+-- Fan-out, third and fourth parts, where a subscription is batched: matches subscriptions to events
+-- as `fanout_wanted` does, and inserts the jobs in as few rows as each subscription allows.
+-- Indexes: session_live, the primary key of event_default, replay_unfinished, job_place_in_lane.
+recipient as materialized (
+  select i.*, s.lane_by, s.lane_on_failure is not null as in_order,
+    -- An older engine cannot report on the jobs of a batch, and its retention would not see that they
+    -- need their events in the default partition.
+    case when not exists (
+        select from "postrider".session o where o.ended_at is null and o.knows_batches is null and o.version <> 'pull')
+      and not exists (
+        select from "postrider".event_default e
+        where e.seq between (select min(seq) from taken) and (select max(seq) from taken))
+      -- A batch's place depends on the jobs in its lane, so all earlier jobs must be there.
+      and (s.lane_by is null or s.lanes_change_up_to is null and not exists (
+        select from "postrider".replay r where r.finished_at is null and r.subscription_id = s.id))
+    then i.batch_max end as size
+  from interest i cross join lateral (select * from "postrider".subscription s where s.id = i.subscription_id offset 0) s
+), repeated as materialized (
+  -- From seq to its position among the events of its key, for all but the first.
+  select jsonb_object_agg(f.seq, f.nth) as rounds from (
+    select f.seq, row_number() over (partition by "postrider".lane_of(0, 'key', f.tenant, f.key, false) order by f.seq) as nth
+    from fact f) f
+  where f.nth > 1
+), wanted as materialized (
+  select m.*, nextval('"postrider".job_id_seq') as draw
+  from (
+    select f.seq, f.occurred_at, i.subscription_id, i.priority, i.size, i.in_order, f.tenant,
+      case when i.coalesces then f.subject end as coalesced_subject,
+      "postrider".lane_of(i.subscription_id, i.lane_by, f.tenant, f.key, i.batch_max is not null) as lane_id,
+      -- A key's events go into successive batches, so the jobs of one batch can run at once.
+      case when i.in_order and i.size is not null
+        then coalesce(((select rounds from repeated) -> f.seq::text)::integer, 1) end as round,
+      case when i.filter is not null then
+        "postrider".filter_verdict(i.filter, jsonb_build_object('id', f.id, 'type', f.type,
+          'tenant', f.tenant, 'subject', f.subject, 'key', f.key, 'occurred_at', f.occurred_at,
+          'data', f.data, 'headers', coalesce(f.headers, '{}'))) end as failure
+    from fact f
+    join recipient i on i.type = f.type
+    where i.tenant is null or i.tenant = f.tenant
+    offset 0) m
+  where m.failure is distinct from 'no'
+  -- Ids are drawn after the sort, so those of a batch lie together.
+  order by m.subscription_id, m.round, case when m.round is not null then m.lane_id end, m.seq
+), kept as not materialized (
+  select w.*, w.seq as leader, w.draw as job_id from wanted w where w.coalesced_subject is null
+  union all
+  select w.*, first_value(w.seq) over latest, first_value(w.draw) over latest
+  from wanted w where exists (select from recipient i where i.coalesces) and w.coalesced_subject is not null
+  window latest as (
+    partition by w.subscription_id, w.tenant, w.coalesced_subject, w.failure is null order by w.seq desc)
+), grouped as materialized (
+  select g.*,
+    -- The jobs of a lane share a place just before their first event, unless one came late, and so
+    -- would take the others ahead of jobs that wait there.
+    case when g.size is null or g.in_order and (
+      select true from "postrider".job j where j.lane_id = g.lane_id and j.place > g.place limit 1)
+    then 1 else g.size end as step
+  from (
+    select k.subscription_id, k.lane_id, min(k.priority) as priority, min(k.size) as size,
+      now() + $3 * interval '1 microsecond' as at, bool_or(k.in_order) as in_order, count(*)::integer as jobs,
+      min(min(k.seq)) over (partition by k.subscription_id, k.lane_id) - 1 as place,
+      array_agg(k.job_id) as ids, array_agg(k.seq) as seqs, array_agg(k.occurred_at) as times,
+      array_agg(k.tenant::text) as tenants
+    from (
+      -- One sort serves the grouping and all four lists. Ids of one block are less than 1,000 apart.
+      select k.*, k.job_id / 1000 as block from kept k where k.seq = k.leader and k.failure is null
+      order by k.subscription_id, k.round, k.lane_id, block, k.job_id) k
+    group by k.subscription_id, k.round, k.lane_id, k.block) g
+), jobs as (
+  insert into "postrider".job (id, event_seq, event_occurred_at, due_at, created_at, subscription_id,
+    origin, priority, tenant, lane_id, place, batch_size, batch)
+  select g.ids[a], g.seqs[a], g.times[a], g.at, g.at, g.subscription_id, 'fanout', g.priority, g.tenants[a],
+    g.lane_id, case when g.in_order then case when g.step > 1 then g.place else g.seqs[a] end end,
+    nullif(z - a + 1, 1), case when z > a then (g.ids[a:z], g.seqs[a:z], g.times[a:z])::"postrider".job_batch end
+  from grouped g, generate_series(1, g.jobs, g.step) a, least(a + g.step - 1, g.jobs) z
+), called as (
+  insert into "postrider".lane_call (subscription_id, lane_id, due_at)
+  select distinct g.subscription_id, g.lane_id, g.at from grouped g where g.lane_id is not null
+),
+-- Fan-out, fifth part, after `jobs`: writes the `fanout` rows, and the jobs whose filter failed.
+failed_filters as (
+  insert into "postrider".job_history (id, event_seq, event_occurred_at, finished_at, created_at,
+    subscription_id, attempt, extra_attempts, state, origin, priority, tenant, last_error)
+  select k.job_id, k.seq, k.occurred_at, now() + $3 * interval '1 microsecond', now() + $3 * interval '1 microsecond',
+    k.subscription_id, 0, 0, 'discarded', 'fanout', k.priority, k.tenant, k.failure
+  from kept k where k.seq = k.leader and k.failure is not null
+  returning subscription_id, last_error
+), recorded as (
+  insert into "postrider".fanout (seq, occurred_at, fanned_out_at, routing_version, subscription_ids,
+    job_ids, coalesced_into)
+  select k.seq, min(k.occurred_at), now() + $3 * interval '1 microsecond',
+    (select version from "postrider".routing),
+    coalesce(array_agg(k.subscription_id) filter (where k.job_id is not null), '{}'),
+    coalesce(array_agg(k.job_id) filter (where k.job_id is not null), '{}'),
+    case when bool_or(k.leader <> k.seq)
+         then array_agg(nullif(k.leader, k.seq)) filter (where k.job_id is not null) end
+  -- Sorted, because hashing the lists of 1,000 events would spill to disk.
+  from (
+    select k.seq, k.occurred_at, k.job_id, k.leader, k.subscription_id from kept k
+    union all
+    select t.seq, t.occurred_at, null, null, null from taken t
+    order by seq) k
+  group by k.seq
+),
+-- Fan-out, sixth part, after `recorded`: the summary, kept short because it is sent under locks.
+-- Undeclared types (which a setting permits) raise an error that lists some of them in its hint;
+-- the caller declares them and retries. A missing event row raises too, so that its owed row is not
+-- lost. Other processes are notified here to save a round trip, unless the notification queue is
+-- half full.
+answer as materialized (
+  select t.events, greatest(t.last_seq, h.last_seq) as last_seq, h.held_back,
+    (select count(*) from kept k where k.seq = k.leader and k.failure is null) as jobs,
+    exists (select from interest i where i.is_special) as has_special,
+    exists (select from interest i where i.batch_max is not null) as has_batched,
+    (select jsonb_object_agg(f.subscription_id, left(f.last_error, 200)) from (
+      select distinct on (subscription_id) * from failed_filters limit 10) f) as filter_errors,
+    case when t.events > 0 and pg_notification_queue_usage() < 0.5
+         then pg_notify('postrider_c99f30b6553dbaf5', 'fanned') end as notified,
+    (select "postrider".refuse('PR008', 'type', 'types must be declared first', to_json(array_agg(f.type))::text)
+      from (
+        select f.type from types f
+        where not exists (select from "postrider".event_type t where t.type = f.type) limit 100) f
+      having count(*) > 0) as declared,
+    case when current_setting('postrider.routing', true) is distinct from 'shared' then "postrider".refuse(
+      'PR006', 'routing', 'a fan-out ran without the routing lock') end as locked,
+    case when (select count(*) from fact) < t.events then "postrider".refuse(
+      'PR006', 'event', 'an owed event has no row in event: its partition was dropped or its row deleted by hand') end as whole
+  from (select count(*) as events, max(seq) as last_seq from taken) t,
+    (select count(*) as held_back, max(seq) as last_seq from held_back) h
+)
+-- Fan-out, last part: always one row.
+select * from answer

@@ -1,0 +1,113 @@
+-- Keeps statements that do not know batches correct, above all those of older programs.
+
+-- A statement that changes or deletes a batch's row means only its first job, unless its transaction
+-- has called `keep_batches_whole`. The other jobs get new rows, in the state that they had.
+create or replace function {schema}.split_changed_batch() returns trigger
+  language plpgsql security definer set search_path = pg_catalog, pg_temp
+  set enable_seqscan = off set jit = off as $$
+declare
+  changes_lanes boolean;
+begin
+  if current_setting('postrider.batches', true) = 'whole' then
+    return null;
+  end if;
+  if old.state = 'completed' then
+    perform {schema}.restore_completed(old::{schema}.job_history, array[old.id], old.id);
+    return null;
+  end if;
+  changes_lanes := tg_op = 'UPDATE' and (new.lane_id, new.place) is distinct from (old.lane_id, old.place);
+  -- One claim can change hundreds of rows, so a large waiting batch is split in two steps.
+  perform {schema}.split_batch(old, (old.batch).ids,
+    case when old.state = 'pending' and not changes_lanes then 1 + old.batch_size / 32 else 1 end);
+  if changes_lanes then
+    with moved as (
+      update {schema}.job j set place = case when new.place is not null then j.event_seq end, lane_id = (
+        select {schema}.lane_of(s.id, s.lane_by, j.tenant,
+          (select e.key::text from {schema}.event_at(j.event_seq, j.event_occurred_at) e))
+        from {schema}.subscription s where s.id = j.subscription_id)
+      where j.id = any((old.batch).ids[2:])
+      returning j.lane_id)
+    insert into {schema}.lane_call (subscription_id, lane_id, due_at)
+    select distinct old.subscription_id, m.lane_id, old.due_at from moved m where m.lane_id is not null;
+  end if;
+  return null;
+end
+$$;
+
+-- A retry places a job by its event's seq. In a shared lane, later events of its key may have the
+-- lower place of their fan-out, so the job moves up to them, where its lower id puts it first.
+create or replace function {schema}.place_retried_job() returns trigger
+  language plpgsql security definer set search_path = pg_catalog, pg_temp
+  set enable_seqscan = off set jit = off as $$
+begin
+  if {schema}.shares_lanes(old.subscription_id) then
+    update {schema}.job j set place = least(j.place, (
+      select min(o.place) from (
+        select * from {schema}.job o where o.lane_id = j.lane_id and o.place < j.place
+        order by o.place desc, o.id desc limit 1000) o
+      left join {schema}.members(o.batch) m on true
+      where o.id > j.id and coalesce(m.event_seq, o.event_seq) > j.event_seq and (
+          select array[e.tenant::text, e.key] from {schema}.event_at(
+            coalesce(m.event_seq, o.event_seq), coalesce(m.event_occurred_at, o.event_occurred_at)) e)
+        = (select array[e.tenant::text, e.key] from {schema}.event_at(old.event_seq, old.event_occurred_at) e)))
+    where j.id = old.id;
+  end if;
+  return null;
+end
+$$;
+
+-- Keeps a subscription's batches and lanes consistent, whichever program changes it.
+create or replace function {schema}.follow_batching() returns trigger
+  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+begin
+  -- An older program has declared limits, which batches cannot have.
+  if new.batch_max = old.batch_max
+     and (new.lane_rate_jobs is not null or new.lane_by is not null and new.lane_on_failure is null) then
+    new.batch_max := null;
+  elsif (old.batch_max is null) <> (new.batch_max is null)
+     and old.lane_by = 'key' and new.lane_by = 'key'
+     and exists (select from {schema}.lane l where l.subscription_id = old.id and l.held in ('parked', 'paused')) then
+    perform {schema}.refuse('PR002', 'batch',
+      format('batch: cannot be switched on or off while %s has parked or paused keys', old.name),
+      'Release them first; `postrider keys list` shows them.');
+  end if;
+  if (old.batch_max is null) <> (new.batch_max is null) and new.lane_on_failure is not null then
+    new.lanes_change_up_to := nextval('{schema_in_literal}.job_id_seq');
+  elsif new.lanes_change_up_to < old.lanes_change_up_to then
+    -- The last row that has not moved may be a batch.
+    new.lanes_change_up_to := least(old.lanes_change_up_to, new.lanes_change_up_to + 1000);
+  elsif old.lanes_change_up_to is not null and new.lanes_change_up_to is null and new.lane_on_failure is not null then
+    -- A job that ran during the change may have parked its former lane. One that blocked its lane
+    -- does so again with its next failure.
+    with former as (
+      delete from {schema}.lane l
+      where l.subscription_id = old.id and l.held in ('parked', 'blocked')
+        and l.id <> {schema}.lane_of(old.id, 'key', l.tenant, l.key)
+      returning l.*, {schema}.lane_of(l.subscription_id, 'key', l.tenant, l.key) as new_id)
+    insert into {schema}.lane as l (id, subscription_id, held, held_reason, held_job_id, held_at, held_until, tenant, key)
+    select distinct on (f.new_id) f.new_id, old.id, f.held, f.held_reason, f.held_job_id, f.held_at, f.held_until, f.tenant, f.key
+    from former f where f.held = 'parked'
+    on conflict (id) do update set (held, held_reason, held_job_id, held_at, held_until, tenant, key, version) = (
+      excluded.held, excluded.held_reason, excluded.held_job_id, excluded.held_at, excluded.held_until,
+      excluded.tenant, excluded.key, l.version + 1);
+  end if;
+  return new;
+end
+$$;
+
+-- An older engine prefetches several rows of an ordered lane, and would pass over the jobs that a split
+-- puts between them. So its session starts a lane change, which splits every ordered batch before
+-- any job starts. The lock waits for the fan-outs that have not seen the session.
+create or replace function {schema}.admit_older_engine() returns trigger
+  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+begin
+  if exists (select from {schema}.subscription s
+      where s.batch_max is not null and s.lane_on_failure is not null and s.deleted_at is null) then
+    perform pg_advisory_xact_lock({routing_key});
+    update {schema}.subscription s set lanes_change_up_to = nextval('{schema_in_literal}.job_id_seq')
+    where s.lane_on_failure is not null
+      and s.id in (select j.subscription_id from {schema}.job j where j.batch_size is not null);
+  end if;
+  return null;
+end
+$$;

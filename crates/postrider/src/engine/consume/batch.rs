@@ -1,0 +1,80 @@
+//! The value passed to a batch handler.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use postrider_core::{HandlerError, IntoOutcome as _, Outcome};
+
+use super::consumer::Attempt;
+use super::delivery::Delivery;
+use crate::engine::settle::End;
+use crate::{Error, JobLease, Recorder, Transaction};
+
+/// The deliveries of one call of a batch handler.
+///
+/// What the handler returns holds for all that it has not failed or snoozed. If that is an error
+/// and the call had several deliveries, no attempt is counted, and each gets a call of its own.
+#[derive(Debug, Clone)]
+pub struct Batch {
+    pub(super) deliveries: Vec<Delivery>,
+    pub(super) recorder: Arc<Recorder>,
+    pub(super) running: Arc<Attempt>,
+}
+
+impl Batch {
+    /// Returns the deliveries; there is at least one. With order by key, no two have the same key.
+    #[must_use]
+    pub fn deliveries(&self) -> &[Delivery] {
+        &self.deliveries
+    }
+
+    /// Fails the delivery at `index`. It is retried alone, or discarded if the error is permanent.
+    ///
+    /// # Panics
+    /// If there is no such delivery.
+    pub fn fail(&self, index: usize, error: HandlerError) {
+        self.except(index, Err::<(), _>(error).into_outcome());
+    }
+
+    /// Postpones the delivery at `index`, without using an attempt.
+    ///
+    /// # Panics
+    /// If there is no such delivery.
+    pub fn snooze(&self, index: usize, delay: Duration) {
+        self.except(index, Outcome::Snooze(delay));
+    }
+
+    fn except(&self, index: usize, outcome: Outcome) {
+        self.running.set(self.deliveries[index].index, End::Outcome(outcome));
+    }
+
+    /// Resolves when the call should end early; see [`Delivery::stop_requested`].
+    pub async fn stop_requested(&self) {
+        self.running.stop_requested().await;
+    }
+
+    /// Completes the deliveries that were not failed or snoozed inside the handler's `transaction`,
+    /// as [`Delivery::complete`] does for one. Call this last, then commit and return.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Stale`] if the lease was lost. The transaction is then aborted.
+    pub async fn complete<T: Transaction>(&self, transaction: &mut T) -> Result<(), Error> {
+        let leases: Vec<JobLease> = self.deliveries.iter().map(|delivery| delivery.lease).collect();
+        complete_rest(&self.recorder, transaction, &leases, &self.running).await
+    }
+}
+
+/// Completes the jobs of an attempt that have not ended otherwise. They share one token.
+pub(super) async fn complete_rest<T: Transaction>(
+    recorder: &Recorder,
+    transaction: &mut T,
+    leases: &[JobLease],
+    attempt: &Attempt,
+) -> Result<(), Error> {
+    let over = || Error::new(crate::ErrorKind::Stale, "the batch's attempt is over");
+    let rest = attempt.rest().ok_or_else(over)?;
+    let ids: Vec<i64> = rest.iter().map(|index| leases[*index].job_id).collect();
+    recorder.complete_many(transaction, &ids, leases[0].token).await?;
+    rest.into_iter().for_each(|index| attempt.note_settled(index));
+    Ok(())
+}

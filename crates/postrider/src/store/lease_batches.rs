@@ -1,0 +1,193 @@
+//! Table `lease`: reading the jobs that a claim took from a batched subscription.
+//!
+//! The rows are read first, and then only the events that are needed: not those of jobs beyond the
+//! claim's limit, and not those that this process has just read for another subscription.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use postrider_core::Event;
+use time::{Date, OffsetDateTime};
+use tokio_postgres::Row;
+
+use super::event::{event_gone, event_with};
+use super::lease::{Taken, as_it_was, claimed_with, has};
+use super::{ClaimRequest, Claimed, Found, InLane, Param, PendingAgain, Store};
+use crate::Error;
+
+/// The most events that are kept for other subscriptions. Their payloads are small.
+const RECENT_MAX: usize = 8_000;
+/// How long events are kept, so that erased ones do not linger in memory.
+const RECENT_FOR: Duration = Duration::from_secs(2);
+
+/// The most bytes of large payloads that are read for jobs which have no slot yet.
+const SURPLUS_BYTES: usize = 4 * 1024 * 1024;
+
+/// An event's seq and time. The seq alone may be drawn again after a restore.
+type EventKey = (i64, OffsetDateTime);
+
+/// The events that a session has just read. Only an erasure changes an event, and it first ends
+/// all of its jobs.
+#[derive(Debug, Default)]
+pub(crate) struct RecentEvents(Mutex<Option<(Instant, HashMap<EventKey, Event>)>>);
+
+impl RecentEvents {
+    /// Forgets the events once they are too many or too old.
+    pub(crate) fn trim(&self) {
+        self.lock()
+            .take_if(|(since, kept)| kept.len() > RECENT_MAX || since.elapsed() > RECENT_FOR);
+    }
+
+    fn get(&self, key: &EventKey) -> Option<Event> {
+        self.lock().as_ref()?.1.get(key).cloned()
+    }
+
+    fn keep(&self, key: EventKey, event: &Event) {
+        let new = || (Instant::now(), HashMap::new());
+        self.lock().get_or_insert_with(new).1.insert(key, event.clone());
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<(Instant, HashMap<EventKey, Event>)>> {
+        // A panic cannot leave the map inconsistent.
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// One job of a lease.
+struct Member {
+    id: i64,
+    /// The position of its row.
+    row: usize,
+    key: EventKey,
+    /// `None` unless it has been read.
+    event: Option<Result<Event, Error>>,
+}
+
+impl Store {
+    /// Reads the jobs of a claim in execution order. Those beyond its limits return to pending.
+    pub(super) async fn read_batches(
+        &self,
+        taken: &Taken,
+        request: &ClaimRequest<'_>,
+    ) -> Result<Vec<Claimed>, Error> {
+        let rows = self.query(&self.statements.lease_batches, &[&taken.token]).await?;
+        if rows.is_empty() {
+            self.release_leases(&[taken.token]).await?;
+        }
+        let mut members = members(&rows)?;
+        let wanted = members.len().min(request.most + request.surplus);
+        self.read_events(taken.token, &mut members[..wanted], request).await?;
+        let (mut jobs, mut left, mut lanes) = (Vec::with_capacity(wanted), Vec::new(), Vec::new());
+        let mut crowds: HashMap<i64, usize> = HashMap::new();
+        for of_row in members.chunk_by_mut(|one, next| one.row == next.row) {
+            let row = &rows[of_row[0].row];
+            let (first, unread) = (first_of(row, taken)?, as_it_was(row)?);
+            for member in of_row {
+                let (lease, lane) =
+                    (crate::JobLease { job_id: member.id, ..first.lease }, first.lane);
+                let Some(event) = member.event.take() else {
+                    left.push(PendingAgain { lease, ..unread.clone() });
+                    lanes.extend(lane.map(|lane| lane.id));
+                    continue;
+                };
+                lane.inspect(|lane| *crowds.entry(lane.id).or_default() += 1);
+                let (origin, policy) = (first.origin.clone(), Arc::clone(&first.policy));
+                let found = event.map(Found::Event);
+                jobs.push(Claimed { lease, origin, policy, found, key: None, ..first });
+            }
+        }
+        for lane in jobs.iter_mut().filter_map(|job| job.lane.as_mut()) {
+            lane.is_crowded = crowds[&lane.id] > 1;
+        }
+        self.add_replay_ids(&mut jobs).await?;
+        if !left.is_empty() {
+            self.settle_pending(request.session, &left, (&lanes, true)).await?;
+        }
+        Ok(jobs)
+    }
+
+    /// Gives each of these claimed jobs a row of its own.
+    pub(crate) async fn split_claimed(&self, jobs: &[Claimed]) -> Result<(), Error> {
+        let (ids, tokens): (Vec<i64>, Vec<i64>) =
+            jobs.iter().map(|job| (job.lease.job_id, job.lease.token)).unzip();
+        self.query(&self.statements.batch_split, &[&ids, &tokens, &false]).await.map(drop)
+    }
+
+    /// Gives the members their events, until the payloads reach the request's limit.
+    async fn read_events(
+        &self,
+        token: i64,
+        members: &mut [Member],
+        request: &ClaimRequest<'_>,
+    ) -> Result<(), Error> {
+        let mut days: BTreeMap<Date, Vec<EventKey>> = BTreeMap::new();
+        for member in members.iter_mut() {
+            member.event = request.recent.and_then(|recent| recent.get(&member.key)).map(Ok);
+            if member.event.is_none() {
+                days.entry(member.key.1.date()).or_default().push(member.key);
+            }
+        }
+        let mut rows: HashMap<i64, Row> = HashMap::new();
+        for keys in days.into_values() {
+            let (seqs, times): (Vec<i64>, Vec<OffsetDateTime>) = keys.into_iter().unzip();
+            let params: &[Param<'_>] = &[&seqs, &times.iter().min(), &times.iter().max()];
+            rows.reserve(seqs.len());
+            for row in self.query(&self.statements.lease_events, params).await? {
+                rows.insert(row.try_get("seq")?, row);
+            }
+        }
+        let (mut apart, mut ids) = (Vec::new(), [Vec::new(), Vec::new()]);
+        for (at, member) in members.iter_mut().enumerate().filter(|(_, it)| it.event.is_none()) {
+            match rows.get(&member.key.0) {
+                None => member.event = Some(Err(event_gone())),
+                Some(row) if has(row, "data")? || has(row, "body")? => {
+                    let event = member.event.insert(event_with(row, row));
+                    if let (Some(recent), Ok(event)) = (request.recent, event) {
+                        recent.keep(member.key, event);
+                    }
+                }
+                Some(row) => {
+                    ids[usize::from(at >= request.most)].push(member.id);
+                    apart.push((member, row));
+                }
+            }
+        }
+        let [in_slots, surplus] = &mut ids;
+        let room = request.bytes_max.saturating_sub(rows.values().map(Row::raw_size_bytes).sum());
+        let mut large = self.read_large(token, in_slots, room).await?;
+        large.extend(self.read_large(token, surplus, SURPLUS_BYTES).await?);
+        for (member, row) in apart {
+            let payload = large.remove(&member.id);
+            member.event = payload.map(|payload| event_with(row, &payload?));
+        }
+        Ok(())
+    }
+}
+
+/// Lists the jobs of the rows.
+fn members(rows: &[Row]) -> Result<Vec<Member>, Error> {
+    let mut members = Vec::new();
+    for (at, row) in rows.iter().enumerate() {
+        let ids: Vec<i64> = row.try_get("ids")?;
+        let seqs: Vec<Option<i64>> = row.try_get("seqs")?;
+        let times: Vec<Option<OffsetDateTime>> = row.try_get("times")?;
+        for ((id, seq), time) in ids.into_iter().zip(seqs).zip(times) {
+            // A job without an event, which only a manual edit can cause, finds none.
+            let key = seq.zip(time).unwrap_or((0, OffsetDateTime::UNIX_EPOCH));
+            members.push(Member { id, row: at, key, event: None });
+        }
+    }
+    Ok(members)
+}
+
+/// Reads what the jobs of a row have in common.
+fn first_of(row: &Row, taken: &Taken) -> Result<Claimed, Error> {
+    let lane = row.try_get::<_, Option<i64>>("lane_id")?.filter(|_| taken.is_in_lanes);
+    Ok(Claimed {
+        lane: lane.map(|id| InLane { id, on_failure: taken.on_failure, is_crowded: false }),
+        is_batched: true,
+        runs_alone: row.try_get("has_failed")?,
+        ..claimed_with(row, &taken.policy, Err(event_gone()))?
+    })
+}

@@ -1,0 +1,175 @@
+//! Batch handlers, and completing the jobs of a batch in transactions.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use postrider::{Batch, Delivery, ErrorKind, HandlerError};
+
+use super::{batched, declared, exceptions, fan_out, sizes, with_backlog};
+use crate::fixture::Fixture;
+use crate::support::eager;
+
+fn subjects(batch: &Batch) -> Vec<String> {
+    batch.deliveries().iter().map(|delivery| delivery.event.subject.clone()).collect()
+}
+
+/// Runs a batch handler until `left` jobs are unfinished, and returns the subjects of its calls.
+async fn calls(
+    fixture: &Fixture,
+    max_attempts: i32,
+    left: i64,
+    handler: fn(&Batch) -> Result<(), HandlerError>,
+) -> Vec<String> {
+    let calls = Arc::new(Mutex::new(Vec::new()));
+    let noted = Arc::clone(&calls);
+    let engine = fixture.engine().subscribe_batch(batched(4, max_attempts), move |batch| {
+        noted.lock().unwrap().push(subjects(&batch).join(" "));
+        async move { handler(&batch) }
+    });
+    let engine = engine.start().await.unwrap();
+    fixture.wait_count("select count(*) from each_job where state <= 'running'", left).await;
+    engine.shutdown().await;
+    let mut calls = calls.lock().unwrap().clone();
+    calls.sort();
+    calls
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_batch_handler_ends_single_deliveries_and_completes_the_rest() {
+    let fixture = with_backlog(&[batched(4, 2)], 8).await;
+    let calls = calls(&fixture, 2, 1, |batch| {
+        for (index, subject) in subjects(batch).iter().enumerate() {
+            match subject.as_str() {
+                "x1" => batch.fail(index, HandlerError::retry("not now")),
+                "x3" => batch.fail(index, HandlerError::permanent("never")),
+                "x6" => batch.snooze(index, Duration::from_secs(3600)),
+                _ => {}
+            }
+        }
+        Ok(())
+    });
+    assert_eq!(calls.await, ["x1", "x1 x2 x3 x4", "x5 x6 x7 x8"]);
+    let expected = ["x1 discarded after 2", "x3 discarded after 1", "x6 pending after 0"];
+    assert_eq!(exceptions(&fixture).await, expected);
+    assert_eq!(sizes(&fixture, "job_history").await, "1 2 1 3");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_call_that_fails_as_a_whole_is_repeated_for_each_event_alone() {
+    let fixture = with_backlog(&[batched(4, 1)], 6).await;
+    let calls = calls(&fixture, 1, 0, |batch| {
+        assert!(!subjects(batch).contains(&"x6".into()), "secret of x6");
+        match subjects(batch).contains(&"x2".into()) {
+            true => Err(HandlerError::permanent("secret of x2")),
+            false => Ok(()),
+        }
+    });
+    assert_eq!(calls.await, ["x1", "x1 x2 x3 x4", "x2", "x3", "x4", "x5", "x5 x6", "x6"]);
+    assert_eq!(exceptions(&fixture).await, ["x2 discarded after 1", "x6 discarded after 1"]);
+    let quoted = "select job_id::text from postrider.job_attempt where error ~ 'secret' order by 1";
+    assert_eq!(fixture.texts(quoted).await, ["2", "6"], "erasure finds an error by its job");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn jobs_that_were_fanned_out_singly_share_a_call() {
+    let fixture = declared(&[batched(4, 1)]).await;
+    for prefix in ["a", "b", "c"] {
+        fixture.record_many("a.b", prefix, 1).await;
+        fan_out(&fixture).await;
+    }
+    assert_eq!(calls(&fixture, 1, 0, |_| Ok(())).await, ["a1 b1 c1"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_batch_handler_needs_a_batch_size() {
+    let fixture = declared(&[]).await;
+    let engine = fixture.engine().subscribe_batch(eager("s", &["a.b"], 1), async |_| ());
+    let error = engine.declare_only().await.unwrap_err();
+    assert_eq!((error.kind(), error.field()), (ErrorKind::Configuration, Some("batch")));
+}
+
+const LEDGER: &str = "create table ledger (subject text check (subject <> 'x6'))";
+const WRITTEN: &str = "select string_agg(subject, ' ' order by subject) from ledger";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_batch_commits_with_its_writes_or_not_at_all() {
+    let fixture = with_backlog(&[batched(4, 1)], 7).await;
+    fixture.sql(LEDGER).await;
+    let engine = fixture.engine().queue("default", 2);
+    let engine = engine.subscribe_batch_in_transaction(batched(4, 1), |batch, transaction| {
+        Box::pin(async move {
+            for (index, subject) in subjects(&batch).iter().enumerate() {
+                match subject.as_str() {
+                    "x1" => batch.fail(index, HandlerError::retry("no")),
+                    _ => {
+                        transaction.execute("insert into ledger values ($1)", &[subject]).await?;
+                    }
+                }
+            }
+            Ok(())
+        })
+    });
+    let engine = engine.start().await.unwrap();
+    fixture.wait_finished().await;
+    engine.shutdown().await;
+    assert_eq!(fixture.texts(WRITTEN).await, ["x2 x3 x4 x5 x7"]);
+    assert_eq!(exceptions(&fixture).await, ["x1 discarded after 1", "x6 discarded after 1"]);
+    let together = "select count(*) from ledger l, postrider.job_history h
+        where h.batch_size = 3 and l.xmin = h.xmin";
+    assert_eq!(fixture.count(together).await, 3);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_event_of_a_batch_can_commit_in_a_transaction_of_its_own() {
+    let fixture = with_backlog(&[batched(9, 1)], 9).await;
+    fixture.sql(LEDGER).await;
+    let strict = "select format('alter database %I set default_transaction_isolation = %L',
+        current_database(), 'repeatable read')";
+    fixture.sql(&fixture.texts(strict).await[0]).await;
+    let engine = fixture.engine().queue("default", 5);
+    let engine =
+        engine.subscribe_in_transaction(batched(9, 1), |delivery: Delivery, transaction| {
+            Box::pin(async move {
+                transaction
+                    .execute("insert into ledger values ($1)", &[&delivery.event.subject])
+                    .await?;
+                Ok(None)
+            })
+        });
+    let engine = engine.start().await.unwrap();
+    fixture.wait_finished().await;
+    engine.shutdown().await;
+    assert_eq!(fixture.texts(WRITTEN).await, ["x1 x2 x3 x4 x5 x7 x8 x9"]);
+    assert_eq!(exceptions(&fixture).await, ["x6 discarded after 1"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn completing_needs_the_token_of_every_job() {
+    let fixture = with_backlog(&[batched(4, 1)], 8).await;
+    fixture
+        .sql(
+            "select postrider.keep_batches_whole(true);
+        update postrider.job set state = 'running', lease_token = id,
+          started_at = now(), attempt = 1",
+        )
+        .await;
+    for (call, code) in [
+        ("complete(2, 5)", "PR005"),
+        ("complete_many('{2,3}', 5)", "PR005"),
+        ("complete_many('{4,5}', 1)", "PR005"),
+        ("complete_many('{1}', null)", "PR005"),
+        ("complete_many(null, 1)", "PR002"),
+    ] {
+        let error = fixture.client.batch_execute(&format!("select postrider.{call}")).await;
+        assert_eq!(error.unwrap_err().code().unwrap().code(), code, "{call}");
+    }
+    fixture
+        .sql("select postrider.complete_many('{}', 1), postrider.complete_many('{1,3,3}', 1)")
+        .await;
+    let completed = "select subject from each_job where state = 'completed' order by id";
+    assert_eq!(fixture.texts(completed).await, ["x1", "x3"]);
+    assert_eq!(sizes(&fixture, "job").await, "2 4");
+    fixture.sql("select postrider.complete(7, 5)").await;
+    assert_eq!(fixture.texts(completed).await, ["x1", "x3", "x7"]);
+    assert_eq!(sizes(&fixture, "job").await, "2 1 1 1");
+}
