@@ -13,7 +13,7 @@ with events as not materialized (
   select j.*,
     coalesce(jsonb_path_query_first(j.arguments, {path}, silent => true) #>> '{}', 'job:' || j.id) as item
   from (
-    select id, event_seq, subscription_id, key, state, arguments, lane_id from {schema}.job
+    select id, event_seq, subscription_id, key, state, arguments, lane_id from {jobs} j
     union all
     select id, event_seq, subscription_id, key, state, arguments, null from {schema}.job_history) j
 )

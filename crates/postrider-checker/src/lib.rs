@@ -14,6 +14,7 @@ mod entry;
 mod error;
 mod evidence;
 mod history;
+mod layout;
 mod report;
 mod rules;
 mod state;

@@ -6,6 +6,7 @@ use std::collections::{HashMap, HashSet};
 use crate::database::{BEGIN, literal, number, text};
 use crate::evidence::{Id, id};
 use crate::history::TIME_MAX;
+use crate::layout::Layout;
 use crate::{Database, Effect, Entry, Error, Fact, History, Micros, Outcome, Writer, now};
 
 const STATUS: &str = include_str!("../sql/transaction_status.sql");
@@ -104,7 +105,8 @@ impl Database<'_> {
             literal(&format!("strict $.**.{field} ? (@.type() == \"string\")"))
         });
         let values = [("path", path.as_str()), ("since", &since.to_string())];
-        let settings = self.query(&[BEGIN, STATE].concat(), &values).await?;
+        let state = Layout::of(self).await?.fill(STATE);
+        let settings = self.query(&[BEGIN, &state].concat(), &values).await?;
         loop {
             let rows = self.query("fetch 5000 from state", &[]).await?;
             if rows.is_empty() {

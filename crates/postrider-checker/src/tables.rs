@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::database::{number, text};
 use crate::history::micros;
+use crate::layout::Layout;
 use crate::report::FINDINGS_MAX;
 use crate::{Database, Error, Finding, Moment, Report, Rule, Source};
 
@@ -32,6 +33,13 @@ const CHECKS: [(Rule, &str, &str); 13] = checks![
     Stuck "job_is_held" "the leases of running jobs",
     Stuck "lane_has_turn" "that each lane with jobs will be served",
     Stuck "subscription_moves" "that due jobs are being run",
+];
+
+/// The further checks of a schema with batches.
+const BATCH_CHECKS: [(Rule, &str, &str); 3] = checks![
+    Lost "batch_is_well_formed" "that each batch is well-formed",
+    Order "batch_has_distinct_keys" "the keys of ordered batches",
+    Order "batch_keeps_order" "the order of keys in batched subscriptions",
 ];
 
 /// How much [`Database::inspect`] reads, and how long work may wait.
@@ -76,8 +84,10 @@ impl Database<'_> {
             ("deadline", &deadline),
             ("shown", &FINDINGS_MAX.to_string()),
         ];
-        for (rule, subject, cases) in CHECKS {
-            match self.check_table(rule, cases, &values, &mut report).await {
+        let layout = Layout::of(self).await?;
+        let further = BATCH_CHECKS.into_iter().filter(|_| layout.has_batches);
+        for (rule, subject, cases) in CHECKS.into_iter().chain(further) {
+            match self.check_table(layout, rule, cases, &values, &mut report).await {
                 Err(Error::Database(error)) if error.as_db_error().is_some() => {
                     report.not_checked.push(format!("{subject}: {}", Error::Database(error)));
                     report.failed_checks += 1;
@@ -90,12 +100,13 @@ impl Database<'_> {
 
     async fn check_table(
         &self,
+        layout: Layout,
         rule: Rule,
         cases: &str,
         values: &[(&str, &str)],
         report: &mut Report,
     ) -> Result<(), Error> {
-        let rows = self.read(&SUMMARY.replace("{cases}", cases), values).await?;
+        let rows = self.read(&SUMMARY.replace("{cases}", &layout.fill(cases)), values).await?;
         if let Some(row) = rows.first() {
             let total = report.total(rule, Source::Tables);
             total.cases += number(row, 0)?.unsigned_abs();
@@ -103,14 +114,15 @@ impl Database<'_> {
         }
         for row in rows.iter().filter(|row| !text(row, 4).is_empty()) {
             // The finding stands even if its timeline cannot be read.
-            let timeline = self.timeline(text(row, 2), text(row, 3)).await.unwrap_or_default();
+            let timeline =
+                self.timeline(layout, text(row, 2), text(row, 3)).await.unwrap_or_default();
             report.findings.push(Finding { rule, summary: text(row, 4).to_owned(), timeline });
         }
         Ok(())
     }
 
-    async fn timeline(&self, event: &str, job: &str) -> Result<Vec<Moment>, Error> {
-        let rows = self.read(TIMELINE, &[("event", event), ("job", job)]).await?;
+    async fn timeline(&self, layout: Layout, event: &str, job: &str) -> Result<Vec<Moment>, Error> {
+        let rows = self.read(&layout.fill(TIMELINE), &[("event", event), ("job", job)]).await?;
         let moment = |row| {
             Ok(Moment {
                 at: number(row, 0)?,

@@ -1,5 +1,6 @@
 //! The write-ahead log as a witness: what PostgreSQL committed, in commit order.
 
+mod batches;
 mod decode;
 mod row;
 mod witness;
@@ -8,6 +9,7 @@ use serde::{Deserialize, Serialize};
 pub use witness::{Slot, Witness};
 
 /// A committed change to one of Postrider's rows, without payloads. Events are known by `seq`.
+/// A change to a batch appears as a change to each of its jobs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -85,6 +87,8 @@ pub enum Change {
     },
     /// A discarded or cancelled job was retried or purged.
     HistoryDeleted(i64),
+    /// The subscription with this id is batched, so several keys share each of its ordered lanes.
+    Batched(i64),
 }
 
 impl Change {
@@ -129,4 +133,7 @@ pub struct JobRow {
     /// Its position in an ordered lane.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub position: Option<i64>,
+    /// A hash of its event's tenant and key, when a fan-out puts it into an ordered lane.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key: Option<u64>,
 }

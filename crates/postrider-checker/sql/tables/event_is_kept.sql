@@ -6,5 +6,5 @@ from (
   union all
   select seq, occurred_at, null from {schema}.fanout_failure
   union all
-  select event_seq, event_occurred_at, id from {schema}.job where event_seq is not null) w
+  select event_seq, event_occurred_at, id from {jobs} j where event_seq is not null) w
 left join {schema}.event e on e.seq = w.seq and e.occurred_at = w.occurred_at

@@ -10,4 +10,4 @@ select j.event_seq, j.id, (
 from {schema}.job j
 join {schema}.subscription s on s.id = j.subscription_id
 where j.state = 'running' and j.place is not null
-  and s.lane_on_failure is not null and s.lanes_change_up_to is null
+  and s.lane_on_failure is not null and s.lanes_change_up_to is null and {batch_max} is null

@@ -5,8 +5,8 @@ select j.event_seq, max(j.id), case when count(*) = 1 then null
   else format('event %s has %s jobs for %s, including %s and %s',
     j.event_seq, count(*), s.name, min(j.id), max(j.id)) end
 from (
-  select id, event_seq, subscription_id, key, origin from {schema}.job
+  select id, event_seq, subscription_id, key, origin from {jobs} j
   union all
-  select id, event_seq, subscription_id, key, origin from {schema}.job_history where id > {after_job}) j
+  select id, event_seq, subscription_id, key, origin from {history} h where row_id > {after_job}) j
 join {schema}.subscription s on s.id = j.subscription_id
 group by j.event_seq, s.id, j.key, case when j.origin <> 'fanout' then j.id end

@@ -2,7 +2,7 @@
 -- Comparing with the limit itself would be wrong just after it was lowered.
 select j.event_seq, j.id, case when l.id is null or j.id <> all(l.running) then
   format('job %s of %s is running without counting towards its limit', j.id, s.name) end
-from {schema}.job j
+from {jobs} j
 join {schema}.subscription s on s.id = j.subscription_id
 left join {schema}.lane l on l.id = j.lane_id
 where j.state = 'running' and s.lane_by is not null and s.lanes_change_up_to is null

@@ -6,7 +6,8 @@ select null::bigint, w.id, case when w.since < {deadline}
   then format('%s runs none of its due jobs (%s, waiting for up to %s); check that it has a worker with free slots',
     s.name, w.jobs, date_trunc('second', now() - w.since)) end
 from (
-  select j.subscription_id, min(j.id) as id, count(*) as jobs, min(greatest(j.due_at, j.created_at, l.turn_at)) as since
+  select j.subscription_id, min(j.id) as id, sum(coalesce({batch_size}, 1)) as jobs,
+    min(greatest(j.due_at, j.created_at, l.turn_at)) as since
   from {schema}.job j left join {schema}.lane l on l.id = j.lane_id
   where j.state = 'pending' and greatest(j.due_at, l.turn_at, l.held_until) <= now()
   group by j.subscription_id) w

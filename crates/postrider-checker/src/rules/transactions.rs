@@ -10,7 +10,7 @@ use super::{Subject, Tally};
 use crate::evidence::{Id, id};
 use crate::{Change, JobRow, Rule, Source};
 
-/// More than the jobs that one claim takes from an ordered lane.
+/// More than the jobs that one claim takes of an ordered key.
 const PREDECESSORS_MAX: usize = 32;
 
 /// The tables as the log has shown them so far.
@@ -22,8 +22,10 @@ pub(super) struct Tables {
     leases: HashMap<i64, String>,
     /// The highest limit that each subscription has had, since a claim may overlap a change.
     limits: HashMap<i64, i64>,
-    /// The lane, position and id of ordered jobs.
-    ordered: BTreeSet<(i64, i64, i64)>,
+    /// The subscriptions that are or were batched.
+    batched: HashSet<i64>,
+    /// The sequence, position and id of ordered jobs.
+    ordered: BTreeSet<(Id, i64, i64)>,
     /// The lane and id of running jobs.
     running: BTreeSet<(i64, i64)>,
     /// The events and recipients that have got a job.
@@ -33,6 +35,9 @@ pub(super) struct Tables {
 struct Job {
     lane: Option<i64>,
     position: Option<i64>,
+    key: Option<Id>,
+    /// Names the jobs that must run in order: those of its lane, or of its key in a shared lane.
+    sequence: Option<Id>,
     token: Option<i64>,
     /// The transaction that inserted the job, if it was seen and was not a retry.
     inserted: Option<u64>,
@@ -73,7 +78,7 @@ impl Tables {
                         self.check_unique(row, tally);
                     }
                     written.holders.insert(row.id, row.token);
-                    self.put(row, is_new.then_some(self.transactions), false);
+                    self.put(row, is_new.then_some(self.transactions), false, row.key);
                 }
                 Change::JobUpdated(row) if self.update(row, &mut written, tally) => {
                     claims.push(row);
@@ -92,6 +97,7 @@ impl Tables {
         }
         for change in changes {
             check_whole(change, &written, tally);
+            self.check_left(change, &written, tally);
             self.check_holder(change, &written, tally);
         }
         for change in changes {
@@ -110,6 +116,7 @@ impl Tables {
                     let limit = self.limits.entry(*id).or_default();
                     *limit = running_max.unwrap_or(i64::MAX).max(*limit);
                 }
+                Change::Batched(id) => _ = self.batched.insert(*id),
                 Change::LaneLimit { lane, running_max } => {
                     _ = written.lane_limits.insert(*lane, *running_max);
                 }
@@ -127,20 +134,28 @@ impl Tables {
         written
     }
 
-    fn put(&mut self, row: &JobRow, inserted: Option<u64>, was_claimed: bool) {
+    fn put(&mut self, row: &JobRow, inserted: Option<u64>, was_claimed: bool, key: Option<Id>) {
+        let sequence = match self.batched.contains(&row.subscription) {
+            true => row.lane.zip(key).map(|both| id(&both)),
+            false => row.lane.map(i64::cast_unsigned),
+        };
         let &JobRow { id, lane, position, token, is_fanout, .. } = row;
         self.remove(id);
-        self.ordered.extend(lane.zip(position).map(|(lane, position)| (lane, position, id)));
+        self.ordered
+            .extend(sequence.zip(position).map(|(sequence, position)| (sequence, position, id)));
         self.running.extend(token.and(lane).map(|lane| (lane, id)));
         let was_claimed = was_claimed || token.is_some();
-        self.jobs.insert(id, Job { lane, position, token, inserted, was_claimed, is_fanout });
+        self.jobs.insert(
+            id,
+            Job { lane, position, key, sequence, token, inserted, was_claimed, is_fanout },
+        );
     }
 
     fn remove(&mut self, id: i64) -> Option<Job> {
         let job = self.jobs.remove(&id)?;
         if let Some(lane) = job.lane {
             self.running.remove(&(lane, id));
-            self.ordered.remove(&(lane, job.position.unwrap_or(0), id));
+            self.ordered.remove(&(job.sequence.unwrap_or(0), job.position.unwrap_or(0), id));
         }
         Some(job)
     }
@@ -148,11 +163,11 @@ impl Tables {
     /// Applies an update, and returns whether it is a claim.
     fn update(&mut self, row: &JobRow, written: &mut Written, tally: &mut Tally) -> bool {
         let Some(old) = self.remove(row.id) else {
-            self.put(row, None, false);
+            self.put(row, None, false, row.key);
             return false;
         };
         let stays = (old.lane, old.position) == (row.lane, row.position);
-        self.put(row, old.inserted.filter(|_| stays), old.was_claimed && stays);
+        self.put(row, old.inserted.filter(|_| stays), old.was_claimed && stays, old.key);
         let holder = written.holders.entry(row.id).or_default();
         *holder = row.token.or(old.token).or(*holder);
         let Some(token) = row.token.filter(|_| row.token != old.token) else { return false };
@@ -166,6 +181,11 @@ impl Tables {
     }
 
     fn check_unique(&mut self, row: &JobRow, tally: &mut Tally) {
+        if self.jobs.contains_key(&row.id) {
+            tally.case(Rule::Duplicate, Source::Wal);
+            let summary = format!("job {} is stored in two rows", row.id);
+            return flag(tally, Rule::Duplicate, None, &[row.id], summary);
+        }
         let Some(seq) = row.event.filter(|_| row.is_fanout) else { return };
         tally.case(Rule::Duplicate, Source::Wal);
         if !self.deliveries.insert(id(&(seq, row.subscription, row.endpoint))) {
@@ -176,8 +196,8 @@ impl Tables {
     }
 
     fn check_order(&self, row: &JobRow, tally: &mut Tally) {
-        let (Some(lane), Some(position), Some(job)) =
-            (row.lane, row.position, self.jobs.get(&row.id))
+        let Some(job @ &Job { sequence: Some(sequence), position: Some(position), .. }) =
+            self.jobs.get(&row.id)
         else {
             return;
         };
@@ -190,7 +210,8 @@ impl Tables {
                     first == second || (first < second && other.is_fanout && job.is_fanout)
                 })
         };
-        let before = self.ordered.range((lane, i64::MIN, i64::MIN)..(lane, position, row.id));
+        let before =
+            self.ordered.range((sequence, i64::MIN, i64::MIN)..(sequence, position, row.id));
         let passed = before.take(PREDECESSORS_MAX).map(|&(_, _, id)| id).find(|id| {
             self.jobs.get(id).is_some_and(|other| other.token != job.token && was_visible(other))
         });
@@ -217,6 +238,16 @@ impl Tables {
                 row.id
             );
             flag(tally, Rule::Limit, None, &jobs, summary);
+        }
+    }
+
+    /// Checks that a finished job did not stay in its batch.
+    fn check_left(&self, change: &Change, written: &Written, tally: &mut Tally) {
+        let Change::Finished { job, state, .. } = change else { return };
+        tally.case(Rule::Duplicate, Source::Wal);
+        if self.jobs.contains_key(job) && !written.retried.contains(job) {
+            let summary = format!("job {job} was {state}, but is still unfinished");
+            flag(tally, Rule::Duplicate, None, &[*job], summary);
         }
     }
 

@@ -40,7 +40,12 @@ impl<'a> Row<'a> {
     }
 
     pub(super) fn numbers(&self, name: &str) -> Option<Vec<i64>> {
-        let list = self.raw(name)?.strip_prefix('{')?.strip_suffix('}')?;
+        self.array(name, 0)
+    }
+
+    /// Returns one of the arrays of numbers in a value such as `("{1,2}","{7,8}")`.
+    pub(super) fn array(&self, name: &str, index: usize) -> Option<Vec<i64>> {
+        let (list, _) = self.raw(name)?.split('{').nth(index + 1)?.split_once('}')?;
         list.split_terminator(',').map(|number| number.parse().ok()).collect()
     }
 }

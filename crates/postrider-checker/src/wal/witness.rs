@@ -3,8 +3,10 @@
 //! The plugin is `test_decoding`, because `pgoutput` needs a publication, and creating one is a
 //! write. Changes are consumed only after they are in the history, so a lost answer loses none.
 
-use super::{Change, decode};
+use super::Change;
+use super::decode::Decoder;
 use crate::database::{literal, number, text};
+use crate::layout::Layout;
 use crate::{Database, Error, Fact, Writer, now};
 
 const BEGIN: &str = include_str!("../../sql/witness/begin.sql");
@@ -32,9 +34,10 @@ pub struct Witness {
     slot: String,
     is_temporary: bool,
     writer: Writer,
-    /// The position of the last commit written. After a crash, the slot repeats earlier ones.
+    /// The position of the last commit read. After a crash, the slot repeats earlier ones.
     written: i64,
     is_behind: bool,
+    decoder: Decoder,
 }
 
 impl Witness {
@@ -45,8 +48,14 @@ impl Witness {
             Slot::Temporary => (format!("postrider_check_{}_{}", std::process::id(), now()), true),
             Slot::Named(name) => (name, false),
         };
-        let witness =
-            Self { slot: literal(&name), is_temporary, writer, written: 0, is_behind: false };
+        let witness = Self {
+            slot: literal(&name),
+            is_temporary,
+            writer,
+            written: 0,
+            is_behind: false,
+            decoder: Decoder::default(),
+        };
         if let Err(error) = witness.create(database).await {
             // The first error explains the failure.
             _ = witness.stop(database).await;
@@ -60,12 +69,16 @@ impl Witness {
         let values = [("slot", self.slot.as_str()), ("temporary", &temporary)];
         database.query(&[BEGIN, DROP, CREATE].concat(), &values).await?;
         let mut changes = vec![Change::Start];
-        for row in database.query(SUBSCRIPTIONS, &[]).await? {
+        let subscriptions = Layout::of(database).await?.fill(SUBSCRIPTIONS);
+        for row in database.query(&subscriptions, &[]).await? {
             changes.push(Change::Subscription {
                 id: number(&row, 0)?,
                 name: text(&row, 1).to_owned(),
                 running_max: number(&row, 2).ok(),
             });
+            if !text(&row, 3).is_empty() {
+                changes.push(Change::Batched(number(&row, 0)?));
+            }
         }
         if !self.is_temporary {
             database.query("commit", &[]).await?;
@@ -88,9 +101,12 @@ impl Witness {
                 continue;
             }
             consumed = number(row, 0)?;
-            let changes = decode::transaction(&transaction, database.item_field.as_deref())?;
-            if consumed > self.written && !changes.is_empty() {
-                self.writer.write_at(number(row, 1)?, Fact::Wal(changes))?;
+            if consumed > self.written {
+                let changes =
+                    self.decoder.transaction(&transaction, database.item_field.as_deref())?;
+                if !changes.is_empty() {
+                    self.writer.write_at(number(row, 1)?, Fact::Wal(changes))?;
+                }
                 self.written = consumed;
             }
             transaction.clear();

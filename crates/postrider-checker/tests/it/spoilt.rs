@@ -109,6 +109,29 @@ fn a_key_out_of_order_is_found() {
 }
 
 #[test]
+fn a_job_in_two_rows_is_found() {
+    finds(Duplicate, "two rows", "[{'job_updated': {'id': 1}}]; [{'job_inserted': {'id': 1}}]");
+    finds(
+        Duplicate,
+        "still unfinished",
+        "[{'job_inserted': {'id': 1}}]; [{'finished': {'job': 1, 'state': 'completed'}}]",
+    );
+}
+
+#[test]
+fn in_a_shared_lane_a_job_may_pass_other_keys_but_not_its_own() {
+    finds(
+        Order,
+        "job 3 was claimed before job 1",
+        "[{'batched': 0}, {'job_inserted': {'id': 1, 'lane': 1, 'position': 1, 'key': 7}},
+         {'job_inserted': {'id': 2, 'lane': 1, 'position': 1, 'key': 8}},
+         {'job_inserted': {'id': 3, 'lane': 1, 'position': 1, 'key': 7}}];
+         [{'job_updated': {'id': 2, 'token': 5, 'lane': 1, 'position': 1}},
+         {'job_updated': {'id': 3, 'token': 5, 'lane': 1, 'position': 1}}]",
+    );
+}
+
+#[test]
 fn a_stale_result_is_found() {
     finds(
         Stale,

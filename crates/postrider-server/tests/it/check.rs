@@ -1,5 +1,7 @@
 //! `postrider check` on sound and damaged installations.
 
+mod batches;
+
 use nix::sys::signal::Signal;
 use postrider_testkit::{Pooler, TestDatabase, TestServer};
 use serde_json::{Value, json};

@@ -1,0 +1,46 @@
+//! Lets one query read the jobs of schemas with and without batches.
+
+use crate::database::fill;
+use crate::{Database, Error};
+
+const HAS_BATCHES: &str = include_str!("../sql/has_batches.sql");
+const EACH_JOB: &str = include_str!("../sql/each_job.sql");
+const EACH_ROW: &str = "(select id as row_id, * from {schema}.{table})";
+
+/// The columns of both tables that hold for all jobs of a batch, as far as queries need them.
+const SHARED: &str = "subscription_id, state, origin, key, arguments, attempt, created_at";
+
+/// How a schema stores its jobs.
+#[derive(Clone, Copy)]
+pub(crate) struct Layout {
+    pub(crate) has_batches: bool,
+}
+
+impl Layout {
+    pub(crate) async fn of(database: &Database<'_>) -> Result<Self, Error> {
+        Ok(Self { has_batches: !database.query(HAS_BATCHES, &[]).await?.is_empty() })
+    }
+
+    /// Replaces `{jobs}` and `{history}` with tables that have a row for each job, and
+    /// `{batch_max}` and `{batch_size}` with those columns or null.
+    pub(crate) fn fill(self, template: &str) -> String {
+        let jobs = |table, columns| {
+            let query = if self.has_batches { EACH_JOB } else { EACH_ROW };
+            fill(query, &[("table", table), ("columns", &format!("{SHARED}, {columns}"))])
+        };
+        let column = |name| (name, if self.has_batches { name } else { "null::integer" });
+        let values = [
+            column("batch_max"),
+            column("batch_size"),
+            (
+                "jobs",
+                &jobs(
+                    "job",
+                    "due_at, started_at, lease_token, lane_id, place, cancel_requested_at",
+                ),
+            ),
+            ("history", &jobs("job_history", "finished_at, session_id")),
+        ];
+        fill(template, &values)
+    }
+}
