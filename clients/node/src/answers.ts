@@ -1,6 +1,7 @@
 // Reports outcomes to the server. The successes that arrive during a request share the next.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import type { Attempt, Outcome } from "./attempt.js";
 import { RejectedError } from "./errors.js";
 import type { Api } from "./http.js";
@@ -8,7 +9,7 @@ import { parse } from "./json.js";
 import type { Logger } from "./report.js";
 import { backoff, pause } from "./wait.js";
 
-const RECEIPTS_MAX = 500;
+export const RECEIPTS_MAX = 500;
 /** With outputs of 256 KiB, this many fit into a request. */
 const OUTPUTS_MAX = 50;
 /** How many requests report other outcomes at once. */
@@ -64,10 +65,16 @@ export class Answers {
     this.#isAcknowledging = false;
   }
 
+  /** Equal outcomes in a row, as those of a batch, share a request. */
   async #sendOthers(): Promise<void> {
     this.#senders++;
-    for (let next = this.#others.shift(); next; next = this.#others.shift()) {
-      await this.#send(next.outcome.action, [next], next.outcome.fields);
+    await nextTurn();
+    while (this.#others[0]) {
+      const { outcome } = this.#others[0];
+      let count = 1;
+      while (count < RECEIPTS_MAX && isDeepStrictEqual(this.#others[count]?.outcome, outcome))
+        count++;
+      await this.#send(outcome.action, this.#others.splice(0, count), outcome.fields);
     }
     this.#senders--;
   }

@@ -3,6 +3,7 @@
 import { Console } from "node:console";
 import { hostname } from "node:os";
 import { isGeneratorFunction } from "node:util/types";
+import { checkBatch } from "./batch.js";
 import {
   declaration,
   EventType,
@@ -17,11 +18,12 @@ import { DAY, milliseconds } from "./duration.js";
 import { invalid } from "./errors.js";
 import type { Hook } from "./hooks.js";
 import { stringify } from "./json.js";
+import type { Delivery } from "./messages.js";
 import { checkSchema, checkStored, type StandardSchema, validated } from "./payloads.js";
 import type { Database } from "./program.js";
 import { Recorder } from "./recorder.js";
 import type { Logger } from "./report.js";
-import type { RunningDelivery, RunningJob } from "./running.js";
+import type { RunningBatch, RunningBatchOf, RunningDelivery, RunningJob } from "./running.js";
 import { type Handler, Session, type Work } from "./session.js";
 import { runUntilSignal } from "./signals.js";
 
@@ -62,11 +64,13 @@ type DataOf<S, OfGlobs> = S extends { schema: StandardSchema<unknown, infer Data
   : OfGlobs;
 type JobHandler<T> = (job: RunningJob<T>) => unknown;
 type EventHandler<T> = (delivery: RunningDelivery<T>) => unknown;
+type BatchHandler<T> = (batch: RunningBatch<T>) => unknown;
 
 interface Handled {
   section: "kinds" | "subscriptions";
   declared: ReturnType<typeof declaration>;
   handler: Handler;
+  takesBatch?: boolean;
   backfill?: string | undefined;
 }
 
@@ -171,20 +175,31 @@ export class App {
   ): void;
   subscription(name: string, types: Source | readonly Source[], ...rest: unknown[]): void {
     const [options, handle] = split<SubscriptionOptions<unknown>, EventHandler<unknown>>(rest);
-    const { data, tenant, filter, coalesce, backfill, ...policy } = options;
-    checkSchema("data", data);
-    const sources = [types].flat();
-    const defined = sources.filter((source) => typeof source !== "string");
-    const schemas = new Map(defined.map((type) => [type.name, type.schema]));
+    const { parse, ...subscription } = subscribed(name, types, options);
     const handler: EventHandler<unknown> = async (delivery) => {
-      const { event } = delivery;
-      const schema = schemas.has(event.type) ? schemas.get(event.type) : data;
-      if (schema) event.data = await validated(schema, event.data, "data");
+      await parse(delivery);
       return handle(delivery);
     };
-    const globs = sources.map((source) => (typeof source === "string" ? source : source.name));
-    const declared = { ...declaration(name, policy), globs, tenant, filter, coalesce };
-    this.#add(this.#handled, name, { section: "subscriptions", declared, handler, backfill });
+    this.#add(this.#handled, name, { ...subscription, handler });
+  }
+
+  /** Like `subscription`, but the handler is called once with up to `batch` deliveries. */
+  batchSubscription<S extends Source, Data = unknown>(
+    name: string,
+    types: S | readonly S[],
+    options: SubscriptionOptions<Data> & { batch: number },
+    handler: BatchHandler<DataOf<S, Data>>,
+  ): void;
+  batchSubscription(name: string, types: Source | readonly Source[], ...rest: unknown[]): void {
+    const [options, handle] = split<SubscriptionOptions<unknown>, BatchHandler<unknown>>(rest);
+    checkBatch(options.batch);
+    const { parse, ...subscription } = subscribed(name, types, options);
+    const handler = async (batch: RunningBatchOf) => {
+      await batch.prepare(parse);
+      batch.signal.throwIfAborted();
+      if (batch.deliveries.length > 0) await handle(batch);
+    };
+    this.#add(this.#handled, name, { ...subscription, handler, takesBatch: true });
   }
 
   /** Enqueues a job of a kind at each tick of a cron expression. */
@@ -324,6 +339,7 @@ export class App {
     for (const { check } of periodic) await check();
     const declaredIn = (section: Handled["section"]) =>
       handled.filter((each) => each.section === section).map((each) => each.declared);
+    const batchHandlers = handled.flatMap((each) => (each.takesBatch ? [each.declared.name] : []));
     const start = stringify({
       type: "start",
       protocol: 1,
@@ -331,6 +347,8 @@ export class App {
       types: [...this.#types.values()],
       kinds: declaredIn("kinds"),
       subscriptions: declaredIn("subscriptions"),
+      // Only if needed, because an older program refuses the field.
+      batch_handlers: batchHandlers.length > 0 ? batchHandlers : undefined,
       backfills: Object.fromEntries(handled.map((each) => [each.declared.name, each.backfill])),
       periodic: periodic.map((each) => each.declared),
     });
@@ -345,6 +363,27 @@ interface Role {
   ownsProcess: boolean;
   onReady?: () => void;
   onEnd?: (session: Session, error: unknown) => void;
+}
+
+/** Returns a subscription's declaration, and a function that parses a payload in place. */
+function subscribed(
+  name: string,
+  types: Source | readonly Source[],
+  options: SubscriptionOptions<unknown>,
+) {
+  const { data, tenant, filter, coalesce, batch, backfill, ...policy } = options;
+  checkSchema("data", data);
+  if (batch !== undefined) checkBatch(batch);
+  const sources = [types].flat();
+  const defined = sources.filter((source) => typeof source !== "string");
+  const schemas = new Map(defined.map((type) => [type.name, type.schema]));
+  const parse = async ({ event }: Delivery) => {
+    const schema = schemas.has(event.type) ? schemas.get(event.type) : data;
+    if (schema) event.data = await validated(schema, event.data, "data");
+  };
+  const globs = sources.map((source) => (typeof source === "string" ? source : source.name));
+  const declared = { ...declaration(name, policy), globs, tenant, filter, coalesce, batch };
+  return { section: "subscriptions" as const, declared, backfill, parse };
 }
 
 /** Reads the optional options and the handler that follows them. */

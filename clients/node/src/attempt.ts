@@ -3,8 +3,10 @@
 // The outcome is reported only after the handler has ended. A job therefore never runs twice at
 // once, even if its handler ignores an interruption, until the worker gives up on it.
 
+import type { BatchOf } from "./batch.js";
+import type { Delivery } from "./messages.js";
 import { Discard, Interrupted, Retry, Snooze } from "./outcomes.js";
-import { failure, type Logger, outputJson } from "./report.js";
+import { describe, failure, type Logger, outputJson } from "./report.js";
 
 export const STOPPING = "the worker is stopping";
 
@@ -28,6 +30,15 @@ export interface Leased {
 export type Outcome =
   { action: "acknowledge"; outputJson?: string } | { action: "refuse" | "snooze"; fields: object };
 
+export const RETURNED: Outcome = { action: "snooze", fields: { delay_ms: 0 } };
+
+/** Several leased events, bound to one call of their batch handler. */
+export interface LeasedBatch {
+  name: string;
+  timeoutMs: number;
+  start(signal: AbortSignal): { batch: BatchOf; ended: Promise<unknown> };
+}
+
 export class Attempt {
   readonly session: string;
   readonly leased: Leased;
@@ -35,6 +46,8 @@ export class Attempt {
   readonly #interrupted = new AbortController();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isOver = false;
+  /** Interrupts the call that this attempt shares with others, while that runs. */
+  #interruptBatch: ((reason: string) => void) | undefined;
 
   constructor(context: Context, session: string, leased: Leased) {
     this.#context = context;
@@ -42,9 +55,51 @@ export class Attempt {
     this.leased = leased;
   }
 
+  /** Runs attempts in one call. If it fails as a whole, returns those that must now run alone. */
+  static async runTogether(
+    attempts: readonly Attempt[],
+    { name, timeoutMs, start }: LeasedBatch,
+    logger: Logger,
+    answer: (attempt: Attempt, outcome: Outcome) => void,
+  ): Promise<Attempt[]> {
+    // One was interrupted while the call waited for a slot.
+    if (attempts.some((attempt) => attempt.#stopped())) return [...attempts];
+    const interrupted = new AbortController();
+    const interrupt = (reason: string) => {
+      if (interrupted.signal.aborted) return;
+      logger.warn(`${name} is interrupted: ${reason}`);
+      interrupted.abort(new Interrupted(reason));
+    };
+    for (const attempt of attempts) attempt.#interruptBatch = interrupt;
+    const timer = setTimeout(interrupt, timeoutMs, `timed out after ${timeoutMs} ms`).unref();
+    const { batch, ended } = start(interrupted.signal);
+    let shared: Outcome | undefined;
+    try {
+      await ended;
+      shared = { action: "acknowledge" };
+    } catch (thrown) {
+      if (thrown instanceof Snooze) shared = snoozed(thrown);
+      else if (!interrupted.signal.aborted)
+        logger.warn(`${name} failed, so each runs alone: ${describe(thrown)}`);
+    }
+    clearTimeout(timer);
+    const alone: Attempt[] = [];
+    for (const [index, attempt] of attempts.entries()) {
+      attempt.#interruptBatch = undefined;
+      const delivery = batch.all[index] as Delivery;
+      const outcome = batch.failures.has(delivery)
+        ? attempt.#outcome(batch.failures.get(delivery))
+        : (shared ?? attempt.#stopped());
+      if (!outcome) alone.push(attempt);
+      else if (attempt.end()) answer(attempt, outcome);
+    }
+    return alone;
+  }
+
   interrupt(reason: string): void {
     if (this.#isOver || this.#interrupted.signal.aborted) return;
-    this.#context.logger.warn(`${this.leased.name} is interrupted: ${reason}`);
+    if (this.#interruptBatch) this.#interruptBatch(reason);
+    else this.#context.logger.warn(`${this.leased.name} is interrupted: ${reason}`);
     this.#interrupted.abort(new Interrupted(reason));
   }
 
@@ -85,17 +140,25 @@ export class Attempt {
     }, stuckAfterMs);
   }
 
+  /** Returns the outcome of this attempt's interruption, if it had one. */
+  #stopped(): Outcome | undefined {
+    const reason: Interrupted | undefined = this.#interrupted.signal.reason;
+    if (reason?.message === STOPPING) return RETURNED;
+    return reason && { action: "refuse", fields: { error: reason.message } };
+  }
+
   #outcome(thrown: unknown): Outcome {
-    if (thrown instanceof Snooze) return { action: "snooze", fields: { delay_ms: thrown.delayMs } };
+    if (thrown instanceof Snooze) return snoozed(thrown);
     const isChosen = thrown instanceof Retry || thrown instanceof Discard;
     // Each library throws an error of its own when a signal aborts.
-    const reason: Interrupted | undefined = this.#interrupted.signal.reason;
-    if (reason && !isChosen) {
-      if (reason.message === STOPPING) return { action: "snooze", fields: { delay_ms: 0 } };
-      return { action: "refuse", fields: { error: reason.message } };
-    }
+    const stopped = this.#stopped();
+    if (stopped && !isChosen) return stopped;
     const fields = failure(thrown);
     this.#context.logger.error(`${this.leased.name} failed: ${fields.error}`);
     return { action: "refuse", fields };
   }
+}
+
+function snoozed({ delayMs }: Snooze): Outcome {
+  return { action: "snooze", fields: { delay_ms: delayMs } };
 }

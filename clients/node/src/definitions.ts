@@ -35,6 +35,8 @@ export interface SubscriptionOptions<Data> extends Policy {
   /** A JSON path such as `$.data.amount > 100`. */
   filter?: string;
   coalesce?: boolean;
+  /** Stores up to this many deliveries as one batch, from 2 to 1,000. */
+  batch?: number;
   /** Where a new subscription starts: `beginning`, an age such as `2d`, or a time. */
   backfill?: string;
 }

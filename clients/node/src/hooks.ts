@@ -2,7 +2,10 @@
 
 import type { Delivery, Job } from "./messages.js";
 
-/** Calls `next` to run the handler. It can replace the handler's error, but not its outcome. */
+/**
+ * Calls `next` to run the handler. It can replace the handler's error, but not its outcome. Around
+ * a batch handler it runs once, and gets the first delivery.
+ */
 export type Hook = (message: Job | Delivery, next: () => Promise<unknown>) => unknown;
 
 /** Calls a handler inside hooks, of which the first is the outermost. */

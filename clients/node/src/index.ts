@@ -26,7 +26,7 @@ export {
 export type { Hook } from "./hooks.js";
 export { type FirstTimeOptions, Inbox } from "./inbox.js";
 export { ExactNumber, parse, stringify } from "./json.js";
-export { type Delivery, type Event, type Job, parseEvent } from "./messages.js";
+export { type Batch, type Delivery, type Event, type Job, parseEvent } from "./messages.js";
 export { Discard, Interrupted, Retry, Snooze } from "./outcomes.js";
 export type { StandardSchema } from "./payloads.js";
 export {
@@ -38,5 +38,5 @@ export {
   Recorder,
 } from "./recorder.js";
 export type { Logger } from "./report.js";
-export type { RunningDelivery, RunningJob } from "./running.js";
+export type { RunningBatch, RunningDelivery, RunningJob } from "./running.js";
 export { type HandlerOptions, Worker, type WorkerOptions } from "./worker.js";

@@ -81,3 +81,17 @@ export function parse(text: string): unknown {
   }
   return root.value;
 }
+
+/** Copies parsed JSON. `structuredClone` would lose each `ExactNumber`, and limit the nesting. */
+export function copied<T>(original: T): T {
+  const root = { value: original };
+  const containers: Record<string, unknown>[] = [root];
+  for (const container of containers) {
+    for (const [key, value] of Object.entries(container)) {
+      if (typeof value !== "object" || value === null || value instanceof ExactNumber) continue;
+      container[key] = Array.isArray(value) ? [...value] : { ...value };
+      containers.push(container[key] as Record<string, unknown>);
+    }
+  }
+  return root.value;
+}

@@ -31,6 +31,21 @@ export interface Delivery<T = unknown> extends Message {
   isReplay: boolean;
   /** The replay that sent the event, if any. */
   replayId: number | null;
+  /** The batch that contains this delivery, if a batch handler gets it. */
+  readonly batch?: Batch<T>;
+}
+
+/** The deliveries for one call of a batch handler. Returning completes all but the failed. */
+export interface Batch<T = unknown> {
+  readonly subscription: string;
+  /** Without those whose payload does not fit its definition. */
+  readonly deliveries: readonly (Delivery<T> & { subscription: string })[];
+  /** Aborts when the handler must stop. It must then throw. */
+  readonly signal: AbortSignal;
+  /** The deliveries that failed alone, each with its error. */
+  readonly failures: ReadonlyMap<Delivery<T>, unknown>;
+  /** Ends one delivery as if its own handler had thrown `error`, such as a `Discard`. */
+  fail(this: void, delivery: Delivery<T>, error: unknown): void;
 }
 
 /** An attempt to run an enqueued job. */
@@ -50,13 +65,16 @@ export interface EventFields<T> extends Omit<Event<T>, "occurredAt" | "body" | "
   content_type?: string;
 }
 
-export interface PulledEvent<T> {
-  receipt: string;
-  is_in_lane: boolean;
+export interface DeliveryFields<T> {
   attempt: number;
   is_replay: boolean;
   replay_id?: number | null;
   event: EventFields<T>;
+}
+
+export interface PulledEvent<T> extends DeliveryFields<T> {
+  receipt: string;
+  is_in_lane: boolean;
 }
 
 export interface PulledJob<T> extends Omit<Job<T>, "tickAt" | "signal"> {
@@ -81,7 +99,7 @@ export function toEvent<T>({ occurred_at, body, content_type, ...rest }: EventFi
   };
 }
 
-export function toDelivery<T>(pulled: PulledEvent<T>, signal: AbortSignal): Delivery<T> {
+export function toDelivery<T>(pulled: DeliveryFields<T>, signal: AbortSignal): Delivery<T> {
   const { attempt, is_replay: isReplay, replay_id: replayId = null } = pulled;
   return { event: toEvent(pulled.event), attempt, isReplay, replayId, signal };
 }

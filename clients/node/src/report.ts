@@ -88,7 +88,7 @@ function lines(thrown: unknown, frames: number, depth: number): string[] {
 }
 
 /** Shortens a text. Cutting bytes cannot leave a lone surrogate, which JSON parsers reject. */
-function cut(text: string, bytesMax: number): string {
+export function cut(text: string, bytesMax: number): string {
   const bytes = Buffer.from(text.slice(0, bytesMax + 1));
   return bytes.length <= bytesMax ? `${bytes}` : `${bytes.toString("utf8", 0, bytesMax - 6)}…`;
 }

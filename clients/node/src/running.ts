@@ -1,7 +1,15 @@
 // The jobs and deliveries that an app's handlers receive.
 
+import { BatchOf } from "./batch.js";
 import { runInTransaction, type Transaction } from "./drivers.js";
-import { type Delivery, type Event, type EventFields, type Job, toEvent } from "./messages.js";
+import {
+  type Batch,
+  type Delivery,
+  type Event,
+  type EventFields,
+  type Job,
+  toEvent,
+} from "./messages.js";
 import { Interrupted } from "./outcomes.js";
 
 interface Completable {
@@ -17,6 +25,15 @@ export interface RunningJob<T = unknown> extends Job<T>, Completable {}
 
 export interface RunningDelivery<T = unknown> extends Delivery<T>, Completable {
   subscription: string;
+}
+
+export interface RunningBatch<T = unknown> extends Batch<T> {
+  /**
+   * Completes the deliveries that have not failed, in the transaction. Call this last, and commit
+   * before the handler returns.
+   * @throws {StaleError} if the lease was lost. The transaction then cannot commit.
+   */
+  readonly complete: (tx: Transaction) => Promise<void>;
 }
 
 interface Line {
@@ -38,11 +55,18 @@ export interface DeliveryLine extends Line {
   event: EventFields<unknown>;
 }
 
-/** One attempt, as the worker sees it. */
+export interface BatchLine extends Omit<Line, "attempt"> {
+  type: "batch";
+  subscription: string;
+  deliveries: DeliveryLine[];
+}
+
+/** One call of a handler, as the worker sees it. */
 export class Run {
   readonly id: number;
   readonly name: string;
-  readonly message: RunningJob | RunningDelivery;
+  readonly message: Job | Delivery;
+  readonly batch: RunningBatchOf | undefined;
   readonly #token: string;
   readonly #schema: string;
   /** Made on demand, because it costs more than the rest of a short job. */
@@ -50,10 +74,15 @@ export class Run {
   isInterrupted = false;
   isInTransaction = false;
 
-  constructor(line: JobLine | DeliveryLine, schema: string) {
+  constructor(line: JobLine | DeliveryLine | BatchLine, schema: string) {
     this.id = line.id;
     this.name = line.type === "job" ? line.kind : line.subscription;
-    this.message = line.type === "job" ? new JobOf(line, this) : new DeliveryOf(line, this);
+    if (line.type === "batch") {
+      this.batch = new RunningBatchOf(line, this);
+      this.message = this.batch.first;
+    } else {
+      this.message = line.type === "job" ? new JobOf(line, this) : new DeliveryOf(line, this);
+    }
     this.#token = line.token;
     this.#schema = schema;
   }
@@ -76,9 +105,38 @@ export class Run {
     this.isInTransaction = true;
   }
 
-  toString(): string {
-    return `job ${this.id} of ${this.name}`;
+  async completeMany(tx: Transaction, ids: number[]): Promise<void> {
+    const call = `${this.#schema}.complete_many(
+      array(select jsonb_array_elements_text(input -> 'ids')::bigint), (input ->> 'token')::bigint)`;
+    await runInTransaction(tx, `(select true from ${call})`, { ids, token: this.#token });
+    this.isInTransaction = true;
   }
+
+  toString(): string {
+    const more = this.batch ? this.batch.all.length - 1 : 0;
+    return `job ${this.id} of ${this.name}${more > 0 ? ` with ${more} more` : ""}`;
+  }
+}
+
+export class RunningBatchOf extends BatchOf implements RunningBatch {
+  readonly #run: Run;
+  readonly #ids: ReadonlyMap<Delivery | undefined, number>;
+
+  constructor(line: BatchLine, run: Run) {
+    super(line.subscription, line.deliveries, run.controller.signal);
+    this.#run = run;
+    this.#ids = new Map(line.deliveries.map(({ id }, index) => [this.all[index], id]));
+  }
+
+  jobId(delivery: Delivery): number {
+    return this.#ids.get(delivery) as number;
+  }
+
+  readonly complete = async (tx: Transaction): Promise<void> => {
+    const ids = this.all.filter((each) => !this.failures.has(each)).map((each) => this.jobId(each));
+    await this.#run.completeMany(tx, ids);
+    this.isCompleted = true;
+  };
 }
 
 class MessageOf {

@@ -9,12 +9,14 @@ import { type Hook, within } from "./hooks.js";
 import { parse } from "./json.js";
 import { Snooze } from "./outcomes.js";
 import { type Child, type Database, exited, notStarted, startProgram } from "./program.js";
-import { failure, type Logger, outputJson } from "./report.js";
-import { type DeliveryLine, type JobLine, Run } from "./running.js";
+import { cut, type Failure, failure, type Logger, outputJson } from "./report.js";
+import { type BatchLine, type DeliveryLine, type JobLine, Run } from "./running.js";
 import { waitForAll } from "./wait.js";
 
 /** The time that handlers get to end after the engine was killed. */
 const CLEANUP_MS = 5_000;
+/** For all errors of a batch. A line may have 16 MiB, and JSON writes a byte as up to six. */
+const ERRORS_BYTES_MAX = 2_500_000;
 const REASONS: Record<string, string> = {
   timeout: "it timed out",
   cancelled: "it was cancelled",
@@ -25,6 +27,7 @@ const REASONS: Record<string, string> = {
 type Line =
   | JobLine
   | DeliveryLine
+  | BatchLine
   | { type: "interrupt"; id: number; reason: string }
   | { type: "ready" }
   | { type: "error"; message: string; hint: string | null };
@@ -110,7 +113,7 @@ export class Session {
   }
 
   #take(line: Line): void {
-    if (line.type === "job" || line.type === "delivery") {
+    if (line.type === "job" || line.type === "delivery" || line.type === "batch") {
       void this.#run(new Run(line, this.#schema));
     } else if (line.type === "interrupt") {
       const run = this.running.get(line.id);
@@ -133,11 +136,12 @@ export class Session {
     const { handlers, hooks } = this.#work;
     const handler = handlers.get(run.name) as Handler;
     this.running.set(run.id, run);
+    const given = (run.batch ?? run.message) as never;
     let line: string;
     try {
-      line = this.#done(run, await within(hooks, run.message, () => handler(run.message as never)));
+      line = this.#done(run, await within(hooks, run.message, () => handler(given)));
     } catch (thrown) {
-      line = this.#failed(run, thrown);
+      line = JSON.stringify({ ...this.#unfinished(run, thrown), ...this.#fields(run) });
     }
     this.running.delete(run.id);
     this.#send(line);
@@ -145,19 +149,29 @@ export class Session {
   }
 
   #done(run: Run, output: unknown): string {
-    const fields = { type: "done", id: run.id, in_transaction: run.isInTransaction };
-    const head = JSON.stringify(fields);
-    if (output === undefined) return head;
+    const head = JSON.stringify({ type: "done", ...this.#fields(run) });
+    if (output === undefined || run.batch) return head;
     return `${head.slice(0, -1)},"output":${outputJson(`${run}`, output, this.#work.logger)}}`;
   }
 
-  #failed(run: Run, thrown: unknown): string {
-    const fields = { id: run.id, in_transaction: run.isInTransaction };
-    if (thrown instanceof Snooze) {
-      return JSON.stringify({ type: "snoozed", ...fields, delay_ms: thrown.delayMs });
-    }
+  /** Returns what every answer has. */
+  #fields(run: Run): object {
+    const [{ batch }, fields] = [run, { id: run.id, in_transaction: run.isInTransaction }];
+    if (!batch?.failures.size) return fields;
+    const bytesMax = Math.floor(ERRORS_BYTES_MAX / batch.failures.size);
+    const except = [...batch.failures].map(([delivery, thrown]) => {
+      const id = batch.jobId(delivery);
+      const answer = this.#unfinished(run, thrown, `job ${id} of ${run.name}`);
+      return { ...answer, id, error: answer.error && cut(answer.error, bytesMax) };
+    });
+    return { ...fields, except };
+  }
+
+  /** Returns the answer for an error of the call, or of one of its deliveries. */
+  #unfinished(run: Run, thrown: unknown, name = `${run}`): { type: string } & Partial<Failure> {
+    if (thrown instanceof Snooze) return { type: "snoozed", delay_ms: thrown.delayMs };
     const details = failure(thrown);
-    if (!run.isInterrupted) this.#work.logger.error(`${run} failed: ${details.error}`);
-    return JSON.stringify({ type: "failed", ...fields, ...details });
+    if (!run.isInterrupted) this.#work.logger.error(`${name} failed: ${details.error}`);
+    return { type: "failed", ...details };
   }
 }

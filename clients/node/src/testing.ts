@@ -1,6 +1,7 @@
 // Helpers for an application's tests, with any test runner.
 
 import { type App, inside } from "./app.js";
+import { BatchOf } from "./batch.js";
 import type { EventType, JobKind } from "./definitions.js";
 import { quote, run, type Transaction } from "./drivers.js";
 import { DAY, milliseconds } from "./duration.js";
@@ -24,7 +25,7 @@ export interface EnqueuedJob {
   output: unknown;
 }
 
-/** One call of a handler. */
+/** One call of a handler, or one delivery in the call of a batch handler. */
 export interface Run {
   /** The job kind or subscription. */
   name: string;
@@ -61,10 +62,19 @@ export class Testing {
     const runs: Run[] = [];
     await inside(this.#app).runDue(async (message, next) => {
       const name = "kind" in message ? message.kind : (message as RunningDelivery).subscription;
-      await next().then(
-        (output) => runs.push({ name, message, output }),
-        (error) => runs.push({ name, message, error }),
+      const batch = "batch" in message && message.batch instanceof BatchOf && message.batch;
+      const result = await next().then(
+        (output) => (batch ? {} : { output }),
+        (error) => ({ error }),
       );
+      if (batch) {
+        for (const each of batch.all) {
+          const own = batch.failures.has(each) ? { error: batch.failures.get(each) } : result;
+          runs.push({ name, message: each, ...own });
+        }
+      } else {
+        runs.push({ name, message, ...result });
+      }
     });
     const failed = runs.find((each) => "error" in each && !(each.error instanceof Snooze));
     if (failed && throwErrors) throw failed.error;

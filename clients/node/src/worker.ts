@@ -1,13 +1,27 @@
 // The worker over HTTP: one loop per handler pulls as many jobs as that handler has free slots.
+//
+// A batch handler's loop pulls a batch for one slot. The deliveries that must run alone then wait
+// for slots, and the next pull waits for them.
 
 import { hostname } from "node:os";
-import { Answers } from "./answers.js";
-import { Attempt, type Context, type Leased, STOPPING } from "./attempt.js";
+import { Answers, RECEIPTS_MAX } from "./answers.js";
+import {
+  Attempt,
+  type Context,
+  type Leased,
+  type LeasedBatch,
+  type Outcome,
+  RETURNED,
+  STOPPING,
+} from "./attempt.js";
+import { BatchOf, checkBatch } from "./batch.js";
 import { DAY, HOUR, milliseconds } from "./duration.js";
 import { invalid, RejectedError } from "./errors.js";
 import { type Hook, within } from "./hooks.js";
 import { Api } from "./http.js";
+import { copied } from "./json.js";
 import {
+  type Batch,
   type Delivery,
   type Job,
   type PulledEvent,
@@ -25,6 +39,8 @@ const WAIT_MS = 1_000;
 /** The time that interrupted handlers get to end at a stop, or in a job's last attempt. */
 const CLEANUP_MS = 5_000;
 const CONCURRENCY_MAX = 500;
+/** A renewal can name 100,000 jobs, and a worker holds up to twice as many as it runs. */
+const RUNNING_MAX = 50_000;
 
 export interface WorkerOptions {
   /** Defaults to POSTRIDER_URL, or else `http://127.0.0.1:8340`. */
@@ -49,13 +65,28 @@ export interface HandlerOptions {
   concurrency?: number;
 }
 
+/** A job or an event from a pull. */
+interface Pulled {
+  attempt: number;
+}
+
+/** A call of a handler: for one attempt, or for several as a batch. */
+interface Call {
+  attempts: Attempt[];
+  batch?: LeasedBatch;
+}
+
 /** A job kind or subscription, with its handler. */
 interface Source {
   collection: "kinds" | "subscriptions";
   name: string;
   concurrency: number;
   /** Binds a pulled job or event to the handler. */
-  bind(pulled: never): Leased;
+  bind(pulled: Pulled): Leased;
+  /** For a batch handler: the most events in one call, and what binds several to it. */
+  batch: { size: number; bind(pulled: Pulled[]): LeasedBatch } | undefined;
+  /** The calls that wait for a slot. */
+  waiting: Call[];
   running: number;
   /** The attempts whose outcome the server has not confirmed, running or not. */
   held: number;
@@ -122,12 +153,43 @@ export class Worker {
   ): this {
     const timeoutMs = milliseconds("timeoutMs", options.timeoutMs ?? 60_000, 1, DAY);
     return this.#add("subscriptions", name, handler, options, (pulled: PulledEvent<T>) => ({
-      name: `event ${pulled.event.id} of ${name}`,
-      receipt: pulled.receipt,
-      isInLane: pulled.is_in_lane,
+      ...leasedEvent(name, pulled),
       timeoutMs,
       handle: (signal) => this.#call(handler, toDelivery(pulled, signal)),
     }));
+  }
+
+  /** Like `subscription`, but a call gets up to `batch` deliveries, and at most 500. */
+  batchSubscription<T = unknown>(
+    name: string,
+    handler: (batch: Batch<T>) => unknown,
+    options: HandlerOptions & { batch: number; timeoutMs?: number },
+  ): this {
+    checkBatch(options?.batch);
+    const timeoutMs = milliseconds("timeoutMs", options.timeoutMs ?? 60_000, 1, DAY);
+    const start = (pulled: PulledEvent<T>[], signal: AbortSignal) => {
+      const batch = new BatchOf<unknown>(name, pulled, signal);
+      const call = async () => within(this.#hooks, batch.first, () => handler(batch as Batch<T>));
+      return { batch, ended: call() };
+    };
+    const alone = (pulled: PulledEvent<T>): Leased => ({
+      ...leasedEvent(name, pulled),
+      timeoutMs,
+      async handle(signal) {
+        const { batch, ended } = start([pulled], signal);
+        await ended.finally(() => {
+          for (const error of batch.failures.values()) throw error;
+        });
+      },
+    });
+    const bind = (pulled: PulledEvent<T>[]): LeasedBatch => ({
+      name: `event ${pulled[0]?.event.id} of ${name} with ${pulled.length - 1} more`,
+      timeoutMs,
+      // The handler may change the payloads of a batch, and then get each again.
+      start: (signal) => start(copied(pulled), signal),
+    });
+    const size = Math.min(options.batch, RECEIPTS_MAX);
+    return this.#add("subscriptions", name, handler, options, alone, { size, bind });
   }
 
   /** Runs a hook around each handler. */
@@ -166,6 +228,7 @@ export class Worker {
     while (await pause(DAY, this.#stopped.signal));
     if (this.#sources.some(({ running }) => running))
       logger.warn("stopping after the running jobs");
+    for (const source of this.#sources) this.#fillSlots(source);
     await this.#untilIdle(this.#graceMs);
     for (const attempt of held) attempt.interrupt(STOPPING);
     await Promise.allSettled(pulls);
@@ -212,6 +275,7 @@ export class Worker {
     handler: unknown,
     options: HandlerOptions,
     bind: Source["bind"],
+    batch?: Source["batch"],
   ): this {
     const { concurrency = 4 } = options;
     if (this.#isStarted) throw new Error("register handlers before starting the worker");
@@ -225,7 +289,16 @@ export class Worker {
     if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > CONCURRENCY_MAX) {
       throw invalid("concurrency", `must be between 1 and ${CONCURRENCY_MAX}`);
     }
-    this.#sources.push({ collection, name, concurrency, bind, running: 0, held: 0, wake() {} });
+    const jobs = [...this.#sources, { concurrency, batch }].reduce(
+      (sum, each) => sum + each.concurrency * (each.batch?.size ?? 1),
+      0,
+    );
+    if (batch && jobs > RUNNING_MAX) {
+      const problem = `times batch must be at most ${RUNNING_MAX} for all handlers, got ${jobs}`;
+      throw invalid("concurrency", problem);
+    }
+    const idle = { waiting: [], running: 0, held: 0, wake() {} };
+    this.#sources.push({ collection, name, concurrency, bind, batch, ...idle });
     return this;
   }
 
@@ -238,12 +311,9 @@ export class Worker {
   async #pull(source: Source): Promise<void> {
     const [description, path] = [this.#description(), `${source.collection}/${source.name}/pull`];
     const count = source.collection === "kinds" ? "jobs_max" : "events_max";
-    // The next pull need not wait for the last outcomes to be stored, but stays close.
-    const free = () =>
-      Math.min(source.concurrency - source.running, 2 * source.concurrency - source.held);
     let [worker, failures] = ["", 0];
     while (!this.#stopped.signal.aborted) {
-      if (free() <= 0) {
+      if (free(source) <= 0) {
         await new Promise<void>((resolve) => {
           // The handlers that end in this turn of the event loop then share one pull.
           source.wake = () => {
@@ -255,11 +325,11 @@ export class Worker {
       }
       try {
         worker = await this.#presence.open(description);
-        const body = { worker, [count]: free(), lease_ms: this.#leaseMs, wait_ms: WAIT_MS };
+        const body = { worker, [count]: free(source), lease_ms: this.#leaseMs, wait_ms: WAIT_MS };
         this.#presence.pulls.set(path, performance.now());
-        const pulled = await this.#api.send<never[]>("POST", path, body);
+        const pulled = await this.#api.send<Pulled[]>("POST", path, body);
         failures = 0;
-        for (const each of pulled) this.#start(source, worker, source.bind(each));
+        this.#take(source, worker, pulled);
       } catch (error) {
         if (error instanceof RejectedError && !this.#presence.hasEnded(worker, error)) throw error;
         this.#context.logger.warn(`cannot pull ${source.name}: ${error}`);
@@ -270,24 +340,62 @@ export class Worker {
     }
   }
 
-  #start(source: Source, session: string, leased: Leased): void {
-    const [attempt, { held }] = [new Attempt(this.#context, session, leased), this.#presence];
-    if (this.#stopped.signal.aborted) attempt.interrupt(STOPPING);
+  #take(source: Source, session: string, pulled: Pulled[]): void {
+    const hold = (each: Pulled) => {
+      const attempt = new Attempt(this.#context, session, source.bind(each));
+      source.held++;
+      this.#presence.held.add(attempt);
+      return attempt;
+    };
+    // An event that has failed before could fail a whole batch.
+    const together = pulled.filter(({ attempt }) => attempt === 1);
+    if (source.batch && together.length > 1) {
+      source.waiting.push({ attempts: together.map(hold), batch: source.batch.bind(together) });
+    }
+    for (const each of pulled) {
+      if (!source.batch || together.length === 1 || each.attempt > 1)
+        source.waiting.push({ attempts: [hold(each)] });
+    }
+    this.#fillSlots(source);
+  }
+
+  /** Starts waiting calls, or returns their jobs if the worker is stopping. */
+  #fillSlots(source: Source): void {
+    if (this.#stopped.signal.aborted) {
+      for (const attempt of source.waiting.splice(0).flatMap(({ attempts }) => attempts)) {
+        if (attempt.end()) this.#answer(source, attempt, RETURNED);
+      }
+    }
+    for (const call of source.waiting.splice(0, source.concurrency - source.running)) {
+      void this.#run(source, call);
+    }
+  }
+
+  async #run(source: Source, { attempts, batch }: Call): Promise<void> {
+    const answer = (attempt: Attempt, outcome: Outcome) => this.#answer(source, attempt, outcome);
     source.running++;
-    source.held++;
-    held.add(attempt);
+    // A handler that started just before may have stopped the worker.
+    if (this.#stopped.signal.aborted) for (const each of attempts) each.interrupt(STOPPING);
+    if (batch) {
+      const alone = await Attempt.runTogether(attempts, batch, this.#context.logger, answer);
+      source.waiting.push(...alone.map((attempt) => ({ attempts: [attempt] })));
+    } else {
+      for (const attempt of attempts) await attempt.run((outcome) => answer(attempt, outcome));
+    }
+    source.running--;
+    this.#fillSlots(source);
+    source.wake();
+  }
+
+  #answer(source: Source, attempt: Attempt, outcome: Outcome): void {
+    const { held } = this.#presence;
     const release = () => {
       source.held--;
       source.wake();
       held.delete(attempt);
       if (held.size === 0) this.#idle?.abort();
     };
-    void attempt
-      .run((outcome) => this.#answers.add({ attempt, outcome, release }))
-      .finally(() => {
-        source.running--;
-        source.wake();
-      });
+    this.#answers.add({ attempt, outcome, release });
   }
 
   /** Waits until the server has confirmed all outcomes, or the time has passed. */
@@ -295,4 +403,15 @@ export class Worker {
     this.#idle = new AbortController();
     if (this.#presence.held.size > 0) await pause(timeoutMs, this.#idle.signal);
   }
+}
+
+/** How many jobs to pull. A pull need not wait for the last outcomes to be stored, but stays close. */
+function free({ concurrency, running, held, batch }: Source): number {
+  const room = 2 * concurrency - Math.ceil(held / (batch?.size ?? 1));
+  const slots = Math.min(concurrency - running, room);
+  return batch ? Math.min(slots, 1) * batch.size : slots;
+}
+
+function leasedEvent(subscription: string, { event, receipt, is_in_lane }: PulledEvent<unknown>) {
+  return { name: `event ${event.id} of ${subscription}`, receipt, isInLane: is_in_lane };
 }

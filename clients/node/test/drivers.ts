@@ -17,7 +17,7 @@ interface Driver {
   close(): Promise<void>;
 }
 
-const DRIVERS: Record<string, () => Driver> = {
+export const DRIVERS: Record<string, () => Driver> = {
   pg() {
     const pool = new pg.Pool({ connectionString });
     const begin: Driver["begin"] = async (work) => {

@@ -1,6 +1,7 @@
 // Runs all tests in one process, so that they share a server.
 
 import "./app.js";
+import "./batches.js";
 import "./drivers.js";
 import "./recorder.js";
 import "./testing.js";

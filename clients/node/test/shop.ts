@@ -15,6 +15,11 @@ const remind = app.job("remind", { backoff: [3_600_000] }, (job) => {
   return 7;
 });
 app.subscription("mail", placed, () => remind.enqueue(pool, [1], { delayMs: 60_000 }));
+const added = app.event<number>("item.added");
+app.batchSubscription("index", added, { batch: 10, backoff: [3_600_000] }, (batch) => {
+  for (const each of batch.deliveries)
+    if (each.event.data === 1) batch.fail(each, new RangeError());
+});
 
 const postrider = new Testing(app);
 beforeEach(() => postrider.reset());
@@ -54,4 +59,15 @@ test("only this transaction is seen", async () => {
     [2],
   );
   assert.deepEqual([others, jobs], [[], []]);
+});
+
+test("each delivery of a batch is listed", async () => {
+  for (const n of [0, 1, 2]) await added.record(pool, "item", n);
+  const runs = await postrider.runDue({ throwErrors: false });
+  assert.deepEqual(
+    runs.map((run) => "error" in run),
+    [false, true, false],
+  );
+  await postrider.advance(4_000_000);
+  await assert.rejects(postrider.runDue(), RangeError);
 });

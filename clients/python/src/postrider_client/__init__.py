@@ -18,7 +18,7 @@ from ._errors import (
 )
 from ._inbox import AsyncInbox, Inbox
 from ._json import dumps, loads
-from ._messages import Delivery, Event, Job, parse_event
+from ._messages import Batch, Delivery, Event, Job, parse_event
 from ._outcomes import Discard, Interrupted, Retry, Snooze
 from ._recorder import AsyncRecorder, Enqueued, EventOptions, JobOptions, NewEvent, NewJob, Recorder
 from ._worker import Worker
@@ -28,6 +28,7 @@ __all__ = [
     "AsyncInbox",
     "AsyncRecorder",
     "BackpressureError",
+    "Batch",
     "Delivery",
     "Discard",
     "EngineError",

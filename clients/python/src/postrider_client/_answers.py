@@ -21,6 +21,7 @@ class Answers:
     def __init__(self, api: Api) -> None:
         self._api = api
         self._done: list[Answer] = []
+        self._others: list[tuple[Outcome, Answer]] = []
         self._is_acknowledging = False
         self._requests = asyncio.Semaphore(REQUESTS_MAX)
         self._tasks: set[asyncio.Task[None]] = set()
@@ -28,7 +29,9 @@ class Answers:
     def add(self, outcome: Outcome, answer: Answer) -> None:
         """Takes an attempt, its output, and what to call once the server has answered."""
         if outcome is not DONE:
-            self._start(self._send(outcome, [answer]))
+            self._others.append((outcome, answer))
+            if len(self._others) == 1:
+                self._start(self._send_others())
             return
         self._done.append(answer)
         if not self._is_acknowledging:
@@ -53,6 +56,14 @@ class Answers:
             del self._done[: len(answers)]
             await self._send(Outcome("acknowledge", fields), answers)
         self._is_acknowledging = False
+
+    async def _send_others(self) -> None:
+        """Equal outcomes in a row, as those of a batch, share a request."""
+        others, self._others = self._others, []
+        for outcome, equal in itertools.groupby(others, lambda each: each[0]):
+            answers = [answer for _, answer in equal]
+            for first in range(0, len(answers), RECEIPTS_MAX):
+                self._start(self._send(outcome, answers[first : first + RECEIPTS_MAX]))
 
     async def _send(self, outcome: Outcome, answers: list[Answer]) -> None:
         """Retries until the server answers, because the session may outlast an outage."""

@@ -14,11 +14,13 @@ from typing import Any, Literal, TypedDict, TypeVar, Unpack, overload
 
 from ._call import Handler, Hook, Hooks, log, log_by_default
 from ._definitions import (
+    DeliveryOptions,
     EventType,
     JobKind,
     PeriodicOptions,
     Policy,
     SubscriptionOptions,
+    check_batch,
     declaration,
     reject_unknown,
 )
@@ -26,7 +28,7 @@ from ._drivers import quote
 from ._duration import DAY, Duration, seconds
 from ._errors import invalid
 from ._json import Encode, dumps, exact_float
-from ._messages import Delivery, Job
+from ._messages import Batch, Delivery, Job
 from ._models import annotated_parser, parser, unchanged
 from ._program import Program
 from ._session import Session, Work
@@ -34,6 +36,7 @@ from ._signals import run_until_signal
 
 T = TypeVar("T")
 R = TypeVar("R")
+F = TypeVar("F", bound=Callable[[Any], object])
 
 
 class RunOptions(TypedDict, total=False):
@@ -153,7 +156,25 @@ class App:
 
         The payload of a glob's event has the `T` of the handler's `Delivery[T]`.
         """
+        return self._subscribe(name, types, options, takes_batch=False)
+
+    def batch_subscription(
+        self, name: str, *types: EventType[T] | str, batch: int, **options: Unpack[DeliveryOptions]
+    ) -> Callable[[Callable[[Batch[T]], R]], Callable[[Batch[T]], R]]:
+        """Like `subscription`, but the handler is called once with up to `batch` deliveries."""
+        return self._subscribe(name, types, {**options, "batch": batch}, takes_batch=True)
+
+    def _subscribe(
+        self,
+        name: str,
+        types: tuple[EventType[Any] | str, ...],
+        options: SubscriptionOptions,
+        *,
+        takes_batch: bool,
+    ) -> Callable[[F], F]:
         reject_unknown(options, SubscriptionOptions)
+        if takes_batch or options.get("batch") is not None:
+            check_batch(options["batch"])
         backfill = options.pop("backfill", None)
         globs = [each if isinstance(each, str) else each.name for each in types]
         declared = {**declaration(named(name), options), "globs": globs}
@@ -161,14 +182,15 @@ class App:
             raise invalid("types", f"{name} needs an event type, or a glob such as 'order.*'")
         parsers = {each.name: each._parse for each in types if not isinstance(each, str)}
 
-        def register(function: Callable[[Delivery[T]], R]) -> Callable[[Delivery[T]], R]:
+        def register(function: F) -> F:
             other = annotated_parser(function) if len(parsers) < len(types) else unchanged
 
             def prepare(delivery: Delivery) -> None:
                 event = delivery.event
                 event.data = parsers.get(event.type, other)(event.data, "data")
 
-            self._handle("subscriptions", declared, Handler.of(function, prepare))
+            handler = Handler.of(function, prepare, takes_batch=takes_batch)
+            self._handle("subscriptions", declared, handler)
             if backfill:
                 self._backfills[name] = backfill
             return function
@@ -195,6 +217,7 @@ class App:
         """Runs a generator around each handler, which runs at its `yield`.
 
         It runs in the handler's thread or task. An asynchronous one wraps only async handlers.
+        Around a batch handler it runs once, and gets the first delivery.
         """
         self._hooks.add(hook)
         return hook
@@ -289,6 +312,9 @@ class App:
             line[section] = [
                 declared[each] for each in declared if each in handlers or not is_handled
             ]
+        # Only if needed, because an older program refuses the field.
+        if batch_handlers := [name for name, handler in handlers.items() if handler.takes_batch]:
+            line["batch_handlers"] = batch_handlers
         return dumps(line, encode=self._encode)
 
     def _handlers_of(self, queues: Mapping[str, object] | None) -> dict[str, Handler]:

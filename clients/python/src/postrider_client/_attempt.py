@@ -6,9 +6,10 @@ even if its handler ignores an interruption, until the worker gives up on it.
 
 import asyncio
 from dataclasses import dataclass
-from typing import Literal, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 from ._call import STOPS, Call
+from ._messages import Delivery
 from ._outcomes import Snooze
 
 STOPPING = "the worker is stopping"
@@ -20,33 +21,45 @@ class Outcome(NamedTuple):
 
 
 DONE = Outcome("acknowledge", {})
+RETURNED = Outcome("snooze", {"delay_ms": 0})
 
 
 @dataclass(eq=False, slots=True)
 class Attempt:
     session: str
-    receipt: str
-    is_in_lane: bool
+    pulled: dict[str, Any]
     call: Call
+    """The attempts of a batch share one."""
     timer: asyncio.TimerHandle | None = None
     interruption: str | None = None
     outcome: Outcome | None = None
     """Set once the handler has ended, or the worker has given up on it."""
+
+    @property
+    def receipt(self) -> str:
+        return str(self.pulled["receipt"])
+
+    @property
+    def is_in_lane(self) -> bool:
+        return bool(self.pulled["is_in_lane"])
 
     def interrupt(self, reason: str) -> None:
         if self.outcome is None:
             self.interruption = self.interruption or reason
             self.call.interrupt(reason)
 
-    def result(self) -> Outcome:
-        """Returns the outcome of the handler, which has ended."""
-        error = self.call.error
+    def result(self, error: BaseException | None, of: Delivery | None = None) -> Outcome:
+        """Returns the outcome for the error of the call, or of this delivery in its batch."""
         if error is None:
             return DONE
         if isinstance(error, Snooze):
             return Outcome("snooze", {"delay_ms": round(error.delay * 1000)})
         if self.interruption and isinstance(error, STOPS):
-            if self.interruption == STOPPING:
-                return Outcome("snooze", {"delay_ms": 0})
-            return Outcome("refuse", {"error": self.interruption})
-        return Outcome("refuse", self.call.failure(error))
+            return self.stopped()
+        return Outcome("refuse", self.call.failure(error, of))
+
+    def stopped(self) -> Outcome:
+        """Returns the outcome of an attempt that was interrupted."""
+        if self.interruption == STOPPING:
+            return RETURNED
+        return Outcome("refuse", {"error": self.interruption})

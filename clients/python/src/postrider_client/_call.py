@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 
 from ._errors import InvalidError, invalid
 from ._json import Encode, dumps
-from ._messages import Delivery, Job
+from ._messages import Batch, Delivery, Job
 from ._outcomes import Discard, Interrupted, Retry
 from ._report import cut, describe
 
@@ -56,36 +56,61 @@ class Handler:
     is_async: bool
     prepare: Callable[[Any], None] | None = None
     """Parses the payload in place."""
+    takes_batch: bool = False
 
     @classmethod
     def of(
-        cls, function: Callable[[Any], object], prepare: Callable[[Any], None] | None = None
+        cls,
+        function: Callable[[Any], object],
+        prepare: Callable[[Any], None] | None = None,
+        *,
+        takes_batch: bool = False,
     ) -> "Handler":
-        return cls(function, inspect.iscoroutinefunction(function), prepare)
+        return cls(function, inspect.iscoroutinefunction(function), prepare, takes_batch)
+
+
+def name_of(message: Job | Delivery) -> str:
+    if isinstance(message, Job):
+        return f"job {message.id} of {message.kind}"
+    return f"event {message.event.id} of {message.subscription}"
 
 
 class Call:
-    """Either method runs the handler, and leaves its result in `output` or `error`."""
+    """Either method runs the handler, and leaves its result in `output` or `error`.
 
-    __slots__ = ("_hooks", "_loop", "_task", "error", "handler", "has_ended", "message", "output")
+    The `message` of a batch is its first delivery, so that every hook works for batches too.
+    """
+
+    __slots__ = (
+        "_hooks",
+        "_loop",
+        "_task",
+        "batch",
+        "error",
+        "handler",
+        "has_ended",
+        "message",
+        "output",
+    )
 
     def __init__(
         self,
         handler: Handler,
-        message: Job | Delivery,
+        given: Job | Delivery | Batch,
         hooks: Hooks,
         loop: asyncio.AbstractEventLoop,
     ) -> None:
-        self.handler, self.message, self._hooks, self._loop = handler, message, hooks, loop
+        self.handler, self._hooks, self._loop = handler, hooks, loop
+        self.batch = given if isinstance(given, Batch) else None
+        self.message = given._first if isinstance(given, Batch) else given
         self.has_ended = False
         self.output: object = None
         self.error: BaseException | None = None
         self._task: asyncio.Task[Any] | None = None
 
     def __str__(self) -> str:
-        if isinstance(self.message, Job):
-            return f"job {self.message.id} of {self.message.kind}"
-        return f"event {self.message.event.id} of {self.message.subscription}"
+        more = len(self.batch._all) - 1 if self.batch else 0
+        return name_of(self.message) + (f" with {more} more" if more else "")
 
     def interrupt(self, reason: str) -> None:
         """Tells the handler to stop, and cancels it if it is a coroutine. Any thread may call."""
@@ -139,13 +164,13 @@ class Call:
         """A hook may replace the handler's error, but one that only logs it must not lose it."""
         self.error = error
 
-    def failure(self, error: BaseException) -> dict[str, object]:
-        """Logs an error, and returns what the engine needs to know of it."""
-        text = describe(error)
+    def failure(self, error: BaseException, of: Delivery | None = None) -> dict[str, Any]:
+        """Logs an error of the call or of one delivery, and returns what the engine needs of it."""
+        text, name = describe(error), name_of(of) if of else self
         if isinstance(error, Retry | Discard):
-            log.error("%s failed: %s", self, text)
+            log.error("%s failed: %s", name, text)
         else:
-            log.error("%s failed: %s", self, text.partition("\n")[0], exc_info=error)
+            log.error("%s failed: %s", name, text.partition("\n")[0], exc_info=error)
         delay = error.delay if isinstance(error, Retry) else None
         delay_ms = None if delay is None else round(delay * 1000)
         return {"error": text, "delay_ms": delay_ms, "permanent": isinstance(error, Discard)}
@@ -163,9 +188,18 @@ class Call:
 
     def _begin(self) -> Any:
         self.message.raise_if_interrupted()
+        if self.batch:
+            return self._begin_batch(self.batch)
         if self.handler.prepare:
             self.handler.prepare(self.message)
         return self.handler.function(self.message)
+
+    def _begin_batch(self, batch: Batch) -> Any:
+        if self.handler.prepare:
+            batch._prepare(self.handler.prepare)
+        if batch.deliveries:
+            return self.handler.function(batch)
+        return asyncio.sleep(0) if self.handler.is_async else None
 
     async def _end(self, output: Awaitable[object]) -> object:
         self._task = task = asyncio.current_task()

@@ -15,6 +15,8 @@ from ._recorder import AsyncRecorder, Enqueued, EventOptions, JobOptions, NewJob
 T = TypeVar("T")
 R = TypeVar("R")
 
+BATCH_MAX = 1000
+
 
 class Policy(TypedDict, total=False):
     """How the jobs of a kind or subscription run. The engine checks the values."""
@@ -35,13 +37,20 @@ class Policy(TypedDict, total=False):
     """A declaration never overwrites one with a higher version."""
 
 
-class SubscriptionOptions(Policy, total=False):
+class DeliveryOptions(Policy, total=False):
+    """The options of a subscription, apart from `batch`, which a batch handler requires."""
+
     tenant: str
     filter: str
     """A JSON path such as `$.data.amount > 100`."""
     coalesce: bool
     backfill: str
     """Where a new subscription starts: `beginning`, an age such as `2d`, or a time."""
+
+
+class SubscriptionOptions(DeliveryOptions, total=False):
+    batch: int
+    """Stores up to this many deliveries as one batch, from 2 to 1,000."""
 
 
 class PeriodicOptions(TypedDict, total=False):
@@ -57,6 +66,11 @@ class PeriodicOptions(TypedDict, total=False):
 def reject_unknown(options: Mapping[str, object], known: Any) -> None:
     for name in options.keys() - known.__optional_keys__:
         raise invalid(name, f"is no option; use {', '.join(sorted(known.__optional_keys__))}")
+
+
+def check_batch(batch: object) -> None:
+    if not isinstance(batch, int) or not 2 <= batch <= BATCH_MAX:
+        raise invalid("batch", f"must be between 2 and {BATCH_MAX} events, got {batch!r}")
 
 
 def declaration(name: str, options: Mapping[str, Any]) -> dict[str, Any]:

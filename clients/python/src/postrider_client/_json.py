@@ -72,3 +72,15 @@ def exact_int(text: str) -> int | Decimal:
 def loads(text: str | bytes, *, parse_float: Callable[[str], object] = exact_float) -> Any:
     """Like `json.loads`, but returns a `Decimal` where a `float` would lose digits."""
     return json.loads(text, parse_float=parse_float, parse_int=exact_int)
+
+
+def copied(value: Any) -> Any:
+    """Copies parsed JSON, also if it is nested too deeply for `copy.deepcopy`."""
+    root = [value]
+    containers: list[Any] = [root]
+    for container in containers:
+        for key, item in container.items() if isinstance(container, dict) else enumerate(container):
+            if isinstance(item, (dict, list)):
+                container[key] = item.copy()
+                containers.append(container[key])
+    return root[0]

@@ -1,7 +1,7 @@
 """The events and jobs that handlers receive."""
 
 import threading
-from collections.abc import Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic
@@ -14,6 +14,7 @@ from ._drivers import (
     run_in_transaction,
     run_in_transaction_async,
 )
+from ._errors import invalid
 from ._json import Encode, loads
 from ._outcomes import Interrupted
 
@@ -63,6 +64,11 @@ class Lease:
         expression = f"(select true from {self.schema}.complete({arguments}))"
         return Call(expression, fields, encode=self.encode)
 
+    def completion_of(self, job_ids: list[int]) -> Call:
+        ids = "array(select jsonb_array_elements_text(input -> 'jobs')::bigint)"
+        function = f"{self.schema}.complete_many({ids}, (input ->> 'token')::bigint)"
+        return Call(f"(select true from {function})", {"jobs": job_ids, "token": self.token})
+
 
 @dataclass(kw_only=True)
 class Message:
@@ -85,15 +91,20 @@ class Message:
         Call this last, and commit before the handler returns. Raises `StaleError` if the job's
         lease was lost; the transaction then cannot commit.
         """
-        lease = self._held()
+        lease = self._held_alone()
         run_in_transaction(connection, lease.completion(output))
         lease.is_used = True
 
     async def complete_async(self, connection: AsyncConnection, output: object = None) -> None:
         """Like `complete`, on an asynchronous connection."""
-        lease = self._held()
+        lease = self._held_alone()
         await run_in_transaction_async(connection, lease.completion(output))
         lease.is_used = True
+
+    def _held_alone(self) -> Lease:
+        if isinstance(self, Delivery) and self.batch:
+            raise RuntimeError("this delivery is part of a batch: use the batch's `complete`")
+        return self._held()
 
     def _held(self) -> Lease:
         if self._lease is None:
@@ -111,6 +122,80 @@ class Delivery(Message, Generic[T]):
     replay_id: int | None = None
     """The replay that sent the event, if any."""
     subscription: str = field(default="", compare=False)
+    batch: "Batch[T] | None" = field(default=None, init=False, repr=False, compare=False)
+    """The batch that contains this delivery, if a batch handler gets it."""
+
+
+class Batch(Generic[T]):
+    """The deliveries for one call of a batch handler. Returning completes all but the failed."""
+
+    def __init__(self, deliveries: Iterable[Delivery[T]]) -> None:
+        self._all = tuple(deliveries)
+        if not self._all:
+            raise invalid("deliveries", "a batch needs at least one")
+        self._first = self._all[0]
+        # By identity, because a replay can make two deliveries equal.
+        self._errors: dict[int, Exception | None] = dict.fromkeys(map(id, self._all))
+        self.deliveries: Sequence[Delivery[T]] = self._all
+        """Without those whose payload does not fit its definition."""
+        self.subscription = self._first.subscription
+        self.interrupted = self._first.interrupted
+        """Set when the handler must stop. It must then raise."""
+        for delivery in self._all:
+            delivery.batch, delivery.interrupted = self, self.interrupted
+
+    @property
+    def failures(self) -> list[tuple[Delivery[T], Exception]]:
+        """The deliveries that failed alone, each with its error."""
+        return [(each, error) for each, error in self._results() if error is not None]
+
+    def fail(self, delivery: Delivery[T], error: Exception) -> None:
+        """Ends one delivery as if its own handler had raised `error`, such as a `Discard`."""
+        if id(delivery) not in self._errors:
+            raise invalid("delivery", "must be one of this batch's deliveries")
+        if not isinstance(error, Exception):
+            raise invalid("error", 'must be an exception, such as Retry("reason")')
+        lease = self._first._lease
+        if lease and lease.is_used and self._errors[id(delivery)] is None:
+            raise RuntimeError("this delivery is completed: call `fail` before `complete`")
+        self._errors[id(delivery)] = error
+
+    def raise_if_interrupted(self) -> None:
+        """Ends a handler that runs in a thread, if it must stop."""
+        self._first.raise_if_interrupted()
+
+    def complete(self, connection: Connection) -> None:
+        """Completes the deliveries that have not failed, in the connection's transaction.
+
+        Call this last, and commit before the handler returns. Raises `StaleError` if the lease was
+        lost; the transaction then cannot commit.
+        """
+        run_in_transaction(connection, self._completion())
+        self._first._held().is_used = True
+
+    async def complete_async(self, connection: AsyncConnection) -> None:
+        """Like `complete`, on an asynchronous connection."""
+        await run_in_transaction_async(connection, self._completion())
+        self._first._held().is_used = True
+
+    def _results(self) -> Iterable[tuple[Delivery[T], Exception | None]]:
+        return zip(self._all, self._errors.values(), strict=True)
+
+    def _remaining(self) -> list[Delivery[T]]:
+        return [each for each, error in self._results() if error is None]
+
+    def _completion(self) -> Call:
+        job_ids = [each._held().job_id for each in self._remaining()]
+        return self._first._held().completion_of(job_ids)
+
+    def _prepare(self, prepare: Callable[[Delivery[T]], None]) -> None:
+        """Parses the payloads, and leaves out the deliveries for which that fails."""
+        for delivery in self._all:
+            try:
+                prepare(delivery)
+            except Exception as error:
+                self.fail(delivery, error)
+        self.deliveries = self._remaining()
 
 
 @dataclass(kw_only=True)

@@ -15,19 +15,23 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
 from queue import SimpleQueue
-from typing import IO, Any, cast
+from typing import IO, Any, TypeVar, cast
 
 from ._call import STOPS, Call, Handler, Hooks, log
 from ._drivers import quote
 from ._errors import EngineError
 from ._json import Encode, loads
-from ._messages import Lease, to_delivery, to_job
+from ._messages import Batch, Delivery, Job, Lease, to_delivery, to_job
 from ._outcomes import Snooze
 from ._program import Program, failure
-from ._report import describe
+from ._report import cut, describe
 from ._threads import Threads
 
+M = TypeVar("M", Job, Delivery)
+
 READ_BYTES = 256 * 1024
+# For all errors of a batch. A line may have 16 MiB, and JSON writes a byte as up to six.
+ERRORS_BYTES_MAX = 2_500_000
 # The seconds that handlers get to end after the engine was killed.
 CLEANUP = 5
 REASONS = {
@@ -156,14 +160,10 @@ class Session:
     def _take(self, fields: dict[str, Any]) -> Call | None:
         """Acts on a line from the engine. Returns a call that belongs on the event loop."""
         match fields["type"]:
-            case "job" | "delivery" if not self._is_over:
-                is_job = fields["type"] == "job"
-                message = to_job(fields) if is_job else to_delivery(fields)
-                message._lease = Lease(
-                    self._schema, self._work.encode, fields["id"], fields["token"]
-                )
-                handler = self._work.handlers[fields["kind" if is_job else "subscription"]]
-                call = Call(handler, message, self._work.hooks, self._loop)
+            case "job" | "delivery" | "batch" if not self._is_over:
+                name = fields["kind" if fields["type"] == "job" else "subscription"]
+                handler = self._work.handlers[name]
+                call = Call(handler, self._given(fields), self._work.hooks, self._loop)
                 self.running[fields["id"]] = call
                 if handler.is_async:
                     return call
@@ -178,6 +178,17 @@ class Session:
                 self._error = EngineError(fields["message"], hint=fields["hint"])
         return None
 
+    def _given(self, fields: dict[str, Any]) -> Job | Delivery | Batch:
+        if fields["type"] == "job":
+            return self._leased(to_job(fields), fields)
+        if fields["type"] == "delivery":
+            return self._leased(to_delivery(fields), fields)
+        return Batch(self._leased(to_delivery(each), each) for each in fields["deliveries"])
+
+    def _leased(self, message: M, fields: dict[str, Any]) -> M:
+        message._lease = Lease(self._schema, self._work.encode, fields["id"], fields["token"])
+        return message
+
     def _start(self, calls: list[Call]) -> None:
         for call in calls:
             # The loop keeps only a weak reference to a task.
@@ -190,7 +201,7 @@ class Session:
 
     def _answer(self, call: Call) -> None:
         lease = call.message._held()
-        if call.error is None and call.output is None and not lease.is_used:
+        if call.error is None and call.output is None and not lease.is_used and not call.batch:
             line = f'{{"type":"done","id":{lease.job_id}}}'
         else:
             fields = {"id": lease.job_id, "in_transaction": lease.is_used}
@@ -204,12 +215,26 @@ class Session:
             self._on_loop(self._idle.set)
 
     def _outcome(self, call: Call, fields: dict[str, Any]) -> str:
-        error = call.error
-        if isinstance(error, Snooze):
-            return json.dumps({**fields, "type": "snoozed", "delay_ms": round(error.delay * 1000)})
-        if error is not None:
-            was_asked = isinstance(error, STOPS) and call.message.interrupted.is_set()
-            details = {"error": describe(error)} if was_asked else call.failure(error)
-            return json.dumps({**fields, "type": "failed", **details})
+        if call.batch and (failures := call.batch.failures):
+            fields["except"] = [
+                {"id": each._held().job_id, **unfinished(call, error, each)}
+                for each, error in failures
+            ]
+            for entry in fields["except"]:
+                if "error" in entry:
+                    entry["error"] = cut(entry["error"], ERRORS_BYTES_MAX // len(failures))
+        if call.error is not None:
+            return json.dumps({**fields, **unfinished(call, call.error)})
         head = json.dumps({**fields, "type": "done"})
+        if call.batch:
+            return head
         return f'{head[:-1]},"output":{call.output_json(self._work.encode)}}}'
+
+
+def unfinished(call: Call, error: BaseException, of: Delivery | None = None) -> dict[str, Any]:
+    """Returns the answer for an error of the call, or of one of its deliveries."""
+    if isinstance(error, Snooze):
+        return {"type": "snoozed", "delay_ms": round(error.delay * 1000)}
+    if isinstance(error, STOPS) and call.message.interrupted.is_set():
+        return {"type": "failed", "error": describe(error)}
+    return {"type": "failed", **call.failure(error, of)}

@@ -1,4 +1,8 @@
-"""The worker over HTTP: one loop per handler pulls as many jobs as that handler has free slots."""
+"""The worker over HTTP: one loop per handler pulls as many jobs as that handler has free slots.
+
+A batch handler's loop pulls a batch for one slot. The deliveries that must run alone then wait for
+slots, and the next pull waits for them.
+"""
 
 import asyncio
 import contextlib
@@ -7,32 +11,38 @@ import os
 import re
 import socket
 import time
+from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from decimal import Decimal
 from functools import partial
 from typing import Any, Literal, TypeVar
 
-from ._answers import Answers
-from ._attempt import DONE, STOPPING, Attempt, Outcome
-from ._call import Call, Handler, Hook, Hooks, log, log_by_default
+from ._answers import RECEIPTS_MAX, Answers
+from ._attempt import DONE, RETURNED, STOPPING, Attempt, Outcome
+from ._call import STOPS, Call, Handler, Hook, Hooks, log, log_by_default
+from ._definitions import check_batch
 from ._duration import DAY, HOUR, Duration, seconds
 from ._errors import RejectedError, invalid
 from ._http import Api, UnavailableError, backoff
-from ._json import exact_float, loads
-from ._messages import Delivery, Job, to_delivery, to_job
+from ._json import copied, exact_float, loads
+from ._messages import Batch, Delivery, Job, to_delivery, to_job
+from ._outcomes import Snooze
 from ._presence import Presence
 from ._signals import run_until_signal
 from ._threads import Threads
 
 JobHandler = TypeVar("JobHandler", bound=Callable[[Job], object])
 EventHandler = TypeVar("EventHandler", bound=Callable[[Delivery], object])
+BatchHandler = TypeVar("BatchHandler", bound=Callable[[Batch], object])
 
 # A pull is never abandoned, since it may have leased jobs. Short pulls keep stops quick.
 WAIT_MS = 1000
 # The seconds that interrupted handlers get to end at a stop, or in a job's last attempt.
 CLEANUP = 5
 CONCURRENCY_MAX = 500
+# A renewal can name 100,000 jobs, and a worker holds up to twice as many as it runs.
+RUNNING_MAX = 50_000
 
 
 @dataclass
@@ -45,6 +55,10 @@ class Source:
     concurrency: int
     # Only for subscriptions: each job comes with its timeout.
     timeout: float = 0
+    # The most jobs in one call.
+    batch: int = 1
+    # The calls that wait for a slot, each as its attempts.
+    waiting: deque[list[Attempt]] = field(default_factory=deque)
     running: int = 0
     # The attempts whose outcome the server has not confirmed, running or not.
     held: int = 0
@@ -53,7 +67,9 @@ class Source:
 
     def free(self) -> int:
         """The next pull need not wait for the last outcomes to be stored, but stays close."""
-        return min(self.concurrency - self.running, 2 * self.concurrency - self.held)
+        room = (2 * self.concurrency * self.batch - self.held) // self.batch
+        slots = min(self.concurrency - self.running - len(self.waiting), room)
+        return min(slots, 1) * self.batch if self.handler.takes_batch else slots
 
 
 async def wait(event: asyncio.Event, timeout: float) -> None:
@@ -120,6 +136,20 @@ class Worker:
 
         return register
 
+    def batch_subscription(
+        self, name: str, *, batch: int, concurrency: int = 4, timeout: Duration = 60
+    ) -> Callable[[BatchHandler], BatchHandler]:
+        """Like `subscription`, but a call gets up to `batch` deliveries, and at most 500."""
+        check_batch(batch)
+        limit, size = seconds("timeout", timeout, 0.001, DAY), min(batch, RECEIPTS_MAX)
+
+        def register(function: BatchHandler) -> BatchHandler:
+            handler = Handler.of(function, takes_batch=True)
+            self._add(Source("subscriptions", name, handler, concurrency, limit, size))
+            return function
+
+        return register
+
     def around(self, hook: Hook) -> Hook:
         """Runs a generator around each handler, as `App.around` does."""
         self._hooks.add(hook)
@@ -138,7 +168,7 @@ class Worker:
             raise RuntimeError("this worker was already started: create a new one")
         if not self._sources:
             raise RuntimeError("this worker has no handlers: use `job` or `subscription` first")
-        self._loop = asyncio.get_running_loop()
+        self._loop, self._context = asyncio.get_running_loop(), contextvars.copy_context()
         log_by_default()
         log.info("handling %s", ", ".join(self._sources))
         keeping = asyncio.create_task(self._presence.keep())
@@ -167,6 +197,10 @@ class Worker:
             raise invalid("name", f"{source.name} already has a handler")
         if source.concurrency not in range(1, CONCURRENCY_MAX + 1):
             raise invalid("concurrency", f"must be between 1 and {CONCURRENCY_MAX}")
+        jobs = sum(each.concurrency * each.batch for each in [*self._sources.values(), source])
+        if source.handler.takes_batch and jobs > RUNNING_MAX:
+            problem = f"times batch must be at most {RUNNING_MAX} for all handlers, got {jobs}"
+            raise invalid("concurrency", problem)
         self._sources[source.name] = source
 
     def _description(self) -> dict[str, object]:
@@ -176,7 +210,7 @@ class Worker:
         return {"name": self._name or f"{socket.gethostname()}:{os.getpid()} python", **names}
 
     async def _pull(self, source: Source) -> None:
-        failures, batch_max, session = 0, source.concurrency, ""
+        failures, pull_max, session = 0, RECEIPTS_MAX, ""
         description, path = self._description(), f"{source.collection}/{source.name}/pull"
         count = "jobs_max" if source.collection == "kinds" else "events_max"
         while not self._is_stopping:
@@ -186,7 +220,7 @@ class Worker:
                 continue
             try:
                 session = await self._presence.open(description)
-                body = {"worker": session, count: min(batch_max, source.free())}
+                body = {"worker": session, count: min(pull_max, source.free())}
                 times = {"lease_ms": self._presence.lease_ms, "wait_ms": WAIT_MS}
                 self._presence.pulls[path] = time.monotonic()
                 pulled = await self._api.post(path, {**body, **times})
@@ -202,49 +236,79 @@ class Worker:
             except RecursionError:
                 # Pull singly from now on, so that only this job runs out of attempts.
                 log.error("a payload of %s is nested too deeply for Python", source.name)
-                batch_max = 1
+                pull_max = 1
                 continue
             finally:
                 self._presence.pulls.pop(path, None)
             failures = 0
+            # An event that has failed before could fail a whole batch.
+            takes_batch = source.handler.takes_batch
+            if together := [each for each in pulled if takes_batch and each["attempt"] == 1]:
+                self._hold(source, session, together)
             for fields in pulled:
-                self._start(source, session, fields)
+                if not takes_batch or fields["attempt"] > 1:
+                    self._hold(source, session, [fields])
+            self._fill_slots(source)
 
-    def _start(self, source: Source, session: str, fields: dict[str, Any]) -> None:
-        message: Job | Delivery
+    def _call(self, source: Source, pulled: list[dict[str, Any]]) -> Call:
+        given: Job | Delivery | Batch
         if source.collection == "kinds":
-            message, timeout = to_job(fields), fields["timeout_ms"] / 1000
+            given = to_job(pulled[0])
         else:
-            message, timeout = to_delivery({**fields, "subscription": source.name}), source.timeout
-        loop = asyncio.get_running_loop()
-        call = Call(source.handler, message, self._hooks, loop)
-        attempt = Attempt(session, fields["receipt"], fields["is_in_lane"], call)
-        patience = self._stuck_after if source.collection == "kinds" else None
-        if fields.get("is_last_attempt") and not attempt.is_in_lane:
-            # Nothing could start beside this attempt, so its timeout need not wait.
-            patience = min(self._stuck_after, CLEANUP)
-        attempt.timer = loop.call_later(timeout, self._time_out, source, attempt, timeout, patience)
+            # The handler may change the payloads of a batch, and then get each again.
+            fresh = copied(pulled) if len(pulled) > 1 else pulled
+            deliveries = [to_delivery({**each, "subscription": source.name}) for each in fresh]
+            given = Batch(deliveries) if source.handler.takes_batch else deliveries[0]
+        return Call(source.handler, given, self._hooks, asyncio.get_running_loop())
+
+    def _hold(self, source: Source, session: str, pulled: list[dict[str, Any]]) -> None:
+        """Takes the jobs of one call."""
+        call = self._call(source, pulled)
+        attempts = [Attempt(session, fields, call) for fields in pulled]
+        source.held += len(attempts)
+        self._presence.held.update(attempts)
+        source.waiting.append(attempts)
+
+    def _fill_slots(self, source: Source) -> None:
+        """Starts waiting calls, or returns their jobs if the worker is stopping."""
+        while source.waiting and self._is_stopping:
+            for attempt in source.waiting.popleft():
+                attempt.call.has_ended = True
+                self._answer(source, attempt, RETURNED)
+        while source.waiting and source.running < source.concurrency:
+            # Not in the context of the call that freed the slot.
+            self._context.copy().run(self._start, source, source.waiting.popleft())
+
+    def _start(self, source: Source, attempts: list[Attempt]) -> None:
+        loop, first = asyncio.get_running_loop(), attempts[0]
+        timeout, patience = source.timeout, None
+        if source.collection == "kinds":
+            timeout, patience = first.pulled["timeout_ms"] / 1000, self._stuck_after
+            if first.pulled.get("is_last_attempt") and not first.is_in_lane:
+                # Nothing could start beside this attempt, so its timeout need not wait.
+                patience = min(self._stuck_after, CLEANUP)
+        if len(attempts) == 1:
+            first.timer = loop.call_later(timeout, self._time_out, source, first, timeout, patience)
+        else:
+            # This ends only the call. Its attempts go on alone.
+            first.timer = loop.call_later(timeout, first.call.interrupt, "it timed out")
         source.running += 1
-        source.held += 1
-        self._presence.held.add(attempt)
-        if self._is_stopping:
-            attempt.interrupt(STOPPING)
         if source.handler.is_async:
             # The loop keeps only a weak reference to a task.
-            task = loop.create_task(self._run(source, attempt))
+            task = loop.create_task(self._run(source, attempts))
             self._tasks.add(task)
             task.add_done_callback(self._tasks.discard)
             return
 
         def then() -> None:
             with contextlib.suppress(RuntimeError):  # The loop is closed.
-                loop.call_soon_threadsafe(self._end, source, attempt)
+                loop.call_soon_threadsafe(self._end, source, attempts)
 
-        self._threads.submit(partial(contextvars.copy_context().run, call.run), then)
+        self._threads.submit(partial(contextvars.copy_context().run, first.call.run), then)
 
-    async def _run(self, source: Source, attempt: Attempt) -> None:
-        await attempt.call.run_async()
-        self._end(source, attempt)
+    async def _run(self, source: Source, attempts: list[Attempt]) -> None:
+        await attempts[0].call.run_async()
+        self._end(source, attempts)
 
     def _time_out(
         self, source: Source, attempt: Attempt, timeout: float, patience: float | None
@@ -261,17 +325,43 @@ class Worker:
         if patience is not None:
             attempt.timer = asyncio.get_running_loop().call_later(patience, give_up)
 
-    def _end(self, source: Source, attempt: Attempt) -> None:
+    def _end(self, source: Source, attempts: list[Attempt]) -> None:
         source.running -= 1
         source.changed.set()
-        if attempt.outcome is None:
-            self._answer(source, attempt, attempt.result())
+        first = attempts[0]
+        if first.timer:
+            first.timer.cancel()
+        if first.outcome is not None:
+            return
+        if first.call.batch:
+            self._end_batch(source, attempts, first.call.batch)
+            # Later, because with eager tasks each call would start inside the last.
+            asyncio.get_running_loop().call_soon(self._fill_slots, source)
+        else:
+            self._answer(source, first, first.result(first.call.error))
+
+    def _end_batch(self, source: Source, attempts: list[Attempt], batch: Batch) -> None:
+        call = attempts[0].call
+        is_split = len(attempts) > 1 and not isinstance(call.error, Snooze | None)
+        if is_split and not isinstance(call.error, STOPS):
+            log.warning("%s failed, so each runs alone", call, exc_info=call.error)
+        for attempt, (delivery, error) in zip(attempts, batch._results(), strict=True):
+            if error is not None:
+                self._answer(source, attempt, attempt.result(error, delivery))
+            elif not is_split:
+                self._answer(source, attempt, attempt.result(call.error))
+            elif attempt.interruption:
+                self._answer(source, attempt, attempt.stopped())
+            else:
+                attempt.call = self._call(source, [attempt.pulled])
+                source.waiting.append([attempt])
 
     def _answer(self, source: Source, attempt: Attempt, outcome: Outcome) -> None:
         attempt.outcome, output = outcome, None
         if attempt.timer:
             attempt.timer.cancel()
-        if outcome is DONE and self._stores_outputs and attempt.call.output is not None:
+        is_stored = self._stores_outputs and not source.handler.takes_batch
+        if outcome is DONE and is_stored and attempt.call.output is not None:
             output = loads(attempt.call.output_json(None), parse_float=Decimal)
         self._answers.add(outcome, (attempt, output, partial(self._release, source)))
 
@@ -294,6 +384,7 @@ class Worker:
             log.warning("stopping after the running jobs")
         for source in self._sources.values():
             source.changed.set()
+            self._fill_slots(source)
         try:
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(self._until_idle(), self._grace)
@@ -303,8 +394,9 @@ class Worker:
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(self._until_idle(), CLEANUP)
         finally:
+            for call in {attempt.call for attempt in held}:
+                log.warning("%s did not end in time, and will run again", call)
             for attempt in held:
-                log.warning("%s did not end in time, and will run again", attempt.call)
                 attempt.interrupt(STOPPING)
                 attempt.outcome = attempt.outcome or Outcome("snooze", {})
                 if attempt.timer:

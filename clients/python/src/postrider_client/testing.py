@@ -40,7 +40,7 @@ class EnqueuedJob(Generic[T]):
 
 @dataclass(frozen=True)
 class Run:
-    """One call of a handler."""
+    """One call of a handler, or one delivery in the call of a batch handler."""
 
     name: str
     """The job kind or subscription."""
@@ -96,7 +96,11 @@ class Testing:
         def note(call: Call) -> None:
             message = call.message
             name = message.kind if isinstance(message, Job) else message.subscription
-            runs.append(Run(name, message, call.output, call.error))
+            if not call.batch:
+                runs.append(Run(name, message, call.output, call.error))
+                return
+            for delivery, error in call.batch._results():
+                runs.append(Run(name, delivery, None, call.error if error is None else error))
 
         work = self.app._work({"concurrency": 1, "migrate": False}, owns_process=False)
         await Session(replace(work, flags=[*work.flags, "--until-idle"], on_end=note)).serve()

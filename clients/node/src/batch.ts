@@ -1,0 +1,54 @@
+// The batches that batch handlers receive.
+
+import { invalid } from "./errors.js";
+import { type Batch, type Delivery, type DeliveryFields, toDelivery } from "./messages.js";
+
+const BATCH_MAX = 1_000;
+
+export function checkBatch(batch: unknown): void {
+  if (typeof batch !== "number" || !Number.isInteger(batch) || batch < 2 || batch > BATCH_MAX) {
+    throw invalid("batch", `must be between 2 and ${BATCH_MAX} events, got ${batch}`);
+  }
+}
+
+export class BatchOf<T = unknown> implements Batch<T> {
+  readonly subscription: string;
+  readonly signal: AbortSignal;
+  readonly failures = new Map<Delivery<T>, unknown>();
+  /** Also those that the handler does not get, and in their first order. */
+  readonly all: Batch<T>["deliveries"];
+  deliveries: Batch<T>["deliveries"];
+  protected isCompleted = false;
+
+  constructor(subscription: string, given: readonly DeliveryFields<T>[], signal: AbortSignal) {
+    this.subscription = subscription;
+    this.signal = signal;
+    // `batch` is not enumerable, so that a delivery can be logged or written as JSON.
+    this.all = given.map((each) =>
+      Object.defineProperty({ ...toDelivery(each, signal), subscription }, "batch", {
+        value: this,
+      }),
+    );
+    this.deliveries = [...this.all];
+  }
+
+  /** What hooks get, so that every hook works for batches too. */
+  get first(): Delivery<T> {
+    return this.all[0] as Delivery<T>;
+  }
+
+  readonly fail = (delivery: Delivery<T>, error: unknown): void => {
+    if (delivery?.batch !== this)
+      throw invalid("delivery", "must be one of this batch's deliveries");
+    if (this.isCompleted && !this.failures.has(delivery)) {
+      throw new Error("this delivery is completed: call `fail` before `complete`");
+    }
+    this.failures.set(delivery, error);
+  };
+
+  /** Parses the payloads, and leaves out the deliveries for which that fails. */
+  async prepare(parse: (delivery: Delivery<T>) => Promise<void>): Promise<void> {
+    for (const each of this.all) await parse(each).catch((error) => this.fail(each, error));
+    this.deliveries = this.all.filter((each) => !this.failures.has(each));
+  }
+}
