@@ -42,6 +42,7 @@ a target is missed.
 
 Examples:
   postrider bench write
+  postrider bench sink --sink nats --batch 200
   postrider bench drain --rounds 9 --json | tail -1 | jq .metrics";
 
 /// A tracing layer that exports spans.
@@ -79,7 +80,7 @@ pub(crate) enum Kind {
     Backlog,
     /// Panel response times with five million jobs, and the overhead of panel and telemetry.
     Panel,
-    /// Delivery to a broker (see --sink) against the bare broker client.
+    /// Delivery to a broker (see --sink) against the bare broker client; see also --batch.
     Sink,
     /// Throughput of other keys while one key has 200,000 waiting jobs.
     Hotkey,
@@ -125,6 +126,10 @@ pub struct Args {
     /// The broker's URL. By default a private broker is started from locally installed binaries.
     #[arg(long, value_name = "URL", requires = "sink")]
     sink_url: Option<String>,
+    /// For `sink`: compare batches of up to N events with single jobs, both in order by key.
+    #[arg(long, value_name = "N", requires = "sink")]
+    #[arg(value_parser = clap::value_parser!(i32).range(2..=i64::from(postrider::BATCH_MAX)))]
+    batch: Option<i32>,
 }
 
 /// The kind of transaction that blocks vacuum.
@@ -229,7 +234,10 @@ async fn measure(
                 args.sink.ok_or_else(|| BenchError::new("this benchmark requires --sink"))?;
             let found = Broker::find(kind, args.sink_url.as_deref()).await;
             let broker = broker.insert(found.map_err(BenchError::new)?);
-            Box::pin(sink::sink(db, settings, broker)).await
+            match args.batch {
+                Some(batch) => Box::pin(sink::batched(db, settings, broker, batch)).await,
+                None => Box::pin(sink::sink(db, settings, broker)).await,
+            }
         }
         Kind::Hotkey => lanes::hotkey(db, settings).await,
         Kind::Ordered => lanes::ordered(db, settings).await,

@@ -204,9 +204,9 @@ async fn run_workload(
 /// Prints what the demo is about to do.
 fn introduce(args: &Args, target: i64, view: &View) {
     view.print(
-        "Both workers run three subscribers: search.index follows changes to the orders table and \
-         keeps each order's latest state, billing.ledger books each payment exactly once, and \
-         audit sometimes fails and is retried.",
+        "Both workers run three subscribers: search.index follows changes to the orders table in \
+         batches and keeps each order's latest state, billing.ledger books each payment exactly \
+         once, and audit sometimes fails and is retried.",
     );
     view.print(
         "Three partners receive webhooks for the first orders: `prompt` accepts them immediately, \

@@ -9,8 +9,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use postrider::{
-    Backoff, Database, Delivery, Engine, EngineBuilder, HandlerError, Policy, Schema, SinkKind,
-    Subscription,
+    Backoff, Batch, Database, Delivery, Engine, EngineBuilder, HandlerError, Policy, Schema,
+    SinkKind, Subscription,
 };
 use serde::Deserialize;
 use tokio::io::AsyncReadExt as _;
@@ -35,6 +35,8 @@ pub(super) const LEASE: Duration = Duration::from_secs(3);
 const CONNECTIONS: usize = 3;
 const BILLING_LIMIT: usize = 8;
 const SEARCH_LIMIT: usize = 32;
+/// The maximum number of changes that are indexed with one statement.
+const SEARCH_BATCH: i32 = 100;
 /// Audits mostly wait for the archive, so their concurrency limit is high.
 const AUDIT_LIMIT: usize = 400;
 /// Connections for the engine, plus one for each payment in progress.
@@ -159,15 +161,15 @@ fn subscribe(builder: EngineBuilder, shop: &Arc<Shop>) -> Result<EngineBuilder, 
     // Audits fail often. Retry quickly, because the user is watching.
     let waits = [100, 300, 1000].map(Duration::from_millis);
     let patient = Policy { backoff: Backoff::list(waits)?, ..policy("audit") };
-    let search = Subscription::new("search.index", [ROW_CHANGED])?.coalesce();
+    let search = Subscription::new("search.index", [ROW_CHANGED])?.coalesce().batch(SEARCH_BATCH);
     let billing = Subscription::new("billing.ledger", ["order.paid"])?;
     let audit = Subscription::new("audit", ["order.*"])?;
     Ok(builder
         .queue("search", SEARCH_LIMIT)
         .queue("billing", BILLING_LIMIT)
         .queue("audit", AUDIT_LIMIT)
-        .subscribe(search.policy(policy("search")), move |delivery| {
-            index(for_search.clone(), delivery)
+        .subscribe_batch(search.policy(policy("search")), move |batch| {
+            index(for_search.clone(), batch)
         })
         .subscribe_in_transaction(
             billing.policy(policy("billing")),
@@ -196,12 +198,18 @@ fn policy(queue: &str) -> Policy {
     Policy { queue: queue.into(), max_attempts: 50, backoff, ..Policy::default() }
 }
 
-/// Indexes the order's current state. The subscription coalesces, so the event only signals a
-/// change.
-async fn index(shop: Arc<Shop>, delivery: Delivery) -> Result<(), HandlerError> {
-    let change: RowChange = delivery.event.data()?;
+/// Indexes the current state of a batch's orders. The subscription coalesces, so an event only
+/// signals a change.
+async fn index(shop: Arc<Shop>, batch: Batch) -> Result<(), HandlerError> {
+    let mut orders = Vec::new();
+    for (at, delivery) in batch.deliveries().iter().enumerate() {
+        match delivery.event.data::<RowChange>() {
+            Ok(change) => orders.push(change.key.id),
+            Err(error) => batch.fail(at, error.into()),
+        }
+    }
     let connection = shop.connection();
-    connection.client.execute(&connection.search_put, &[&change.key.id]).await?;
+    connection.client.execute(&connection.search_put, &[&orders]).await?;
     Ok(())
 }
 

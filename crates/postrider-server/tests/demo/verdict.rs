@@ -113,6 +113,18 @@ const DAMAGES: &[Damage] = &[
         revert: "delete from postrider_demo.job_history where id = -1",
     },
     Damage {
+        what: "a subscription got a second job for an event, inside a batch",
+        fields: &["duplicate_fanouts"],
+        apply: "create table public.saved as
+              select * from postrider_demo.job_history where batch_size is not null limit 1;
+            update public.saved set id = -2, event_seq = -1, batch_size = 2,
+              batch = row(array[-2, -1], array[-1, (batch).seqs[2]], (batch).times[1:2]);
+            insert into postrider_demo.job_history select * from public.saved",
+        // Deleting the first job gives the second a row of its own.
+        revert: "delete from postrider_demo.job_history where id = -2;
+            delete from postrider_demo.job_history where id = -1; drop table public.saved",
+    },
+    Damage {
         what: "an event was committed and its row is gone",
         fields: &["lost"],
         apply: "create table public.saved as select * from postrider_demo.event limit 1;

@@ -4,10 +4,14 @@
 with j as materialized (
   select * from postrider_demo_shop.journal
 ), job as materialized (
-  select id, event_seq, subscription_id, key, 'unfinished' as state, origin, null::uuid as session_id
+  -- One row per job, also for the jobs of a batch.
+  select unnest(coalesce((batch).ids, array[id])) as id,
+    unnest(coalesce((batch).seqs, array[event_seq])) as event_seq,
+    subscription_id, key, 'unfinished' as state, origin, null::uuid as session_id
   from postrider_demo.job
   union all
-  select id, event_seq, subscription_id, key, state::text, origin, session_id
+  select unnest(coalesce((batch).ids, array[id])), unnest(coalesce((batch).seqs, array[event_seq])),
+    subscription_id, key, state::text, origin, session_id
   from postrider_demo.job_history
 ), subscription as (
   select id, name from postrider_demo.subscription where deleted_at is null
