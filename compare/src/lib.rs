@@ -2,6 +2,7 @@
 
 mod connection;
 
+use std::num::NonZeroU16;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -17,6 +18,8 @@ pub use connection::Connection;
 pub const FETCH: u16 = 500;
 /// How many fetches a worker may have in progress, where a system lets us choose.
 pub const FETCHES: u16 = 2;
+/// How often an idle worker polls.
+pub const POLL: Duration = Duration::from_millis(50);
 
 const INSERT_ORDER: &str = "insert into orders (customer) values ($1)";
 const INSERT_BARE: &str = "insert into bare (payload) values ($1::text::jsonb)";
@@ -82,6 +85,22 @@ pub trait System: Sized + Send + Sync + 'static {
     fn work(&self) -> impl Future<Output = Result<()>>;
 }
 
+/// Returns whether the adapter was started with this argument.
+pub fn has_argument(name: &str) -> bool {
+    std::env::args().any(|argument| argument == name)
+}
+
+/// Returns a name for each subscriber.
+///
+/// # Errors
+///
+/// When `SUBSCRIBERS` is set, but not to a positive number.
+pub fn subscribers() -> Result<Vec<String>> {
+    let count = std::env::var("SUBSCRIBERS").map_or(Ok(NonZeroU16::MIN), |text| text.parse());
+    let count = count.context("SUBSCRIBERS must be a positive number")?;
+    Ok((1..=count.get()).map(|number| format!("shipping{number}")).collect())
+}
+
 /// The handler of every job.
 pub fn handle(_order: &Order) {
     HANDLED.fetch_add(1, Ordering::Relaxed);
@@ -105,7 +124,7 @@ pub fn spawn_worker(worker: impl Future<Output = Result<()>> + Send + 'static) {
 /// When a command is unknown or fails.
 pub async fn serve<S: System>() -> Result<()> {
     let url = std::env::var("DATABASE_URL").context("DATABASE_URL is not set")?;
-    if std::env::args().any(|argument| argument == "install") {
+    if has_argument("install") {
         return S::install(&url).await;
     }
     let system = Arc::new(S::open(&url).await?);

@@ -1,31 +1,64 @@
 //! `cargo xtask compare`: builds and runs the comparison with other job queues in `compare/`.
 
-use crate::process::{cargo, command, run as run_command};
+use crate::process::{cargo, command, run as run_command, run_and_read};
 use crate::setup::{self, NODE_CLIENT, PYTHON, Purpose};
 use std::path::Path;
 use tokio::process::Command;
 
 const TARGET: &str = "target/compare";
+const DRIVER: &str = "target/compare/release/compare";
 /// The Python peers have an environment of their own, so that they cannot clash with test tools.
 const PEERS_PYTHON: &str = "target/compare/python/bin/python";
 
-/// Installs the peers and runs the comparison.
+/// Builds and installs what the chosen systems need, and runs the comparison.
 ///
 /// # Errors
 ///
 /// If a peer cannot be installed, or the comparison fails.
 pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
-    setup::run(Purpose::Comparison, false).await?;
-    install_peers().await?;
-    run_command(project("build", &["--release"])).await?;
-    // The Python and Node packages run the program as their engine.
-    run_command(cargo(["build", "--release"])).await?;
-    run_command(command("npm", &["run", "--silent", "--prefix", NODE_CLIENT, "prepack"])).await?;
+    setup::postgresql().await?;
+    run_command(project("build", &["--release", "--bin=compare"])).await?;
+    prepare(&needs(arguments).await?).await?;
     let target = std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into());
     let program = std::path::absolute(Path::new(&target).join("release/postrider"))?;
-    let mut driver = command(format!("{TARGET}/release/compare"), &[]);
+    let mut driver = command(DRIVER, &[]);
     driver.args(arguments).env("POSTRIDER_PROGRAM", program);
     run_command(driver).await
+}
+
+/// Asks the driver what the chosen systems need, which also checks the arguments.
+async fn needs(arguments: &[String]) -> anyhow::Result<Vec<String>> {
+    let mut driver = command(DRIVER, &["--needs"]);
+    driver.args(arguments);
+    let mut needs = Vec::new();
+    run_and_read(driver, |line| needs.extend(line.strip_prefix("needs ").map(str::to_owned)))
+        .await?;
+    needs.sort();
+    needs.dedup();
+    Ok(needs)
+}
+
+async fn prepare(needs: &[String]) -> anyhow::Result<()> {
+    setup::run(Purpose::Comparison(needs), false).await?;
+    let mut adapters = Vec::new();
+    for need in needs {
+        match need.as_str() {
+            "python" => install_python_peers().await?,
+            "node" => install_node_peers().await?,
+            "node-client" => {
+                let prepack = ["run", "--silent", "--prefix", NODE_CLIENT, "prepack"];
+                run_command(command("npm", &prepack)).await?;
+            }
+            // The Python and Node packages run the program as their engine.
+            "program" => run_command(cargo(["build", "--release"])).await?,
+            adapter => adapters.extend(["--bin", adapter]),
+        }
+    }
+    if !adapters.is_empty() {
+        adapters.push("--release");
+        run_command(project("build", &adapters)).await?;
+    }
+    Ok(())
 }
 
 /// Lints and type-checks the driver and the adapters.
@@ -34,8 +67,10 @@ pub(crate) async fn run(arguments: &[String]) -> anyhow::Result<()> {
 ///
 /// The error of the first check that fails.
 pub(crate) async fn lint() -> anyhow::Result<()> {
-    install_peers().await?;
-    run_command(cargo(["fmt", "--check", "--manifest-path", "compare/Cargo.toml"])).await?;
+    install_python_peers().await?;
+    install_node_peers().await?;
+    run_command(cargo(["fmt", "--check", "--all", "--manifest-path", "compare/Cargo.toml"]))
+        .await?;
     for check in [
         "ruff format --no-cache --config=packaging/ruff.toml --check",
         "ruff check --no-cache --config=packaging/ruff.toml",
@@ -55,14 +90,18 @@ pub(crate) async fn lint() -> anyhow::Result<()> {
     run_command(project("clippy", &["--all-targets", "--", "--deny", "warnings"])).await
 }
 
-/// Installs the pinned peers from PyPI and npm. Does nothing if they are installed.
-async fn install_peers() -> anyhow::Result<()> {
+/// Installs the pinned peers from PyPI. Does nothing if they are installed.
+async fn install_python_peers() -> anyhow::Result<()> {
     if !Path::new(PEERS_PYTHON).exists() {
         run_command(command("python3", &["-m", "venv", &format!("{TARGET}/python")])).await?;
     }
     let mut pip = command(PEERS_PYTHON, &["-m", "pip", "install", "--quiet"]);
     pip.args(["--disable-pip-version-check", "--requirement", "compare/python/requirements.txt"]);
-    run_command(pip).await?;
+    run_command(pip).await
+}
+
+/// Installs the pinned peers from npm. Does nothing if they are installed.
+async fn install_node_peers() -> anyhow::Result<()> {
     let mut npm = command("npm", &["install", "--prefix", "compare/node", "--loglevel", "error"]);
     npm.args(["--no-package-lock", "--ignore-scripts", "--no-audit", "--no-fund"]);
     run_command(npm).await
@@ -71,6 +110,7 @@ async fn install_peers() -> anyhow::Result<()> {
 /// Creates a cargo command for the comparison's own workspace.
 fn project(task: &str, arguments: &[&str]) -> Command {
     let mut command = cargo([task, "--manifest-path", "compare/Cargo.toml"]);
-    command.args(["--target-dir", TARGET]).args(arguments);
+    // With all packages selected, dependencies have the same features whichever adapters are built.
+    command.args(["--workspace", "--target-dir", TARGET]).args(arguments);
     command
 }

@@ -32,8 +32,8 @@ pub(crate) enum Purpose<'a> {
     Packaging,
     /// Installing and running the packages.
     InstallTests,
-    /// The comparison with other job queues.
-    Comparison,
+    /// The comparison with other job queues, with these needs of the chosen systems.
+    Comparison(&'a [String]),
 }
 
 impl Purpose<'_> {
@@ -44,7 +44,9 @@ impl Purpose<'_> {
             (Self::Packaging, Scope::Packaging) => true,
             (Self::Packaging, _) => FOR_PACKAGING.contains(&need.name),
             (Self::InstallTests, _) => FOR_INSTALL_TESTS.contains(&need.name),
-            (Self::Comparison, _) => FOR_COMPARISON.contains(&need.name),
+            (Self::Comparison(needs), _) => {
+                needs.iter().any(|name| FOR_COMPARISON.contains(&(name.as_str(), need.name)))
+            }
             (_, Scope::Packaging) | (Self::FullTier(_), Scope::Checks) => false,
             (Self::Everything, _) | (Self::FullTier(_), Scope::FullTier) => true,
             (Self::FullTier(named), Scope::Packages(packages)) => may_select(named, packages),
@@ -132,7 +134,14 @@ mod tests {
         assert!(FOR_PACKAGING.iter().all(|name| needed(Purpose::Packaging, name)));
         assert!(FOR_INSTALL_TESTS.iter().all(|name| needed(Purpose::InstallTests, name)));
         assert!(FOR_QUICK.iter().all(|name| needed(Purpose::Quick, name)));
-        assert!(FOR_COMPARISON.iter().all(|name| needed(Purpose::Comparison, name)));
+    }
+
+    #[test]
+    fn a_comparison_requires_only_the_tools_of_its_systems() {
+        for (need, name) in FOR_COMPARISON {
+            assert!(needed(Purpose::Comparison(&[need.to_owned()]), name));
+            assert!(!needed(Purpose::Comparison(&["pgmq-adapter".to_owned()]), name));
+        }
     }
 
     #[test]

@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout};
 
-use crate::systems::System;
+use crate::systems::{Database, System};
 
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -20,8 +20,8 @@ pub struct Adapter {
 
 impl Adapter {
     /// Starts the adapter, and waits until it is connected.
-    pub async fn start(system: &System, url: &str) -> Result<Self> {
-        let mut command = system.command(url)?;
+    pub async fn start(system: &System, database: &Database) -> Result<Self> {
+        let mut command = system.command(database)?;
         let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
         let input = process.stdin.take().expect("it is piped");
         let output = BufReader::new(process.stdout.take().expect("it is piped")).lines();

@@ -37,7 +37,13 @@ fn chart(results: &Results, metric: Metric) -> String {
         true => BAR_WIDTH * value.ln_1p() / largest.ln_1p(),
         false => BAR_WIDTH * value / largest,
     };
-    let note = if metric.is_latency() { " (log scale, lower is better)" } else { "" };
+    let note = if metric.is_latency() {
+        " (log scale, lower is better)"
+    } else if metric.is_cost() {
+        " (lower is better)"
+    } else {
+        ""
+    };
     let title = metric.title();
     let mut svg = format!("<text x='10' y='12' font-weight='bold'>{title}{note}</text>\n");
     for (line, (system, summary)) in (1..).zip(&ranking) {

@@ -1,6 +1,7 @@
 //! Runs each workload on each system in turn, on one private server, and reports the results.
 
 mod adapter;
+mod cost;
 mod drawing;
 mod results;
 mod server;
@@ -10,7 +11,7 @@ mod workloads;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 use clap::Parser;
 use clap::builder::PossibleValuesParser;
 
@@ -29,12 +30,13 @@ struct Options {
     #[arg(long, value_delimiter = ',', value_parser = system_names())]
     systems: Vec<String>,
     /// The workloads to run
-    #[arg(long, value_delimiter = ',', default_value = "write,drain,stream,snapshot,latency")]
+    #[arg(long, value_delimiter = ',')]
+    #[arg(default_value = "write,drain,stream,snapshot,latency,fanout")]
     workloads: Vec<Workload>,
     /// How often to run everything
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=100))]
     rounds: u32,
-    /// The jobs of a drain; twice as many beside a snapshot
+    /// The jobs or events of a run; twice as many beside a snapshot
     #[arg(long, default_value_t = 100_000)]
     #[arg(value_parser = clap::value_parser!(u32).range(1000..=10_000_000))]
     jobs: u32,
@@ -44,6 +46,9 @@ struct Options {
     /// Where to write the table and the drawing
     #[arg(long, value_name = "DIRECTORY", default_value = "target/compare")]
     output: PathBuf,
+    /// Only list what must be built or installed first
+    #[arg(long, hide = true)]
+    needs: bool,
 }
 
 fn system_names() -> PossibleValuesParser {
@@ -56,6 +61,10 @@ async fn main() -> Result<()> {
     let mut systems = SYSTEMS.to_vec();
     if !options.systems.is_empty() {
         systems.retain(|system| options.systems.iter().any(|name| name == system.name));
+    }
+    if options.needs {
+        systems.iter().flat_map(|system| system.needs()).for_each(|need| println!("needs {need}"));
+        return Ok(());
     }
     for system in &systems {
         system.check().await?;
@@ -87,22 +96,32 @@ async fn main() -> Result<()> {
 /// Runs the rounds. A system that fails does not stop the others.
 async fn run(
     options: &Options,
-    systems: &[&'static System],
+    chosen: &[&'static System],
     server: &mut Server,
     results: &mut Results,
 ) -> Result<()> {
     let size = Size { jobs: options.jobs, time: Duration::from_secs(options.seconds) };
-    for system in systems {
-        server.install(system).await.with_context(|| format!("cannot install {}", system.name))?;
+    let mut systems = Vec::new();
+    for &system in chosen {
+        if let Some(obstacle) = server.obstacle(system).await? {
+            let note = format!("Skipped {}: {obstacle}.", system.name);
+            eprintln!("{note}");
+            results.notes.push(note);
+            continue;
+        }
+        server
+            .install(system, 1)
+            .await
+            .with_context(|| format!("cannot install {}", system.name))?;
+        systems.push(system);
     }
-    let mut systems = systems.to_vec();
+    ensure!(!systems.is_empty(), "none of the chosen systems can run");
     let mut failures = Vec::new();
     for round in 1..=options.rounds {
         for workload in &options.workloads {
             for system in &systems {
-                let database = server.fresh_database(system).await?;
                 let label = format!("round {round}, {workload:?}, {}", system.name);
-                match workload.run(system, &database, size).await {
+                match workload.run(system, server, size).await {
                     Ok(samples) => {
                         let texts: Vec<String> = samples.iter().map(ToString::to_string).collect();
                         eprintln!("{label}: {}", texts.join("; "));

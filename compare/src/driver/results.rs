@@ -1,8 +1,8 @@
-//! The samples of all rounds, and the table of their medians and ranges.
+//! The samples of all rounds, and the tables of their medians and ranges.
 
 use std::fmt;
 
-use crate::systems::{Role, System};
+use crate::systems::{Fanout, Role, System};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Metric {
@@ -14,24 +14,41 @@ pub enum Metric {
     Snapshot,
     LatencyP50,
     LatencyP99,
+    // The fan-out, with its number of subscribers.
+    Deliveries(u32),
+    ServerTime(u32),
+    Wal(u32),
+    FurtherWal,
 }
 
 impl Metric {
-    pub fn title(self) -> &'static str {
+    pub fn title(self) -> String {
         match self {
-            Self::WriteRatio => "write ÷ bare insert",
-            Self::WriteRate => "writes/s",
-            Self::Batches => "batches, jobs/s",
-            Self::Drain => "drain, jobs/s",
-            Self::Stream => "stream, jobs/s",
-            Self::Snapshot => "snapshot, jobs/s",
-            Self::LatencyP50 => "p50, ms",
-            Self::LatencyP99 => "p99, ms",
+            Self::WriteRatio => "write ÷ bare insert".to_owned(),
+            Self::WriteRate => "writes/s".to_owned(),
+            Self::Batches => "batches, jobs/s".to_owned(),
+            Self::Drain => "drain, jobs/s".to_owned(),
+            Self::Stream => "stream, jobs/s".to_owned(),
+            Self::Snapshot => "snapshot, jobs/s".to_owned(),
+            Self::LatencyP50 => "p50, ms".to_owned(),
+            Self::LatencyP99 => "p99, ms".to_owned(),
+            Self::Deliveries(subscribers) => format!("to {subscribers}, deliveries/s"),
+            Self::ServerTime(subscribers) => format!("to {subscribers}, server µs/event"),
+            Self::Wal(subscribers) => format!("to {subscribers}, WAL bytes/event"),
+            Self::FurtherWal => "further subscriber, WAL bytes/event".to_owned(),
         }
     }
 
     pub fn is_latency(self) -> bool {
         matches!(self, Self::LatencyP50 | Self::LatencyP99)
+    }
+
+    pub fn is_cost(self) -> bool {
+        matches!(self, Self::ServerTime(_) | Self::Wal(_) | Self::FurtherWal)
+    }
+
+    fn is_of_fanout(self) -> bool {
+        self.is_cost() || matches!(self, Self::Deliveries(_))
     }
 
     pub fn sample(self, value: f64) -> Sample {
@@ -76,12 +93,14 @@ impl Summary {
 
 pub struct Results {
     pub postgres: String,
+    /// Lines to print below the tables.
+    pub notes: Vec<String>,
     systems: Vec<(&'static System, Vec<Sample>)>,
 }
 
 impl Results {
     pub fn new(postgres: String) -> Self {
-        Self { postgres, systems: Vec::new() }
+        Self { postgres, notes: Vec::new(), systems: Vec::new() }
     }
 
     pub fn is_empty(&self) -> bool {
@@ -111,17 +130,27 @@ impl Results {
             .filter_map(|(system, samples)| Some((*system, summarize(samples, metric)?)))
             .collect();
         ranking.sort_by(|(_, a), (_, b)| a.median.total_cmp(&b.median));
-        if !metric.is_latency() {
+        if !metric.is_latency() && !metric.is_cost() {
             ranking.reverse();
         }
         ranking
     }
 
-    /// Returns the table of all systems, and Postrider's ratios to the best peer.
+    /// Returns the report, in which the fan-out has a table of its own.
     pub fn markdown(&self) -> String {
-        let metrics = self.metrics();
+        let (fanout, others): (Vec<_>, Vec<_>) =
+            self.metrics().into_iter().partition(|metric| metric.is_of_fanout());
         let mut text = format!("PostgreSQL {}\n\n", self.postgres);
-        text += &row("system", "history", metrics.iter().map(|metric| metric.title().to_owned()));
+        for metrics in [others, fanout].iter().filter(|metrics| !metrics.is_empty()) {
+            text += &format!("{}\n", self.table(metrics));
+        }
+        text += "Medians and ranges. An asterisk means that the time limit cut a run short.\n";
+        self.notes.iter().fold(text, |text, note| text + note + "\n")
+    }
+
+    /// Returns the table of all systems, and Postrider's ratios to its peers.
+    fn table(&self, metrics: &[Metric]) -> String {
+        let mut text = row("system", "history", metrics.iter().map(|metric| metric.title()));
         text += &row("---", "---", metrics.iter().map(|_| "--:".to_owned()));
         for (system, samples) in &self.systems {
             let history = if system.keeps_history { "yes" } else { "no" };
@@ -129,21 +158,48 @@ impl Results {
         }
         for (system, samples) in &self.systems {
             if system.role == Role::Postrider {
-                let language = system.language();
-                let ratios = metrics.iter().map(|metric| self.ratio(samples, *metric, language));
-                let peer = language.map_or("peer".to_owned(), |name| format!("{name} peer"));
-                text += &row(&format!("{} ÷ best {peer}", system.name), "", ratios);
+                for (title, peers) in self.peer_groups(system) {
+                    let ratios = metrics.iter().map(|metric| self.ratio(samples, *metric, &peers));
+                    text += &row(&format!("{} ÷ {title}", system.name), "", ratios);
+                }
             }
         }
-        text + "\nMedians and ranges. An asterisk means that the time limit cut a run short.\n"
+        text
     }
 
-    fn ratio(&self, samples: &[Sample], metric: Metric, language: Option<&str>) -> String {
-        let best = self.ranking(metric).into_iter().find(|(system, _)| {
-            system.role == Role::Peer && (language.is_none() || system.language() == language)
-        });
+    /// Returns the title and the members of each group of peers that `ours` is measured against.
+    fn peer_groups(&self, ours: &System) -> Vec<(String, Vec<&'static str>)> {
+        let group = |title: &str, is_member: &dyn Fn(&System) -> bool| {
+            let systems = self.systems.iter().map(|(system, _)| *system);
+            let peers = systems.filter(|system| system.role == Role::Peer && is_member(system));
+            (title.to_owned(), peers.map(|peer| peer.name).collect::<Vec<_>>())
+        };
+        let mut groups = match ours.language() {
+            Some(name) => {
+                vec![group(&format!("best {name} peer"), &|peer| peer.language() == Some(name))]
+            }
+            None => vec![
+                group("best peer", &|_| true),
+                group("best peer without cursors", &|peer| peer.fanout != Fanout::Cursors),
+            ],
+        };
+        groups.dedup_by(|(_, a), (_, b)| a == b);
+        // Systems that do the same kind of fan-out are also compared one by one.
+        if ours.fanout == Fanout::Deliveries {
+            let (_, alike) = group("", &|peer| peer.fanout == ours.fanout);
+            groups.extend(alike.into_iter().map(|name| (name.to_owned(), vec![name])));
+        }
+        groups.retain(|(_, peers)| !peers.is_empty());
+        groups
+    }
+
+    fn ratio(&self, samples: &[Sample], metric: Metric, peers: &[&str]) -> String {
+        let best = self.ranking(metric).into_iter().find(|(peer, _)| peers.contains(&peer.name));
         match (summarize(samples, metric), best) {
-            (Some(ours), Some((_, best))) => format!("{:.2}", ours.median / best.median),
+            // A cost below one byte or microsecond is noise.
+            (Some(ours), Some((_, best))) if !metric.is_cost() || best.median >= 1.0 => {
+                format!("{:.2}", ours.median / best.median)
+            }
             _ => "–".to_owned(),
         }
     }
@@ -222,6 +278,16 @@ mod tests {
         for (metric, ratio) in [(Metric::Drain, "0.50"), (Metric::LatencyP50, "2.00")] {
             let text = results(metric, &systems).markdown();
             assert!(text.contains(&format!("÷ best peer |  | {ratio} |")), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_cost_is_measured_against_the_cheapest_peer_with_and_without_cursors_and_against_pgmq() {
+        let systems: [(&str, &[f64]); 4] =
+            [("postrider-batched", &[4.0]), ("pgq", &[2.0]), ("awa", &[8.0]), ("pgmq", &[16.0])];
+        let text = results(Metric::Wal(10), &systems).markdown();
+        for ratio in ["best peer |  | 2.00", "without cursors |  | 0.50", "÷ pgmq |  | 0.25"] {
+            assert!(text.contains(ratio), "{text}");
         }
     }
 

@@ -1,14 +1,14 @@
-//! The private server, with a template database for each system.
+//! The private server, with a template database for each system and number of subscribers.
 
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use postrider_compare::Connection as _;
 use postrider_embedded::{PrivateServer, ServerOptions};
 use sqlx::{AssertSqlSafe, PgConnection};
 use tokio::time::timeout;
 
-use crate::systems::System;
+use crate::systems::{Database, System};
 
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -21,41 +21,76 @@ const APPLICATION_TABLES: &str = "
 pub struct Server {
     server: PrivateServer,
     connection: PgConnection,
+    templates: Vec<String>,
 }
 
 impl Server {
     /// Starts a server that waits for the disk at each commit, as in production.
     pub async fn start() -> Result<Self> {
         let server = PrivateServer::start(ServerOptions::new()).await?;
-        Ok(Self { connection: PgConnection::open(&server.url()).await?, server })
+        let connection = PgConnection::open(&server.url()).await?;
+        Ok(Self { server, connection, templates: Vec::new() })
     }
 
     pub fn version(&self) -> String {
         self.server.version().to_string()
     }
 
-    /// Creates the system's template database.
-    pub async fn install(&mut self, system: &System) -> Result<()> {
-        self.execute(format!("create database \"{}\"", system.name)).await?;
-        let url = self.url(system.name);
-        PgConnection::open(&url).await?.run(APPLICATION_TABLES).await?;
-        let mut install = system.command(&url)?;
-        let status = timeout(INSTALL_TIMEOUT, install.arg("install").status()).await??;
-        ensure!(status.success(), "its adapter failed ({status})");
-        Ok(())
+    pub fn pid(&self) -> Result<u32> {
+        self.server.pid().context("the server has stopped")
     }
 
-    /// Replaces the previous run's database with a copy of the system's template. Returns its URL.
-    pub async fn fresh_database(&mut self, system: &System) -> Result<String> {
-        self.execute("drop database if exists run with (force)".to_owned()).await?;
-        self.execute(format!("create database run template \"{}\"", system.name)).await?;
+    /// Returns why the system cannot run on this server, if that is so.
+    pub async fn obstacle(&mut self, system: &System) -> Result<Option<String>> {
+        let Some((extension, package)) = system.extension() else { return Ok(None) };
+        let query = sqlx::query("select from pg_available_extensions where name = $1");
+        let found = query.bind(extension).fetch_optional(&mut self.connection).await?;
+        let major = self.server.version().major();
+        Ok(found.is_none().then(|| {
+            format!(
+                "this PostgreSQL lacks the extension {extension}. On Debian, install \
+                 postgresql-{major}-{package}"
+            )
+        }))
+    }
+
+    /// Creates the system's template database unless it exists, and returns its name.
+    pub async fn install(&mut self, system: &System, subscribers: u32) -> Result<String> {
+        let name = format!("{}-{subscribers}", system.name);
+        if self.templates.contains(&name) {
+            return Ok(name);
+        }
+        let database = self.replace(&name, "template1", subscribers).await?;
+        PgConnection::open(&database.url).await?.run(APPLICATION_TABLES).await?;
+        let mut install = system.command(&database)?;
+        let status = timeout(INSTALL_TIMEOUT, install.arg("install").status()).await??;
+        ensure!(status.success(), "its adapter failed ({status})");
+        self.templates.push(name.clone());
+        Ok(name)
+    }
+
+    /// Replaces the previous run's database with a copy of the system's template.
+    pub async fn fresh_database(&mut self, system: &System, subscribers: u32) -> Result<Database> {
+        let template = self.install(system, subscribers).await?;
+        let database = self.replace("run", &template, subscribers).await?;
         self.execute("checkpoint".to_owned()).await?;
-        Ok(self.url("run"))
+        Ok(database)
+    }
+
+    pub async fn set_autovacuum(&mut self, is_on: bool) -> Result<()> {
+        self.execute(format!("alter system set autovacuum = {is_on}")).await?;
+        self.execute("select pg_reload_conf()".to_owned()).await
     }
 
     pub async fn stop(self) -> Result<()> {
         drop(self.connection);
         Ok(self.server.stop().await?)
+    }
+
+    async fn replace(&mut self, name: &str, template: &str, subscribers: u32) -> Result<Database> {
+        self.execute(format!("drop database if exists \"{name}\" with (force)")).await?;
+        self.execute(format!("create database \"{name}\" template \"{template}\"")).await?;
+        Ok(Database { url: self.url(name), subscribers })
     }
 
     async fn execute(&mut self, sql: String) -> Result<()> {

@@ -14,9 +14,20 @@ pub enum Role {
     Baseline,
 }
 
+/// How an event reaches several subscribers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Fanout {
+    /// The producer adds a job for each.
+    Jobs,
+    /// The system makes a delivery for each.
+    Deliveries,
+    /// Each has a position in one log. No single message has a lease or an outcome.
+    Cursors,
+}
+
 #[derive(Debug)]
 enum Program {
-    /// A binary of this crate or a script, and its arguments.
+    /// A package in `rust` or a script, and its arguments.
     Rust(&'static str, &'static [&'static str]),
     Node(&'static str, &'static [&'static str]),
     Python(&'static str, &'static [&'static str]),
@@ -28,35 +39,67 @@ pub struct System {
     pub role: Role,
     /// Whether finished jobs stay in the database.
     pub keeps_history: bool,
+    pub fanout: Fanout,
     program: Program,
-    /// Selects a row for each job whose completion has not been committed. Without it, a job counts
-    /// once it has reached its handler.
+    /// Selects a row for each job, or batch of Postrider, whose completion has not been committed.
+    /// Without it, a job counts once it has reached its handler.
     pub unfinished: Option<&'static str>,
+}
+
+/// The database of an adapter.
+pub struct Database {
+    pub url: String,
+    /// The subscribers that the system itself knows of.
+    pub subscribers: u32,
 }
 
 const POSTRIDER_UNFINISHED: &str =
     "select 1 from postrider.owed union all select 1 from postrider.job";
+const POSTRIDER_COMPLETED: &str = "
+    select coalesce(sum(coalesce(batch_size, 1)), 0)::float8
+    from postrider.job_history where state = 'completed'";
+const PGMQ_UNFINISHED: &str = "select 1 from unfinished";
+const PGQ_UNFINISHED: &str = "
+    select 1 from pgq.subscription
+    join pgq.tick on (tick_queue, tick_id) = (sub_queue, sub_last_tick)
+    cross join lateral (
+      select from pgq.event_template
+      where ev_txid between txid_snapshot_xmin(tick_snapshot)
+          and txid_snapshot_xmax(txid_current_snapshot())
+        and not txid_visible_in_snapshot(ev_txid, tick_snapshot)
+      offset 0) events";
 const GRAPHILE_UNFINISHED: &str = "select 1 from graphile_worker._private_jobs";
 
-pub const SYSTEMS: [&System; 15] = [
+pub const SYSTEMS: [&System; 18] = [
+    &System {
+        name: "postrider-batched",
+        role: Role::Postrider,
+        keeps_history: true,
+        fanout: Fanout::Deliveries,
+        program: Program::Rust("postrider-adapter", &["events", "batched"]),
+        unfinished: Some(POSTRIDER_UNFINISHED),
+    },
     &System {
         name: "postrider-events",
         role: Role::Postrider,
         keeps_history: true,
-        program: Program::Rust("postrider", &["events"]),
+        fanout: Fanout::Deliveries,
+        program: Program::Rust("postrider-adapter", &["events"]),
         unfinished: Some(POSTRIDER_UNFINISHED),
     },
     &System {
         name: "postrider-jobs",
         role: Role::Postrider,
         keeps_history: true,
-        program: Program::Rust("postrider", &[]),
+        fanout: Fanout::Jobs,
+        program: Program::Rust("postrider-adapter", &[]),
         unfinished: Some(POSTRIDER_UNFINISHED),
     },
     &System {
         name: "postrider-python",
         role: Role::Postrider,
         keeps_history: true,
+        fanout: Fanout::Jobs,
         program: Program::Python("postrider_adapter.py", &[]),
         unfinished: Some(POSTRIDER_UNFINISHED),
     },
@@ -64,6 +107,7 @@ pub const SYSTEMS: [&System; 15] = [
         name: "postrider-node",
         role: Role::Postrider,
         keeps_history: true,
+        fanout: Fanout::Jobs,
         program: Program::Node("postrider.mjs", &[]),
         unfinished: Some(POSTRIDER_UNFINISHED),
     },
@@ -71,6 +115,7 @@ pub const SYSTEMS: [&System; 15] = [
         name: "postrider-python-http",
         role: Role::Postrider,
         keeps_history: true,
+        fanout: Fanout::Jobs,
         program: Program::Python("postrider_adapter.py", &["http"]),
         unfinished: Some(POSTRIDER_UNFINISHED),
     },
@@ -78,6 +123,7 @@ pub const SYSTEMS: [&System; 15] = [
         name: "postrider-node-http",
         role: Role::Postrider,
         keeps_history: true,
+        fanout: Fanout::Jobs,
         program: Program::Node("postrider.mjs", &["http"]),
         unfinished: Some(POSTRIDER_UNFINISHED),
     },
@@ -85,20 +131,39 @@ pub const SYSTEMS: [&System; 15] = [
         name: "pgmq",
         role: Role::Peer,
         keeps_history: false,
-        program: Program::Rust("pgmq", &[]),
-        unfinished: Some("select 1 from pgmq.q_orders"),
+        fanout: Fanout::Deliveries,
+        program: Program::Rust("pgmq-adapter", &[]),
+        unfinished: Some(PGMQ_UNFINISHED),
+    },
+    &System {
+        name: "pgmq-archive",
+        role: Role::Peer,
+        keeps_history: true,
+        fanout: Fanout::Deliveries,
+        program: Program::Rust("pgmq-adapter", &["archive"]),
+        unfinished: Some(PGMQ_UNFINISHED),
+    },
+    &System {
+        name: "pgq",
+        role: Role::Peer,
+        keeps_history: false,
+        fanout: Fanout::Cursors,
+        program: Program::Rust("pgq-adapter", &[]),
+        unfinished: Some(PGQ_UNFINISHED),
     },
     &System {
         name: "graphile-worker-rust",
         role: Role::Peer,
         keeps_history: false,
-        program: Program::Rust("graphile-worker", &[]),
+        fanout: Fanout::Jobs,
+        program: Program::Rust("graphile-worker-adapter", &[]),
         unfinished: Some(GRAPHILE_UNFINISHED),
     },
     &System {
         name: "graphile-worker-node",
         role: Role::Peer,
         keeps_history: false,
+        fanout: Fanout::Jobs,
         program: Program::Node("graphile-worker.mjs", &[]),
         unfinished: Some(GRAPHILE_UNFINISHED),
     },
@@ -106,7 +171,8 @@ pub const SYSTEMS: [&System; 15] = [
         name: "awa",
         role: Role::Peer,
         keeps_history: true,
-        program: Program::Rust("awa", &[]),
+        fanout: Fanout::Jobs,
+        program: Program::Rust("awa-adapter", &[]),
         // A query on its view of the jobs can take minutes.
         unfinished: None,
     },
@@ -114,13 +180,15 @@ pub const SYSTEMS: [&System; 15] = [
         name: "apalis-postgres",
         role: Role::Peer,
         keeps_history: true,
-        program: Program::Rust("apalis", &[]),
+        fanout: Fanout::Jobs,
+        program: Program::Rust("apalis-adapter", &[]),
         unfinished: Some("select 1 from apalis.jobs where status <> 'Done'"),
     },
     &System {
         name: "pg-boss",
         role: Role::Peer,
         keeps_history: true,
+        fanout: Fanout::Jobs,
         program: Program::Node("pg-boss.mjs", &[]),
         unfinished: Some("select 1 from pgboss.job where state <> 'completed'"),
     },
@@ -128,6 +196,7 @@ pub const SYSTEMS: [&System; 15] = [
         name: "pgqueuer",
         role: Role::Peer,
         keeps_history: true,
+        fanout: Fanout::Jobs,
         program: Program::Python("pgqueuer_adapter.py", &[]),
         unfinished: Some("select 1 from pgqueuer"),
     },
@@ -135,6 +204,7 @@ pub const SYSTEMS: [&System; 15] = [
         name: "procrastinate",
         role: Role::Peer,
         keeps_history: true,
+        fanout: Fanout::Jobs,
         program: Program::Python("procrastinate_adapter.py", &[]),
         unfinished: Some("select 1 from procrastinate_jobs where status <> 'succeeded'"),
     },
@@ -142,7 +212,8 @@ pub const SYSTEMS: [&System; 15] = [
         name: "sql",
         role: Role::Baseline,
         keeps_history: true,
-        program: Program::Rust("sql", &[]),
+        fanout: Fanout::Jobs,
+        program: Program::Rust("sql-adapter", &[]),
         unfinished: Some("select 1 from job"),
     },
 ];
@@ -154,6 +225,27 @@ impl System {
             Program::Rust(..) => None,
             Program::Node(..) => Some("Node"),
             Program::Python(..) => Some("Python"),
+        }
+    }
+
+    /// Returns the query that counts the completed jobs, where a row may stand for several.
+    pub fn completed(&self) -> Option<&'static str> {
+        (self.role == Role::Postrider).then_some(POSTRIDER_COMPLETED)
+    }
+
+    /// Returns the extension that the server must have, and the end of its Debian package's name.
+    pub fn extension(&self) -> Option<(&'static str, &'static str)> {
+        (self.name == "pgq").then_some(("pgq", "pgq3"))
+    }
+
+    /// Returns the names of the things that `xtask/src/compare.rs` must build or install first.
+    pub fn needs(&self) -> Vec<&'static str> {
+        match (&self.program, self.role) {
+            (Program::Rust(adapter, _), _) => vec![adapter],
+            (Program::Node(..), Role::Postrider) => vec!["node", "node-client", "program"],
+            (Program::Node(..), _) => vec!["node"],
+            (Program::Python(..), Role::Postrider) => vec!["python", "program"],
+            (Program::Python(..), _) => vec!["python"],
         }
     }
 
@@ -176,7 +268,7 @@ impl System {
     }
 
     /// Returns the command that starts the adapter on a database.
-    pub fn command(&self, url: &str) -> Result<Command> {
+    pub fn command(&self, database: &Database) -> Result<Command> {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
         let mut command = match self.program {
             Program::Rust(name, _) => {
@@ -196,7 +288,8 @@ impl System {
             }
         };
         command.env("PYTHONPATH", root.join("../clients/python/src"));
-        command.env("DATABASE_URL", url).kill_on_drop(true);
+        command.env("SUBSCRIBERS", database.subscribers.to_string());
+        command.env("DATABASE_URL", &database.url).kill_on_drop(true);
         Ok(command)
     }
 }

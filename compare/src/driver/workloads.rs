@@ -8,8 +8,10 @@ use sqlx::{AssertSqlSafe, PgConnection};
 use tokio::time::sleep;
 
 use crate::adapter::Adapter;
+use crate::cost::Cost;
 use crate::results::{Metric, Sample, quantile};
-use crate::systems::System;
+use crate::server::Server;
+use crate::systems::{Database, Fanout, System};
 
 const BATCH: u32 = 1000;
 const WRITERS: u32 = 16;
@@ -19,6 +21,14 @@ const LATENCY_WARM_UP: usize = 10;
 const LATENCY_SAMPLES: usize = 100;
 /// Long enough for a worker to become idle, and no multiple of a common poll interval.
 const LATENCY_PAUSE: Duration = Duration::from_millis(47);
+const MANY_SUBSCRIBERS: u32 = 10;
+/// Lets a worker open its connections, which is no cost of an event.
+const WORKER_START: Duration = Duration::from_millis(500);
+/// How far the producer of a fan-out may run ahead, so that even a slow worker finishes all events.
+const MAX_LAG: Duration = Duration::from_secs(1);
+/// Parallel workers would count towards the server's processor time.
+const OBSERVER_SETTINGS: &str =
+    "set statement_timeout = '20s'; set max_parallel_workers_per_gather = 0; set jit = off";
 
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
 pub enum Workload {
@@ -32,6 +42,8 @@ pub enum Workload {
     Snapshot,
     /// From commit to handler, with an idle worker
     Latency,
+    /// Events for one subscriber and for ten, with their WAL and processor time
+    Fanout,
 }
 
 /// A step ends after this many jobs or this much time.
@@ -44,31 +56,61 @@ pub struct Size {
 /// One system on a fresh database.
 struct Run<'a> {
     system: &'a System,
-    url: &'a str,
+    database: Database,
+    postmaster: u32,
+    subscribers: u32,
     producer: Adapter,
     observer: PgConnection,
 }
 
-/// How many jobs had reached their handler by when.
+/// The result of a fan-out to some number of subscribers.
+#[derive(Clone, Copy)]
+struct Delivered {
+    per_second: f64,
+    is_cut: bool,
+    /// For each event. Unknown if deliveries were left unfinished.
+    cost: Option<Cost>,
+}
+
+/// How many jobs had been sent, or had reached their handler, by when.
 type Progress = Vec<(Instant, f64)>;
 
 impl Workload {
-    pub async fn run(self, system: &System, url: &str, size: Size) -> Result<Vec<Sample>> {
-        let producer = Adapter::start(system, url).await?;
-        let mut observer = PgConnection::open(url).await?;
-        observer.run("set statement_timeout = '20s'").await?;
-        let run = Run { system, url, producer, observer };
+    pub async fn run(
+        self,
+        system: &System,
+        server: &mut Server,
+        size: Size,
+    ) -> Result<Vec<Sample>> {
+        // Autovacuum would add its cost to some runs by chance, and change their plans.
+        server.set_autovacuum(!matches!(self, Self::Fanout)).await?;
+        let run = Run::start(system, server, 1).await?;
         match self {
             Self::Write => run.write().await,
             Self::Drain => run.drain(size).await,
             Self::Stream => run.stream(size).await,
             Self::Snapshot => run.snapshot(Size { jobs: 2 * size.jobs, time: 2 * size.time }).await,
             Self::Latency => run.latency().await,
+            Self::Fanout => {
+                let one = run.fan_out(size).await?;
+                let many =
+                    Run::start(system, server, MANY_SUBSCRIBERS).await?.fan_out(size).await?;
+                Ok(fanout_samples(one, many))
+            }
         }
     }
 }
 
-impl Run<'_> {
+impl<'a> Run<'a> {
+    async fn start(system: &'a System, server: &mut Server, subscribers: u32) -> Result<Self> {
+        let known = if system.fanout == Fanout::Jobs { 1 } else { subscribers };
+        let database = server.fresh_database(system, known).await?;
+        let producer = Adapter::start(system, &database).await?;
+        let mut observer = PgConnection::open(&database.url).await?;
+        observer.run(OBSERVER_SETTINGS).await?;
+        Ok(Self { system, database, postmaster: server.pid()?, subscribers, producer, observer })
+    }
+
     async fn write(mut self) -> Result<Vec<Sample>> {
         let (mut bare, mut job) = (0.0, 0.0);
         // This order cancels out a steady drift.
@@ -85,7 +127,7 @@ impl Run<'_> {
 
     async fn drain(mut self, size: Size) -> Result<Vec<Sample>> {
         let (jobs, batches) = self.fill(size).await?;
-        let mut worker = Adapter::start(self.system, self.url).await?;
+        let mut worker = Adapter::start(self.system, &self.database).await?;
         let start = Instant::now();
         worker.ask("work").await?;
         let (finished, rate) = self.finish(&mut worker, jobs, start, size.time).await?;
@@ -100,6 +142,29 @@ impl Run<'_> {
         let jobs = self.produce(size).await?;
         let (finished, rate) = self.finish(&mut worker, jobs, start, size.time).await?;
         Ok(vec![Metric::Stream.sample(rate).cut(finished < f64::from(size.jobs))])
+    }
+
+    /// Measures from the first write to the last completion, because some systems copy an event for
+    /// its subscribers when it is written, and others later.
+    async fn fan_out(mut self, size: Size) -> Result<Delivered> {
+        let mut worker = self.worker().await?;
+        sleep(WORKER_START).await;
+        let wanted = f64::from(size.jobs * self.subscribers);
+        let before = Cost::total(self.postmaster, &mut self.observer).await?;
+        let (start, mut sent, mut history) = (Instant::now(), 0.0, Progress::new());
+        while sent < wanted && start.elapsed() < size.time {
+            self.producer.ask(&format!("batch {BATCH}")).await?;
+            sent += f64::from(BATCH * self.database.subscribers);
+            history.push((Instant::now(), sent));
+            if let Some((_, due)) = history.iter().rfind(|(time, _)| time.elapsed() > MAX_LAG) {
+                follow(&mut worker, *due, start + size.time).await?;
+            }
+        }
+        let (finished, per_second) = self.finish(&mut worker, sent, start, 4 * size.time).await?;
+        let after = Cost::total(self.postmaster, &mut self.observer).await?;
+        let events = sent / f64::from(self.subscribers);
+        let cost = (finished >= sent).then(|| after.for_each(events, before));
+        Ok(Delivered { per_second, is_cut: finished < wanted, cost })
     }
 
     async fn snapshot(mut self, size: Size) -> Result<Vec<Sample>> {
@@ -141,7 +206,7 @@ impl Run<'_> {
     }
 
     async fn worker(&self) -> Result<Adapter> {
-        let mut worker = Adapter::start(self.system, self.url).await?;
+        let mut worker = Adapter::start(self.system, &self.database).await?;
         worker.ask("work").await?;
         Ok(worker)
     }
@@ -181,10 +246,18 @@ impl Run<'_> {
             sleep(POLL).await;
             elapsed = start.elapsed();
         }
-        let finished = match self.unfinished().await? {
-            Some(unfinished) => jobs - unfinished,
-            None => worker.ask("count").await?,
+        let finished = if let Some(completed) = self.system.completed() {
+            sqlx::query_scalar(completed).fetch_one(&mut self.observer).await?
+        } else if let Some(unfinished) = self.unfinished().await? {
+            jobs - unfinished
+        } else {
+            worker.ask("count").await?.min(jobs)
         };
+        let handled = worker.ask("count").await?;
+        ensure!(
+            finished <= handled && (finished == jobs || elapsed >= limit),
+            "of {jobs} jobs, {handled} were handled and {finished} completed"
+        );
         Ok((finished, finished / elapsed.as_secs_f64()))
     }
 
@@ -199,6 +272,23 @@ impl Run<'_> {
         let count = format!("select count(*)::float8 from ({rows}) jobs");
         Ok(Some(sqlx::query_scalar(AssertSqlSafe(count)).fetch_one(&mut self.observer).await?))
     }
+}
+
+fn fanout_samples(one: Delivered, many: Delivered) -> Vec<Sample> {
+    let mut samples = Vec::new();
+    for (subscribers, run) in [(1, one), (MANY_SUBSCRIBERS, many)] {
+        samples.push(Metric::Deliveries(subscribers).sample(run.per_second).cut(run.is_cut));
+        if let Some(cost) = run.cost {
+            samples
+                .extend(cost.microseconds.map(|time| Metric::ServerTime(subscribers).sample(time)));
+            samples.push(Metric::Wal(subscribers).sample(cost.wal_bytes));
+        }
+    }
+    if let Some((one, many)) = one.cost.zip(many.cost) {
+        let further = (many.wal_bytes - one.wal_bytes) / f64::from(MANY_SUBSCRIBERS - 1);
+        samples.push(Metric::FurtherWal.sample(further.max(0.0)));
+    }
+    samples
 }
 
 /// Follows a worker until it has handled `jobs`, or until the deadline.
@@ -232,6 +322,22 @@ mod tests {
     fn each_second(counts: &[f64]) -> Progress {
         let start = Instant::now();
         (0..).map(|second| start + Duration::from_secs(second)).zip(counts.to_vec()).collect()
+    }
+
+    fn further_wal(one: Option<f64>, ten: Option<f64>) -> Option<String> {
+        let run = |wal: Option<f64>| {
+            let cost = wal.map(|wal_bytes| Cost { wal_bytes, microseconds: None });
+            Delivered { per_second: 1.0, is_cut: false, cost }
+        };
+        let samples = fanout_samples(run(one), run(ten));
+        samples.iter().map(ToString::to_string).find(|text| text.contains("further"))
+    }
+
+    #[test]
+    fn nine_further_subscribers_share_the_added_wal_of_two_finished_runs() {
+        let further = further_wal(Some(300.0), Some(750.0));
+        assert_eq!(further.as_deref(), Some("further subscriber, WAL bytes/event 50"));
+        assert_eq!(further_wal(Some(300.0), None), None);
     }
 
     #[test]

@@ -94,8 +94,13 @@ pub(super) const FOR_QUICK: [&str; 10] = [
     "rustfmt",
     "Clippy",
 ];
-/// The requirements of `cargo xtask compare`.
-pub(super) const FOR_COMPARISON: [&str; 3] = ["PostgreSQL", "Python with venv", "Node.js with npm"];
+/// The requirements of `cargo xtask compare`, each after the need that its driver reports.
+pub(super) const FOR_COMPARISON: [(&str, &str); 4] = [
+    ("python", "Python with venv"),
+    ("node", "Python with venv"),
+    ("node", "Node.js with npm"),
+    ("node-client", "Node client tools"),
+];
 
 /// All requirements. Order matters: PyPI packages need `python3`, and npm packages need `npm`.
 pub(super) const REQUIREMENTS: &[Requirement] = &[

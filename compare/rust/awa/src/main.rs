@@ -1,10 +1,8 @@
 //! awa on its queue storage, with COPY for batches and the poll interval of its own benchmark.
 
-use std::time::Duration;
-
 use anyhow::Result;
 use awa::{Client, InsertOpts, JobArgs, JobResult, QueueConfig, QueueStorage, QueueStorageConfig};
-use postrider_compare::{FETCH, FETCHES, Order, System, handle, serve, spawn_worker};
+use postrider_compare::{FETCH, FETCHES, Order, POLL, System, handle, serve, spawn_worker};
 use serde::{Deserialize, Serialize};
 use sqlx08::{PgConnection, PgPool};
 
@@ -52,7 +50,7 @@ impl System for Awa {
         let queue = QueueConfig {
             max_workers: (FETCHES * FETCH).into(),
             claimers: FETCHES,
-            poll_interval: Duration::from_millis(50),
+            poll_interval: POLL,
             ..QueueConfig::default()
         };
         let client = Client::builder(self.pool.clone())

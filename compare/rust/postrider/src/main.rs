@@ -1,13 +1,17 @@
-//! Postrider with a queue limit of 1,000, and its defaults otherwise. With the argument `events` it
-//! records events for one subscription, and without it enqueues jobs. The producer's role may only
-//! execute Postrider's functions.
+//! Postrider with a queue limit of 1,000 for each subscriber, and its defaults otherwise. With the
+//! argument `events` it records events, and without it enqueues jobs. With `batched` as well, the
+//! subscriptions have batches of 500, and the handler is still called for each event. The
+//! producer's role may only execute Postrider's functions.
 
 use anyhow::Result;
 use postrider::{
     Database, Delivery, Engine, EngineBuilder, EventType, HandlerError, Job, Kind, NewEvent,
     NewJob, Recorder, Subscription,
 };
-use postrider_compare::{Connection, FETCH, FETCHES, Order, System, handle, serve, spawn_worker};
+use postrider_compare::{
+    Connection, FETCH, FETCHES, Order, System, handle, has_argument, serve, spawn_worker,
+    subscribers,
+};
 use sqlx::PgConnection;
 
 const TYPE: &str = "order.placed";
@@ -28,8 +32,9 @@ struct Postrider {
 
 impl Postrider {
     fn engine(&self) -> Result<EngineBuilder> {
-        let engine =
-            Engine::builder(Database::new(&self.url)?).queue("default", (FETCHES * FETCH).into());
+        let subscribers = subscribers()?;
+        let limit = usize::from(FETCHES * FETCH) * subscribers.len();
+        let mut engine = Engine::builder(Database::new(&self.url)?).queue("default", limit);
         if !self.uses_events {
             let handler = async |job: Job<Order>| handle(&job.arguments);
             return Ok(engine.handle(Kind::named(KIND)?, handler));
@@ -38,8 +43,14 @@ impl Postrider {
             handle(&delivery.event.data()?);
             Ok::<(), HandlerError>(())
         };
-        let subscription = Subscription::new("shipping", [TYPE])?;
-        Ok(engine.declare(EventType::new(TYPE)?).subscribe(subscription, handler))
+        for name in subscribers {
+            let mut subscription = Subscription::new(name, [TYPE])?;
+            if has_argument("batched") {
+                subscription = subscription.batch(FETCH.into());
+            }
+            engine = engine.subscribe(subscription, handler);
+        }
+        Ok(engine.declare(EventType::new(TYPE)?))
     }
 }
 
@@ -62,7 +73,7 @@ impl System for Postrider {
     }
 
     async fn open(url: &str) -> Result<Self> {
-        let uses_events = std::env::args().any(|argument| argument == "events");
+        let uses_events = has_argument("events");
         Ok(Self { url: url.to_owned(), recorder: Recorder::default(), uses_events })
     }
 

@@ -1,12 +1,10 @@
 //! apalis-postgres with notifications and large fetches.
 
-use std::time::Duration;
-
 use anyhow::Result;
 use apalis::prelude::*;
 use apalis_postgres::queries::push_tasks;
 use apalis_postgres::{Config, PgTask, PostgresStorage};
-use postrider_compare::{FETCH, Order, System, handle, serve, spawn_worker};
+use postrider_compare::{FETCH, Order, POLL, System, handle, serve, spawn_worker};
 use sqlx::{PgConnection, PgPool};
 
 const QUEUE: &str = "orders";
@@ -45,7 +43,7 @@ impl System for Apalis {
         let backend = PostgresStorage::new(&self.0)
             .with_config(config)
             .with_pubsub()
-            .poll_with_interval(Duration::from_millis(50));
+            .poll_with_interval(POLL);
         let worker = WorkerBuilder::new("shipping").backend(backend).build(ship);
         spawn_worker(async { Ok(worker.run().await?) });
         Ok(())
