@@ -52,6 +52,8 @@ named! {
         Deploys,
         /// Processes have only the privileges of the database role `operator`.
         LeastPrivileges,
+        /// Bursts for batched subscriptions: handlers, batch handlers and pulls, some in order.
+        Batches,
     }
 }
 
@@ -147,7 +149,7 @@ named! {
 impl Load {
     /// Returns whether the load runs in the worker processes.
     pub(crate) fn needs_workers(self) -> bool {
-        matches!(self, Self::Workers | Self::Jobs | Self::Schedules | Self::Bulk)
+        matches!(self, Self::Workers | Self::Jobs | Self::Schedules | Self::Bulk | Self::Batches)
     }
 }
 

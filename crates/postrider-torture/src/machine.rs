@@ -14,6 +14,7 @@ pub(crate) struct Program {
     pub(crate) path: PathBuf,
     pub(crate) has_worker: bool,
     pub(crate) has_replays: bool,
+    pub(crate) has_batches: bool,
     /// Whether its schema can repair a move, and move triggers to a table's copy.
     repairs: bool,
 }
@@ -42,10 +43,12 @@ impl Machine {
             if !help("serve").await?.contains("--listen") {
                 Err(format!("--program {} is not a build of postrider", path.display()))?;
             }
-            let has_worker = help("torture-worker").await.is_ok();
+            let worker = help("torture-worker").await;
+            let has_worker = worker.is_ok();
+            let has_batches = worker.is_ok_and(|text| text.contains("--batch-handler"));
             let has_replays = help("replay").await.is_ok();
             let repairs = help("erase").await.is_ok_and(|text| text.contains("--all-tenants"));
-            programs.push(Program { path, has_worker, has_replays, repairs });
+            programs.push(Program { path, has_worker, has_replays, has_batches, repairs });
         }
         let mut list = sandbox.command(&programs[0].path);
         let sinks = output_of(list.args(["subscriptions", "sinks"])).await?;
@@ -62,6 +65,9 @@ impl Machine {
         let came_with_replays = matches!(load, Load::Adoptions | Load::LeastPrivileges);
         if came_with_replays && !self.programs[0].has_replays {
             return Some("a first --program of schema 43 or later".into());
+        }
+        if load == Load::Batches && !self.programs[0].has_batches {
+            return Some("a first --program of schema 48 or later with `torture`".into());
         }
         (load.needs_workers() && !self.programs[0].has_worker)
             .then(|| "a first --program that has the command `torture`".into())

@@ -93,7 +93,10 @@ fn classify(statement: &[u8]) -> Points {
         (Some(Point::BeforeClaim), Some(Point::AfterClaim))
     } else if has("insert into postrider.job_attempt") && has("'lost'") {
         (None, Some(Point::AfterRescue))
-    } else if has("insert into postrider.job_history") || has("postrider.complete(") {
+    } else if has("insert into postrider.job_history")
+        || has("postrider.complete(")
+        || has("postrider.complete_many(")
+    {
         (Some(Point::BeforeSettle), Some(Point::AfterSettle))
     } else if has("update postrider.session") && has("set expires_at") {
         (Some(Point::BeforeHeartbeat), Some(Point::AfterHeartbeat))

@@ -105,9 +105,12 @@ async fn wait_for_rest(world: &World) -> Result {
     let client = world.postgres.connect().await?;
     // An owed event outweighs the jobs that it becomes.
     let mut sql = "select 100 * (select count(*) from postrider.owed)
-        + 100 * (select count(*) from postrider.fanout_failure)
-        + (select count(*) from postrider.job)"
+        + 100 * (select count(*) from postrider.fanout_failure)"
         .to_owned();
+    sql += match world.plan.has(Load::Batches) {
+        true => " + (select count(*) + coalesce(sum(batch_size - 1), 0) from postrider.job)",
+        false => " + (select count(*) from postrider.job)",
+    };
     if world.plan.has(Load::Replays) {
         sql += " + (select count(*) from postrider.replay where finished_at is null)";
     }

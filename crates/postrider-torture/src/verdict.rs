@@ -49,7 +49,20 @@ pub(crate) async fn judge(world: &World) -> Result<Vec<String>> {
     for summary in rows(&client, include_str!("sql/ticks.sql")).await?.concat() {
         journal.find("schedule", summary, (journal.began, now()), Vec::new());
     }
+    if world.plan.has(Load::Batches) && !count_batches(world, &client).await? {
+        report.not_checked.push("batches, because none was completed".into());
+    }
     Ok(report.not_checked)
+}
+
+/// Counts the completed batches, and returns whether there are any.
+async fn count_batches(world: &World, client: &Client) -> Result<bool> {
+    let subscriptions = rows(client, include_str!("sql/batches.sql")).await?;
+    for row in &subscriptions {
+        world.journal.count("batches", &row[0], row[1].parse()?);
+        world.journal.count("batched jobs", &row[0], row[2].parse()?);
+    }
+    Ok(!subscriptions.is_empty())
 }
 
 async fn record_effects(world: &World, client: &Client) -> Result {

@@ -4,6 +4,7 @@
 // It exchanges the lines of `postrider torture-worker` with the driver, and now and then blocks its
 // event loop for longer than a lease. Run `npm install` and `npm run prepack` in clients/node first.
 
+import { setMaxListeners } from "node:events";
 import { writeSync } from "node:fs";
 import { createRequire } from "node:module";
 import { createInterface } from "node:readline";
@@ -14,10 +15,11 @@ const { App, Retry, Snooze, stringify } = await import(new URL("dist/index.js", 
 /** @type {typeof import("pg")} */
 const pg = createRequire(client)("pg");
 
-const EFFECT = "insert into torture.effect (subscription, event_id) values ($1, $2)";
+const EFFECT = "insert into torture.effect (subscription, event_id) select $1, unnest($2::uuid[])";
 /** @type {Record<string, [string, (text: string) => unknown]>} */
 const OPTIONS = {
   "--backoff": ["backoff", String],
+  "--batch": ["batch", Number],
   "--coalesce": ["coalesce", () => true],
   "--in-order": ["inOrder", String],
   "--lanes": ["lanes", String],
@@ -41,15 +43,18 @@ function report(line) {
   writeSync(1, `${JSON.stringify(line)}\n`);
 }
 
-/** @param {import("postrider-client").RunningJob | import("postrider-client").RunningDelivery} message */
-async function attempt(message) {
+/**
+ * @param {import("postrider-client").RunningJob | import("postrider-client").Delivery} message
+ * @param {string} subscription
+ */
+async function attempt(message, subscription) {
   const call = calls++;
   const start =
     "kind" in message
-      ? { subscription: message.kind, job: message.id, arguments: stringify(message.arguments) }
-      : { subscription: message.subscription, event: message.event.id };
+      ? { job: message.id, arguments: stringify(message.arguments) }
+      : { event: message.event.id };
   message.signal.throwIfAborted();
-  report({ call, attempt: message.attempt, ...start });
+  report({ call, subscription, attempt: message.attempt, ...start });
   if (Date.now() > blockAt) {
     console.error("blocking the event loop");
     Atomics.wait(
@@ -72,13 +77,40 @@ async function attempt(message) {
 
 /** @param {import("postrider-client").RunningDelivery} delivery */
 async function attemptInTransaction(delivery) {
+  await inTransaction(async (db) => {
+    await db.query(EFFECT, [delivery.subscription, [delivery.event.id]]);
+    await attempt(delivery, delivery.subscription);
+    await delivery.complete(db);
+  });
+}
+
+/** @param {import("postrider-client").RunningBatch} batch */
+async function attemptBatch(batch) {
+  /** @type {string[]} */
+  const done = [];
+  setMaxListeners(0, batch.signal);
+  await Promise.all(
+    batch.deliveries.map((delivery) =>
+      attempt(delivery, batch.subscription).then(
+        () => done.push(delivery.event.id),
+        (error) => batch.fail(delivery, error),
+      ),
+    ),
+  );
+  if (!batch.subscription.endsWith("transactional")) return;
+  await inTransaction(async (db) => {
+    await db.query(EFFECT, [batch.subscription, done]);
+    await batch.complete(db);
+  });
+}
+
+/** @param {(db: import("pg").PoolClient) => Promise<void>} work */
+async function inTransaction(work) {
   const db = await pool.connect();
   let isBroken = true;
   try {
     await db.query("begin");
-    await db.query(EFFECT, [delivery.subscription, delivery.event.id]);
-    await attempt(delivery);
-    await delivery.complete(db);
+    await work(db);
     await db.query("commit");
     isBroken = false;
   } finally {
@@ -94,13 +126,15 @@ for (const [name = "", ...words] of process.argv.slice(2).map((text) => text.spl
       return option ? [[option[0], option[1](words[index + 1] ?? "")]] : [];
     }),
   );
-  if (types.length === 0) app.job(name, options, attempt);
+  if (types.length === 0) app.job(name, options, (job) => attempt(job, name));
+  else if (name.startsWith("batch-handler"))
+    app.batchSubscription(name, types, { ...options, batch: Number(options.batch) }, attemptBatch);
   else
     app.subscription(
       name,
       types,
       options,
-      name === "transactional" ? attemptInTransaction : attempt,
+      name === "transactional" ? attemptInTransaction : (delivery) => attempt(delivery, name),
     );
 }
 createInterface(process.stdin).on("line", (line) => {

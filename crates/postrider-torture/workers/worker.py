@@ -21,11 +21,12 @@ from typing import Any
 import psycopg
 
 sys.path.insert(0, str(Path(__file__).parents[3] / "clients/python/src"))
-from postrider_client import App, Delivery, Job, Retry, Snooze, dumps
+from postrider_client import App, Batch, Delivery, Job, Retry, Snooze, dumps
 
 EFFECT = "insert into torture.effect (subscription, event_id) values (%s, %s)"
 OPTIONS: dict[str, tuple[str, Any]] = {
     "--backoff": ("backoff", str),
+    "--batch": ("batch", int),
     "--in-order": ("in_order", str),
     "--lanes": ("lanes", str),
     "--max-attempts": ("max_attempts", int),
@@ -69,10 +70,31 @@ async def attempt_in_transaction(delivery: Delivery) -> None:
         await delivery.complete_async(db)
 
 
+async def attempt_batch(batch: Batch) -> None:
+    async def attempt_one(delivery: Delivery) -> None:
+        try:
+            await attempt(delivery)
+        except (Retry, Snooze) as error:
+            batch.fail(delivery, error)
+        else:
+            effects.append([delivery.subscription, delivery.event.id])
+
+    effects: list[list[object]] = []
+    await asyncio.gather(*map(attempt_one, batch.deliveries))
+    if not batch.subscription.endswith("transactional"):
+        return
+    async with connections, await psycopg.AsyncConnection.connect(os.environ["DATABASE_URL"]) as db:
+        await db.cursor().executemany(EFFECT, effects)
+        await batch.complete_async(db)
+
+
 def declare(name: str, *words: str) -> None:
     pairs = list(itertools.pairwise(words))
     options = {OPTIONS[flag][0]: OPTIONS[flag][1](text) for flag, text in pairs if flag in OPTIONS}
-    if types := [text for flag, text in pairs if flag == "--type"]:
+    types = [text for flag, text in pairs if flag == "--type"]
+    if name.startswith("batch-handler"):
+        app.batch_subscription(name, *types, **options)(attempt_batch)
+    elif types:
         handler = attempt_in_transaction if name == "transactional" else attempt
         options["coalesce"] = "--coalesce" in words
         app.subscription(name, *types, **options)(handler)

@@ -12,7 +12,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use postrider::admin::Admin;
-use postrider::{Delivery, Engine, HandlerError, Job, Kind, Outcome, SinkKind, Source};
+use postrider::{Batch, Delivery, Engine, HandlerError, Job, Kind, Outcome, SinkKind, Source};
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
@@ -24,7 +24,7 @@ use super::serve::EngineArgs;
 use super::signals::Signals;
 
 /// The effect of a transactional handler. The driver creates the table.
-const EFFECT: &str = "insert into torture.effect (subscription, event_id) values ($1, $2)";
+const EFFECT: &str = "insert into torture.effect (subscription, event_id) select $1, unnest($2)";
 /// The interval between reads from a broker, and the length of a snooze.
 const PAUSE: Duration = Duration::from_millis(200);
 
@@ -40,6 +40,9 @@ pub(super) struct Args {
     /// Those of the subscriptions whose handler runs in a transaction.
     #[arg(long, value_name = "NAME")]
     in_transaction: Vec<String>,
+    /// Those of the subscriptions that have a batch handler.
+    #[arg(long, value_name = "NAME")]
+    batch_handler: Vec<String>,
     /// The number of concurrent jobs per queue, except for handlers in a transaction.
     #[arg(long, value_name = "N", default_value_t = 50)]
     concurrency: usize,
@@ -67,6 +70,15 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
             let kind = Kind::named(name.as_str()).map_err(Failure::usage)?;
             let kind = kind.policy(declared.policy).version(declared.version);
             builder.queue(queue, args.concurrency).handle(kind, |job| attempt(of_job(&job)))
+        } else if args.batch_handler.contains(name) && args.in_transaction.contains(name) {
+            builder
+                .queue(queue, 2)
+                .subscribe_batch_in_transaction(declared, |batch, transaction| {
+                    Box::pin(attempt_batch(batch, Some(transaction)))
+                })
+        } else if args.batch_handler.contains(name) {
+            let handler = |batch| attempt_batch(batch, None);
+            builder.queue(queue, args.concurrency).subscribe_batch(declared, handler)
         } else if args.in_transaction.contains(name) {
             builder.queue(queue, 2).subscribe_in_transaction(declared, |delivery, transaction| {
                 Box::pin(attempt_in(delivery, transaction))
@@ -126,14 +138,21 @@ impl Drop for Call {
     }
 }
 
-async fn attempt(mut start: Value) -> Outcome {
-    static NEXT: AtomicU64 = AtomicU64::new(0);
-    let number = NEXT.fetch_add(1, Ordering::Relaxed);
-    let mut call = Call { number, outcome: "stopped".to_owned() };
-    let (sender, outcome) = oneshot::channel();
-    waiting().insert(number, sender);
-    start["call"] = number.into();
-    report(start);
+impl Call {
+    /// Reports the start of an attempt. The receiver gets the driver's decision.
+    fn start(mut start: Value) -> (Self, oneshot::Receiver<String>) {
+        static NEXT: AtomicU64 = AtomicU64::new(0);
+        let number = NEXT.fetch_add(1, Ordering::Relaxed);
+        let (sender, outcome) = oneshot::channel();
+        waiting().insert(number, sender);
+        start["call"] = number.into();
+        report(start);
+        (Self { number, outcome: "stopped".to_owned() }, outcome)
+    }
+}
+
+async fn attempt(start: Value) -> Outcome {
+    let (mut call, outcome) = Call::start(start);
     call.outcome = outcome.await.unwrap_or_default();
     match call.outcome.as_str() {
         "done" => Outcome::Done(None),
@@ -147,14 +166,55 @@ async fn attempt_in(
     delivery: Delivery,
     transaction: &tokio_postgres::Transaction<'_>,
 ) -> Result<Option<Box<RawValue>>, HandlerError> {
-    let name: &str = &delivery.subscription;
-    let values: [(&(dyn tokio_postgres::types::ToSql + Sync), Type); 2] =
-        [(&name, Type::TEXT), (&delivery.event.id, Type::UUID)];
-    transaction.execute_typed(EFFECT, &values).await?;
+    apply(transaction, &delivery.subscription, &[delivery.event.id]).await?;
     match attempt(of_delivery(&delivery)).await {
         Outcome::Done(_) => Ok(None),
         _ => Err("failed on purpose".into()),
     }
+}
+
+/// Reports each delivery as an attempt that lasts as long as the call. The outcome `fail-call` of
+/// any of them fails all, after the effects are written.
+async fn attempt_batch(
+    batch: Batch,
+    transaction: Option<&tokio_postgres::Transaction<'_>>,
+) -> Result<(), HandlerError> {
+    let deliveries = batch.deliveries();
+    let start = |delivery| {
+        let mut line = of_delivery(delivery);
+        line["together"] = deliveries.len().into();
+        Call::start(line)
+    };
+    let (mut calls, decisions): (Vec<_>, Vec<_>) = deliveries.iter().map(start).unzip();
+    let (mut outcomes, mut done) = (Vec::new(), Vec::new());
+    for (index, decision) in decisions.into_iter().enumerate() {
+        let outcome = decision.await.unwrap_or_default();
+        match outcome.as_str() {
+            "done" => done.push(deliveries[index].event.id),
+            "snooze" => batch.snooze(index, PAUSE),
+            "fail-call" => {}
+            _ => batch.fail(index, "failed on purpose".into()),
+        }
+        outcomes.push(outcome);
+    }
+    if let Some(transaction) = transaction {
+        apply(transaction, &deliveries[0].subscription, &done).await?;
+    }
+    if outcomes.iter().any(|outcome| outcome == "fail-call") {
+        return Err("the call failed on purpose".into());
+    }
+    calls.iter_mut().zip(outcomes).for_each(|(call, outcome)| call.outcome = outcome);
+    Ok(())
+}
+
+async fn apply(
+    transaction: &tokio_postgres::Transaction<'_>,
+    subscription: &str,
+    events: &[uuid::Uuid],
+) -> Result<u64, tokio_postgres::Error> {
+    transaction
+        .execute_typed(EFFECT, &[(&subscription, Type::TEXT), (&events, Type::UUID_ARRAY)])
+        .await
 }
 
 fn waiting() -> MutexGuard<'static, Waiting> {

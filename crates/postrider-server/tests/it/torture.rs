@@ -70,6 +70,11 @@ async fn the_saved_plans_run_without_findings_and_leave_nothing_behind() {
         for group in ["deliveries", "faults", "checked"] {
             assert!(report["counts"][group].is_object(), "no {group} in {report}");
         }
+        if report["plan"]["loads"].as_array().unwrap().contains(&"batches".into()) {
+            for group in ["batches", "shared a call"] {
+                assert!(report["counts"][group].is_object(), "no {group} in {report}");
+            }
+        }
         assert!(scratch.is_empty());
     }
 }
@@ -82,8 +87,8 @@ async fn python_and_node_workers_survive_a_kill() {
     build.args(["run", "--silent", "prepack"]).current_dir(root.join("clients/node"));
     assert!(build.status().await.unwrap().success());
     let scratch = Scratch::new();
-    let mut command =
-        scratch.torture("--seed=1 --minutes=0.2 --rate=5 --loads=workers,jobs --faults=kill");
+    let mut command = scratch
+        .torture("--seed=1 --minutes=0.2 --rate=5 --loads=workers,jobs,batches --faults=kill");
     for file in ["worker.py", "worker.mjs"] {
         command.arg("--worker").arg(root.join("crates/postrider-torture/workers").join(file));
     }
@@ -94,6 +99,7 @@ async fn python_and_node_workers_survive_a_kill() {
     );
     let report = report_of(command.env("PATH", path).arg("--points=in-handler"), 0).await;
     assert!(report["counts"]["deliveries"].is_object(), "{report}");
+    assert!(report["counts"]["effects"]["batch-handler-transactional"].is_u64(), "{report}");
 }
 
 #[tokio::test]

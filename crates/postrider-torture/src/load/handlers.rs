@@ -33,16 +33,26 @@ pub(crate) fn arguments(world: &World, target: Target) -> Vec<&str> {
     if !target.is_worker() {
         return vec!["tail", "--subscription", "command", "--concurrency", "20", "--exec", COMMAND];
     }
-    let handled = world.recipients.iter().filter(|recipient| recipient.load.needs_workers());
-    let mut words = vec!["torture-worker", "--in-transaction", "transactional"];
-    words.extend(handled.map(|recipient| recipient.name.as_str()));
+    let program = &world.machine.programs[world.process(target).program.get()];
+    let mut words = vec!["torture-worker"];
+    for recipient in world.recipients.iter().filter(|recipient| recipient.runs_in_workers()) {
+        let name = recipient.name.as_str();
+        words.push(name);
+        if recipient.is_transactional() {
+            words.extend(["--in-transaction", name]);
+        }
+        // An older program handles the same deliveries one by one.
+        if recipient.has_batch_handler() && program.has_batches {
+            words.extend(["--batch-handler", name]);
+        }
+    }
     words
 }
 
 /// Returns the arguments of a `--worker`: for each recipient, its name and the flags that declare
 /// it.
 pub(crate) fn declarations(world: &World) -> Vec<String> {
-    let handled = world.recipients.iter().filter(|recipient| recipient.load.needs_workers());
+    let handled = world.recipients.iter().filter(|recipient| recipient.runs_in_workers());
     handled.map(|recipient| format!("{} {}", recipient.name, recipient.flags())).collect()
 }
 
@@ -73,6 +83,9 @@ pub(crate) async fn serve(
         }
         world.process(target).has_started.set(true);
         let delivery = delivery_of(&line);
+        if line["together"].as_u64() > Some(1) {
+            world.journal.count("shared a call", &delivery.recipient, 1);
+        }
         let (work_ms, outcome) = decide(&world, &delivery.recipient, &mut random);
         running.insert(call, delivery.clone());
         world.journal.write(&writer, Fact::Started(delivery));
@@ -116,6 +129,16 @@ fn decide(world: &World, recipient: &str, random: &mut Random) -> (u32, &'static
         }
         "limited" | "queued" => random.between(20, 150),
         "transactional" => 0,
+        // Rarer than for the others, so that some batches stay whole.
+        _ if recipient.starts_with("batch") => {
+            return match random.between(1, 400) {
+                1..=3 => (0, "retry"),
+                4..=5 => (0, "snooze"),
+                6 => (0, "fail-call"),
+                7 => (random.between(100, 1000), "done"),
+                _ => (random.between(0, 5), "done"),
+            };
+        }
         _ if random.one_in(50) => random.between(100, 1000),
         _ => random.between(0, 5),
     };

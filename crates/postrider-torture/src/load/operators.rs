@@ -14,17 +14,22 @@ use crate::{Result, pause, spawn};
 pub(super) const WATCH: &str =
     "watch torture.account account.changed account:{id} --columns balance";
 
+/// The recipients that operators act on.
+const CHORES: &str = "chores";
+const BATCHED_CHORES: &str = "batched-chores";
+
+/// Commands that end with a recipient's name.
 const BULK: [(&str, Option<Action>); 6] = [
-    ("jobs bulk cancel --subscription chores", Some(Action::Cancel)),
-    ("jobs bulk retry --subscription chores", Some(Action::Retry)),
-    ("jobs bulk move --subscription chores --in 2s", None),
-    ("subscriptions pause chores", None),
-    ("subscriptions resume chores", None),
-    ("subscriptions resume chores", None),
+    ("jobs bulk cancel --subscription", Some(Action::Cancel)),
+    ("jobs bulk retry --subscription", Some(Action::Retry)),
+    ("jobs bulk move --in 2s --subscription", None),
+    ("subscriptions pause", None),
+    ("subscriptions resume", None),
+    ("subscriptions resume", None),
 ];
 
 pub(super) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
-    let loads = [(Load::Bulk, 5), (Load::Watches, 20), (Load::Webhooks, 30)];
+    let loads = [(Load::Bulk, 5), (Load::Batches, 4), (Load::Watches, 20), (Load::Webhooks, 30)];
     let loads = loads.into_iter().filter(|(load, _)| world.plan.has(*load));
     loads.map(|(load, seconds)| spawn(keep_acting(Rc::clone(world), load, seconds))).collect()
 }
@@ -44,22 +49,33 @@ pub(super) fn count(world: &World, name: &str, result: &Result) {
 }
 
 async fn act(world: &World, load: Load, random: &mut Random) -> Result {
-    let command = match load {
+    let name = if load == Load::Batches { BATCHED_CHORES } else { CHORES };
+    let (command, action) = match load {
         Load::Webhooks => return retry_endpoints(world).await,
-        Load::Watches => format!("{WATCH} --include {}", random.pick(&["none", "new", "both"])),
-        _ => match random.pick(&BULK) {
-            (command, Some(action)) => return act_on_chores(world, command, action).await,
-            (command, None) => command.into(),
-        },
+        Load::Watches => {
+            (format!("{WATCH} --include {}", random.pick(&["none", "new", "both"])), None)
+        }
+        Load::Batches if random.one_in(3) => {
+            let jobs = world.postgres.run(include_str!("../sql/batched_job.sql")).await?.concat();
+            let Some(job) = jobs.first() else { return Ok(()) };
+            (format!("jobs cancel {job}"), Some(Action::Cancel))
+        }
+        _ => {
+            let (command, action) = random.pick(&BULK);
+            (format!("{command} {name}"), action)
+        }
     };
-    world.operate(&command).await.map(drop)
+    match action {
+        Some(action) => act_on(world, name, &command, action).await,
+        None => world.operate(&command).await.map(drop),
+    }
 }
 
 /// Runs a command and records its action for as long as it lasts, because it may take effect late.
-async fn act_on_chores(world: &World, command: &str, action: Action) -> Result {
+async fn act_on(world: &World, name: &str, command: &str, action: Action) -> Result {
     let recording = async {
         loop {
-            let recipient = Some("chores".into());
+            let recipient = Some(name.into());
             world.journal.record(Fact::Operator { action, recipient, item: None });
             pause(1000).await;
         }
@@ -82,9 +98,11 @@ pub(crate) async fn retry_endpoints(world: &World) -> Result {
 
 /// Ends whatever would keep the system from coming to rest.
 pub(crate) async fn finish(world: &World) -> Result {
-    if world.plan.has(Load::Bulk) {
-        world.operate("subscriptions resume chores").await?;
-        world.operate("jobs bulk move --subscription chores --in 1s").await?;
+    for (load, name) in [(Load::Bulk, CHORES), (Load::Batches, BATCHED_CHORES)] {
+        if world.plan.has(load) {
+            world.operate(&format!("subscriptions resume {name}")).await?;
+            world.operate(&format!("jobs bulk move --subscription {name} --in 1s")).await?;
+        }
     }
     if world.plan.has(Load::Schedules) {
         world.operate("periodic pause clock").await?;

@@ -10,7 +10,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep_until};
 use tokio_postgres::Client;
 
-use super::recipients::{LARGE, ORDERS, RARE, WATCHED};
+use super::recipients::{BURST, LARGE, ORDERS, RARE, WATCHED};
 use crate::journal::{SECOND, Span};
 use crate::kinds::{Kind, Load, Target};
 use crate::postgres::{self, rows, value};
@@ -49,7 +49,8 @@ impl Ledger {
 
 /// A planned transaction.
 struct Business {
-    account: u32,
+    /// The accounts that it locks, which take turns as the keys of its items.
+    accounts: Vec<u32>,
     /// The types of its events and the kinds of its jobs.
     items: Vec<&'static str>,
     /// The time for which it stays open after writing them.
@@ -71,6 +72,10 @@ pub(super) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
     streams.push((Some(RARE), Duration::from_secs(1)));
     if world.plan.has(Load::Large) {
         streams.push((Some(LARGE), Duration::from_secs(6)));
+    }
+    if world.plan.has(Load::Batches) {
+        // As many events again as the plan's rate, within what the slowest recipient can drain.
+        streams.push((Some(BURST), Duration::from_secs(100) / world.plan.rate.clamp(20, 100)));
     }
     let start = |(number, (only, interval))| {
         let random = Random::new(world.plan.seed, &format!("producer {number}"));
@@ -109,8 +114,8 @@ async fn produce(world: Rc<World>, mut random: Random, only: Option<&'static str
 pub(crate) async fn write_slowly(world: &World, seconds: u32) -> Result {
     let (client, began) = (connect(world).await?, now());
     let write = async |items, hold_ms, afterthought| {
-        let account = RESERVED_ACCOUNT;
-        let business = Business { account, items, hold_ms, afterthought, commits: true };
+        let accounts = vec![RESERVED_ACCOUNT];
+        let business = Business { accounts, items, hold_ms, afterthought, commits: true };
         let written = Box::pin(transact(world, &client, &business)).await;
         written.inspect_err(|error| judge_failure(world, &**error, began))
     };
@@ -128,8 +133,8 @@ pub(crate) async fn write_slowly(world: &World, seconds: u32) -> Result {
 pub(crate) async fn write_burst(world: &World) -> Result {
     let (client, began) = (connect(world).await?, now());
     for account in 1..=100 {
-        let items = ORDERS.repeat(10);
-        let business = Business { account, items, hold_ms: 0, afterthought: None, commits: true };
+        let (accounts, items) = (vec![account], ORDERS.repeat(10));
+        let business = Business { accounts, items, hold_ms: 0, afterthought: None, commits: true };
         let written = Box::pin(transact(world, &client, &business)).await;
         written.inspect_err(|error| judge_failure(world, &**error, began))?;
     }
@@ -143,6 +148,7 @@ async fn connect(world: &World) -> Result<Client> {
 
 fn draw(world: &World, random: &mut Random, only: Option<&'static str>) -> Business {
     let mut items = match only {
+        Some(BURST) => return draw_burst(random),
         Some(LARGE) => vec![LARGE; 5],
         Some(name) => vec![name],
         None => {
@@ -166,7 +172,17 @@ fn draw(world: &World, random: &mut Random, only: Option<&'static str>) -> Busin
     let is_held = random.one_in((2 * world.plan.rate / mean_orders(world)).max(10));
     let hold_ms = random.between(1, 300) * u32::from(is_held);
     let account = random.between(1, world.plan.rate.clamp(6, RESERVED_ACCOUNT - 1));
-    Business { account, items, hold_ms, afterthought: None, commits: !random.one_in(12) }
+    let accounts = vec![account];
+    Business { accounts, items, hold_ms, afterthought: None, commits: !random.one_in(12) }
+}
+
+/// Draws 100 events on average, for few or many keys. The largest bursts make batches that
+/// PostgreSQL stores out of line.
+fn draw_burst(random: &mut Random) -> Business {
+    let count = if random.one_in(20) { 600 } else { random.between(10, 140) };
+    let accounts = (1..=random.between(count / 8, count)).collect();
+    let items = vec![BURST; count as usize];
+    Business { accounts, items, hold_ms: 0, afterthought: None, commits: !random.one_in(12) }
 }
 
 /// Returns statements that create one item, and return its name unless it is a duplicate.
@@ -221,24 +237,28 @@ fn item(world: &World, account: u32, id: &str, name: &str) -> Item {
 }
 
 async fn transact(world: &World, client: &Client, business: &Business) -> Result {
-    let (ledger, journal, account) = (&world.ledger, &world.journal, business.account);
+    let (ledger, journal, accounts) = (&world.ledger, &world.journal, &business.accounts);
     let (number, began) = (ledger.next(), now());
     let mut sql = format!(
         "begin; insert into torture.transaction values ({number});
-         select pg_current_xact_id() from torture.account where id = {account} for update;"
+         select pg_current_xact_id() from (
+           select from torture.account where id = any(array{accounts:?}) order by id for update) a
+         having count(*) > 0;"
     );
-    sql.extend(business.items.iter().map(|name| statement(name, account, ledger.next())));
+    let keys = || accounts.iter().copied().cycle();
+    sql.extend(keys().zip(&business.items).map(|(key, name)| statement(name, key, ledger.next())));
     let rows = rows(client, &sql).await?;
     let (first, rows) = rows.split_first().ok_or("the account is missing")?;
-    let items = rows.iter().map(|row| item(world, account, &row[0], &row[1])).collect();
+    let items = keys().zip(rows).map(|(key, row)| item(world, key, &row[0], &row[1])).collect();
     let transaction = number.to_string();
     let xid = Some(first[0].parse()?);
     journal.record(Fact::Produced { transaction: transaction.clone(), xid, items });
     if business.hold_ms > 0 {
         pause(business.hold_ms).await;
     }
-    let undone =
-        |name| format!("savepoint s; {} rollback to s;", statement(name, account, ledger.next()));
+    let undone = |name| {
+        format!("savepoint s; {} rollback to s;", statement(name, accounts[0], ledger.next()))
+    };
     let end = if business.commits { "commit" } else { "rollback" };
     let sql = business.afterthought.map(undone).unwrap_or_default() + end;
     let result = client.batch_execute(&sql).await;

@@ -80,8 +80,20 @@ impl Client {
             }
         }
         pause(work_ms).await;
+        // Refusing only some events of a batch splits it.
+        let is_partial = !succeeds && self.subscription.starts_with("batched");
+        let (done, rest) = batch.split_at(if is_partial { batch.len() / 2 } else { 0 });
+        done.iter().for_each(|pulled| self.write(Fact::Succeeded, pulled));
         let fact = if succeeds { Fact::Succeeded } else { Fact::Failed };
-        batch.iter().for_each(|pulled| self.write(fact, pulled));
+        rest.iter().for_each(|pulled| self.write(fact, pulled));
+        let settled = self.settle(rest, succeeds).await;
+        if !done.is_empty() {
+            self.settle(done, true).await?;
+        }
+        settled.map(|()| true)
+    }
+
+    async fn settle(&self, batch: &[Value], succeeds: bool) -> Result {
         let receipts: Value = batch.iter().map(|pulled| pulled["receipt"].clone()).collect();
         let (path, request) = match succeeds {
             true => ("pull/acknowledge", json!({ "receipts": receipts })),
@@ -97,7 +109,7 @@ impl Client {
                 self.write(Fact::Accepted, pulled);
             }
         }
-        Ok(true)
+        Ok(())
     }
 
     /// Puts the numbers of other sessions' running jobs into a receipt, as a confused client might.

@@ -21,11 +21,13 @@ pub(super) const RARE: &str = "report.due";
 pub(super) const LARGE: &str = "file.uploaded";
 /// The type of the watched table's events.
 pub(super) const WATCHED: &str = "account.changed";
+/// The type of the bursts that form batches.
+pub(super) const BURST: &str = "stock.counted";
 /// All types.
-pub(super) const TYPES: [&str; 6] = [PLACED, PAID, SHIPPED, RARE, LARGE, WATCHED];
+pub(super) const TYPES: [&str; 7] = [PLACED, PAID, SHIPPED, RARE, LARGE, WATCHED, BURST];
 
 /// The load, name, types and flags of each recipient. One without types is a job kind.
-const RECIPIENTS: [(Load, &str, &[&str], &str); 22] = [
+const RECIPIENTS: [(Load, &str, &[&str], &str); 31] = [
     (Load::Workers, "plain", &[PLACED, LARGE, WATCHED], ""),
     (Load::Workers, "ordered", &[PAID, LARGE, WATCHED], "--in-order block"),
     (Load::Workers, "limited", &[RARE, LARGE], "--lanes tenant --running 2"),
@@ -48,6 +50,15 @@ const RECIPIENTS: [(Load, &str, &[&str], &str); 22] = [
     (Load::Jobs, "jobs-ordered", &[], "--in-order block"),
     (Load::Schedules, "ticks", &[], ""),
     (Load::Bulk, "chores", &[], "--lanes tenant --running 10"),
+    (Load::Batches, "unbatched", &[BURST], ""),
+    (Load::Batches, "batched", &[BURST, PLACED], "--batch 1000"),
+    (Load::Batches, "batched-ordered", &[BURST, WATCHED], "--batch 50 --in-order block"),
+    (Load::Batches, "batched-chores", &[BURST], "--batch 30"),
+    (Load::Batches, "batched-pull", &[BURST], "--batch 150 --sink pull"),
+    (Load::Batches, "batched-pull-ordered", &[BURST], "--batch 20 --sink pull --in-order block"),
+    (Load::Batches, "batch-handler", &[BURST, LARGE], "--batch 40"),
+    (Load::Batches, "batch-handler-ordered", &[BURST, PAID], "--batch 40 --in-order block"),
+    (Load::Batches, "batch-handler-transactional", &[BURST], "--batch 25 --queue transactions"),
 ];
 
 /// The recipients that handle only a few jobs at once. Above [`SLOW_RATE_MAX`] they get the rare
@@ -96,6 +107,18 @@ impl Recipient {
         flags
     }
 
+    pub(super) fn runs_in_workers(&self) -> bool {
+        self.load.needs_workers() && self.flag("--sink").is_none()
+    }
+
+    pub(super) fn is_transactional(&self) -> bool {
+        self.name.ends_with("transactional")
+    }
+
+    pub(super) fn has_batch_handler(&self) -> bool {
+        self.name.starts_with("batch-handler")
+    }
+
     pub(super) fn wants(&self, event_type: &str, tenant: &str) -> bool {
         self.types.contains(&event_type) && self.flag("--tenant").is_none_or(|own| own == tenant)
     }
@@ -114,7 +137,7 @@ pub(super) async fn record_promises(world: &World) -> Result {
             name: name.clone(),
             ordered: recipient.flag("--in-order").is_some(),
             coalesces: recipient.flags.contains("--coalesce"),
-            exactly_once: name == "transactional" || recipient.load == Load::Sql,
+            exactly_once: recipient.is_transactional() || recipient.load == Load::Sql,
             other_producers: recipient.load == Load::Schedules,
         }));
         if let Some(running) = recipient.flag("--running").or(recipient.flag("--at-once")) {
