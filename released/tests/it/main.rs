@@ -4,6 +4,7 @@
 #![expect(clippy::unwrap_used, reason = "tests may panic")]
 
 mod api;
+mod batches;
 mod contract;
 mod custom_sinks;
 mod data;

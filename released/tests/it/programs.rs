@@ -225,6 +225,11 @@ impl Running {
         .await;
     }
 
+    /// Sends SIGKILL and waits for the exit.
+    pub(crate) async fn kill(mut self) {
+        self.child.kill().await.unwrap();
+    }
+
     /// Sends SIGTERM and asserts a clean exit.
     pub(crate) async fn stop(mut self) {
         let pid = i32::try_from(self.child.id().unwrap()).unwrap();

@@ -1,0 +1,179 @@
+//! A released binary that knows no batches still handles each of their jobs once, and in order.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use postrider_testkit::{TestDatabase, wait_until};
+use tokio_postgres::Client;
+
+use crate::programs::{Program, Running, TIMEOUT};
+use crate::release::{RELEASES, Release};
+
+const SUBSCRIPTIONS: [&str; 2] = ["plain", "ordered"];
+/// Several for each ordered lane.
+const KEYS: i64 = 60;
+const BACKLOG: Range<i64> = 0..3 * KEYS;
+
+/// A database in which both subscriptions have a backlog of batches.
+struct Batched {
+    current: Program,
+    released: Program,
+    client: Client,
+    db: TestDatabase,
+}
+
+impl Batched {
+    async fn create(release: Release) -> Option<Self> {
+        let db = TestDatabase::create().await;
+        let (current, released) =
+            (Program::current(&db.url()), Program::released(release, &db.url())?);
+        for line in [
+            "migrate",
+            "types declare a",
+            "subscriptions create plain --type a --batch 20",
+            "subscriptions create ordered --type a --batch 20 --in-order block",
+        ] {
+            current.ok(&line.split(' ').collect::<Vec<_>>()).await;
+        }
+        let batched = Self { current, released, client: db.client().await, db };
+        batched.record(BACKLOG).await;
+        let serve = batched.current.serve().await;
+        batched.wait_for("count(*) = 0 from postrider.owed").await;
+        serve.stop().await;
+        batched.wait_for_batches("pending").await;
+        Some(batched)
+    }
+
+    /// Records events whose data is their number.
+    async fn record(&self, numbers: Range<i64>) {
+        let sql = "select postrider.record('a', 'key:' || n % $3, to_jsonb(n))
+            from generate_series($1::bigint, $2::bigint - 1) n";
+        self.client.execute(sql, &[&numbers.start, &numbers.end, &KEYS]).await.unwrap();
+    }
+
+    async fn wait_for(&self, condition: &str) {
+        wait_until(condition, TIMEOUT, async || {
+            let row = self.client.query_one(&format!("select {condition}"), &[]).await.unwrap();
+            row.get::<_, bool>(0).then_some(()).ok_or("false".to_owned())
+        })
+        .await;
+    }
+
+    async fn wait_for_batches(&self, state: &str) {
+        let both = "count(distinct subscription_id) = 2 from postrider.job where batch_size > 1";
+        self.wait_for(&format!("{both} and state = '{state}'")).await;
+    }
+
+    /// Waits until all work is done, and has the checker confirm that no job is lost or doubled.
+    async fn finish(&self) {
+        self.wait_for(
+            "not exists (select from postrider.owed union all select from postrider.job)",
+        )
+        .await;
+        self.current.ok(&["check"]).await.prints("no violation found");
+    }
+
+    /// Lets the released binary do a subscription's jobs, and returns their events' numbers.
+    async fn drain(&self, name: &str, count: usize) -> Vec<i64> {
+        let tail = self.released.start(&["tail", "--subscription", name]);
+        tail.wait_for_documents(count).await;
+        let jobs = "postrider.job j join postrider.subscription s on s.id = j.subscription_id";
+        self.wait_for(&format!("count(*) = 0 from {jobs} where s.name = '{name}'")).await;
+        let events = tail.documents();
+        tail.stop().await;
+        events.iter().map(|event| event["data"].as_i64().unwrap()).collect()
+    }
+}
+
+fn run_for_each(program: &Program, name: &str, command: &str) -> Running {
+    program.start(&["tail", "--subscription", name, "--concurrency", "8", "--exec", command])
+}
+
+#[track_caller]
+fn assert_handled(name: &str, mut handled: Vec<i64>, expected: impl Iterator<Item = i64>) {
+    let mut latest = BTreeMap::new();
+    for &number in handled.iter().filter(|_| name == "ordered") {
+        let before = latest.insert(number % KEYS, number);
+        assert!(before < Some(number), "{number} came after {before:?}");
+    }
+    handled.sort_unstable();
+    assert_eq!(handled, expected.collect::<Vec<_>>(), "{name}");
+}
+
+#[tokio::test]
+async fn a_released_binary_alone_handles_the_batches_that_a_killed_process_left() {
+    for release in RELEASES {
+        let Some(batched) = Batched::create(release).await else { return };
+        let workers = SUBSCRIPTIONS.map(|name| run_for_each(&batched.current, name, "sleep 120"));
+        batched.wait_for_batches("running").await;
+        for worker in workers {
+            worker.kill().await;
+        }
+        // Saves the wait for the leases to expire.
+        let expire = "update postrider.session set ended_at = now(), end_reason = 'lost'
+            where ended_at is null";
+        batched.client.batch_execute(expire).await.unwrap();
+        // The released binary fans these out, and must put them behind the backlog.
+        let all = 0..BACKLOG.end + KEYS;
+        batched.record(BACKLOG.end..all.end).await;
+        for name in SUBSCRIPTIONS {
+            assert_handled(name, batched.drain(name, all.clone().count()).await, all.clone());
+        }
+        batched.finish().await;
+    }
+}
+
+#[tokio::test]
+async fn a_released_binary_that_cancels_the_first_job_of_a_batch_loses_no_other() {
+    let first = "select j.id::text, e.data::bigint
+        from postrider.job j join postrider.subscription s on s.id = j.subscription_id
+        join postrider.event e on e.seq = j.event_seq
+        where s.name = $1 and j.batch_size > 1 order by j.id limit 1";
+    for release in RELEASES {
+        let Some(batched) = Batched::create(release).await else { return };
+        for name in SUBSCRIPTIONS {
+            let job = batched.client.query_one(first, &[&name]).await.unwrap();
+            batched.released.ok(&["jobs", "cancel", job.get(0)]).await;
+            let others = BACKLOG.filter(|number| *number != job.get::<_, i64>(1));
+            assert_handled(name, batched.drain(name, others.clone().count()).await, others);
+        }
+        batched.finish().await;
+    }
+}
+
+#[tokio::test]
+async fn both_binaries_share_the_jobs_of_batches() {
+    for release in RELEASES {
+        let Some(batched) = Batched::create(release).await else { return };
+        let folder = std::env::temp_dir().join(batched.db.name());
+        std::fs::create_dir(&folder).unwrap();
+        let mut workers = Vec::new();
+        for name in SUBSCRIPTIONS {
+            // One file has the events of both in their order. No command ends before it exists.
+            let file = folder.join(name);
+            let command = format!(
+                r#"echo started >&2; until [ -e {file:?} ]; do sleep 0.2; done
+                   echo "$(cat)" >> {file:?}"#
+            );
+            for program in [&batched.released, &batched.current] {
+                let worker = run_for_each(program, name, &command);
+                worker.wait_for("started").await;
+                workers.push(worker);
+            }
+            std::fs::write(file, "").unwrap();
+        }
+        let all = 0..BACKLOG.end + KEYS;
+        batched.record(BACKLOG.end..all.end).await;
+        batched.finish().await;
+        for worker in workers {
+            worker.stop().await;
+        }
+        for name in SUBSCRIPTIONS {
+            let lines = std::fs::read_to_string(folder.join(name)).unwrap();
+            let events = lines.lines().map(|line| line.parse::<serde_json::Value>().unwrap());
+            let numbers = events.map(|event| event["data"].as_i64().unwrap());
+            assert_handled(name, numbers.collect(), all.clone());
+        }
+        std::fs::remove_dir_all(folder).unwrap();
+    }
+}
