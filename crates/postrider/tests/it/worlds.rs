@@ -89,6 +89,12 @@ async fn retention_keeps_needed_events() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes long"]
+async fn a_split_loses_and_doubles_no_job_of_a_batch() {
+    check("batch").await;
+}
+
+#[tokio::test]
 async fn a_migration_is_applied_once() {
     check("migration").await;
 }
