@@ -287,6 +287,7 @@ statements! {
     job_waiting: ["subscription/subscription_handled", "job/job_waiting"] (INT8_ARRAY, INT8);
     rescue_jobs: ["job/rescue_jobs"] (INT4, INT8, INT8);
     rescue_check: ["job/rescue_check"] (INT8);
+    settle_batches: ["job/settle/settle_batches"] (INT8_ARRAY, INT8_ARRAY, INT2_ARRAY, UUID, INT8);
     settle_completed: [
         "job/settle/settle_gone", "job/settle/settle_no_output", "job/settle/settle_completed"
     ] (INT8_ARRAY, INT8_ARRAY, UUID, INT8, INT8_ARRAY);

@@ -100,7 +100,7 @@ pub(crate) use functions::Callable;
 use guard::Guard;
 pub(crate) use job::FoundJob;
 pub(crate) use job_bulk::Jobs;
-pub(crate) use job_claim::{AttemptBudget, ClaimPolicy, ClaimRequest, Claimed, Found};
+pub(crate) use job_claim::{AttemptBudget, BatchRow, ClaimPolicy, ClaimRequest, Claimed, Found};
 pub(crate) use job_settle::{Ended, PendingAgain};
 pub(crate) use lane::{HeldLane, InLane, LaneName};
 pub(crate) use lease_batches::RecentEvents;

@@ -38,7 +38,7 @@ fact as materialized (
   -- Only this batch's types, so that the join stays small however many are declared.
   select r.type, s.id as subscription_id, s.tenant, s.priority, s.coalesces, s.filter,
     s.paused_at is not null as is_paused, s.batch_max,
-    s.coalesces or s.filter is not null or s.lane_by is not null or s.batch_max is not null as is_special
+    s.coalesces or s.filter is not null or s.lane_by is not null as is_special
   from "postrider".route r
   join "postrider".subscription s on s.id = r.subscription_id
   where r.type = any(array(select type from types)) and s.deleted_at is null
@@ -54,7 +54,7 @@ kept as materialized (
   where (i.tenant is null or i.tenant = f.tenant)
     and (select "postrider".refuse('PR090', 'subscription',
       'a subscription filters, coalesces, or has lanes or batches: the relay will retry')::text
-      from interest s where s.is_special limit 1) is null
+      from interest s where s.is_special or s.batch_max is not null limit 1) is null
   -- Ids are drawn after the sort. Without it, a hash join would reverse the order of the events.
   order by f.seq
 ), loose as not materialized (

@@ -70,7 +70,7 @@ fact as materialized (
   -- Only this batch's types, so that the join stays small however many are declared.
   select r.type, s.id as subscription_id, s.tenant, s.priority, s.coalesces, s.filter,
     s.paused_at is not null as is_paused, s.batch_max,
-    s.coalesces or s.filter is not null or s.lane_by is not null or s.batch_max is not null as is_special
+    s.coalesces or s.filter is not null or s.lane_by is not null as is_special
   from "postrider".route r
   join "postrider".subscription s on s.id = r.subscription_id
   where r.type = any(array(select type from types)) and s.deleted_at is null
@@ -155,7 +155,7 @@ failed_filters as (
          then array_agg(nullif(k.leader, k.seq)) filter (where k.job_id is not null) end
   -- Sorted, because hashing the lists of 1,000 events would spill to disk.
   from (
-    select k.seq, k.occurred_at, k.job_id, k.leader, k.subscription_id from kept k
+    select k.seq, null as occurred_at, k.job_id, k.leader, k.subscription_id from kept k
     union all
     select t.seq, t.occurred_at, null, null, null from taken t
     order by seq) k

@@ -82,7 +82,7 @@ fact as materialized (
   -- Only this batch's types, so that the join stays small however many are declared.
   select r.type, s.id as subscription_id, s.tenant, s.priority, s.coalesces, s.filter,
     s.paused_at is not null as is_paused, s.batch_max,
-    s.coalesces or s.filter is not null or s.lane_by is not null or s.batch_max is not null as is_special
+    s.coalesces or s.filter is not null or s.lane_by is not null as is_special
   from "postrider".route r
   join "postrider".subscription s on s.id = r.subscription_id
   where r.type = any(array(select type from types)) and s.deleted_at is null
@@ -90,20 +90,13 @@ fact as materialized (
 -- Fan-out, third and fourth parts, where a subscription is batched: matches subscriptions to events
 -- as `fanout_wanted` does, and inserts the jobs in as few rows as each subscription allows.
 -- Indexes: session_live, the primary key of event_default, replay_unfinished, job_place_in_lane.
-recipient as materialized (
-  select i.*, s.lane_by, s.lane_on_failure is not null as in_order,
-    -- An older engine cannot report on the jobs of a batch, and its retention would not see that they
-    -- need their events in the default partition.
-    case when not exists (
-        select from "postrider".session o where o.ended_at is null and o.knows_batches is null and o.version <> 'pull')
-      and not exists (
-        select from "postrider".event_default e
-        where e.seq between (select min(seq) from taken) and (select max(seq) from taken))
-      -- A batch's place depends on the jobs in its lane, so all earlier jobs must be there.
-      and (s.lane_by is null or s.lanes_change_up_to is null and not exists (
-        select from "postrider".replay r where r.finished_at is null and r.subscription_id = s.id))
-    then i.batch_max end as size
-  from interest i cross join lateral (select * from "postrider".subscription s where s.id = i.subscription_id offset 0) s
+audience as materialized (
+  -- Subscriptions that select alike are matched once, under the lowest id, and share the lists of events.
+  select min(s.id) as id, array_agg(s.id) as subscription_ids, i.types, s.tenant, s.coalesces, s.lane_by,
+    (array_agg(s.filter))[1] as filter, bool_or(s.batch_max is not null and s.lane_by is not null) as shares_lanes
+  from (select i.subscription_id, array_agg(i.type order by i.type) as types from interest i group by 1) i
+  cross join lateral (select * from "postrider".subscription s where s.id = i.subscription_id offset 0) s
+  group by i.types, s.tenant, s.filter::text, s.coalesces, s.lane_by, case when s.lane_by is not null then s.id end
 ), repeated as materialized (
   -- From seq to its position among the events of its key, for all but the first.
   select jsonb_object_agg(f.seq, f.nth) as rounds from (
@@ -111,60 +104,83 @@ recipient as materialized (
     from fact f) f
   where f.nth > 1
 ), wanted as materialized (
-  select m.*, nextval('"postrider".job_id_seq') as draw
+  select f.seq, f.occurred_at, a.id as audience, f.tenant, case when a.coalesces then f.subject end as coalesced_subject,
+    "postrider".lane_of(a.id, a.lane_by, f.tenant, f.key, a.shares_lanes) as lane_id,
+    -- A key's events go into successive batches, so the jobs of one batch can run at once.
+    case when a.shares_lanes then coalesce(((select rounds from repeated) -> f.seq::text)::integer, 1) end as round,
+    case when a.filter is not null then
+      "postrider".filter_verdict(a.filter, jsonb_build_object('id', f.id, 'type', f.type,
+        'tenant', f.tenant, 'subject', f.subject, 'key', f.key, 'occurred_at', f.occurred_at,
+        'data', f.data, 'headers', coalesce(f.headers, '{}'))) end as failure
+  from fact f
+  join (select a.*, unnest(a.types) as type from audience a) a on a.type = f.type
+  where a.tenant is null or a.tenant = f.tenant
+), listed as materialized (
+  select w.audience, w.round, w.lane_id, w.failure,
+    min(min(w.seq)) over (partition by w.audience, w.lane_id) - 1 as place,
+    array_agg(w.seq) filter (where w.seq = w.leader) as seqs,
+    array_agg(w.occurred_at) filter (where w.seq = w.leader) as times,
+    array_agg(w.tenant::text) filter (where w.seq = w.leader) as tenants,
+    array_agg(w.seq) filter (where w.seq <> w.leader) as followers,
+    array_agg(w.leader) filter (where w.seq <> w.leader) as leaders
   from (
-    select f.seq, f.occurred_at, i.subscription_id, i.priority, i.size, i.in_order, f.tenant,
-      case when i.coalesces then f.subject end as coalesced_subject,
-      "postrider".lane_of(i.subscription_id, i.lane_by, f.tenant, f.key, i.batch_max is not null) as lane_id,
-      -- A key's events go into successive batches, so the jobs of one batch can run at once.
-      case when i.in_order and i.size is not null
-        then coalesce(((select rounds from repeated) -> f.seq::text)::integer, 1) end as round,
-      case when i.filter is not null then
-        "postrider".filter_verdict(i.filter, jsonb_build_object('id', f.id, 'type', f.type,
-          'tenant', f.tenant, 'subject', f.subject, 'key', f.key, 'occurred_at', f.occurred_at,
-          'data', f.data, 'headers', coalesce(f.headers, '{}'))) end as failure
-    from fact f
-    join recipient i on i.type = f.type
-    where i.tenant is null or i.tenant = f.tenant
-    offset 0) m
-  where m.failure is distinct from 'no'
-  -- Ids are drawn after the sort, so those of a batch lie together.
-  order by m.subscription_id, m.round, case when m.round is not null then m.lane_id end, m.seq
+    select w.seq, w.seq as leader, w.occurred_at, w.audience, w.tenant, w.round, w.lane_id, w.failure
+    from wanted w where w.coalesced_subject is null and w.failure is distinct from 'no'
+    union all
+    select w.seq, first_value(w.seq) over latest, w.occurred_at, w.audience, w.tenant, w.round,
+      first_value(w.lane_id) over latest, first_value(w.failure) over latest
+    from wanted w
+    where exists (select from audience a where a.coalesces)
+      and w.coalesced_subject is not null and w.failure is distinct from 'no'
+    window latest as (partition by w.audience, w.tenant, w.coalesced_subject, w.failure is null order by w.seq desc)
+    -- One sort serves the grouping and all lists.
+    order by audience, round, lane_id, failure, seq) w
+  group by w.audience, w.round, w.lane_id, w.failure
+), numbered as materialized (
+  -- Ids are drawn after the sort, so they rise with the rounds.
+  select g.*, array(select nextval('"postrider".job_id_seq') from (select unnest(g.seqs)) e) as ids
+  from (
+    select l.*, s.id as subscription_id, s.priority, s.lane_on_failure is not null as in_order,
+      now() + $3 * interval '1 microsecond' as at,
+      case when s.batch_max is null then 1
+        -- An older engine cannot report on the jobs of a batch, and its retention would not see that they
+        -- need their events in the default partition.
+        when exists (
+          select from "postrider".session o where o.ended_at is null and o.knows_batches is null and o.version <> 'pull')
+        or exists (
+          select from "postrider".event_default e
+          where e.seq between (select min(seq) from taken) and (select max(seq) from taken)) then 1
+        -- The jobs of a lane share a place just before their first event. That must not take them ahead
+        -- of other jobs, as an event that came late would, so all earlier jobs must be in the lane.
+        when s.lane_by is not null and (s.lanes_change_up_to is not null
+          or exists (select from "postrider".replay r where r.finished_at is null and r.subscription_id = s.id)
+          or (select true from "postrider".job j where j.lane_id = l.lane_id and j.place > l.place limit 1)) then 1
+        else s.batch_max end as size
+    from listed l
+    join (select a.id, unnest(a.subscription_ids) as subscription_id from audience a) a on a.id = l.audience
+    cross join lateral (select * from "postrider".subscription s where s.id = a.subscription_id offset 0) s
+    order by s.id, l.round, l.seqs[1]) g
 ), kept as not materialized (
-  select w.*, w.seq as leader, w.draw as job_id from wanted w where w.coalesced_subject is null
+  select g.seqs[n] as seq, g.seqs[n] as leader, g.ids[n] as job_id, g.times[n] as occurred_at, g.tenants[n] as tenant,
+    g.subscription_id, g.priority, g.failure
+  from numbered g cross join lateral (select generate_subscripts(g.ids, 1) as n) e
   union all
-  select w.*, first_value(w.seq) over latest, first_value(w.draw) over latest
-  from wanted w where exists (select from recipient i where i.coalesces) and w.coalesced_subject is not null
-  window latest as (
-    partition by w.subscription_id, w.tenant, w.coalesced_subject, w.failure is null order by w.seq desc)
-), grouped as materialized (
-  select g.*,
-    -- The jobs of a lane share a place just before their first event, unless one came late, and so
-    -- would take the others ahead of jobs that wait there.
-    case when g.size is null or g.in_order and (
-      select true from "postrider".job j where j.lane_id = g.lane_id and j.place > g.place limit 1)
-    then 1 else g.size end as step
-  from (
-    select k.subscription_id, k.lane_id, min(k.priority) as priority, min(k.size) as size,
-      now() + $3 * interval '1 microsecond' as at, bool_or(k.in_order) as in_order, count(*)::integer as jobs,
-      min(min(k.seq)) over (partition by k.subscription_id, k.lane_id) - 1 as place,
-      array_agg(k.job_id) as ids, array_agg(k.seq) as seqs, array_agg(k.occurred_at) as times,
-      array_agg(k.tenant::text) as tenants
-    from (
-      -- One sort serves the grouping and all four lists. Ids of one block are less than 1,000 apart.
-      select k.*, k.job_id / 1000 as block from kept k where k.seq = k.leader and k.failure is null
-      order by k.subscription_id, k.round, k.lane_id, block, k.job_id) k
-    group by k.subscription_id, k.round, k.lane_id, k.block) g
+  select f.seq, f.leader, g.ids[array_position(g.seqs, f.leader)], null, null, g.subscription_id, g.priority, g.failure
+  from numbered g cross join unnest(g.followers, g.leaders) f(seq, leader)
 ), jobs as (
   insert into "postrider".job (id, event_seq, event_occurred_at, due_at, created_at, subscription_id,
     origin, priority, tenant, lane_id, place, batch_size, batch)
   select g.ids[a], g.seqs[a], g.times[a], g.at, g.at, g.subscription_id, 'fanout', g.priority, g.tenants[a],
-    g.lane_id, case when g.in_order then case when g.step > 1 then g.place else g.seqs[a] end end,
+    g.lane_id, case when g.in_order then case when g.size > 1 then g.place else g.seqs[a] end end,
     nullif(z - a + 1, 1), case when z > a then (g.ids[a:z], g.seqs[a:z], g.times[a:z])::"postrider".job_batch end
-  from grouped g, generate_series(1, g.jobs, g.step) a, least(a + g.step - 1, g.jobs) z
+  from numbered g cross join lateral (
+    -- By the distance of the ids, which other sessions draw too, and which must stay below 1,000.
+    select min(n) as a, max(n) as z from (select generate_subscripts(g.ids, 1) as n) e
+    group by (g.ids[n] - g.ids[1]) / g.size) part
+  where g.failure is null
 ), called as (
   insert into "postrider".lane_call (subscription_id, lane_id, due_at)
-  select distinct g.subscription_id, g.lane_id, g.at from grouped g where g.lane_id is not null
+  select distinct g.subscription_id, g.lane_id, g.at from numbered g where g.lane_id is not null and g.failure is null
 ),
 -- Fan-out, fifth part, after `jobs`: writes the `fanout` rows, and the jobs whose filter failed.
 failed_filters as (
@@ -185,7 +201,7 @@ failed_filters as (
          then array_agg(nullif(k.leader, k.seq)) filter (where k.job_id is not null) end
   -- Sorted, because hashing the lists of 1,000 events would spill to disk.
   from (
-    select k.seq, k.occurred_at, k.job_id, k.leader, k.subscription_id from kept k
+    select k.seq, null as occurred_at, k.job_id, k.leader, k.subscription_id from kept k
     union all
     select t.seq, t.occurred_at, null, null, null from taken t
     order by seq) k

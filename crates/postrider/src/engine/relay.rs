@@ -49,9 +49,9 @@ const WAKE_LOCK_AGAIN: Duration = Duration::from_millis(50);
 const HELP_EVERY: Duration = Duration::from_millis(50);
 /// How long the relay fans out continuously before it attends to failed events.
 const SCAN_MAX: Duration = Duration::from_secs(1);
-/// A subscription is *special* if it filters, coalesces, or has lanes or batches. After meeting
-/// one, the relay uses the special fan-out for this many passes. That costs a quarter more, but the
-/// plain statement has to roll back when it meets such a subscription.
+/// A subscription is *special* if it filters, coalesces or has lanes. After meeting one, the relay
+/// uses the special fan-out for this many passes. That statement costs a quarter more, but the
+/// plain statement has to roll back when it meets such a subscription, or a batched one.
 const SPECIAL_FOR: u32 = 20;
 /// The bounds of the backoff after a failed pass.
 const BACKOFF_MIN: Duration = Duration::from_secs(2);
@@ -98,7 +98,7 @@ pub(crate) struct Relay {
     last_help: Instant,
     /// The number of batches that will still use the special fan-out.
     special_for: u32,
-    /// How many of those will also give batched subscriptions their batches.
+    /// The same for the fan-out that also gives batched subscriptions their batches.
     batched_for: u32,
     /// Whether a notification woke the relay and no pass has run since.
     was_notified: bool,
@@ -252,7 +252,7 @@ impl Relay {
         }
         let mut fanned = self.fan_out(claim).await?;
         if fanned.is_special {
-            (self.special_for, self.batched_for) = (SPECIAL_FOR, 1);
+            (self.special_for, self.batched_for) = (1, 1);
             fanned = self.fan_out(claim).await?;
         }
         while !fanned.undeclared.is_empty() {
@@ -301,7 +301,8 @@ impl Relay {
 
     /// Fans out a batch, and leaves its jobs to the claims.
     async fn fan_out(&self, claim: Claim) -> Result<Fanned, Error> {
-        let checkpoint = (self.special_for > 0).then(|| self.watermark.numbers());
+        let checkpoint =
+            (self.special_for + self.batched_for > 0).then(|| self.watermark.numbers());
         self.store.fan_out_batch((claim.above, claim.most), checkpoint, self.batched_for > 0).await
     }
 

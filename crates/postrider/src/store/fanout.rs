@@ -52,7 +52,7 @@ pub(crate) struct Fanned {
     pub(crate) is_special: bool,
     /// Whether some of the events went to a subscription that filters, coalesces or has lanes.
     pub(crate) has_special: bool,
-    /// Whether some of the events went to a batched subscription, which is special too.
+    /// Whether some of the events went to a batched subscription.
     pub(crate) has_batched: bool,
 }
 

@@ -38,8 +38,18 @@ pub(crate) struct Claimed {
     pub(crate) key: Option<String>,
     /// Whether the job may be in a batch.
     pub(crate) is_batched: bool,
+    /// The batch in which it was claimed.
+    pub(crate) batch: Option<BatchRow>,
     /// Whether a batch handler must get the job in a call of its own, as after a failure.
     pub(crate) runs_alone: bool,
+}
+
+/// A batch as it was claimed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct BatchRow {
+    pub(crate) id: i64,
+    pub(crate) token: i64,
+    pub(crate) size: i16,
 }
 
 impl Claimed {

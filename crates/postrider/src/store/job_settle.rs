@@ -10,7 +10,7 @@ use tokio_postgres::Row;
 use tokio_postgres::types::Json;
 use uuid::Uuid;
 
-use super::{Param, Store};
+use super::{BatchRow, Param, Store};
 use crate::model::attempt::AttemptOutcome;
 use crate::sql::Statement;
 use crate::{Error, JobLease};
@@ -98,6 +98,19 @@ impl Store {
             done.iter().map(|(_, output)| output.as_deref().map(Json)).collect();
         let params = [&silent[..], &[&outputs]].concat();
         self.settle(&self.statements.settle_with_output, &params, splits, lanes, &[]).await
+    }
+
+    /// Completes those of the batches that are still whole, and returns their ids.
+    pub(crate) async fn settle_batches(
+        &self,
+        session: Uuid,
+        batches: &[BatchRow],
+        lanes: &[i64],
+    ) -> Result<HashSet<i64>, Error> {
+        let (ids, tokens, sizes): (Vec<i64>, Vec<i64>, Vec<i16>) =
+            batches.iter().map(|batch| (batch.id, batch.token, batch.size)).collect();
+        let params: &[Param<'_>] = &[&ids, &tokens, &sizes, &session, &self.clock.shift()];
+        self.settle(&self.statements.settle_batches, params, Splits::default(), lanes, &[]).await
     }
 
     /// Makes running jobs pending again. Returns the ids settled.

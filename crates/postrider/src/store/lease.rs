@@ -294,6 +294,7 @@ pub(super) fn claimed_with(
         found,
         key: None,
         is_batched: false,
+        batch: None,
         runs_alone: true,
     })
 }

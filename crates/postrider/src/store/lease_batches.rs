@@ -13,7 +13,7 @@ use tokio_postgres::Row;
 
 use super::event::{event_gone, event_with};
 use super::lease::{Taken, as_it_was, claimed_with, has};
-use super::{ClaimRequest, Claimed, Found, InLane, Param, PendingAgain, Store};
+use super::{BatchRow, ClaimRequest, Claimed, Found, InLane, Param, PendingAgain, Store};
 use crate::Error;
 
 /// The most events that are kept for other subscriptions. Their payloads are small.
@@ -83,6 +83,12 @@ impl Store {
         for of_row in members.chunk_by_mut(|one, next| one.row == next.row) {
             let row = &rows[of_row[0].row];
             let (first, unread) = (first_of(row, taken)?, as_it_was(row)?);
+            let read = of_row.iter().take_while(|member| member.event.is_some()).count();
+            // The unread jobs leave the row below.
+            let is_prefix = of_row[read..].iter().all(|member| member.event.is_none());
+            let size = i16::try_from(read).ok().filter(|size| is_prefix && *size > 1);
+            let batch =
+                size.map(|size| BatchRow { id: first.lease.job_id, token: taken.token, size });
             for member in of_row {
                 let (lease, lane) =
                     (crate::JobLease { job_id: member.id, ..first.lease }, first.lane);
@@ -94,7 +100,7 @@ impl Store {
                 lane.inspect(|lane| *crowds.entry(lane.id).or_default() += 1);
                 let (origin, policy) = (first.origin.clone(), Arc::clone(&first.policy));
                 let found = event.map(Found::Event);
-                jobs.push(Claimed { lease, origin, policy, found, key: None, ..first });
+                jobs.push(Claimed { lease, origin, policy, found, batch, key: None, ..first });
             }
         }
         for lane in jobs.iter_mut().filter_map(|job| job.lane.as_mut()) {

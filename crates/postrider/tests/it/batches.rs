@@ -163,6 +163,22 @@ async fn an_event_that_does_not_simply_complete_leaves_its_batch() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_batch_that_is_split_while_it_runs_completes_all_the_same() {
+    let (fixture, gate) = (with_backlog(&[batched(5, 1)], 5).await, Gate::closed());
+    let waiting = gate.clone();
+    let engine = fixture.engine().subscribe_batch(batched(5, 1), move |_| {
+        let gate = waiting.clone();
+        async move { gate.pass().await }
+    });
+    let engine = engine.start().await.unwrap();
+    gate.wait_for(1).await;
+    fixture.admin().await.cancel_job(3).await.unwrap();
+    gate.open();
+    engine.shutdown().await;
+    assert_eq!(sizes(&fixture, "job_history").await, "4 1");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_batch_keeps_to_its_slots_and_gives_back_what_waits_too_long() {
     let (fixture, gate) = (with_backlog(&[batched(20, 1)], 20).await, Gate::closed());
     let engine = fixture.engine().queue("default", 3).subscribe(batched(20, 1), gate.handler());

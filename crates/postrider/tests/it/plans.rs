@@ -54,6 +54,7 @@ const CASES: &[Case] = &[
     ("lanes_lock", "'{1,2,3}'", &["lane_pkey"]),
     ("lanes_fail", "'{1}', '{7}', '{parked}', '{x}'", &["lane_pkey", "job_pkey"]),
     ("lanes_free", "'{1,2,3}', 0", &["lane_pkey", "job_pkey"]),
+    ("settle_batches", "'{1,5}', '{1,1}', '{4,4}', '{S}', 0", &["job_pkey"]),
     ("settle_completed", "'{1,2,3}', '{1,1,1}', '{S}', 0, '{1}'", &["job_pkey"]),
     (
         "settle_with_output",

@@ -11,7 +11,7 @@ fact as materialized (
   -- Only this batch's types, so that the join stays small however many are declared.
   select r.type, s.id as subscription_id, s.tenant, s.priority, s.coalesces, s.filter,
     s.paused_at is not null as is_paused, s.batch_max,
-    s.coalesces or s.filter is not null or s.lane_by is not null or s.batch_max is not null as is_special
+    s.coalesces or s.filter is not null or s.lane_by is not null as is_special
   from {schema}.route r
   join {schema}.subscription s on s.id = r.subscription_id
   where r.type = any(array(select type from types)) and s.deleted_at is null

@@ -9,7 +9,7 @@ kept as materialized (
   where (i.tenant is null or i.tenant = f.tenant)
     and (select {schema}.refuse('PR090', 'subscription',
       'a subscription filters, coalesces, or has lanes or batches: the relay will retry')::text
-      from interest s where s.is_special limit 1) is null
+      from interest s where s.is_special or s.batch_max is not null limit 1) is null
   -- Ids are drawn after the sort. Without it, a hash join would reverse the order of the events.
   order by f.seq
 ), loose as not materialized (

@@ -17,7 +17,7 @@ failed_filters as (
          then array_agg(nullif(k.leader, k.seq)) filter (where k.job_id is not null) end
   -- Sorted, because hashing the lists of 1,000 events would spill to disk.
   from (
-    select k.seq, k.occurred_at, k.job_id, k.leader, k.subscription_id from kept k
+    select k.seq, null as occurred_at, k.job_id, k.leader, k.subscription_id from kept k
     union all
     select t.seq, t.occurred_at, null, null, null from taken t
     order by seq) k

@@ -13,7 +13,7 @@ use postrider_core::BATCH_MAX;
 use tokio::time::Instant;
 
 use super::capacity::{Capacity, Queues};
-use super::claimer::claim;
+use super::claimer::{Claim, claim};
 use super::holdings::Holdings;
 use super::prefetch::ClaimStats;
 use super::rules::Rules;
@@ -129,9 +129,8 @@ impl Scheduler {
             capacity.set_drained(false);
             return Ok(Duration::MAX);
         }
-        let Holdings { store, session, bounds, .. } = &*self.holdings;
         let scope = Scope { subscriptions: &group.subscriptions, in_lanes: kind.in_lanes };
-        let mut request = ClaimRequest::new(*session, scope, slots);
+        let mut request = ClaimRequest::new(self.holdings.session, scope, slots);
         if kind.in_lanes {
             (request.depth, request.most) = capacity.prefetch().limits(slots);
         }
@@ -141,16 +140,7 @@ impl Scheduler {
             _ => {}
         }
         request.recent = (takers.len() > 1).then_some(&self.recent);
-        let claiming = async {
-            let claim = claim(store, bounds, &request).await?;
-            if let [job @ Claimed { is_batched: true, .. }, _, ..] = &claim.jobs[..]
-                && takers[&job.subscription_id].completes_singly()
-            {
-                store.split_claimed(&claim.jobs).await?;
-            }
-            Ok::<_, Error>(claim)
-        };
-        let claim = claiming.await.inspect_err(|_| {
+        let claim = claim_for(takers, &self.holdings, &request).await.inspect_err(|_| {
             self.holdings.doubt();
             capacity.prefetch().forget();
             // The others go first from now on, in case this claim keeps failing.
@@ -172,6 +162,21 @@ impl Scheduler {
         self.holdings.hand_out(claim.jobs, takers, vec![reserved]);
         Ok(claim.again_in)
     }
+}
+
+/// Claims, and splits the batches of a taker that needs a row for each job.
+async fn claim_for(
+    takers: &Takers,
+    of: &Holdings,
+    request: &ClaimRequest<'_>,
+) -> Result<Claim, Error> {
+    let claim = claim(&of.store, &of.bounds, request).await?;
+    if let [job @ Claimed { is_batched: true, .. }, _, ..] = &claim.jobs[..]
+        && takers[&job.subscription_id].completes_singly()
+    {
+        of.store.split_claimed(&claim.jobs).await?;
+    }
+    Ok(claim)
 }
 
 /// Groups the takers that have room. Also returns when the first of the others may have some.

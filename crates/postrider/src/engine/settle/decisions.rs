@@ -2,19 +2,23 @@
 //!
 //! Each job stays in exactly one group until it is written.
 
+use std::collections::BTreeMap;
+
 use serde_json::value::RawValue;
 
 use super::end::Ending;
 use super::rule::{self, Next, Outage, not_stored};
 use crate::jitter::chance;
 use crate::model::attempt::AttemptOutcome;
-use crate::store::{Ended, PendingAgain, micros};
+use crate::store::{BatchRow, Ended, PendingAgain, micros};
 use crate::{Error, JobLease};
 
 /// Outcomes grouped by the statement that writes them.
 #[derive(Default)]
 pub(crate) struct Decisions {
     pub(super) completed: Vec<(JobLease, Option<Box<RawValue>>)>,
+    /// The jobs that completed without an output, by their batch.
+    pub(super) by_batch: BTreeMap<BatchRow, Vec<JobLease>>,
     pub(super) pending: Vec<PendingAgain>,
     pub(super) ended: Vec<Ended>,
     /// The lanes of these jobs.
@@ -43,8 +47,13 @@ impl Decisions {
         let Ending { lease, may_be_settled, .. } = *ending;
         let (report, lane) = (ending.report.clone(), ending.terms.lane.map(|lane| lane.id));
         self.in_batches |= ending.terms.is_batched;
-        match rule::next(ending, outage, chance()) {
-            Next::Completed(output) => self.completed.push((lease, output)),
+        // A random number costs a system call.
+        let has_no_delay = ending.end.outcome() == AttemptOutcome::Completed && !may_be_settled;
+        match rule::next(ending, outage, if has_no_delay { 0.0 } else { chance() }) {
+            Next::Completed(output) => match ending.batch.filter(|_| output.is_none()) {
+                Some(batch) => self.by_batch.entry(batch).or_default().push(lease),
+                None => self.completed.push((lease, output)),
+            },
             Next::Pending { delay, outcome, error, blocks_lane } => {
                 let (delay_us, blocks) = (micros(delay), lane.filter(|_| blocks_lane));
                 let job = PendingAgain {

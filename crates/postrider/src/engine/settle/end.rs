@@ -9,7 +9,7 @@ use serde_json::value::RawValue;
 use super::unreached::Unreached;
 use crate::JobLease;
 use crate::model::attempt::AttemptOutcome;
-use crate::store::{AttemptBudget, ClaimPolicy, Claimed, InLane};
+use crate::store::{AttemptBudget, BatchRow, ClaimPolicy, Claimed, InLane};
 
 /// How an attempt ended.
 #[derive(Debug, Clone)]
@@ -82,11 +82,13 @@ pub(crate) struct Ending {
     pub(crate) may_be_settled: bool,
     /// The consumer's report on an attempt that did not complete the job.
     pub(crate) report: Option<Box<RawValue>>,
+    /// The batch in which this process claimed the job.
+    pub(crate) batch: Option<BatchRow>,
 }
 
 impl Ending {
     pub(crate) fn new(lease: JobLease, terms: Terms, end: End) -> Self {
-        Self { lease, terms, end, may_be_settled: false, report: None }
+        Self { lease, terms, end, may_be_settled: false, report: None, batch: None }
     }
 
     /// The ending of a job that this process has claimed.
@@ -97,6 +99,6 @@ impl Ending {
             lane: job.lane,
             is_batched: job.is_batched,
         };
-        Self::new(job.lease, terms, end)
+        Self { batch: job.batch, ..Self::new(job.lease, terms, end) }
     }
 }

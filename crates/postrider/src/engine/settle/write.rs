@@ -8,7 +8,7 @@ use std::collections::HashSet;
 use uuid::Uuid;
 
 use super::decisions::Decisions;
-use crate::store::Store;
+use crate::store::{BatchRow, Store};
 use crate::{Error, ErrorKind, JobLease};
 
 /// The SQLSTATE of a statement that timed out or was cancelled.
@@ -33,6 +33,23 @@ pub(crate) async fn write(
 
 async fn write_together(store: &Store, session: Uuid, batch: &mut Decisions) -> Result<(), Error> {
     let at = (&batch.lanes[..], batch.in_batches);
+    if !batch.by_batch.is_empty() {
+        let by_batch = std::mem::take(&mut batch.by_batch);
+        let is_whole = |row: &BatchRow| usize::try_from(row.size) == Ok(by_batch[row].len());
+        let whole: Vec<BatchRow> = by_batch.keys().copied().filter(is_whole).collect();
+        let settled = match whole.is_empty() {
+            true => Ok(HashSet::new()),
+            false => store.settle_batches(session, &whole, &batch.lanes).await,
+        };
+        for (row, jobs) in by_batch {
+            // The same id under two tokens would not say which of them was settled.
+            let is_only = whole.iter().filter(|other| other.id == row.id).eq([&row]);
+            if !is_only || !settled.as_ref().is_ok_and(|ids| ids.contains(&row.id)) {
+                batch.completed.extend(jobs.into_iter().map(|job| (job, None)));
+            }
+        }
+        settled?;
+    }
     if !batch.completed.is_empty() {
         // The usual batch has nothing else to settle, so its leases go in the same statement.
         let is_all = batch.pending.is_empty() && batch.ended.is_empty();
