@@ -257,7 +257,7 @@ async fn waiting_events_become_ordered_when_their_subscription_does() {
 async fn an_ordering_change_waits_for_pulled_events_without_rescanning() {
     let out = eager("out", &["a.b"], 3);
     let (fixture, admin, engine) = subscribed(out.clone()).await;
-    fixture.record_many("a.b", "x", 2_100).await;
+    fixture.record_many("a.b", "x", 3_100).await;
     fixture.wait_fanned_out().await;
     // From now on only the clients see to the lanes.
     engine.shutdown().await;
@@ -265,7 +265,8 @@ async fn an_ordering_change_waits_for_pulled_events_without_rescanning() {
     let out = out.version(2).in_order(OnFailure::Park).sink(SinkKind::Pull, Settings::default());
     admin.declare_subscriptions(&[out]).await.unwrap();
     assert!(admin.pull("out", &request(5)).await.unwrap().is_empty());
-    // The jobs are looked at 2,000 at a time, and the one that is held is among the first.
+    // The jobs are looked at 2,000 at a time, and the one that is held is among the first. The
+    // change keeps 1,000 more ids, which a batch at the end of that page could hold.
     let in_place = "select count(*) from postrider.job where id > (
         select lanes_change_up_to from postrider.subscription where name = 'out')";
     assert_eq!(fixture.count(in_place).await, 100);
