@@ -244,7 +244,7 @@ async def test_a_second_cancellation_still_interrupts_the_handlers(project: Proj
 
 
 SHOP = """
-    import multiprocessing, os, subprocess, threading, time
+    import multiprocessing, os, signal, subprocess, threading, time
     from postrider_client import App
     app = App()
 
@@ -263,7 +263,10 @@ SHOP = """
     @app.job("child")
     def child(job):
         started = multiprocessing.Event()
-        process = multiprocessing.Process(target=lambda: (started.set(), time.sleep(600)))
+        def wait():
+            print("the child has", repr(signal.getsignal(signal.SIGTERM)))
+            started.set(), time.sleep(600)
+        process = multiprocessing.Process(target=wait)
         process.start(), started.wait(), process.terminate(), process.join()
         print("the child ended with", process.exitcode)
 
@@ -318,4 +321,7 @@ def test_a_worker_whose_loop_stays_blocked_is_killed(project: Project) -> None:
 
 
 def test_a_forked_child_obeys_sigterm(project: Project) -> None:
-    said(start_shop(project, "child"), "the child ended with -15")
+    worker = start_shop(project, "child")
+    handler = said(worker, "the child has")
+    said(worker, "the child ended with -15")
+    assert "SIG_DFL" in handler

@@ -25,6 +25,14 @@ def run_until_signal(
             # A process that a handler has forked has no worker to stop.
             signal.raise_signal(received)
 
+    def in_child() -> None:
+        # A handler in Python would miss a signal that comes just before a blocking call.
+        for number in numbers:
+            if signal.getsignal(number) is on_signal:
+                signal.signal(number, signal.SIG_DFL)
+
+    if hasattr(os, "register_at_fork"):
+        os.register_at_fork(after_in_child=in_child)
     previous = {number: signal.signal(number, on_signal) for number in numbers}
     try:
         asyncio.run(serve())
