@@ -68,6 +68,8 @@ jobs as (
     k.subscription_id, 'fanout', k.priority, k.tenant
   from loose k where k.seq = k.leader and k.failure is null
   returning 1
+), made as (
+  select count(*) as jobs from kept k where k.seq = k.leader and k.failure is null
 ),
 -- Fan-out, fifth part, after `jobs`: writes the `fanout` rows, without filters or coalescing.
 failed_filters as (
@@ -90,7 +92,7 @@ failed_filters as (
 -- half full.
 answer as materialized (
   select t.events, greatest(t.last_seq, h.last_seq) as last_seq, h.held_back,
-    (select count(*) from kept k where k.seq = k.leader and k.failure is null) as jobs,
+    (select jobs from made) as jobs,
     exists (select from interest i where i.is_special) as has_special,
     exists (select from interest i where i.batch_max is not null) as has_batched,
     (select jsonb_object_agg(f.subscription_id, left(f.last_error, 200)) from (

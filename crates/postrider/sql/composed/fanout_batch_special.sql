@@ -149,6 +149,8 @@ jobs as (
     k.subscription_id, 'fanout', k.priority, k.tenant
   from loose k where k.seq = k.leader and k.failure is null
   returning 1
+), made as (
+  select count(*) as jobs from kept k where k.seq = k.leader and k.failure is null
 ),
 -- Fan-out, fifth part, after `jobs`: writes the `fanout` rows, and the jobs whose filter failed.
 failed_filters as (
@@ -165,8 +167,8 @@ failed_filters as (
     (select version from "postrider".routing),
     coalesce(array_agg(k.subscription_id) filter (where k.job_id is not null), '{}'),
     coalesce(array_agg(k.job_id) filter (where k.job_id is not null), '{}'),
-    case when bool_or(k.leader <> k.seq)
-         then array_agg(nullif(k.leader, k.seq)) filter (where k.job_id is not null) end
+    case when bool_or(true) filter (where k.leader <> k.seq) then array_agg(nullif(k.leader, k.seq))
+      filter (where (select bool_or(i.coalesces) from interest i) and k.job_id is not null) end
   -- Sorted, because hashing the lists of 1,000 events would spill to disk.
   from (
     select k.seq, null as occurred_at, k.job_id, k.leader, k.subscription_id from kept k
@@ -182,7 +184,7 @@ failed_filters as (
 -- half full.
 answer as materialized (
   select t.events, greatest(t.last_seq, h.last_seq) as last_seq, h.held_back,
-    (select count(*) from kept k where k.seq = k.leader and k.failure is null) as jobs,
+    (select jobs from made) as jobs,
     exists (select from interest i where i.is_special) as has_special,
     exists (select from interest i where i.batch_max is not null) as has_batched,
     (select jsonb_object_agg(f.subscription_id, left(f.last_error, 200)) from (

@@ -175,9 +175,15 @@ audience as materialized (
     nullif(z - a + 1, 1), case when z > a then (g.ids[a:z], g.seqs[a:z], g.times[a:z])::"postrider".job_batch end
   from numbered g cross join lateral (
     -- By the distance of the ids, which other sessions draw too, and which must stay below 1,000.
-    select min(n) as a, max(n) as z from (select generate_subscripts(g.ids, 1) as n) e
-    group by (g.ids[n] - g.ids[1]) / g.size) part
+    -- `width_bucket` is a binary search.
+    with recursive part(a, z) as (
+      select 0, 0
+      union all
+      select z + 1, greatest(z + 1, width_bucket(g.ids[z + 1] + g.size - 1, g.ids)) from part where z < cardinality(g.ids))
+    select * from part where a > 0) part
   where g.failure is null
+), made as (
+  select coalesce(sum(cardinality(g.ids)), 0) as jobs from numbered g where g.failure is null
 ), called as (
   insert into "postrider".lane_call (subscription_id, lane_id, due_at)
   select distinct g.subscription_id, g.lane_id, g.at from numbered g where g.lane_id is not null and g.failure is null
@@ -197,8 +203,8 @@ failed_filters as (
     (select version from "postrider".routing),
     coalesce(array_agg(k.subscription_id) filter (where k.job_id is not null), '{}'),
     coalesce(array_agg(k.job_id) filter (where k.job_id is not null), '{}'),
-    case when bool_or(k.leader <> k.seq)
-         then array_agg(nullif(k.leader, k.seq)) filter (where k.job_id is not null) end
+    case when bool_or(true) filter (where k.leader <> k.seq) then array_agg(nullif(k.leader, k.seq))
+      filter (where (select bool_or(i.coalesces) from interest i) and k.job_id is not null) end
   -- Sorted, because hashing the lists of 1,000 events would spill to disk.
   from (
     select k.seq, null as occurred_at, k.job_id, k.leader, k.subscription_id from kept k
@@ -214,7 +220,7 @@ failed_filters as (
 -- half full.
 answer as materialized (
   select t.events, greatest(t.last_seq, h.last_seq) as last_seq, h.held_back,
-    (select count(*) from kept k where k.seq = k.leader and k.failure is null) as jobs,
+    (select jobs from made) as jobs,
     exists (select from interest i where i.is_special) as has_special,
     exists (select from interest i where i.batch_max is not null) as has_batched,
     (select jsonb_object_agg(f.subscription_id, left(f.last_error, 200)) from (

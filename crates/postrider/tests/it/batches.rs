@@ -103,6 +103,16 @@ async fn a_batch_is_one_row_from_its_fan_out_to_the_history() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn ids_that_others_draw_meanwhile_make_batches_smaller() {
+    let fixture = declared(&[batched(10, 1)]).await;
+    fixture.sql("alter sequence postrider.job_id_seq increment by 3").await;
+    fixture.record_many("a.b", "x", 13).await;
+    fan_out(&fixture).await;
+    assert_eq!(sizes(&fixture, "job").await, "4 4 4 1");
+    assert_eq!(fixture.count("select count(distinct subject) from each_job").await, 13);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn filters_coalescing_and_lanes_select_the_same_jobs_beside_batches() {
     let shapes = |name: &str| {
         let of = |suffix: &str| eager(&format!("{name}{suffix}"), &["a.b"], 1);

@@ -86,9 +86,15 @@ audience as materialized (
     nullif(z - a + 1, 1), case when z > a then (g.ids[a:z], g.seqs[a:z], g.times[a:z])::{schema}.job_batch end
   from numbered g cross join lateral (
     -- By the distance of the ids, which other sessions draw too, and which must stay below 1,000.
-    select min(n) as a, max(n) as z from (select generate_subscripts(g.ids, 1) as n) e
-    group by (g.ids[n] - g.ids[1]) / g.size) part
+    -- `width_bucket` is a binary search.
+    with recursive part(a, z) as (
+      select 0, 0
+      union all
+      select z + 1, greatest(z + 1, width_bucket(g.ids[z + 1] + g.size - 1, g.ids)) from part where z < cardinality(g.ids))
+    select * from part where a > 0) part
   where g.failure is null
+), made as (
+  select coalesce(sum(cardinality(g.ids)), 0) as jobs from numbered g where g.failure is null
 ), called as (
   insert into {schema}.lane_call (subscription_id, lane_id, due_at)
   select distinct g.subscription_id, g.lane_id, g.at from numbered g where g.lane_id is not null and g.failure is null

@@ -5,7 +5,7 @@
 -- half full.
 answer as materialized (
   select t.events, greatest(t.last_seq, h.last_seq) as last_seq, h.held_back,
-    (select count(*) from kept k where k.seq = k.leader and k.failure is null) as jobs,
+    (select jobs from made) as jobs,
     exists (select from interest i where i.is_special) as has_special,
     exists (select from interest i where i.batch_max is not null) as has_batched,
     (select jsonb_object_agg(f.subscription_id, left(f.last_error, 200)) from (

@@ -6,4 +6,6 @@ jobs as (
     k.subscription_id, 'fanout', k.priority, k.tenant
   from loose k where k.seq = k.leader and k.failure is null
   returning 1
+), made as (
+  select count(*) as jobs from kept k where k.seq = k.leader and k.failure is null
 ),

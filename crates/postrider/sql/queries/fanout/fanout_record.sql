@@ -13,8 +13,8 @@ failed_filters as (
     (select version from {schema}.routing),
     coalesce(array_agg(k.subscription_id) filter (where k.job_id is not null), '{}'),
     coalesce(array_agg(k.job_id) filter (where k.job_id is not null), '{}'),
-    case when bool_or(k.leader <> k.seq)
-         then array_agg(nullif(k.leader, k.seq)) filter (where k.job_id is not null) end
+    case when bool_or(true) filter (where k.leader <> k.seq) then array_agg(nullif(k.leader, k.seq))
+      filter (where (select bool_or(i.coalesces) from interest i) and k.job_id is not null) end
   -- Sorted, because hashing the lists of 1,000 events would spill to disk.
   from (
     select k.seq, null as occurred_at, k.job_id, k.leader, k.subscription_id from kept k
