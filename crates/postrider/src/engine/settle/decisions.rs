@@ -78,7 +78,7 @@ impl Decisions {
     /// Takes back the decisions that are not written yet, and returns their jobs.
     pub(super) fn undecide(&mut self) -> Vec<i64> {
         let jobs = self.jobs().collect();
-        (self.completed, self.pending, self.ended) = Default::default();
+        (self.completed, self.by_batch, self.pending, self.ended) = Default::default();
         jobs
     }
 
@@ -109,7 +109,8 @@ impl Decisions {
 
     /// The jobs that are not written yet.
     pub(super) fn jobs(&self) -> impl Iterator<Item = i64> {
-        let completed = self.completed.iter().map(|(lease, _)| lease.job_id);
+        let completed = self.completed.iter().map(|(lease, _)| lease);
+        let completed = completed.chain(self.by_batch.values().flatten()).map(|lease| lease.job_id);
         let pending = self.pending.iter().map(|job| job.lease.job_id);
         completed.chain(pending).chain(self.ended.iter().map(|job| job.lease.job_id))
     }
@@ -142,5 +143,19 @@ impl Decisions {
             in_batches: self.in_batches,
             ..Self::default()
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_decisions_for_a_batch_are_taken_back_like_any_other() {
+        let (row, job) = (BatchRow { id: 1, token: 7, size: 2 }, JobLease { job_id: 2, token: 7 });
+        let by_batch = BTreeMap::from([(row, vec![job])]);
+        let mut decisions = Decisions { by_batch, ..Decisions::default() };
+        assert_eq!(decisions.undecide(), [2]);
+        assert!(decisions.by_batch.is_empty());
     }
 }
