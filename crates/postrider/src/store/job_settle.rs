@@ -3,7 +3,7 @@
 //! A settle changes a job only while the job is held under the given token. A failed settle has
 //! changed nothing and may be repeated.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use serde_json::value::RawValue;
 use tokio_postgres::Row;
@@ -100,17 +100,20 @@ impl Store {
         self.settle(&self.statements.settle_with_output, &params, splits, lanes, &[]).await
     }
 
-    /// Completes those of the batches that are still whole, and returns their ids.
+    /// Completes those of the batches that are still whole. Returns their ids, and for each whether
+    /// its lease went with it.
     pub(crate) async fn settle_batches(
         &self,
         session: Uuid,
         batches: &[BatchRow],
         lanes: &[i64],
-    ) -> Result<HashSet<i64>, Error> {
+    ) -> Result<HashMap<i64, bool>, Error> {
         let (ids, tokens, sizes): (Vec<i64>, Vec<i64>, Vec<i16>) =
             batches.iter().map(|batch| (batch.id, batch.token, batch.size)).collect();
         let params: &[Param<'_>] = &[&ids, &tokens, &sizes, &session, &self.clock.shift()];
-        self.settle(&self.statements.settle_batches, params, Splits::default(), lanes, &[]).await
+        let settle = vec![(&self.statements.settle_batches, params)];
+        let answers = self.freeing(settle, lanes, &[]).await?;
+        answers[0].iter().map(|row| Ok((row.try_get("id")?, row.try_get("is_released")?))).collect()
     }
 
     /// Makes running jobs pending again. Returns the ids settled.
@@ -183,8 +186,27 @@ impl Store {
         let splits = splits.0.iter().zip(&[false, true]).filter(|((ids, _), _)| !ids.is_empty());
         let splits: Vec<[Param<'_>; 3]> =
             splits.map(|((ids, tokens), together)| [ids as Param<'_>, tokens, together]).collect();
-        if lanes.is_empty() && splits.is_empty() {
-            return settled(&self.query(statement, params).await?);
+        let mut all =
+            Vec::from_iter(splits.iter().map(|it| (&self.statements.batch_split, &it[..])));
+        all.push((statement, params));
+        let answers = self.freeing(all, lanes, failed).await?;
+        // The statement names only the first job of each batch.
+        let mut ids = settled(&answers[splits.len()])?;
+        for row in answers[..splits.len()].iter().flatten() {
+            ids.extend(row.try_get::<_, Vec<i64>>("ids")?);
+        }
+        Ok(ids)
+    }
+
+    /// Runs statements, and frees the slots in `lanes` in their transaction.
+    async fn freeing(
+        &self,
+        statements: Vec<(&Statement, &[Param<'_>])>,
+        lanes: &[i64],
+        failed: &[FailedHead<'_>],
+    ) -> Result<Vec<Vec<Row>>, Error> {
+        if let ([(only, params)], []) = (&statements[..], lanes) {
+            return Ok(vec![self.query(only, params).await?]);
         }
         let lanes = Vec::from_iter(BTreeSet::from_iter(lanes));
         let (lock, free) = (&self.statements.lanes_lock, &self.statements.lanes_free);
@@ -195,21 +217,13 @@ impl Store {
         let errors: Vec<&str> = failed.iter().map(|head| head.error).collect();
         let note: &[Param<'_>] = &[&failed_lanes, &heads, &held, &errors];
         let (locked, freed): (&[Param<'_>], &[Param<'_>]) = (&[&lanes], &[&lanes, &shift]);
-        let mut all =
-            Vec::from_iter(splits.iter().map(|it| (&self.statements.batch_split, &it[..])));
-        all.push((statement, params));
+        let mut all = statements;
         if !lanes.is_empty() {
             all.push((lock, locked));
             all.extend((!failed.is_empty()).then_some((&self.statements.lanes_fail, note)));
             all.push((free, freed));
         }
-        let answers = self.together(&all).await?;
-        // The statement names only the first job of each batch.
-        let mut ids = settled(&answers[splits.len()])?;
-        for row in answers[..splits.len()].iter().flatten() {
-            ids.extend(row.try_get::<_, Vec<i64>>("ids")?);
-        }
-        Ok(ids)
+        self.together(&all).await
     }
 }
 

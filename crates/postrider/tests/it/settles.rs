@@ -1,5 +1,8 @@
 //! What the settle and rescue statements change, and for whom.
 
+use postrider_testkit::wait_until;
+
+use crate::fixture::PATIENCE;
 use crate::prepared::{CLAIM, CLAIM_IN_LANES, IN_ORDER, LANES, prepared, running};
 
 #[tokio::test]
@@ -61,4 +64,52 @@ async fn a_rescue_leaves_live_sessions_alone_and_charges_only_the_first_job_of_a
     fixture.sql("execute rescue_jobs(9, 0, 1e9)").await;
     let attempts = "select attempt::text from job where state = 'pending' order by id";
     assert_eq!(fixture.texts(attempts).await, ["1", "0", "0"]);
+}
+
+/// Two due batches of two jobs, of which the one with the higher id is stored and claimed first.
+const BATCHES: &str = "
+    insert into job (id, event_seq, event_occurred_at, due_at, created_at, subscription_id, origin,
+      priority, tenant, batch_size, batch)
+    select n, n, now(), now(), now(), 1, 'fanout', 2, '', 2,
+      (array[n, n + 1], array[n, n + 1], array[now(), now()])::job_batch
+    from unnest('{3,1}'::bigint[]) n";
+
+#[tokio::test]
+async fn settled_batches_say_whether_their_lease_is_gone() {
+    let fixture = prepared().await;
+    fixture.sql(BATCHES).await;
+    fixture.sql(CLAIM).await;
+    for (ids, expected) in [("{1}", &[false][..]), ("{1,3}", &[true, true])] {
+        fixture.sql("begin").await;
+        let settle =
+            format!("execute settle_batches('{ids}', '{{1,1}}', '{{2,2}}', md5('a')::uuid, 0)");
+        let rows = fixture.client.query(&settle, &[]).await.unwrap();
+        let released: Vec<bool> = rows.iter().map(|row| row.get("is_released")).collect();
+        assert_eq!(released, expected);
+        assert_eq!(fixture.count("select count(*) from lease").await == 0, expected[0]);
+        fixture.sql("rollback").await;
+    }
+}
+
+#[tokio::test]
+async fn a_settle_locks_batches_in_the_order_of_their_ids() {
+    let fixture = prepared().await;
+    fixture.sql(BATCHES).await;
+    fixture.sql(CLAIM).await;
+    fixture.sql("set enable_indexscan = off").await;
+    let other = fixture.db.client().await;
+    let lock = |id| format!("select from postrider.job where id = {id} for update nowait");
+    other.batch_execute(&format!("begin; {}", lock(1))).await.unwrap();
+    let split = async {
+        let waiting = "select from pg_locks
+            where not granted and transactionid = pg_current_xact_id()::xid";
+        wait_until("the settle waits", PATIENCE, async || {
+            other.query_one(waiting, &[]).await.map_err(|error| error.to_string())
+        })
+        .await;
+        other.batch_execute(&format!("{}; commit", lock(3))).await.expect("it is not locked yet");
+    };
+    let settle = "execute settle_batches('{3,1}', '{1,1}', '{2,2}', md5('a')::uuid, 0)";
+    tokio::join!(fixture.sql(settle), split);
+    assert!(running(&fixture).await.is_empty());
 }

@@ -3,7 +3,7 @@
 //! A database failure leaves the unwritten outcomes for the next try. A rejected outcome blocks no
 //! others: it is retried with a note instead of the handler's data, and deferred if that fails too.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use uuid::Uuid;
 
@@ -38,14 +38,15 @@ async fn write_together(store: &Store, session: Uuid, batch: &mut Decisions) -> 
         let is_whole = |row: &BatchRow| usize::try_from(row.size) == Ok(by_batch[row].len());
         let whole: Vec<BatchRow> = by_batch.keys().copied().filter(is_whole).collect();
         let settled = match whole.is_empty() {
-            true => Ok(HashSet::new()),
+            true => Ok(HashMap::new()),
             false => store.settle_batches(session, &whole, &batch.lanes).await,
         };
         for (row, jobs) in by_batch {
             // The same id under two tokens would not say which of them was settled.
             let is_only = whole.iter().filter(|other| other.id == row.id).eq([&row]);
-            if !is_only || !settled.as_ref().is_ok_and(|ids| ids.contains(&row.id)) {
-                batch.completed.extend(jobs.into_iter().map(|job| (job, None)));
+            match settled.as_ref().ok().and_then(|ids| ids.get(&row.id)).filter(|_| is_only) {
+                Some(is_released) => batch.over.retain(|token| !is_released || *token != row.token),
+                None => batch.completed.extend(jobs.into_iter().map(|job| (job, None))),
             }
         }
         settled?;

@@ -4,7 +4,11 @@
 -- Indexes: job_pkey, lease_pkey. One row for each; a missing one was split or is stale.
 with gone as (
   delete from {schema}.job j
-  where j.id = any((select $1)::bigint[]) and (select {schema}.keep_batches_whole(true)) is not null
+  -- In the order in which a split locks them.
+  where j.id = any(array(
+      select o.id from {schema}.job o where o.id = any((select $1)::bigint[]) and o.lease_token = any((select $2)::bigint[])
+      order by o.id for update))
+    and (select {schema}.keep_batches_whole(true)) is not null
     and ((j.id, j.lease_token, j.batch_size) in (select unnest((select $1)), unnest((select $2)), unnest((select $3)))) is true
     -- See settle_pending for the reason.
     and (select l.session_id from {schema}.lease l where l.token = j.lease_token) = $4
@@ -20,5 +24,6 @@ with gone as (
   delete from {schema}.lease l
   where l.token = any((select $2)::bigint[])
     and cardinality(l.job_ids) = (select sum(g.batch_size) from gone g where g.lease_token = l.token)
+  returning l.token
 )
-select id from gone
+select id, lease_token in (select token from released) as is_released from gone
