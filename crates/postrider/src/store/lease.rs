@@ -3,7 +3,8 @@
 //! A client can stop reading in mid-response, as a lost host does, and no PostgreSQL timeout ends
 //! such a statement. Statements that lock rows therefore return only a lease, which fits in any
 //! socket buffer, and the jobs are read after the commit, without locks. This costs a small claim
-//! one round trip. For 500 jobs it is faster than a combined statement, whose rows are wider.
+//! one round trip. For 500 jobs it is faster than a combined statement, whose rows are wider. Only
+//! a lone, small enqueued job comes with its lease.
 //!
 //! If the read fails, the worker returns the jobs as it does after a lost claim. A damaged payload
 //! fails only its own job. A response holds at most [`ANSWER_BYTES`] of large payloads, or a single
@@ -47,6 +48,8 @@ pub(crate) struct Taken {
     pub(super) on_failure: Option<OnFailure>,
     /// Without lanes: the earliest due time at the claim's priority, in any of its subscriptions.
     pub(crate) first_due_at: Option<OffsetDateTime>,
+    /// The only job, if it came with the lease.
+    lone: Option<Box<Claimed>>,
 }
 
 impl Taken {
@@ -54,7 +57,9 @@ impl Taken {
     pub(super) fn of(row: Option<&Row>) -> Result<Option<Self>, Error> {
         let (Some(row), Some(taken)) = (row, Self::lease_of(row)?) else { return Ok(None) };
         let (first_due_at, is_kind) = (row.try_get("first_due_at")?, row.try_get("is_kind")?);
-        Ok(Some(Self { first_due_at, is_kind, ..taken }))
+        let read = || claimed_with(row, &taken.policy, found(row, row)).map(Box::new);
+        let lone = has(row, "id")?.then(read).transpose()?;
+        Ok(Some(Self { first_due_at, is_kind, lone, ..taken }))
     }
 
     /// Reads the result of a claim in lanes; `None` if it took no jobs.
@@ -78,6 +83,7 @@ impl Taken {
             is_kind,
             on_failure: None,
             first_due_at: None,
+            lone: None,
         }))
     }
 }
@@ -121,6 +127,9 @@ impl Store {
         request: &ClaimRequest<'_>,
     ) -> Result<Vec<Claimed>, Error> {
         let Some(taken) = taken else { return Ok(Vec::new()) };
+        if let Some(job) = taken.lone {
+            return Ok(vec![*job]);
+        }
         if taken.is_batched {
             return self.read_batches(&taken, request).await;
         }

@@ -104,3 +104,22 @@ async fn only_the_claims_that_a_session_does_not_know_are_returned() {
     fixture.sql("execute claims_return(md5('a')::uuid, '{1}', 0)").await;
     assert_eq!(running(&fixture).await, ["1", "3"]);
 }
+
+#[tokio::test]
+async fn only_a_lone_small_job_comes_with_its_lease() {
+    let fixture = prepared().await;
+    for (jobs, arguments, expected) in [
+        (1, "'[7]'", Some("[7]")),
+        (2, "'[7]'", None),
+        (1, "to_jsonb(repeat('x', 9000))", None),
+        // Small on disk, and six times as long as text.
+        (1, "to_jsonb(repeat(chr(1), 1500))", None),
+    ] {
+        let enqueue = format!("select enqueue('k', {arguments}) from generate_series(1, {jobs})");
+        fixture.sql(&enqueue).await;
+        let row = fixture.client.query_one(CLAIM, &[]).await.unwrap();
+        let sent: Option<serde_json::Value> = row.get("arguments");
+        assert_eq!(sent.map(|sent| sent.to_string()).as_deref(), expected, "{enqueue}");
+        assert_eq!(row.get::<_, Option<i32>>("attempt"), expected.and(Some(1)));
+    }
+}

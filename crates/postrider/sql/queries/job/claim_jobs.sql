@@ -6,7 +6,8 @@
 -- Index: job_next, one probe per subscription and priority, then a range. Both start at $5, to skip
 -- entries of finished jobs that an old snapshot keeps from being vacuumed.
 -- One row: the lease, whose jobs `lease_jobs` reads after the commit, the subscription's policy, and
--- the earliest due time of any head with the same priority.
+-- the earliest due time of any head with the same priority. A lone enqueued job with small arguments comes
+-- in that row, which saves an idle worker the read; otherwise `id` is null.
 -- No row: nothing is due, or the session has ended.
 with pick as materialized (
   select s.id, p.priority, head.due_at, min(head.due_at) over (partition by p.priority) as first_due_at,
@@ -42,7 +43,7 @@ with pick as materialized (
   insert into {schema}.lease (session_id, job_ids, claimed_at)
   select $1, case when (select is_batched from pick) then {schema}.claimed_jobs(array_agg(c.id)) else array_agg(c.id) end, now()
   from claimed c having count(*) > 0
-  returning token
+  returning token, cardinality(job_ids) = 1 as is_lone
 ), running as (
   update {schema}.job j
   set state = 'running', lease_token = (select token from leased), -- A count that cannot grow must not hold up the others.
@@ -51,7 +52,15 @@ with pick as materialized (
   -- By the ctid of the locked version. A job changed after this statement began is not visible
   -- there, so it stays untouched and the lease holds one job fewer.
   where j.ctid = any(array(select place from claimed))
+  returning j.id, j.attempt, j.extra_attempts, j.attempts_before, j.due_at, j.tenant, j.key, j.tick_at, j.arguments
 )
 select l.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms, s.source = 'enqueue' as is_kind,
-  p.first_due_at, p.is_batched
-from leased l, pick p, {schema}.subscription s where s.id = (select id from pick)
+  p.first_due_at, p.is_batched, p.id as subscription_id, p.priority::smallint, 'enqueue' as origin, j.*
+from leased l left join lateral (
+  -- Nothing may be sent under locks, so the row must fit into the backend's 8 kB of output.
+  select * from running r where l.is_lone
+    and case when pg_column_size(r.arguments) <= 2000 and pg_column_compression(r.arguments) is null
+      then octet_length(r.arguments::text) <= 2000 end
+  offset 0) j on true,
+  pick p, {schema}.subscription s
+where s.id = (select id from pick)
