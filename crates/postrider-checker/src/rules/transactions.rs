@@ -57,6 +57,8 @@ struct Written {
     lane_limits: HashMap<i64, i64>,
     /// The last lease of each known job that it changed, or `None` if the job was only pending.
     holders: HashMap<i64, Option<i64>>,
+    /// The jobs that it updated and whose earlier state is unknown. Any session may have held them.
+    unknown: HashSet<i64>,
 }
 
 fn flag(tally: &mut Tally, rule: Rule, event: Option<i64>, jobs: &[i64], summary: String) {
@@ -163,6 +165,7 @@ impl Tables {
     /// Applies an update, and returns whether it is a claim.
     fn update(&mut self, row: &JobRow, written: &mut Written, tally: &mut Tally) -> bool {
         let Some(old) = self.remove(row.id) else {
+            written.unknown.insert(row.id);
             self.put(row, None, false, row.key);
             return false;
         };
@@ -259,7 +262,7 @@ impl Tables {
             return;
         };
         let holder = match written.holders.get(job) {
-            Some(None) => "no session",
+            Some(None) if !written.unknown.contains(job) => "no session",
             Some(Some(token)) if self.leases.contains_key(token) => &self.leases[token],
             _ => return,
         };

@@ -148,3 +148,13 @@ fn a_report_says_what_it_could_not_decide() {
     ];
     assert_eq!(judge("unknown a1; committed a2 to=r,s").not_checked, expected);
 }
+
+#[test]
+fn a_batch_that_was_claimed_before_the_witness_started_may_be_rescued() {
+    allows(
+        "the rescue and its split both update the row",
+        "['start'];
+         [{'attempt': {'job': 1, 'outcome': 'lost', 'session': 'A'}},
+         {'job_updated': {'id': 1}}, {'job_updated': {'id': 1}}]",
+    );
+}

@@ -152,6 +152,12 @@ fn a_stale_result_is_found() {
     finds(
         Stale,
         "which no session held",
+        "[{'job_updated': {'id': 1}}];
+         [{'job_updated': {'id': 1}}, {'attempt': {'job': 1, 'outcome': 'lost', 'session': 'A'}}]",
+    );
+    finds(
+        Stale,
+        "which no session held",
         "[{'job_inserted': {'id': 1}}];
          [{'job_deleted': 1},
          {'finished': {'job': 1, 'state': 'completed', 'session': 'A'}}]",
