@@ -1,13 +1,14 @@
 -- Completes whole batches, at a cost that does not grow with their jobs, and deletes the leases that
 -- held nothing else. A batch of the same size has the same jobs, because it can only shrink.
 -- $1 ids of their rows, $2 tokens, $3 sizes, $4 session, $5 clock shift in microseconds.
--- Indexes: job_pkey, lease_pkey. One row for each; a missing one was split or is stale.
+-- Indexes: job_pkey, lease_pkey. One row for each, with whether its lease was deleted. A missing one
+-- was split or is stale.
 with gone as (
   delete from {schema}.job j
   -- In the order in which a split locks them.
   where j.id = any(array(
-      select o.id from {schema}.job o where o.id = any((select $1)::bigint[]) and o.lease_token = any((select $2)::bigint[])
-      order by o.id for update))
+      select o.id from (select unnest((select $1)) as id order by 1) w cross join lateral (
+        select o.id from {schema}.job o where o.id = w.id and o.lease_token = any($2) for update) o))
     and (select {schema}.keep_batches_whole(true)) is not null
     and ((j.id, j.lease_token, j.batch_size) in (select unnest((select $1)), unnest((select $2)), unnest((select $3)))) is true
     -- See settle_pending for the reason.
