@@ -87,8 +87,9 @@ Client(SERVER_NAME="localhost").post("/orders", {"email": "ada@example.com"})'
 #[tokio::test]
 #[ignore = "full tier: needs other languages"]
 async fn the_typescript_shop_passes_its_tests_and_runs() {
-    let test = "npm install --no-fund ./postrider-*.tgz && NO_COLOR=1 npm test";
-    let work = "node_modules/.bin/tsc && exec node dist/main.js ada@example.com";
+    let test =
+        "npm install --no-fund ./postrider-*.tgz && NO_COLOR=1 npm test && node_modules/.bin/tsc";
+    let work = "exec node dist/main.js ada@example.com";
     run_shop("typescript-shop", "node", test, work).await;
 }
 
