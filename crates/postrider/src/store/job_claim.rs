@@ -158,7 +158,7 @@ impl<'a> ClaimRequest<'a> {
     }
 }
 
-/// The answer to a claim, which has committed. Its jobs are read separately.
+/// The answer to a claim, which has committed. [`Store::read_taken`] gets its jobs.
 pub(crate) struct ClaimAnswer {
     /// The rows of [`ClaimRequest::first`].
     pub(crate) first: Vec<Row>,

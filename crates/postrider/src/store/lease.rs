@@ -1,10 +1,10 @@
 //! Table `lease`: reading the jobs that a claim or a fan-out took, and releasing their lease.
 //!
 //! A client can stop reading in mid-response, as a lost host does, and no PostgreSQL timeout ends
-//! such a statement. Statements that lock rows therefore return only a lease, which fits in any
-//! socket buffer, and the jobs are read after the commit, without locks. This costs a small claim
-//! one round trip. For 500 jobs it is faster than a combined statement, whose rows are wider. Only
-//! a lone, small enqueued job comes with its lease.
+//! such a statement. Statements that lock rows therefore return only what fits in any socket
+//! buffer: a lease, and at most a few small jobs. Other jobs are read after the commit, without
+//! locks. This costs a small claim one round trip. For 500 jobs it is faster than a combined
+//! statement, whose rows are wider.
 //!
 //! If the read fails, the worker returns the jobs as it does after a lost claim. A damaged payload
 //! fails only its own job. A response holds at most [`ANSWER_BYTES`] of large payloads, or a single
