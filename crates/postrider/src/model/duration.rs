@@ -18,3 +18,9 @@ pub(crate) fn duration(ms: i64) -> String {
         _ => format!("{} days", seconds / 86_400),
     }
 }
+
+/// The pause that keeps a repeated query to a share of the time. It is ten seconds at most, because
+/// the query may only have waited for a lock or a connection.
+pub(crate) fn pause_after(took: Duration, factor: u32) -> Duration {
+    took.saturating_mul(factor).min(Duration::from_secs(10))
+}

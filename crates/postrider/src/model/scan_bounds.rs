@@ -10,8 +10,8 @@
 //! a lane that is called late gets its turn at the bound.
 //!
 //! A bound can hide a job that committed late or was resumed, so a full scan follows within ten
-//! times the duration of the last full scan (50 ms at least). Full scans thus take at most a tenth
-//! of the time. After an empty bounded claim, the caller must not sleep past the next full scan.
+//! times the duration of the last full scan (50 ms to 10 s). After an empty bounded claim, the
+//! caller must not sleep past the next full scan.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -19,6 +19,8 @@ use std::time::Duration;
 
 use time::OffsetDateTime;
 use tokio::time::Instant;
+
+use super::duration::pause_after;
 
 /// The positions of the two lane bounds, which use a separate [`Bounds`].
 pub(crate) const TURN: i16 = 1;
@@ -69,7 +71,7 @@ impl Bounds {
     /// The time until a full scan is due.
     fn until_full_scan(&self) -> Duration {
         let Some(last) = self.full_scan else { return Duration::ZERO };
-        let due = (last.took * 10).max(FULL_SCAN_MIN);
+        let due = pause_after(last.took, 10).max(FULL_SCAN_MIN);
         due.saturating_sub(last.at.elapsed())
     }
 
@@ -176,10 +178,10 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn full_scans_take_a_tenth_of_the_time_at_most_however_long_each_takes() {
+    async fn a_full_scan_that_was_held_up_hides_jobs_for_ten_seconds_at_most() {
         let mut bounds = Bounds::default();
         let minute = Duration::from_secs(60);
-        for (took, apart) in [(Duration::ZERO, FULL_SCAN_MIN), (minute, minute * 10)] {
+        for (took, apart) in [(Duration::ZERO, FULL_SCAN_MIN), (minute, Duration::from_secs(10))] {
             bounds.record_scan(FROM_THE_BEGINNING, took, Some((4, at(0))));
             assert_eq!(bounds.until_full_scan(), apart);
         }

@@ -32,6 +32,7 @@ use uuid::Uuid;
 use self::checkpoint::Checkpoint;
 use self::table_scan::TableScan;
 use crate::Error;
+use crate::model::duration::pause_after;
 use crate::store::{Fanned, OwedRows, Store};
 
 /// The minimum interval between refreshes of the watermark.
@@ -51,9 +52,8 @@ const PIECE_MAX: i64 = 4_000_000;
 const QUICK: Duration = Duration::from_millis(5);
 /// The maximum number of rows that one search reports.
 const ROWS_MAX: i64 = 10_000;
-/// The bounds of the interval between full scans.
+/// The minimum interval between full scans.
 const FULL_SCAN_MIN: Duration = Duration::from_millis(20);
-const FULL_SCAN_MAX: Duration = Duration::from_secs(10);
 /// An upper bound on the cost of skipping one deleted row.
 const SKIP_COST: Duration = Duration::from_micros(1);
 /// The minimum interval between saves of the checkpoint.
@@ -213,7 +213,10 @@ impl Watermark {
                 self.checkpoint.iter_mut().for_each(|checkpoint| checkpoint.searched(late.up_to));
             }
             // The rows are locked by another relay or wait for an earlier event of their key.
-            None => self.next_search = Instant::now() + (took * PAUSE_FACTOR).max(SEARCH_AGAIN),
+            None => {
+                self.next_search =
+                    Instant::now() + pause_after(took, PAUSE_FACTOR).max(SEARCH_AGAIN);
+            }
         }
     }
 
@@ -244,8 +247,8 @@ impl Watermark {
         }
         if self.must_search() {
             let took = self.search(store).await?;
-            self.next_search =
-                Instant::now() + if in_order { Duration::ZERO } else { took * PAUSE_FACTOR };
+            self.next_search = Instant::now()
+                + if in_order { Duration::ZERO } else { pause_after(took, PAUSE_FACTOR) };
             return Ok(());
         }
         let Some(checkpoint) = &mut self.checkpoint else { return Ok(()) };
@@ -298,7 +301,7 @@ impl Watermark {
             None => {}
         }
         let every = if checkpoint.open.is_empty() { REFRESH_EVERY } else { ENDS_EVERY };
-        self.next_refresh = Instant::now() + every.max(began.elapsed() * PAUSE_FACTOR);
+        self.next_refresh = Instant::now() + every.max(pause_after(began.elapsed(), PAUSE_FACTOR));
         Ok(())
     }
 
@@ -327,7 +330,7 @@ impl Watermark {
     /// multiply the delay of events that commit late.
     fn full_scan_due(&self, rows: i64) -> Duration {
         let skipping = SKIP_COST * u32::try_from(rows.max(0)).unwrap_or(u32::MAX);
-        (self.full_scan_took.min(skipping) * 10).clamp(FULL_SCAN_MIN, FULL_SCAN_MAX)
+        pause_after(self.full_scan_took.min(skipping), 10).max(FULL_SCAN_MIN)
     }
 }
 
@@ -351,7 +354,7 @@ mod tests {
         tokio::time::advance(FULL_SCAN_MIN).await;
         assert_eq!(watermark.claim(200), claim(0));
         watermark.passed(claim(0), &fanned(1, Some(9_000_000)), Duration::from_secs(60));
-        tokio::time::advance(FULL_SCAN_MAX - Duration::from_millis(1)).await;
+        tokio::time::advance(Duration::from_millis(9_999)).await;
         assert_eq!(
             watermark.claim(200),
             claim(9_000_000),

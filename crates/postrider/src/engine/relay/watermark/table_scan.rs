@@ -10,6 +10,7 @@ use tokio::time::Instant;
 
 use super::checkpoint::Checkpoint;
 use crate::Error;
+use crate::model::duration::pause_after;
 use crate::store::Store;
 
 /// Pages per statement: 16 MB, or 370,000 rows.
@@ -51,7 +52,7 @@ impl TableScan {
         let end = self.page + PAGES;
         let (found, pages) = store.scan_owed_pages((self.page, end), watermark).await?;
         self.page = if end < pages { end } else { 0 };
-        self.next = Instant::now() + began.elapsed() * PAUSE_FACTOR;
+        self.next = Instant::now() + pause_after(began.elapsed(), PAUSE_FACTOR);
         if self.page == 0 {
             self.next = self.next.max(self.began + EVERY);
         }
