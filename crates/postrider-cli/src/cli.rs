@@ -21,6 +21,7 @@ mod failure;
 mod fields;
 mod files;
 mod global;
+mod groups;
 mod held_keys;
 mod jobs;
 mod lanes;
@@ -131,6 +132,9 @@ enum Command {
     /// List, inspect, enqueue, retry and cancel jobs; declare job kinds.
     #[command(subcommand)]
     Jobs(jobs::Command),
+    /// List, inspect and close groups of jobs.
+    #[command(subcommand)]
+    Groups(groups::Command),
     /// List keys whose jobs are on hold; pause, release and limit individual keys.
     #[command(subcommand)]
     Keys(held_keys::Command),
@@ -344,6 +348,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Replay(args) => Box::pin(replay::run(args, context)).await,
         Command::Replays(command) => Box::pin(replays::run(command, context)).await,
         Command::Jobs(command) => jobs::run(command, context).await,
+        Command::Groups(command) => Box::pin(groups::run(command, context)).await,
         Command::Keys(command) => held_keys::run(command, context).await,
         Command::Queues(command) => queues::run(command, context).await,
         Command::Backpressure(command) => backpressure::run(command, context).await,

@@ -157,11 +157,17 @@ pub struct Globs(Contents);
 #[serde(transparent)]
 struct Contents {
     globs: Vec<Glob>,
-    /// The batch of the subscription that owns these globs. `Subscription` is released with only
-    /// public fields, so it cannot get another. Its settings are often replaced, but its globs are
-    /// only read, so the value is kept here. Comparisons of globs ignore it.
     #[serde(skip)]
-    batch_max: Option<i32>,
+    newer: Newer,
+}
+
+/// The newer settings of the subscription that owns some globs. `Subscription` is released with
+/// only public fields, so it cannot get more. Its settings are often replaced, but its globs are
+/// only read, so these are kept there. Comparisons of globs ignore them.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub(crate) struct Newer {
+    pub(crate) batch_max: Option<i32>,
+    pub(crate) discard_event: Option<Box<str>>,
 }
 
 impl PartialEq for Contents {
@@ -180,15 +186,15 @@ impl Globs {
                 kept.push(glob);
             }
         }
-        Self(Contents { globs: kept, batch_max: None })
+        Self(Contents { globs: kept, newer: Newer::default() })
     }
 
-    pub(crate) fn batch_max(&self) -> Option<i32> {
-        self.0.batch_max
+    pub(crate) fn newer(&self) -> &Newer {
+        &self.0.newer
     }
 
-    pub(crate) fn with_batch_max(self, batch_max: Option<i32>) -> Self {
-        Self(Contents { batch_max, ..self.0 })
+    pub(crate) fn newer_mut(&mut self) -> &mut Newer {
+        &mut self.0.newer
     }
 
     /// Parses each string as a glob.

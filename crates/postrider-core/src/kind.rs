@@ -71,6 +71,13 @@ impl<A> Kind<A> {
         self
     }
 
+    /// Records an event of this type whenever a job is discarded, with the job's arguments.
+    #[must_use]
+    pub fn discard_event(mut self, event_type: &str) -> Self {
+        self.declared = self.declared.discard_event(event_type);
+        self
+    }
+
     /// Hands the jobs to pull clients instead of handlers. Every consumer token can then pull them.
     #[must_use]
     pub fn for_pull(mut self) -> Self {

@@ -5,8 +5,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::glob::Newer;
 use crate::invalid::check_text;
-use crate::{Glob, Globs, Invalid, Lanes, OnFailure, Policy, Settings, SinkKind};
+use crate::{Glob, Globs, Invalid, Lanes, OnFailure, Policy, Settings, SinkKind, TypeName};
 
 /// The maximum length of a subscription or queue name in bytes.
 pub const NAME_BYTES_MAX: usize = 128;
@@ -77,7 +78,7 @@ fn first_version() -> i32 {
     1
 }
 
-/// A subscription with its batch as a field: the form in which it is serialized and compared.
+/// A subscription with all settings as fields: the form in which it is serialized and compared.
 #[derive(PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Subscription", expecting = "struct Subscription", deny_unknown_fields)]
 struct AllFields {
@@ -101,12 +102,15 @@ struct AllFields {
     version: i32,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     batch: Option<i32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    discard_event: Option<Box<str>>,
 }
 
 impl From<Subscription> for AllFields {
     fn from(subscription: Subscription) -> Self {
         Self {
             batch: subscription.batch_max(),
+            discard_event: subscription.discard_event_type().map(Into::into),
             name: subscription.name,
             globs: subscription.globs,
             source: subscription.source,
@@ -122,10 +126,12 @@ impl From<Subscription> for AllFields {
 }
 
 impl From<AllFields> for Subscription {
-    fn from(fields: AllFields) -> Self {
+    fn from(mut fields: AllFields) -> Self {
+        *fields.globs.newer_mut() =
+            Newer { batch_max: fields.batch, discard_event: fields.discard_event };
         Self {
             name: fields.name,
-            globs: fields.globs.with_batch_max(fields.batch),
+            globs: fields.globs,
             source: fields.source,
             tenant: fields.tenant,
             filter: fields.filter,
@@ -201,6 +207,11 @@ impl Subscription {
         if self.coalesce && self.policy.lanes.is_some_and(|lanes| lanes.in_order.is_some()) {
             return Err(Invalid::new("in_order", "cannot be combined with coalescing"));
         }
+        let is_type = |name| TypeName::parse(name).is_ok_and(|name| !name.is_reserved());
+        if !self.discard_event_type().is_none_or(is_type) {
+            let problem = "must be an event type of your own, such as `order.failed`";
+            return Err(Invalid::new("discard_event", problem));
+        }
         self.check_batch()?;
         self.policy.check()
     }
@@ -267,14 +278,28 @@ impl Subscription {
     /// ```
     #[must_use]
     pub fn batch(mut self, events: i32) -> Self {
-        self.globs = self.globs.with_batch_max(Some(events));
+        self.globs.newer_mut().batch_max = Some(events);
         self
     }
 
     /// The maximum number of events per batch, if the subscription is batched.
     #[must_use]
     pub fn batch_max(&self) -> Option<i32> {
-        self.globs.batch_max()
+        self.globs.newer().batch_max
+    }
+
+    /// Records an event of this type whenever a job is discarded, with the job's payload. Like
+    /// [`Self::batch`], the value is kept inside the field `globs`.
+    #[must_use]
+    pub fn discard_event(mut self, event_type: &str) -> Self {
+        self.globs.newer_mut().discard_event = Some(event_type.into());
+        self
+    }
+
+    /// The type of the event that a discarded job causes, if any.
+    #[must_use]
+    pub fn discard_event_type(&self) -> Option<&str> {
+        self.globs.newer().discard_event.as_deref()
     }
 
     /// Sets the policy.

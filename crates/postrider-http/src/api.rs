@@ -13,6 +13,7 @@ mod document;
 mod endpoints;
 mod erasures;
 mod events;
+mod groups;
 mod held_keys;
 mod jobs;
 mod kinds;
@@ -70,6 +71,7 @@ pub(crate) fn routes() -> (Router<Web>, OpenApi) {
         endpoints::router(),
         erasures::router(),
         events::router(),
+        groups::router(),
         jobs::router(),
         held_keys::router(),
         kinds::router(),

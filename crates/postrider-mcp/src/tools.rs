@@ -37,7 +37,7 @@ const fn tool(name: &'static str, operation: &'static str, effect: Effect) -> To
     Tool { name, operation, effect, is_idempotent: true, is_open_world: false }
 }
 
-pub(crate) static TOOLS: [Tool; 33] = [
+pub(crate) static TOOLS: [Tool; 36] = [
     tool("show_overview", "overview_overview", Reads),
     tool("list_concerns", "overview_attention", Reads),
     tool("list_alerts", "alerts_list", Reads),
@@ -45,9 +45,12 @@ pub(crate) static TOOLS: [Tool; 33] = [
     tool("show_event", "events_trail", Reads),
     tool("list_jobs", "jobs_list", Reads),
     tool("show_job", "jobs_show", Reads),
+    tool("show_job_steps", "jobs_steps", Reads),
     tool("explain_waiting_job", "jobs_waiting", Reads),
     tool("count_jobs", "jobs_counts", Reads),
     tool("group_job_errors", "jobs_errors", Reads),
+    tool("list_groups", "groups_list", Reads),
+    tool("show_group", "groups_show", Reads),
     tool("list_endpoints", "endpoints_list", Reads),
     tool("show_endpoint", "endpoints_show", Reads),
     tool("show_endpoint_health", "endpoints_health", Reads),

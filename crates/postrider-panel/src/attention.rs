@@ -75,6 +75,10 @@ fn details(concern: &Concern) -> (&'static str, String) {
         ConcernKind::UnfinishedErasure | ConcernKind::StalledAdoption => {
             ("View audit log", "/audit".to_owned())
         }
+        ConcernKind::StalledWaits if concern.details.get("groups").is_some_and(|n| *n != 0) => {
+            ("View groups", "/groups?unfinished=true".to_owned())
+        }
+        ConcernKind::StalledWaits => ("View jobs", "/jobs?state=scheduled".to_owned()),
         ConcernKind::HeldKeys => ("View held keys", "/keys".to_owned()),
         ConcernKind::DiscardedJobs => ("View errors", jobs("discarded")),
         ConcernKind::FailingJobs | ConcernKind::UnreachableSink => {

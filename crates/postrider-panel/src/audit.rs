@@ -78,7 +78,7 @@ fn target(target: &str, urls: &HashMap<i64, String>) -> Markup {
         return html! { details { summary { (display::truncate(target, 60)) } (target) } };
     }
     let path = match target.split_once('/') {
-        Some((noun @ ("job" | "event"), id)) if id.parse::<i64>().is_ok() => {
+        Some((noun @ ("job" | "event" | "group"), id)) if id.parse::<i64>().is_ok() => {
             format!("/{noun}s/{id}")
         }
         Some(("subscription", name)) if !name.contains(['/', ',']) => subscriptions::path(name),

@@ -110,11 +110,11 @@ impl BulkRequest {
 /// Renders links to the bulk actions available for a list.
 pub(super) fn action_links(params: &Params) -> Markup {
     html! {
-        div .acts { @for action in Action::ALL {
+        @for action in Action::ALL {
             @if let Some(url) = preview_url(params, action) {
                 a .button href=(url) { (action.labels().1) " all…" }
             }
-        } }
+        }
     }
 }
 

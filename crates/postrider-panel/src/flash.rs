@@ -15,6 +15,7 @@ const MESSAGES: &[(&str, &str)] = &[
     ("due-now", "The job is due now."),
     ("was-due", "Nothing was changed: the job was already due."),
     ("revived", "The job is pending again, with a full set of attempts."),
+    ("from-step", "The job is due now. The chosen step and all later ones will run again."),
     ("conflict", "Nothing was changed: the job is running or completed."),
     ("event-gone", "Nothing was changed: the payload has expired or was erased."),
     ("subscription-deleted", "Nothing was changed: the job's subscription was deleted."),

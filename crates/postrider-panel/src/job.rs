@@ -1,13 +1,18 @@
-//! The job page: attempts, errors, input, and buttons to retry or cancel.
+//! The job page: steps, attempts, errors, input, and buttons to retry or cancel.
 //!
 //! Returns 404 for an unknown job.
+
+mod steps;
 
 use axum::response::{Html, Response};
 use maud::{Markup, html};
 use postrider::Priority;
-use postrider::admin::{Cancelled, JobAttempt, JobDetail, JobView, Retried, WaitReason, Waiting};
+use postrider::admin::{
+    Cancelled, JobAttempt, JobDetail, JobSteps, JobView, Retried, WaitReason, Waiting,
+};
 use postrider::webhook::DELIVERY;
 use postrider_http::{As, Operator, Path, Problem, Viewer};
+use serde::Deserialize;
 
 use super::event::{json, payload};
 use super::frame::{Frame, Section};
@@ -33,15 +38,23 @@ pub(super) async fn page(
     PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
     let job = caller.admin().job(id).await?.ok_or_else(|| missing(id))?;
-    let job = caller.visibility().job(job);
+    let mut stored = caller.admin().job_steps(id).await?;
+    let job = caller.visibility().job_and_steps(job, &mut stored);
     let waiting = caller.admin().waiting(&[id]).await?.remove(&id);
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let urls = caller.admin().endpoint_urls(endpoint_id(&job).as_slice()).await?;
-    let body = view(&frame, &job, waiting.as_ref(), urls.values().next().map(String::as_str));
+    let url = urls.values().next().map(String::as_str);
+    let body = view(&frame, &job, &stored, waiting.as_ref(), url);
     Ok(frame.page(Section::Jobs, &format!("{}, job {id}", job.summary.subscription), &body))
 }
 
-fn view(frame: &Frame, job: &JobDetail, waiting: Option<&Waiting>, url: Option<&str>) -> Markup {
+fn view(
+    frame: &Frame,
+    job: &JobDetail,
+    stored: &JobSteps,
+    waiting: Option<&Waiting>,
+    url: Option<&str>,
+) -> Markup {
     let of = &job.summary;
     html! {
         div .top {
@@ -53,13 +66,16 @@ fn view(frame: &Frame, job: &JobDetail, waiting: Option<&Waiting>, url: Option<&
             h1 { (of.subscription) " " span .soft { "job\u{a0}" (of.id) } }
             span #state data-live { (state(of.state.as_str())) " " span .soft {
                 (when(of, frame.now)) } }
-            @if frame.may_act { (actions(frame, job)) }
+            @if frame.may_act { (actions(frame, job, waiting)) }
         }
         section #waiting data-live { @if let Some(waiting) = waiting {
             (wait(frame, job, waiting)) } }
+        section #progress data-live { (steps::progress(frame, stored)) }
+        section #steps data-live { (steps::timeline(frame, of, &stored.steps, can_retry(job))) }
         section #attempts data-live { (attempts(frame, job)) }
         div .two {
-            section { div .head { h2 { "Job" } } div .paper .pad { (about(frame, job, url)) } }
+            section { div .head { h2 { "Job" } }
+                div .paper .pad { (about(frame, job, stored, url)) } }
             section { (work(job)) }
         }
     }
@@ -92,21 +108,30 @@ fn wait(frame: &Frame, job: &JobDetail, waiting: &Waiting) -> Markup {
     } } }
 }
 
-fn actions(frame: &Frame, job: &JobDetail) -> Markup {
+/// Returns whether a retry can succeed. A job cannot run without its subscription and its event.
+fn can_retry(job: &JobDetail) -> bool {
+    let of = &job.summary;
+    !matches!(of.state, JobView::Running | JobView::Completed)
+        && !of.subscription_deleted
+        && (of.event_seq.is_none() || job.event.is_some())
+}
+
+fn actions(frame: &Frame, job: &JobDetail, waiting: Option<&Waiting>) -> Markup {
     use JobView::{Cancelled, Discarded, Pending, Retryable, Running, Scheduled};
     let action = |word: &str| format!("/jobs/{}/{word}", job.summary.id);
+    let is_suspended =
+        waiting.is_some_and(|why| matches!(why.reason, WaitReason::Sleep | WaitReason::Event));
     let (retry, cancel) = match job.summary.state {
         Discarded | Cancelled => (Some("Retry"), false),
+        // A sleep or wait keeps its deadline, so running the job now would achieve nothing.
+        Scheduled if is_suspended => (None, true),
         Retryable | Scheduled => (Some("Run now"), true),
         Pending | Running => (None, true),
         JobView::Completed => (None, false),
     };
-    // A job cannot run without its subscription and its event.
-    let of = &job.summary;
-    let can_run = !of.subscription_deleted && (of.event_seq.is_none() || job.event.is_some());
     html! {
         div .acts {
-            @if let Some(text) = retry.filter(|_| can_run) {
+            @if let Some(text) = retry.filter(|_| can_retry(job)) {
                 (button(&frame.csrf, &action("retry"), text, ButtonStyle::Primary, ""))
             }
             @if cancel {
@@ -147,7 +172,7 @@ fn took(attempt: &JobAttempt) -> String {
     ms.map(display::span).unwrap_or_default()
 }
 
-fn about(frame: &Frame, job: &JobDetail, url: Option<&str>) -> Markup {
+fn about(frame: &Frame, job: &JobDetail, stored: &JobSteps, url: Option<&str>) -> Markup {
     let of = &job.summary;
     let priorities = [Priority::High, Priority::Normal, Priority::Low, Priority::Bulk];
     let priority = priorities.into_iter().find(|priority| priority.number() == of.priority);
@@ -168,6 +193,7 @@ fn about(frame: &Frame, job: &JobDetail, url: Option<&str>) -> Markup {
         ("Queue", html! { a href=(address("/jobs", &[("queue", &of.queue)])) { (of.queue) } }),
         ("Key", html! { (job.key.as_deref().filter(|_| url.is_none()).unwrap_or_default()) }),
         ("Tenant", html! { (of.tenant) }),
+        ("Group", steps::groups(stored)),
         ("Origin", html! { (of.origin) }),
         ("Priority", html! { @if let Some(priority) = priority { (priority.as_str()) } }),
         ("Created", time_or_none(Some(of.created_at), frame.now)),
@@ -217,8 +243,23 @@ fn work(job: &JobDetail) -> Markup {
     }
 }
 
-pub(super) async fn retry(caller: As<Operator>, Path(id): Path<i64>) -> Result<Response, Problem> {
-    let word = match caller.admin().retry_job(id).await? {
+/// The step to retry from, if any. It is in the address, because a form alters some characters.
+#[derive(Debug, Deserialize)]
+pub(super) struct RetryParams {
+    step: Option<String>,
+}
+
+pub(super) async fn retry(
+    caller: As<Operator>,
+    Path(id): Path<i64>,
+    PageQuery(RetryParams { step }): PageQuery<RetryParams>,
+) -> Result<Response, Problem> {
+    let retried = match &step {
+        Some(step) => caller.admin().retry_job_from(id, step).await?,
+        None => caller.admin().retry_job(id).await?,
+    };
+    let word = match retried {
+        Retried::DueNow | Retried::WasDue | Retried::Revived if step.is_some() => "from-step",
         Retried::DueNow => "due-now",
         Retried::WasDue => "was-due",
         Retried::Revived => "revived",

@@ -162,7 +162,10 @@ fn view(frame: &Frame, params: &Params, data: &PageData) -> Markup {
     html! {
         div .top {
             h1 { "Jobs" }
-            @if frame.may_act && !data.found.items.is_empty() { (bulk::action_links(params)) }
+            div .acts {
+                @if frame.may_act && !data.found.items.is_empty() { (bulk::action_links(params)) }
+                a .button href="/groups" { "Groups" }
+            }
         }
         ul #states .tabs data-live {
             (tab("", "All"))

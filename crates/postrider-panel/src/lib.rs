@@ -22,6 +22,7 @@ mod flash;
 mod form;
 mod frame;
 mod glossary;
+mod groups;
 mod held_keys;
 mod job;
 mod jobs;
@@ -63,6 +64,8 @@ fn router() -> Router<Web> {
         .route("/events/{event}/endpoints", get(event::page))
         .route("/events/{event}/requeue", post(event::requeue))
         .route("/events/{event}/skip", post(event::skip))
+        .route("/groups", get(groups::page))
+        .route("/groups/{id}", get(groups::one))
         .route("/jobs", get(jobs::page))
         .route("/jobs/all", get(bulk::preview).post(bulk::act))
         .route("/jobs/selected", post(jobs::selection::act))

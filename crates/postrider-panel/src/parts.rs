@@ -100,7 +100,8 @@ pub(super) fn prose(text: &str) -> Markup {
 pub(super) fn state(word: &str) -> Markup {
     let tone = match word {
         "completed" | "alive" | "active" | "enabled" | "healthy" | "delivered" => "state good",
-        "running" => "state run",
+        "received" | "slept" => "state good",
+        "running" | "sleeping" | "waiting" | "open" | "closed" => "state run",
         "retryable" | "failing" | "owed" | "paused" | "retry" | "blocked" | "parked" => {
             "state busy"
         }

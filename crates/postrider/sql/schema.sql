@@ -127,6 +127,7 @@ CREATE TABLE subscription (
   lanes_change_up_to bigint,
   custom_sink text,
   batch_max integer,
+  discard_event text COLLATE "C",
   CONSTRAINT subscription_pkey PRIMARY KEY (id),
   CONSTRAINT a_kind_filters_nothing CHECK (source <> 'enqueue'::text OR filter IS NULL AND tenant IS NULL AND NOT coalesces),
   CONSTRAINT a_rate_is_whole CHECK ((lane_rate_jobs IS NULL) = (lane_rate_per_ms IS NULL) AND (lane_rate_jobs IS NULL OR lane_by IS NOT NULL) AND lane_rate_jobs >= 1 AND lane_rate_jobs <= 1000000 AND lane_rate_per_ms >= 1 AND lane_rate_per_ms <= 86400000),
@@ -134,6 +135,7 @@ CREATE TABLE subscription (
   CONSTRAINT batch_is_bounded CHECK (batch_max >= 2 AND batch_max <= 1000),
   CONSTRAINT batches_are_of_events_without_limits CHECK (batch_max IS NULL OR source = 'events'::text AND lane_rate_jobs IS NULL AND (lane_by IS NULL OR lane_on_failure IS NOT NULL)),
   CONSTRAINT custom_sink_is_well_formed CHECK (custom_sink ~ '^[a-z][a-z0-9_-]{0,39}$'::text),
+  CONSTRAINT discard_event_is_a_type CHECK (discard_event ~ '^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$'::text AND discard_event !~ '^postrider(\.|$)'::text AND octet_length(discard_event) <= 255),
   CONSTRAINT filter_error_has_a_time CHECK ((filter_error IS NULL) = (filter_error_at IS NULL)),
   CONSTRAINT globs_are_few CHECK ( CASE source WHEN 'enqueue'::text THEN cardinality(globs) = 0 AND cardinality(declared_globs) = 0 ELSE cardinality(globs) >= 1 AND cardinality(globs) <= 1000 AND cardinality(declared_globs) >= 1 AND cardinality(declared_globs) <= 100 END),
   CONSTRAINT lane_by_is_known CHECK (lane_by = ANY (ARRAY['key'::text, 'tenant'::text, 'subscription'::text])),
@@ -862,3 +864,86 @@ CREATE TABLE replay_job (
   CONSTRAINT a_replay_sends_an_event_once PRIMARY KEY (event_seq, replay_id)
 );
 CREATE INDEX replay_job_of_replay ON replay_job (replay_id);
+
+CREATE TABLE job_step (
+  job_id bigint NOT NULL,
+  started_at timestamptz NOT NULL,
+  finished_at timestamptz,
+  check_at timestamptz NOT NULL,
+  due_at timestamptz,
+  since timestamptz,
+  subject_hash bigint,
+  event_seq bigint,
+  bytes integer NOT NULL DEFAULT 0,
+  name text COLLATE "C" NOT NULL,
+  tenant text NOT NULL,
+  type text COLLATE "C",
+  subject text,
+  output jsonb,
+  CONSTRAINT a_step_is_stored_once PRIMARY KEY (job_id, name),
+  CONSTRAINT only_a_wait_is_unfinished CHECK (finished_at IS NOT NULL OR due_at IS NOT NULL)
+);
+CREATE INDEX job_step_to_check ON job_step (check_at) WHERE check_at IS NOT NULL;
+CREATE INDEX job_step_waiting ON job_step (subject_hash, job_id) WHERE subject_hash IS NOT NULL AND finished_at IS NULL;
+
+CREATE TABLE awaited_type (
+  type text COLLATE "C" NOT NULL,
+  kept_until timestamptz NOT NULL,
+  unread_seq bigint DEFAULT '9223372036854775807'::bigint,
+  CONSTRAINT awaited_type_pkey PRIMARY KEY (type)
+);
+
+CREATE TABLE listed_event (
+  subject_hash bigint NOT NULL,
+  occurred_at timestamptz NOT NULL,
+  seq bigint NOT NULL,
+  CONSTRAINT listed_event_pkey PRIMARY KEY (subject_hash, occurred_at, seq)
+);
+CREATE INDEX listed_event_age ON listed_event (occurred_at) WHERE seq > 0;
+
+CREATE TABLE wait_feed (
+  id bigint NOT NULL GENERATED ALWAYS AS IDENTITY,
+  created_at timestamptz NOT NULL DEFAULT now(),
+  first_at timestamptz NOT NULL,
+  last_at timestamptz NOT NULL,
+  seqs bigint[] NOT NULL,
+  CONSTRAINT wait_feed_pkey PRIMARY KEY (id)
+) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=5000, toast_tuple_target=8160);
+CREATE INDEX wait_feed_age ON wait_feed (first_at);
+
+CREATE TABLE wait_call (
+  id bigint NOT NULL GENERATED ALWAYS AS IDENTITY,
+  created_at timestamptz NOT NULL DEFAULT now(),
+  due_at timestamptz NOT NULL DEFAULT now(),
+  subject_hash bigint NOT NULL,
+  first_job_id bigint NOT NULL DEFAULT 0,
+  last_job_id bigint NOT NULL DEFAULT '9223372036854775807'::bigint,
+  CONSTRAINT wait_call_pkey PRIMARY KEY (due_at, id)
+) WITH (autovacuum_vacuum_scale_factor=0.0, autovacuum_vacuum_threshold=5000);
+
+CREATE TABLE job_group (
+  id bigint NOT NULL GENERATED ALWAYS AS IDENTITY,
+  created_at timestamptz NOT NULL DEFAULT clock_timestamp(),
+  closed_at timestamptz,
+  finished_at timestamptz,
+  awaited_job_id bigint,
+  tenant text NOT NULL,
+  name text NOT NULL,
+  type text COLLATE "C",
+  counts jsonb,
+  CONSTRAINT job_group_pkey PRIMARY KEY (id),
+  CONSTRAINT a_group_name_is_unique UNIQUE (tenant, name),
+  CONSTRAINT a_closed_group_has_a_type CHECK ((closed_at IS NULL) = (type IS NULL))
+);
+CREATE INDEX job_group_unfinished ON job_group (id) WHERE finished_at IS NULL;
+CREATE INDEX job_group_closed ON job_group (id) WHERE finished_at IS NULL AND closed_at IS NOT NULL;
+CREATE INDEX job_group_finished ON job_group (finished_at) WHERE finished_at IS NOT NULL;
+
+CREATE TABLE group_member (
+  group_id bigint NOT NULL,
+  job_id bigint NOT NULL,
+  ended_as job_state,
+  was_found boolean NOT NULL,
+  CONSTRAINT a_job_joins_a_group_once PRIMARY KEY (group_id, job_id)
+);
+CREATE INDEX group_member_of_job ON group_member (job_id) WHERE job_id > 0;

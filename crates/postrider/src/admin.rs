@@ -38,6 +38,7 @@ mod endpoint_health;
 mod endpoints;
 mod erasure;
 mod events;
+mod groups;
 mod held_keys;
 mod jobs;
 mod kinds;
@@ -112,6 +113,7 @@ pub use crate::model::event::{
     EventDetail, EventFilter, EventJob, EventPage, EventRef, EventSearch, EventState, EventSummary,
     FanoutFailure, Requeued, Skipped,
 };
+pub use crate::model::group::{GroupFilter, GroupName};
 pub use crate::model::job::{
     Cancelled, JobAttempt, JobDetail, JobFilter, JobSummary, JobView, Retried,
 };
@@ -125,6 +127,7 @@ pub use crate::model::request_key::RequestKey;
 #[doc(hidden)]
 pub use crate::model::retention::format_bytes;
 pub use crate::model::retention::{Retention, RetentionRule, RetentionSet};
+pub use crate::model::step::{JobStep, JobSteps, StepState};
 pub use crate::model::subscription::{Lag, SubscriptionInfo};
 pub use crate::model::trail::{
     EventOutcome, EventTrail, Explanation, NoJobReason, Recipient, TrailJob,
@@ -132,6 +135,7 @@ pub use crate::model::trail::{
 pub use crate::model::waiting::{WaitReason, Waiting};
 pub use crate::model::watch::{Include, Watch, WatchInfo, WatchReport, WatchState};
 use crate::store::Store;
+pub use crate::store::job_group::rows::{GroupDetail, GroupSummary};
 use crate::{Database, Error, MasterKeys, Schema, migrate};
 
 /// A handle for administration. Cheap to clone; it shares one small pool of connections.

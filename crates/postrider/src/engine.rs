@@ -27,7 +27,7 @@ pub use consume::pull::{
     NewPullWorker, PULL_MAX, PullRequest, PullWorker, Pulled, PulledJob, Receipt, ReceiptStatus,
     Refusal, WORKER_JOBS_MAX,
 };
-pub use consume::{Batch, Delivery, Job};
+pub use consume::{Batch, Delivery, Job, Steps};
 pub use lifecycle::Handle;
 pub use observer::Observer;
 pub use pipe::Pipe;

@@ -48,20 +48,22 @@ pub use postrider_core::{
     TraceContext, TypeName, TypeSchema, Unique, Uuid, input, text,
 };
 pub use record::{
-    Enqueued, JobArguments, JobLease, JobRequest, Recorder, Transaction, TransactionError,
-    TypedEvent,
+    Cancellation, Enqueued, GroupState, GroupStatus, JobArguments, JobLease, JobRef, JobRequest,
+    JobStatus, Recorder, Transaction, TransactionError, TypedEvent,
 };
 pub use schema::{DEFAULT_SCHEMA, Schema};
 
 #[cfg(feature = "engine")]
 pub use connect::Database;
 #[cfg(feature = "engine")]
-pub use engine::{ATTEMPT_BUCKETS_MS, Counts, Job, Observer, Pipe};
+pub use engine::{ATTEMPT_BUCKETS_MS, Counts, Job, Observer, Pipe, Steps};
 #[cfg(feature = "engine")]
 pub use engine::{Batch, Delivery, Engine, EngineBuilder, Handle, Health, Part, Trouble};
 #[cfg(feature = "engine")]
 pub use master_keys::MasterKeys;
 #[cfg(feature = "engine")]
 pub use model::awaited::{Awaited, JobEnd};
+#[cfg(feature = "engine")]
+pub use model::wait::Wait;
 #[cfg(feature = "engine")]
 pub use periodic::{CatchUp, Periodic};

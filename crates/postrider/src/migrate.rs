@@ -133,6 +133,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
         ],
         ..migration!(49, "batch_triggers", "0049_batch_triggers")
     },
+    migration!(50, "steps", "0050_steps"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released
@@ -156,7 +157,7 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/enqueue_many.sql"),
     include_str!("../sql/functions/settle.sql"),
     include_str!("../sql/functions/filter.sql"),
-    include_str!("../sql/functions/endpoints.sql"),
+    include_str!("../sql/functions/notice.sql"),
     include_str!("../sql/functions/wake.sql"),
     include_str!("../sql/functions/relay.sql"),
     include_str!("../sql/functions/lanes.sql"),
@@ -168,7 +169,12 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/maintenance.sql"),
     include_str!("../sql/functions/retention_rules.sql"),
     include_str!("../sql/functions/retention.sql"),
+    include_str!("../sql/functions/steps.sql"),
+    include_str!("../sql/functions/waits.sql"),
+    include_str!("../sql/functions/groups.sql"),
+    include_str!("../sql/functions/job_control.sql"),
     include_str!("../sql/functions/erase_rows.sql"),
+    include_str!("../sql/functions/erase_steps.sql"),
     include_str!("../sql/functions/erase.sql"),
     include_str!("../sql/functions/erase_mentions.sql"),
     include_str!("../sql/functions/capture.sql"),
@@ -197,11 +203,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 32;
+const FUNCTIONS_REVISION: i32 = 33;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xfe6e_a141_dc96_3541;
+const FUNCTIONS_HASH: u64 = 0x0e23_7b28_913d_6260;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -8,6 +8,8 @@
 //! drivers pass the same text parameters, so they write the same rows.
 
 mod enqueue;
+mod groups;
+mod job_control;
 mod job_request;
 mod transaction;
 
@@ -31,6 +33,8 @@ use serde_json::value::RawValue;
 #[cfg(feature = "engine")]
 pub(crate) use self::tokio_postgres::call_on;
 pub use enqueue::{Enqueued, JobArguments};
+pub use groups::{GroupState, GroupStatus};
+pub use job_control::{Cancellation, JobRef, JobStatus};
 pub use job_request::JobRequest;
 pub use transaction::{Transaction, TransactionError};
 
@@ -101,6 +105,12 @@ pub struct Recorder {
     complete_many: String,
     enqueue: String,
     enqueue_many: String,
+    #[cfg(feature = "engine")]
+    save_step: String,
+    job_status: String,
+    cancel_job: String,
+    close_group: String,
+    group_status: String,
 }
 
 impl Default for Recorder {
@@ -122,6 +132,12 @@ impl Recorder {
             complete_many: schema.render(include_str!("../sql/calls/complete_many.sql")),
             enqueue: schema.render(include_str!("../sql/calls/enqueue.sql")),
             enqueue_many: schema.render(include_str!("../sql/calls/enqueue_many.sql")),
+            #[cfg(feature = "engine")]
+            save_step: schema.render(include_str!("../sql/calls/save_step.sql")),
+            job_status: schema.render(include_str!("../sql/calls/job_status.sql")),
+            cancel_job: schema.render(include_str!("../sql/calls/cancel_job.sql")),
+            close_group: schema.render(include_str!("../sql/calls/close_group.sql")),
+            group_status: schema.render(include_str!("../sql/calls/group_status.sql")),
         }
     }
 
@@ -245,6 +261,30 @@ impl Recorder {
         transaction.call(&self.complete_many, &[Some(&ids), Some(&token)]).await?;
         Ok(())
     }
+
+    /// Stores a step's result in the transaction of its work.
+    #[cfg(feature = "engine")]
+    pub(crate) async fn save_step<T: Transaction>(
+        &self,
+        transaction: &mut T,
+        lease: JobLease,
+        name: &str,
+        result: &RawValue,
+        took: std::time::Duration,
+    ) -> Result<(), Error> {
+        let (job_id, token) = (lease.job_id.to_string(), lease.token.to_string());
+        let took = enqueue::interval(took);
+        let params = [&job_id, &token, name, result.get(), &took].map(Some);
+        transaction.call(&self.save_step, &params).await?;
+        Ok(())
+    }
+}
+
+/// Reads the JSON that a SQL function returned.
+fn from_json<T: serde::de::DeserializeOwned>(text: Option<&str>) -> Result<T, Error> {
+    serde_json::from_str(text.unwrap_or("null")).map_err(|error| {
+        Error::new(ErrorKind::Bug, "a SQL function returned unexpected JSON").with_source(error)
+    })
 }
 
 /// The optional parts of an event, as text parameters for the SQL functions.

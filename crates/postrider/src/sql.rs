@@ -114,6 +114,7 @@ statements! {
     alert_page: ["alert/alert_page"] (BOOL, INT8, INT8);
     alert_pinned: ["alert/alert_pinned"] (INT8);
     alert_stalled: ["subscription/subscription_handled", "alert/alert_stalled"] (INT8, INT8);
+    alert_waits: ["alert/alert_waits"] (BOOL, INT8);
     alert_enqueue: ["alert/alert_enqueue"] (TEXT, INT8, INT8, TEXT, TEXT);
 
     applied_list: ["applied/applied_list"] (TEXT);
@@ -336,6 +337,23 @@ statements! {
     record_key_forget: ["maintenance/record_key_forget"] (INT8, INT8);
     routing_history_trim: ["maintenance/routing_history_trim"] (INT8, INT8);
     unique_key_forget: ["maintenance/unique_key_forget"] (INT8, INT8);
+    step_forget: ["maintenance/step_forget"] (INT8, INT8);
+    listed_event_forget: ["maintenance/listed_event_forget"] (INT8, INT8);
+    group_forget: ["maintenance/group_forget"] (INT8, INT8);
+
+    group_close: ["job_group/group_close"] (TEXT, TEXT, TEXT);
+    group_find: ["job_group/group_find"] (TEXT, TEXT);
+    group_list: ["job_group/group_list"] (INT8, TEXT, TEXT, INT8, BOOL, INT8, INT8, INT4);
+    groups_of_job: ["job_group/groups_of_job"] (INT8, INT8);
+    groups_finish: ["job_group/groups_finish"] (INT8);
+
+    step_list: ["job_step/step_list"] (INT8, INT8);
+    step_load: ["job_step/step_load"] (INT8, INT8);
+    step_progress: ["job_step/step_progress"] (INT8, INT8, JSONB);
+    step_save: ["job_step/step_save"] (INT8, INT8, TEXT, JSONB, INT8);
+    steps_reset: ["job_step/steps_reset"] (INT8, TEXT);
+    wait_begin: ["job_step/wait_begin"] (INT8, INT8, TEXT, INT8, TEXT, TEXT, TIMESTAMPTZ, INT8);
+    waits_wake: ["job_step/waits_wake"] (INT8);
 
     watermark_save: ["owed/watermark_save"] (UUID, INT8_ARRAY);
     watermark_load: ["owed/watermark_checkpoint", "owed/watermark_load"] ();
@@ -435,7 +453,7 @@ statements! {
     subscription_idle: ["subscription/subscription_idle"] (TEXT_ARRAY, BOOL, INT8);
     subscription_insert: ["subscription/subscription_insert"]
         (TEXT, TEXT_ARRAY, TEXT, TEXT, TEXT, BOOL, TEXT, INT4, JSONB, INT8, INT2, INT4, TEXT, INT4,
-         TEXT, INT4, INT8, JSONB, TEXT, INT4);
+         TEXT, INT4, INT8, JSONB, TEXT, INT4, TEXT);
     subscription_lag: ["subscription/subscription_lag"] (INT8, INT8, INT4_ARRAY);
     subscription_lanes_left: ["subscription/subscription_lanes_left"] (INT4, INT8, INT8);
     subscription_list: ["subscription/subscription_list"] ();
@@ -443,7 +461,7 @@ statements! {
     subscription_reseal: ["subscription/subscription_reseal"] (INT4, JSONB, JSONB);
     subscription_update: ["subscription/subscription_update"]
         (INT4, TEXT_ARRAY, TEXT, TEXT, TEXT, BOOL, TEXT, INT4, JSONB, INT8, INT2, INT4, TEXT, INT4,
-         TEXT, INT4, INT8, JSONB, TEXT, INT4);
+         TEXT, INT4, INT8, JSONB, TEXT, INT4, TEXT);
 
     trail_endpoints: ["trail/trail_endpoints"] (INT8, TIMESTAMPTZ, TIMESTAMPTZ, INT8, INT8);
     trail_jobs: ["trail/trail_jobs"] (INT8_ARRAY, INT8);

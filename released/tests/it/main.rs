@@ -27,3 +27,4 @@ mod restored_portal;
 mod retention;
 mod rollback;
 mod users;
+mod waits;

@@ -6,11 +6,12 @@ mod bulk;
 mod enqueue;
 mod kinds;
 mod list;
+mod steps;
 
 use std::process::ExitCode;
 
 use postrider::JobState;
-use postrider::admin::{Cancelled, JobDetail, JobSummary, Retried, Waiting};
+use postrider::admin::{Cancelled, JobDetail, JobSteps, JobSummary, Retried, Waiting};
 use serde::Serialize;
 
 use super::context::Context;
@@ -24,8 +25,12 @@ const RETRY_HELP: &str = "\
 A job that is waiting for its next attempt runs now. A discarded or cancelled
 job becomes pending again, with the same id and a full set of attempts.
 
+Finished steps are not repeated, and a sleep or wait keeps its deadline, unless
+--from-step forgets them. `postrider jobs show` lists a job's steps.
+
 Examples:
   postrider jobs retry 4711
+  postrider jobs retry 4711 --from-step ship
   postrider jobs bulk retry --id 4711,4712";
 
 const CANCEL_HELP: &str = "\
@@ -47,12 +52,12 @@ pub(super) enum Command {
     /// Count the jobs in each state.
     #[command(after_help = list::COUNTS_HELP)]
     Counts(list::CountArgs),
-    /// Show one job with every attempt.
+    /// Show one job with its steps and attempts.
     #[command(after_help = SHOW_HELP)]
     Show(JobArgs),
     /// Run a waiting job now, or retry a discarded or cancelled job.
     #[command(after_help = RETRY_HELP)]
-    Retry(JobArgs),
+    Retry(RetryArgs),
     /// Cancel a job.
     #[command(after_help = CANCEL_HELP)]
     Cancel(JobArgs),
@@ -76,6 +81,26 @@ pub(super) struct JobArgs {
     id: i64,
 }
 
+/// Arguments of `jobs retry`.
+#[derive(Debug, clap::Args)]
+pub(super) struct RetryArgs {
+    #[command(flatten)]
+    job: JobArgs,
+    /// Forget this step and all later ones, so that their work is done again.
+    #[arg(long, value_name = "NAME")]
+    from_step: Option<String>,
+}
+
+/// Everything that `jobs show` prints.
+#[derive(Serialize)]
+struct Shown {
+    #[serde(flatten)]
+    detail: JobDetail,
+    waiting: Option<Waiting>,
+    #[serde(flatten)]
+    stored: JobSteps,
+}
+
 /// A job with what it is waiting for, if it is pending.
 #[derive(Serialize)]
 pub(super) struct WithWait<T> {
@@ -90,7 +115,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
         Command::Errors(args) => list::errors(args, context).await,
         Command::Counts(args) => list::counts(args, context).await,
         Command::Show(JobArgs { id }) => show(id, context).await,
-        Command::Retry(JobArgs { id }) => retry(id, context).await,
+        Command::Retry(args) => retry(args.job.id, args.from_step.as_deref(), context).await,
         Command::Cancel(JobArgs { id }) => cancel(id, context).await,
         Command::Bulk(command) => bulk::run(command, context).await,
         Command::Enqueue(args) => enqueue::run(args, context).await,
@@ -109,15 +134,15 @@ fn tries(job: &JobSummary) -> String {
 
 async fn show(id: i64, context: &Context) -> Result<ExitCode, Failure> {
     let admin = context.admin().await?;
-    let job = admin.job(id).await?.ok_or_else(|| not_found(id))?;
-    let shown = WithWait { job, waiting: admin.waiting(&[id]).await?.remove(&id) };
-    context
-        .output
-        .print(&shown, |shown| render(&shown.job, shown.waiting.as_ref(), context.output))?;
+    let detail = admin.job(id).await?.ok_or_else(|| not_found(id))?;
+    let waiting = admin.waiting(&[id]).await?.remove(&id);
+    let stored = admin.job_steps(id).await?;
+    let shown = Shown { detail, waiting, stored };
+    context.output.print(&shown, |shown| render(shown, context.output))?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn render(detail: &JobDetail, waiting: Option<&Waiting>, output: Output) -> String {
+fn render(Shown { detail, waiting, stored }: &Shown, output: Output) -> String {
     let job = &detail.summary;
     let deleted = if job.subscription_deleted { " (deleted)" } else { "" };
     let event = match (job.event_seq, &job.event_type) {
@@ -132,7 +157,8 @@ fn render(detail: &JobDetail, waiting: Option<&Waiting>, output: Output) -> Stri
     let mut text = output.fields(&[
         ("job", job.id.to_string()),
         ("state", output.word(job.state.as_str())),
-        ("waiting", waiting.map(ToString::to_string).unwrap_or_default()),
+        ("waiting", waiting.as_ref().map(|why| safe(&why.sentence)).unwrap_or_default()),
+        ("progress", safe(stored.progress.as_deref().map_or("", serde_json::value::RawValue::get))),
         ("subscription", format!("{}{deleted}", job.subscription)),
         ("queue", job.queue.clone()),
         ("origin", job.origin.clone()),
@@ -143,6 +169,7 @@ fn render(detail: &JobDetail, waiting: Option<&Waiting>, output: Output) -> Stri
             safe(detail.arguments.as_deref().map_or("", serde_json::value::RawValue::get)),
         ),
         ("key", safe(detail.key.as_deref().unwrap_or_default())),
+        ("groups", Vec::from_iter(stored.groups.iter().map(|group| safe(&group.name))).join(", ")),
         ("tick", time_or_none(detail.tick_at)),
         ("tries", tries(job)),
         ("created", time(job.created_at)),
@@ -153,6 +180,10 @@ fn render(detail: &JobDetail, waiting: Option<&Waiting>, output: Output) -> Stri
         ("output", safe(detail.output.as_deref().map_or("", serde_json::value::RawValue::get))),
         ("error", safe(job.unresolved_error().unwrap_or_default())),
     ]);
+    if !stored.steps.is_empty() {
+        text.push('\n');
+        text.push_str(&steps::render(&stored.steps, output));
+    }
     if detail.attempts.is_empty() {
         return text;
     }
@@ -175,15 +206,22 @@ fn render(detail: &JobDetail, waiting: Option<&Waiting>, output: Output) -> Stri
     text
 }
 
-async fn retry(id: i64, context: &Context) -> Result<ExitCode, Failure> {
-    let result = context.admin().await?.retry_job(id).await?;
+async fn retry(id: i64, step: Option<&str>, context: &Context) -> Result<ExitCode, Failure> {
+    let admin = context.admin().await?;
+    let result = match step {
+        Some(step) => admin.retry_job_from(id, step).await?,
+        None => admin.retry_job(id).await?,
+    };
+    let from = step.map(|step| format!(", and runs from step {}", safe(step))).unwrap_or_default();
     print_outcome(
         context,
         &result,
         match result {
-            Retried::DueNow => Ok(format!("job {id} is due now")),
-            Retried::WasDue => Ok(format!("job {id} is already due and waiting for a worker")),
-            Retried::Revived => Ok(format!("job {id} is pending again")),
+            Retried::DueNow => Ok(format!("job {id} is due now{from}")),
+            Retried::WasDue => {
+                Ok(format!("job {id} is already due and waiting for a worker{from}"))
+            }
+            Retried::Revived => Ok(format!("job {id} is pending again{from}")),
             Retried::Conflict(JobState::Running) => {
                 Err(Failure::operation(format!("job {id} is running")))
             }

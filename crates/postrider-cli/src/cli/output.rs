@@ -35,7 +35,7 @@ impl Tone {
     /// Returns the tone for a state or verdict.
     pub(super) fn of_word(word: &str) -> Self {
         match word {
-            "completed" | "fanned_out" | "ok" | "active" => Self::Good,
+            "completed" | "fanned_out" | "ok" | "active" | "received" | "slept" => Self::Good,
             "running" | "retryable" | "failing" | "owed" | "warning" | "retry" | "paused"
             | "retrying" | "in progress" => Self::Busy,
             "unhandled" | "unreachable" | "blocked" | "discarded" | "poisoned" | "problem"

@@ -262,6 +262,9 @@ fn notes(info: &SubscriptionInfo) -> Vec<String> {
     if let Some(events) = info.declared.batch_max() {
         notes.push(format!("{name}: batches of up to {events} events"));
     }
+    if let Some(event_type) = info.declared.discard_event_type() {
+        notes.push(format!("{name}: records {event_type} when a job is discarded"));
+    }
     notes.extend(declared_lanes(info));
     if !info.left_out.is_empty() {
         let types = name_list(&info.left_out);

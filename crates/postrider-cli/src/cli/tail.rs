@@ -158,6 +158,7 @@ fn handle_jobs(
         );
     }
     let kind = Kind::named(name).map_err(Failure::usage)?;
+    let kind = declared.discard_event_type().into_iter().fold(kind, Kind::discard_event);
     Ok(builder.handle(kind.policy(declared.policy).version(declared.version), move |job| {
         let (script, printer) = (script.clone(), Arc::clone(&printer));
         async move {

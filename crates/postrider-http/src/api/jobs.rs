@@ -6,8 +6,8 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use postrider::admin::{
-    Cancelled, ErrorGroups, JobDetail, JobFilter, JobSearch, JobSummary, Page, Retried, StateCount,
-    Waiting,
+    Cancelled, ErrorGroups, JobDetail, JobFilter, JobSearch, JobSteps, JobSummary, Page, Retried,
+    StateCount, Waiting,
 };
 use postrider::fields::Given;
 use postrider::{Awaited, Enqueued, JobRequest, JobState};
@@ -18,7 +18,7 @@ use utoipa_axum::routes;
 
 use super::schemas::NewJobBody;
 use super::wait;
-use crate::{As, IdempotentBody, Operator, Path, Problem, Producer, Query, Viewer, Web};
+use crate::{As, Body, IdempotentBody, Operator, Path, Problem, Producer, Query, Viewer, Web};
 
 pub(super) fn router() -> OpenApiRouter<Web> {
     OpenApiRouter::new()
@@ -29,6 +29,8 @@ pub(super) fn router() -> OpenApiRouter<Web> {
         .routes(routes!(show))
         .routes(routes!(waiting))
         .routes(routes!(retry))
+        .routes(routes!(retry_from_step))
+        .routes(routes!(steps))
         .routes(routes!(cancel))
 }
 
@@ -225,15 +227,56 @@ async fn waiting(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Waiting
     (status = 200, description = "The job.", body = JobDetail),
 ))]
 async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobDetail>, Problem> {
+    Ok(Json(redacted(&caller, id).await?.0))
+}
+
+/// Show a job's steps, sleeps and waits, with its progress and its groups
+#[utoipa::path(get, path = "/jobs/{id}/steps", tag = "jobs", params(("id" = i64, Path)),
+    responses((status = 200, description = "The job's steps.", body = JobSteps)))]
+async fn steps(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobSteps>, Problem> {
+    Ok(Json(redacted(&caller, id).await?.1))
+}
+
+/// Loads a job and its steps, since each decides what may be shown of the other.
+async fn redacted(caller: &As<Viewer>, id: i64) -> Result<(JobDetail, JobSteps), Problem> {
     let job = caller.admin().job(id).await?.ok_or_else(|| missing(id))?;
-    Ok(Json(caller.visibility().job(job)))
+    let mut stored = caller.admin().job_steps(id).await?;
+    Ok((caller.visibility().job_and_steps(job, &mut stored), stored))
 }
 
 /// Run a waiting job now, or retry a discarded or cancelled job
+///
+/// Finished steps are not repeated, and a sleep or wait keeps its deadline.
 #[utoipa::path(post, path = "/jobs/{id}/retry", tag = "jobs", params(("id" = i64, Path)),
     responses((status = 200, description = "The job is due now.", body = Retried)))]
 async fn retry(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Retried>, Problem> {
-    let retried = caller.admin().retry_job(id).await?;
+    retry_response(id, caller.admin().retry_job(id).await?)
+}
+
+/// Where a job starts again.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct FromStep {
+    /// The name of the first step to run again.
+    step: String,
+}
+
+/// Retry a job from one of its steps
+///
+/// Forgets that step and all later ones, so that their work is done again. Returns 404 and changes
+/// nothing if the job has no such step.
+#[utoipa::path(post, path = "/jobs/{id}/retry-from-step", tag = "jobs", request_body = FromStep,
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The job is due now.", body = Retried)))]
+async fn retry_from_step(
+    caller: As<Operator>,
+    Path(id): Path<i64>,
+    Body(from): Body<FromStep>,
+) -> Result<Json<Retried>, Problem> {
+    retry_response(id, caller.admin().retry_job_from(id, &from.step).await?)
+}
+
+fn retry_response(id: i64, retried: Retried) -> Result<Json<Retried>, Problem> {
     let why = match retried {
         Retried::NotFound => return Err(missing(id)),
         Retried::Conflict(state) => format!("job {id} is {}", state.as_str()),

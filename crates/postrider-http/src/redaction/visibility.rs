@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use postrider::admin::{
     Admin, Concern, ErrorGroup, EventDetail, EventSummary, EventTrail, HeldKey, JobDetail,
-    JobSummary, PeriodicInfo, Role, SubscriptionInfo,
+    JobSteps, JobSummary, PeriodicInfo, Role, StepState, SubscriptionInfo,
 };
 use postrider::webhook::{DELIVERY, Delivered};
 
@@ -78,8 +78,14 @@ impl Visibility {
         }
     }
 
-    /// Redacts a job.
-    pub fn job(&self, mut job: JobDetail) -> JobDetail {
+    /// Redacts a job that cannot have steps, such as a webhook delivery.
+    pub fn job(&self, job: JobDetail) -> JobDetail {
+        self.job_and_steps(job, &mut JobSteps::default())
+    }
+
+    /// Redacts a job and its steps. The events that it has waited for count as its input, its
+    /// progress as its output, and the results of steps as both.
+    pub fn job_and_steps(&self, mut job: JobDetail, steps: &mut JobSteps) -> JobDetail {
         let Some(rules) = self.rules() else { return job };
         // If the event has expired, nothing says what the job's results may quote.
         let is_expired = job.summary.event_seq.is_some();
@@ -88,13 +94,26 @@ impl Visibility {
             hides |= rules.hides(arguments);
             *arguments = rules.masked(arguments);
         }
+        for wait in steps.steps.iter_mut().filter(|step| step.state == StepState::Received) {
+            hides |= wait.event.as_mut().is_none_or(|event| {
+                rules.mask_event(event) || event.headers.contains_key("postrider-erased")
+            });
+        }
+        hides |= steps.steps.iter().any(|step| {
+            step.result.as_ref().map_or(step.omitted_bytes.is_some(), |result| rules.hides(result))
+        });
+        let nested = rules.nested();
+        let results = steps.steps.iter_mut().filter_map(|step| step.result.as_mut());
+        for result in results.chain(&mut steps.progress) {
+            *result = if hides { mask() } else { nested.masked(result) };
+        }
         let is_delivery = job.summary.subscription == DELIVERY;
         if let Some(output) = &mut job.output {
             // The output of a completed delivery is the report of its last attempt.
             *output = match is_delivery {
                 true => rules.masked_report(output, hides),
                 false if hides => mask(),
-                false => rules.nested().masked(output),
+                false => nested.masked(output),
             };
         }
         for attempt in &mut job.attempts {

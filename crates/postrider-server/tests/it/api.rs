@@ -43,8 +43,13 @@ async fn a_viewer_can_change_nothing_and_a_producer_sees_nothing() {
         let is_refused = status == StatusCode::FORBIDDEN;
         assert_eq!(is_refused, !is_question || is_restricted, "viewer: {asked}: {status}");
         let status = call(&method, &path, has_body, &producer).await;
-        let is_produced =
-            ["POST /v1/events", "POST /v1/events/batch", "POST /v1/jobs", "POST /v1/jobs/batch"];
+        let is_produced = [
+            "POST /v1/events",
+            "POST /v1/events/batch",
+            "POST /v1/jobs",
+            "POST /v1/jobs/batch",
+            "POST /v1/groups/close",
+        ];
         let is_refused = status == StatusCode::FORBIDDEN;
         assert_eq!(is_refused, !is_produced.contains(&&*asked), "producer: {asked}: {status}");
     }

@@ -70,6 +70,8 @@ async fn input_that_cannot_be_stored_or_computed_is_a_client_error() {
         "/v1/events?since=9999-12-31T23:59:59-23:59",
         "/v1/events?tenant=%00",
         "/v1/events/99999999999999999999",
+        "/v1/groups?name=%00",
+        "/v1/groups?limit=0",
         "/v1/jobs/%FF",
         "/v1/jobs?before=9223372036854775808",
         "/v1/types?after=%00",

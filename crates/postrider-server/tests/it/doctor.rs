@@ -27,7 +27,7 @@ fn first_of(report: &Value, check: &str) -> (String, String) {
 
 /// Asserts the level of a check and words that it says.
 #[track_caller]
-fn expect(report: &Value, check: &str, level: &str, words: &[&str]) {
+pub(crate) fn expect(report: &Value, check: &str, level: &str, words: &[&str]) {
     let (found, said) = first_of(report, check);
     assert_eq!(found, level, "{check}: {said}");
     for word in words {
@@ -35,7 +35,7 @@ fn expect(report: &Value, check: &str, level: &str, words: &[&str]) {
     }
 }
 
-async fn examine(program: &Program) -> Value {
+pub(crate) async fn examine(program: &Program) -> Value {
     program.run(&["doctor", "--json"]).await.json()
 }
 

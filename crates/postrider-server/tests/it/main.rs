@@ -19,6 +19,7 @@ mod doctor;
 mod endpoints;
 mod error_pages;
 mod exit_codes;
+mod groups;
 mod http;
 mod idempotency;
 mod input;
@@ -52,6 +53,7 @@ mod serve;
 mod settings;
 mod sql;
 mod standards;
+mod steps;
 mod tail;
 mod telemetry;
 #[cfg(feature = "torture")]

@@ -6,7 +6,8 @@ use crate::browser::Browser;
 use crate::http::Served;
 use crate::program::PATIENCE;
 
-/// A discarded, a waiting and a running job; a poisoned and a failing event; a schedule.
+/// A discarded, a waiting and a running job; a poisoned and a failing event; a schedule; steps
+/// and a group.
 pub(crate) const FILL: &str = r#"
     insert into postrider.event_type (type) values ('order.placed');
     insert into postrider.subscription (name, globs, declared_globs, backoff,
@@ -44,6 +45,12 @@ pub(crate) const FILL: &str = r#"
       select nextval('postrider.job_id_seq'), 2, occurred_at, now() + interval '1 day', now(),
         (select id from postrider.subscription where name = 'mail'),
         'fanout', 2, '' from postrider.event, generate_series(1, 2) where seq = 2;
+    insert into postrider.job_step (job_id, name, tenant, started_at, finished_at, check_at, output,
+      due_at, type, subject)
+      values (1, 'report', '', now(), now(), 'infinity', to_jsonb('mail'::text), null, null, null),
+        (1, 'mail', '', now(), null, 'infinity', null, now(), 'order.placed', 'order:');
+    insert into postrider.job_group (tenant, name) values ('', 'nightly');
+    insert into postrider.group_member values (1, 1, 'discarded', false), (1, 4, null, false);
     insert into postrider.periodic (name, kind, cron, time_zone, arguments, catch_up,
       catch_up_max,
       version, declared_at, next_due_at)
@@ -51,7 +58,7 @@ pub(crate) const FILL: &str = r#"
         now() + interval '1 day');"#;
 
 /// The pages that a reader may come to, on the instance that is filled as above.
-pub(crate) const PAGES: [&str; 18] = [
+pub(crate) const PAGES: [&str; 20] = [
     "/",
     "/?span=week",
     "/events",
@@ -62,6 +69,8 @@ pub(crate) const PAGES: [&str; 18] = [
     "/jobs?state=discarded&subscription=mail",
     "/jobs/1",
     "/jobs/all?action=retry&state=discarded",
+    "/groups",
+    "/groups/1",
     "/periodic",
     "/subscriptions",
     "/subscriptions/mail",
@@ -80,6 +89,12 @@ const BUTTONS: &[(&str, &str, &str, &str)] = &[
         "Retry",
         "pending again",
         "select count(*) from postrider.job where id = 1 and state = 'pending'",
+    ),
+    (
+        "/jobs/1",
+        "Retry from here mail",
+        "will run again",
+        "select count(*) from postrider.job_step",
     ),
     (
         "/jobs/4",

@@ -52,7 +52,7 @@ const SEED: &str =
     "types declare x --external; subscriptions create x --type x --lanes key --sink sql
       --set function=public.take;
     jobs declare kind; endpoints create RECEIVER --type x; record x secret-subject;
-    jobs enqueue kind; periodic declare x kind @daily; retention set x 9d;
+    jobs enqueue kind --group x; periodic declare x kind @daily; retention set x 9d;
     replay --subscription x --since 1d; tokens create x --role viewer";
 
 async fn run(url: &str, words: &[String]) -> Ended {

@@ -227,6 +227,19 @@ async fn every_endpoint_setting_can_be_reset_and_set_again() {
 }
 
 #[tokio::test]
+async fn a_discard_event_survives_other_edits_and_can_be_removed() {
+    let served = Served::start().await;
+    let reserved = ["jobs", "declare", "a", "--discard-event", "postrider.failed"];
+    served.program.run(&reserved).await.code(2).complains("an event type of your own");
+    run(&served, &["jobs", "declare", "a", "--discard-event", "a.failed"]).await;
+    let stored = "select count(discard_event) from postrider.subscription";
+    for (input, text, expected) in [("policy.queue", "slow", 1), ("discard_event", "", 0)] {
+        submit(&served, "/declare/kind?name=a", vec![(input.to_owned(), text)]).await;
+        assert_eq!(served.program.count(stored).await, expected, "{input}");
+    }
+}
+
+#[tokio::test]
 async fn a_tenant_neither_sees_nor_sets_the_operators_settings() {
     let served = Served::start().await;
     ENDPOINTS.create_by_api(&served, "").await;

@@ -190,6 +190,7 @@ async fn killing_tail_kills_running_commands_but_not_the_children_of_finished_on
 async fn a_job_reaches_the_command_and_the_exit_code_decides_its_outcome() {
     let program = Program::migrated().await;
     let declare = ["jobs", "declare", "report", "--backoff", "10ms", "--max-attempts", "2"];
+    let declare = [&declare[..], &["--discard-event", "report.failed"]].concat();
     program.ok(&declare).await;
     for _ in 0..3 {
         program.ok(&["jobs", "enqueue", "report", "--arguments", "[1.0]", "--key", "k"]).await;

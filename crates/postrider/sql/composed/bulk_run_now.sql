@@ -11,7 +11,10 @@ with scanned as materialized (
   (select j.id, j.subscription_id, j.tenant, j.last_error, j.created_at, false as is_batched,
     case when j.state <> 'pending' or j.due_at <= now() + $4 * interval '1 microsecond'
         then j.state::text
-      when j.attempt = 0 and j.last_error is null then 'scheduled' else 'retryable' end as shown
+      when j.attempt = 0 and j.last_error is null then 'scheduled'
+      when (select true from "postrider".job_step x where x.job_id = j.id and x.finished_at is null
+        and x.due_at between now() + $4 * interval '1 microsecond' and j.due_at + interval '1 second' limit 1)
+        then 'scheduled' else 'retryable' end as shown
   from "postrider".job j where j.id > $1 and j.id <= $2 and j.batch_size is null
   order by j.id limit $3)
   union all

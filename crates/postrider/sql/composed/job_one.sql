@@ -26,6 +26,9 @@ with stored as (
 -- Jobs, second half: the displayed columns. `shown` refines the state by the due time.
 select p.id, p.state::text as state,
   case when p.state <> 'pending' or p.due_at <= now() + $1 * interval '1 microsecond' then p.state::text
+       -- A job that is snoozed until the deadline of a sleep or wait has got past its earlier failures.
+       when (select true from "postrider".job_step x where x.job_id = p.id and x.finished_at is null
+         and x.due_at between now() + $1 * interval '1 microsecond' and p.due_at + interval '1 second' limit 1) then 'scheduled'
        -- An unreached attempt leaves an error without being counted.
        when p.attempt = 0 and p.last_error is null then 'scheduled' else 'retryable' end as shown,
   s.name as subscription, s.deleted_at is not null as subscription_deleted, s.queue,

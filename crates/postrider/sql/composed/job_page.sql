@@ -22,7 +22,9 @@ with interest as materialized (
   where ($2 is null or j.id < $2) and ($3 is null or j.state::text = any($3))
     and ($4 is null or $4 = 'later' and j.due_at > now() + $1 * interval '1 microsecond'
          or $4 = 'now' and j.due_at <= now() + $1 * interval '1 microsecond')
-    and ($5 is null or (j.attempt > 0 or j.last_error is not null) = $5)
+    and ($5 is null or $5 = ((j.attempt > 0 or j.last_error is not null)
+      and (select true from "postrider".job_step x where x.job_id = j.id and x.finished_at is null
+        and x.due_at between now() + $1 * interval '1 microsecond' and j.due_at + interval '1 second' limit 1) is null))
     and ($8 is null or j.tenant = $8)
     and (($6 is null and $7 is null) or j.subscription_id = any(array(select id from interest)))
     and ($3 is null or 'pending' = any($3) or 'running' = any($3))
@@ -100,6 +102,9 @@ with interest as materialized (
 -- Jobs, second half: the displayed columns. `shown` refines the state by the due time.
 select p.id, p.state::text as state,
   case when p.state <> 'pending' or p.due_at <= now() + $1 * interval '1 microsecond' then p.state::text
+       -- A job that is snoozed until the deadline of a sleep or wait has got past its earlier failures.
+       when (select true from "postrider".job_step x where x.job_id = p.id and x.finished_at is null
+         and x.due_at between now() + $1 * interval '1 microsecond' and p.due_at + interval '1 second' limit 1) then 'scheduled'
        -- An unreached attempt leaves an error without being counted.
        when p.attempt = 0 and p.last_error is null then 'scheduled' else 'retryable' end as shown,
   s.name as subscription, s.deleted_at is not null as subscription_deleted, s.queue,

@@ -84,7 +84,8 @@ create or replace function {schema}.mark_limited_types() returns void language s
 $$;
 
 -- Measures all backlogs if that is due, and returns whether there are any limits. A refusal ends at
--- nine tenths of the limit. Measurements are spaced so that they take a twentieth of the time.
+-- nine tenths of the limit. Measurements are spaced so that they take a twentieth of the time, but
+-- never so far that one becomes outdated.
 create or replace function {schema}.measure_backlogs(at timestamptz) returns boolean
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
@@ -110,6 +111,9 @@ begin
     (select unnest(coalesce((j.batch).seqs, array[j.event_seq])),
        unnest(coalesce((j.batch).times, array[j.event_occurred_at])) from {schema}.job j
      where j.origin = 'fanout' and j.id > coalesce((excused ->> j.subscription_id::text)::bigint, 0)
+       -- Nor must suspended jobs, which may be waiting for those writes.
+       and (j.due_at <= now()
+         or (select true from {schema}.job_step s where s.job_id = j.id and s.finished_at is null limit 1) is null)
      order by j.id desc limit 2000000)
   ), described as (
     select e.tenant, e.type from unfinished u cross join {schema}.event_at(u.seq, u.occurred_at) e
@@ -133,7 +137,7 @@ begin
   )
   update {schema}.backlog_limit l
   set backlog = m.backlog, counted_seq = last_seq, measured_at = started_at,
-    due_at = started_at + greatest(interval '1 second', 20 * (clock_timestamp() - started_at)),
+    due_at = started_at + greatest(interval '1 second', least(20 * (clock_timestamp() - started_at), '4 minutes')),
     is_refusing = m.backlog >= l.backlog_max or l.is_refusing and m.backlog > 0.9 * l.backlog_max
   from measured m where l.scope = m.scope and l.name = m.name;
   perform {schema}.mark_limited_types();

@@ -188,7 +188,7 @@ begin
         was_locked := found;
       end if;
       select coalesce(
-          (select j.state::text from {schema}.job j where j.id = holder.job_id),
+          (select {schema}.unique_state(j.id, j.state) from {schema}.job j where j.id = holder.job_id),
           (select h.state::text from {schema}.job_history h where h.id = holder.job_id limit 1),
           -- Retention deleted the history, and recorded any final state other than completed.
           holder.ended_as::text, case when holder.kept_until > $5 then 'completed' end)
@@ -229,18 +229,18 @@ begin
   if 'pending' = any(states) then
     if will_change then
       select j.id into standing from {schema}.job j
-        where j.id = any(jobs) and j.state = 'pending' and (since is null or j.created_at > since)
+        where j.id = any(jobs) and {schema}.unique_state(j.id, j.state) = 'pending' and (since is null or j.created_at > since)
         order by j.id limit 1 for no key update;
     else
       select j.id into standing from {schema}.job j
-        where j.id = any(jobs) and j.state = 'pending' and (since is null or j.created_at > since)
+        where j.id = any(jobs) and {schema}.unique_state(j.id, j.state) = 'pending' and (since is null or j.created_at > since)
         order by j.id limit 1 for share;
     end if;
   end if;
   if standing is null and 'running' = any(states) then
     -- A job that was running may have become pending since the previous statement.
     select j.id into standing from {schema}.job j
-      where j.id = any(jobs) and j.state::text = any(states) and (since is null or j.created_at > since)
+      where j.id = any(jobs) and {schema}.unique_state(j.id, j.state) = any(states) and (since is null or j.created_at > since)
       order by j.id limit 1;
   end if;
   return standing;
@@ -294,7 +294,7 @@ begin
     update {schema}.job j
       set arguments = $2,
         due_at = case when $13 is null then due else least(due, greatest(at, j.created_at + $13)) end
-      where j.id = standing and j.state = 'pending';
+      where j.id = standing and {schema}.unique_state(j.id, j.state) = 'pending';
     if found then
       enqueue.result := 'replaced';
       insert into {schema}.lane_call (subscription_id, lane_id, due_at)
@@ -342,7 +342,7 @@ begin
   end if;
   select string_agg(k, ', ' order by k) into odd from jsonb_object_keys(job) k
     where k not in ('kind', 'arguments', 'run_at', 'delay', 'priority', 'max_attempts', 'tenant', 'key',
-      'unique_by', 'unique_states', 'unique_for', 'debounce', 'debounce_max');
+      'unique_by', 'unique_states', 'unique_for', 'debounce', 'debounce_max', 'group');
   if odd is not null then
     perform {schema}.refuse('PR002', 'jobs', 'unknown field: ' || odd, null, batch_position);
   end if;

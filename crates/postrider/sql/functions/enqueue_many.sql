@@ -10,9 +10,9 @@ begin
   return not exists (
     select from (
       select e.job -> 'kind' as kind, coalesce(e.job -> 'arguments', '{}') as arguments,
-        nullif(e.job -> 'tenant', '""') as tenant, e.job -> 'key' as key,
+        nullif(e.job -> 'tenant', '""') as tenant, e.job -> 'key' as key, e.job -> 'group' as group_name,
         case when jsonb_typeof(e.job) = 'object'
-          then e.job - '{kind,arguments,tenant,key}'::text[] end as options
+          then e.job - '{kind,arguments,tenant,key,group}'::text[] end as options
       from jsonb_array_elements($1) e(job) offset 0) b
     group by b.kind
     having (
@@ -21,6 +21,7 @@ begin
           and s.deleted_at is null and not {schema}.is_own(s.name)) is null
       or count(*) > count(*) filter (
         where {schema}.is_name_or_absent(b.tenant, 255) and {schema}.is_name_or_absent(b.key, 1024)
+        and coalesce(jsonb_typeof(b.group_name), 'null') in ('string', 'null')
         and ({schema}.is_short(b.arguments) or (
           select z.bytes <= s.data_bytes_max and not z.is_expanded
           from {schema}.json_size(b.arguments) z, {schema}.setting s))
@@ -42,14 +43,17 @@ exception when data_exception then
 end
 $$;
 
--- Public API: enqueues an array of objects with the fields of `enqueue`, in order; returns a row
--- for each, in the same order. All or none.
+-- Public API: enqueues an array of objects with the fields of `enqueue` and a `group`, in order; returns
+-- a row for each, in the same order. All or none.
 create or replace function {schema}.enqueue_many(jobs jsonb)
   returns table (batch_place integer, job_id bigint, result text)
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare
   at timestamptz := clock_timestamp();
   ids bigint[];
+  results text[];
+  found_ids bigint[];
+  has_groups boolean := jobs @? '$[*].group';
   is_due boolean;
   kind_missing integer;
   usual {schema}.subscription;
@@ -62,9 +66,20 @@ begin
       format('jobs: %s in one batch; the limit is 10000', jsonb_array_length(jobs)));
   end if;
   if jsonb_array_length(jobs) < 2 or not {schema}.are_plain_jobs(jobs, at) then
-    return query select b.place::integer, e.job_id, e.result
+    -- Groups before unique keys, as in a transaction that has added to the group before.
+    if has_groups then
+      perform {schema}.hold_group(g.tenant, g.name) from (
+        select distinct coalesce(job ->> 'tenant', ''), job ->> 'group' from jsonb_array_elements(jobs) job
+        where job ->> 'group' is not null order by 1, 2) g(tenant, name);
+    end if;
+    select array_agg(e.job_id), array_agg(e.result), array_agg(e.job_id) filter (where e.result <> 'inserted')
+      into ids, results, found_ids
       from jsonb_array_elements(jobs) with ordinality b(job, place)
       cross join lateral {schema}.enqueue_element(b.job, -b.place::integer) e;
+    if has_groups then
+      perform {schema}.join_groups(jobs, ids, coalesce(found_ids, '{}'));
+    end if;
+    return query select i.place::integer, i.id, i.outcome from unnest(ids, results) with ordinality i(id, outcome, place);
     return;
   end if;
 
@@ -101,6 +116,9 @@ begin
   -- The kind was deleted after the check.
   if kind_missing is not null then
     perform {schema}.refuse_kind(jobs -> (kind_missing - 1) ->> 'kind', -kind_missing);
+  end if;
+  if has_groups then
+    perform {schema}.join_groups(jobs, ids, '{}');
   end if;
   if is_due and current_setting('postrider.wake', true) is distinct from 'off' then
     perform {schema}.wake_relay('enqueued');

@@ -131,9 +131,9 @@ $$;
 -- then a retry or replay can create more.
 create or replace function {schema}.erasure_steps(deletes boolean, dry_run boolean) returns text[]
   language sql immutable as $$
-  select case when dry_run and deletes then '{adopted,skip,cancel,finished,copies}'::text[]
-      when dry_run then '{adopted,skip,cancel,clear,finished,copies}'
-      else '{adopted,skip,cancel,await,clear,await,finished,copies,orphans}' end
+  select case when dry_run and deletes then '{adopted,groups,skip,cancel,finished,waits,copies}'::text[]
+      when dry_run then '{adopted,groups,skip,cancel,clear,finished,waits,copies}'
+      else '{adopted,groups,skip,cancel,await,clear,await,finished,waits,copies,orphans}' end
     || case when deletes then '{delete,names}'::text[] end
 $$;
 
@@ -143,11 +143,13 @@ create or replace function {schema}.erase_batch(w jsonb, step text, after bigint
 begin
   case step
     when 'adopted' then select * into last, counts from {schema}.erase_adopted(w, after);
+    when 'groups' then select * into last, counts from {schema}.erase_groups(w, after);
     when 'skip' then select * into last, counts from {schema}.erase_owed(w, after);
     when 'cancel' then select * into last, counts from {schema}.erase_unfinished(w, after);
     when 'await' then select * into last, counts, waits_for from {schema}.erase_unfinished(w, after);
     when 'clear', 'delete' then select * into last, counts from {schema}.erase_events(w, after, step = 'delete');
     when 'finished' then select * into last, counts from {schema}.erase_finished(w, after);
+    when 'waits' then select * into last, counts from {schema}.erase_waits(w, after);
     when 'copies' then select * into last, counts from {schema}.erase_copies(w);
     when 'orphans' then select * into last from {schema}.erase_orphans(after);
     when 'names' then select * into last, counts from {schema}.erase_names(w);

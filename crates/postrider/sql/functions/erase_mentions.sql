@@ -35,7 +35,9 @@ create or replace function {schema}.mentions_sql(source regclass, name text, key
   select format('select array(select concat(%L, '' '' || %s, '': '', c.name) from %s t '
       'cross join lateral (values %s) c(name, value) where %s and %s and c.value ~ $1 limit 10)',
     name, coalesce('t.' || key, 'null'), source,
-    string_agg(format(case a.atttypid when 'bytea'::regtype then '(%L, encode(t.%1$I, ''escape''))'
+    string_agg(format(case when a.atttypid = 'bytea'::regtype then '(%L, encode(t.%1$I, ''escape''))'
+      when name = 'job_step' and not deletes
+        then '(%L, case when t.event_seq is null then t.output else t.output - ''{subject,key,tenant,type}''::text[] end::text)'
       else '(%L, t.%1$I::text collate "default")' end, a.attname), ', '),
     coalesce('t.' || key || ' > $3 and t.' || key || ' <= $4', 'true'),
     case when name = 'job_attempt' then format('coalesce(coalesce(
@@ -54,7 +56,7 @@ create or replace function {schema}.mentions_sql(source regclass, name text, key
         'held_reason', 'filter_error', 'problem') or (name, a.attname) = ('adoption_row', 'source')
       or deletes and (y.typcategory = 'S' or y.typname in ('jsonb', 'jsonpath', '_text'))
         -- These have Postrider's own words, which a tenant may happen to be called.
-        and a.attname not in ('action', 'backoff', 'catch_up', 'cause', 'counts', 'end_reason', 'file', 'format',
+        and a.attname not in ('action', 'backoff', 'catch_up', 'cause', 'counts', 'discard_event', 'end_reason', 'file', 'format',
           'glob', 'globs', 'declared_globs', 'include', 'lane_by', 'lane_on_failure', 'outcome', 'phase', 'queue',
           'result', 'role', 'schema_check', 'schema_name', 'scope', 'section', 'sink', 'source', 'type', 'via')
         and name not in ('migration', 'queue'))
@@ -79,8 +81,8 @@ begin
       select row_number() over (order by c.relname) as number, c.oid::regclass as id, k.key,
         {schema}.mentions_sql(c.oid, c.relname, k.key, deletes) as query
       from pg_class c, lateral (select case when c.relname = 'event' then 'seq'
-        when c.relname = 'job_attempt' then 'job_id'
-        when c.relname in ('job', 'job_history', 'adoption_row', 'audit', 'endpoint') then 'id' end) k(key)
+        when c.relname in ('job_attempt', 'job_step') then 'job_id'
+        when c.relname in ('job', 'job_history', 'adoption_row', 'audit', 'endpoint', 'job_group') then 'id' end) k(key)
       where c.relnamespace = {schema_literal}::regnamespace and c.relkind in ('r', 'p') and not c.relispartition
         -- Copies that maintenance is moving hold nothing that their originals do not.
         and c.relname !~ '_[0-9]{8}') t

@@ -22,6 +22,13 @@ create or replace function {schema}.is_selected(
       or $6 ->> 'postrider-erased' = {schema}.erasure_mark($1)))
 $$;
 
+-- Returns whether an event is too new for an erasure. A discard event never is, because it copies an
+-- older payload. Once cleared, it has only the second header.
+create or replace function {schema}.is_too_new(w jsonb, seq bigint, headers jsonb) returns boolean
+  language sql immutable as $$
+  select $2 > ($1 -> 'last_seq')::bigint and ($3 ?| '{postrider-discarded-job,postrider-erased}') is not true
+$$;
+
 -- Returns the selected jobs of `job` or `job_history` among the next 2,000. Deleting a tenant also
 -- selects the jobs that send its alerts. A finished job whose event has expired could be anybody's in
 -- its tenant, so it is selected if it has a result.
@@ -44,12 +51,14 @@ begin
         when j.subscription_id in (select id from %1$s.subscription where name = 'webhook.alert')
           then $3 and ($1 -> 'delete')::boolean and (j.arguments ->> 'about' = any($4)
             or j.arguments #>> '{details,tenant}' = $1 ->> 'tenant')
-        when j.tenant <> $1 ->> 'tenant' or j.event_seq > ($1 -> 'last_seq')::bigint then false
+        when j.tenant <> $1 ->> 'tenant' or j.event_seq > ($1 -> 'last_seq')::bigint and %1$s.is_too_new($1, j.event_seq,
+          (select e.headers from %1$s.event_at(j.event_seq, j.event_occurred_at) e)) then false
         when $3 or j.event_seq is null then %1$s.is_selected($1, j.tenant, null, j.key, j.arguments, null)
         else coalesce((select %1$s.is_selected($1, e.tenant, e.subject, e.key, e.data, e.headers) is true
           from %1$s.event e where e.seq = j.event_seq and e.occurred_at = j.event_occurred_at), j.has_result) end)
     $query$, {schema_literal}, source, case source when 'job' then 'false'
-      else $if$(j.output is not null or j.last_error <> '[erased]' or j.attempt > 1)$if$ end)
+      else format($if$(j.output is not null or j.last_error <> '[erased]' or j.attempt > 1
+        or (select true from %s.job_step s where s.job_id = j.id limit 1))$if$, {schema_literal}) end)
     into last, ids using w, after, not w ?| '{subject,payload}', {schema}.former_subscriptions(w);
 end
 $$;
@@ -109,10 +118,11 @@ begin
   with scanned as materialized (
     select * from (select o.seq, o.occurred_at from {schema}.owed o
       union all select f.seq, f.occurred_at from {schema}.fanout_failure f) u
-    where u.seq > after and u.seq <= (w -> 'last_seq')::bigint order by u.seq limit 2000)
+    where u.seq > after order by u.seq limit 2000)
   select (select max(s.seq) from scanned s having count(*) = 2000), array(
     select s.seq from scanned s where (
       select {schema}.is_selected(w, e.tenant, e.subject, e.key, e.data, e.headers)
+        and not {schema}.is_too_new(w, e.seq, e.headers)
       from {schema}.event e where e.seq = s.seq and e.occurred_at = s.occurred_at))
   into last, seqs;
   counts := jsonb_build_object('skipped_events', case when (w -> 'dry_run')::boolean or seqs = '{}'
@@ -180,7 +190,7 @@ $$;
 create or replace function {schema}.erase_events(w jsonb, after bigint, deletes boolean,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
-  last_seq bigint := w -> 'last_seq';
+  last_seq bigint := (select s.last_value from {schema}.event_seq s);
   mark jsonb := jsonb_build_object('postrider-erased', {schema}.erasure_mark(w));
   seqs bigint[];
   ids uuid[];
@@ -192,6 +202,7 @@ begin
   select array_agg(e.seq), array_agg(e.id), array_agg(distinct e.occurred_at::date) into seqs, ids, days
     from {schema}.event e where e.seq > after and e.seq <= coalesce(last, last_seq)
       and {schema}.is_selected(w, e.tenant, e.subject, e.key, e.data, e.headers)
+      and not {schema}.is_too_new(w, e.seq, e.headers)
       and (deletes = (e.headers -> 'postrider-erased' is not null) or deletes and (w -> 'dry_run')::boolean);
   counts := jsonb_build_object('events', case when deletes = (w -> 'delete')::boolean then cardinality(seqs) end);
   if (w -> 'dry_run')::boolean then
@@ -199,6 +210,8 @@ begin
   end if;
   if seqs is not null then
     perform {schema}.stop_copies(days);
+    delete from {schema}.listed_event x where x.seq = any(seqs) and x.subject_hash = any(array(
+      select {schema}.subject_hash(e.tenant, e.type, e.subject) from {schema}.event e where e.seq = any(seqs)));
     -- Events that committed after the first step are still owed.
     counts := counts || jsonb_build_object('skipped_events', {schema}.skip_erased(seqs));
   end if;
@@ -213,7 +226,7 @@ begin
           where e.headers -> ''postrider-erased'' is not null and'
         else 'update %1$s.%2$I e set data = ''null'', body = null, content_type = null, headers = $4
           where e.headers -> ''postrider-erased'' is null and' end
-        || ' e.seq > $2 and e.seq <= $3 and ($5 is null or e.seq = any($5))
+        || ' e.seq > $2 and e.seq <= $3 and ($5 is null or e.seq = any($5)) and not %1$s.is_too_new($1, e.seq, e.headers)
           and %1$s.is_selected($1, e.tenant, e.subject, e.key, e.data, e.headers)', {schema_literal}, target)
       using w, after, coalesce(last, last_seq), mark, case target when 'event' then seqs end;
   end loop;
@@ -224,8 +237,8 @@ begin
 end
 $$;
 
--- Clears or deletes the selected finished jobs, their attempts, and the copies of their errors. The
--- error `[erased]` keeps a job from being retried.
+-- Clears or deletes the selected finished jobs, their attempts and steps, and the copies of their errors.
+-- The error `[erased]` keeps a job from being retried.
 create or replace function {schema}.erase_finished(w jsonb, after bigint,
   out last bigint, out counts jsonb) language plpgsql as $$
 declare
@@ -237,6 +250,7 @@ begin
   if not deletes then
     ids := array(select h.id from {schema}.job_history h where h.id = any(ids) and (
       h.output is not null or h.arguments <> 'null' or coalesce(h.last_error <> '[erased]', h.state <> 'completed')
+      or h.id in (select s.job_id from {schema}.job_step s where s.job_id = any(ids))
       or h.id in (select a.job_id from {schema}.job_attempt a
         where a.job_id = any(ids) and (a.error <> '[erased]' or a.report is not null))));
   end if;
@@ -260,6 +274,7 @@ begin
     update {schema}.job_attempt a set report = null, error = case when a.error is not null then '[erased]' end
       where a.job_id = any(ids);
   end if;
+  delete from {schema}.job_step s where s.job_id = any(ids);
   delete from {schema}.endpoint_fanout f where f.job_id = any(ids);
   update {schema}.periodic p set last_error = null where p.last_job_id = any(ids);
   -- A key that one of the jobs held continues with its next job.

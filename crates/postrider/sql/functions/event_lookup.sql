@@ -64,3 +64,12 @@ create or replace function {schema}.events_at(bigint[], timestamptz, timestamptz
   select * from {schema}.events_of_day($1, $2, $3)
   where $2 < {schema}.planning_day(-7) or $2 >= {schema}.planning_day(3)
 $$;
+
+-- Returns an event as `postrider tail` prints it.
+create or replace function {schema}.event_json(e {schema}.event) returns jsonb language sql stable as $$
+  select jsonb_build_object(
+      'id', e.id, 'seq', e.seq, 'type', e.type, 'subject', e.subject, 'key', e.key, 'tenant', e.tenant,
+      'occurred_at', e.occurred_at, 'headers', coalesce(e.headers::jsonb, '{}'))
+    || case when e.body is null then jsonb_build_object('data', e.data)
+       else jsonb_build_object('body', encode(e.body, 'hex'), 'content_type', e.content_type) end
+$$;

@@ -24,12 +24,14 @@ create or replace function {schema}.past_events(after bigint, up_to bigint, sinc
     and not f.skipped and e.headers -> 'postrider-erased' is null
 $$;
 
--- Returns whether a lane's jobs wait for an operator, or for the retry of an earlier job.
+-- Returns whether a lane's jobs wait for an operator, or for an earlier job that has failed or is suspended.
 create or replace function {schema}.is_stuck(lane_id bigint, at timestamptz) returns boolean
   language plpgsql stable set enable_seqscan = off set jit = off as $$
 begin
   return exists (select from {schema}.lane l where l.id = $1 and l.held is not null) or coalesce((
-    select j.state = 'pending' and j.attempt > 0 and j.due_at > $2 from {schema}.job j
+    select j.state = 'pending' and j.due_at > $2
+      and (j.attempt > 0 or (select true from {schema}.job_step s where s.job_id = j.id and s.finished_at is null limit 1))
+    from {schema}.job j
     where j.lane_id = $1 and j.place is not null order by j.place, j.id limit 1), false);
 end
 $$;

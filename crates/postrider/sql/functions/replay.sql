@@ -296,7 +296,7 @@ begin
       min_seq = r.min_seq, max_seq = r.max_seq, oldest_at = r.oldest_at, newest_at = r.newest_at,
       jobs = r.jobs, backlog = r.backlog, stuck = r.stuck, measured_since = r.measured_since,
       days = coalesce(o.days, r.days),
-      due_at = greatest(r.due_at, case when yields then at + 4 * (clock_timestamp() - now()) end),
+      due_at = greatest(r.due_at, case when yields then at + least(4 * (clock_timestamp() - now()), '10 seconds') end),
       advanced_at = case when (r.phase, r.after_seq, r.backlog) = (old.phase, old.after_seq, old.backlog)
         then o.advanced_at else at end,
       finished_at = case when r.phase in ('completed', 'cancelled') then at end, last_error = null

@@ -35,6 +35,19 @@ begin
 end
 $$;
 
+-- Splits a job's whole batch, so that only this transaction makes the handlers of its other jobs wait.
+create or replace function {schema}.split_whole(job_id bigint, token bigint) returns void language plpgsql as $$
+begin
+  perform {schema}.split_off((j.batch).ids, array_fill($2, array[j.batch_size]), false, true)
+  from {schema}.job j where j.id = {schema}.unfinished_row_of($1) and j.batch_size is not null;
+end
+$$;
+
+create or replace function {schema}.refuse_stale(job_id bigint, token bigint) returns void language sql as $$
+  select {schema}.refuse('PR005', 'token', format('job %s is no longer held under token %s', $1, $2),
+    'Its lease was lost; another worker has the job or has settled it. Roll back.')
+$$;
+
 create or replace function {schema}.complete(job_id bigint, token bigint, output jsonb default null)
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -47,13 +60,9 @@ begin
   if {schema}.complete_rows(array[$1], $2, $3, false) = 1 then
     return;
   end if;
-  -- The whole batch is split, so that only this transaction makes the handlers of its other jobs wait.
-  perform {schema}.split_off((j.batch).ids, array_fill($2, array[j.batch_size]), false, true)
-  from {schema}.job j where j.id = {schema}.unfinished_row_of($1) and j.batch_size is not null;
+  perform {schema}.split_whole($1, $2);
   if {schema}.complete_rows(array[$1], $2, $3, false) = 0 then
-    perform {schema}.refuse('PR005', 'token',
-      format('job %s is no longer held under token %s', $1, $2),
-      'Its lease was lost; another worker has the job or has settled it. Roll back.');
+    perform {schema}.refuse_stale($1, $2);
   end if;
 end
 $$;

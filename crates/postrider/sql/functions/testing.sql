@@ -1,15 +1,9 @@
 -- Helpers for the tests of applications. Those that change anything work only in a test database.
 
--- Returns all events that the caller sees, oldest first, as `postrider tail` prints them.
+-- Returns all events that the caller sees, oldest first.
 create or replace function {schema}.recorded() returns jsonb
   language sql stable set search_path = pg_catalog, pg_temp as $$
-  select coalesce(jsonb_agg(jsonb_build_object(
-      'id', e.id, 'seq', e.seq, 'type', e.type, 'subject', e.subject, 'key', e.key, 'tenant', e.tenant,
-      'occurred_at', e.occurred_at, 'headers', coalesce(e.headers::jsonb, '{}'))
-    || case when e.body is null then jsonb_build_object('data', e.data)
-       else jsonb_build_object('body', encode(e.body, 'hex'), 'content_type', e.content_type) end
-    order by e.seq), '[]')
-  from {schema}.event e
+  select coalesce(jsonb_agg({schema}.event_json(e) order by e.seq), '[]') from {schema}.event e
 $$;
 
 -- Returns the application's jobs that the caller sees, finished or not, oldest first.
@@ -53,6 +47,8 @@ begin
   perform {schema}.keep_batches_whole(false);
   update {schema}.lane set next_due_at = next_due_at - span, served_at = served_at - span,
     token_at = token_at - span, bucket_full_at = bucket_full_at - span, held_until = held_until - span;
+  -- A deadline in the past would not wait for the fan-out of the events that were recorded since.
+  update {schema}.job_step set due_at = greatest(due_at - span, clock_timestamp()) where finished_at is null;
   update {schema}.lane_call set due_at = due_at - span;
   update {schema}.unique_key set enqueued_at = enqueued_at - span, kept_until = kept_until - span;
   update {schema}.fanout_failure set retry_at = retry_at - span;
@@ -73,7 +69,8 @@ begin
   perform {schema}.keep_batches_whole(true);
   foreach name in array array['owed', 'fanout_failure', 'fanout', 'endpoint_fanout', 'replay_job', 'replay',
     'job', 'job_history', 'job_attempt', 'lease', 'lane_call', 'lane', 'unique_key', 'record_key',
-    'request_key', 'inbox', 'periodic', 'alert', 'event']
+    'request_key', 'inbox', 'periodic', 'alert', 'event', 'job_step', 'wait_feed', 'wait_call', 'listed_event',
+    'job_group', 'group_member']
   loop
     execute format('delete from %s.%I', {schema_literal}, name);
   end loop;

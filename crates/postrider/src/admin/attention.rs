@@ -12,6 +12,7 @@ use crate::Error;
 use crate::model::alert::AlertLimits;
 use crate::model::attention::{Attention, Concern, ConcernKind};
 use crate::model::count::Count;
+use crate::model::group::Stalls;
 use crate::model::watch::WatchReport;
 use crate::store::{Backlog, CONCERNS_MAX, Holder, Outage, Store};
 
@@ -59,6 +60,7 @@ async fn other_concerns(store: &Store, limits: &AlertLimits) -> Result<Vec<Conce
     let mut concerns = store.stalled(i64::from(limits.owed_age_max_s) * 1_000).await?;
     concerns.extend(super::backpressure::concerns(&store.backlog_limits().await?));
     concerns.extend(of_watches(&store.watches().await?));
+    concerns.extend(of_stalls(&store.stalls(false).await?));
     concerns.extend(store.stalled_adoptions().await?);
     concerns.extend(store.stalled_erasures().await?);
     concerns.extend(store.endpoint_concerns(None).await?);
@@ -100,6 +102,14 @@ fn of_watches(watches: &[WatchReport]) -> impl Iterator<Item = Concern> {
             json!({"watch": info.declared.event_type, "reason": problem, "adoption": "trigger"});
         Concern::new(ConcernKind::BrokenWatch, &info.full_name, details)
     })
+}
+
+fn of_stalls(stalls: &Stalls) -> Option<Concern> {
+    let age_ms = stalls.overdue_ms.or(stalls.closed.first().map(|_| Stalls::AFTER_MS))?;
+    // Released programs read these details as due jobs that no process handles.
+    let details =
+        json!({"waits_for": "engine", "owed_age_ms": age_ms, "groups": stalls.closed.len()});
+    Some(Concern::new(ConcernKind::StalledWaits, "waits and groups", details))
 }
 
 fn of_holders(holders: &[Holder], limits: &AlertLimits) -> Vec<Concern> {

@@ -12,6 +12,7 @@ mod replays;
 mod server;
 mod storage;
 mod upkeep;
+mod waits;
 mod watches;
 #[cfg(feature = "webhook")]
 mod webhooks;
@@ -242,6 +243,7 @@ async fn check_tables(admin: &Admin) -> Result<Vec<Finding>, Error> {
         Err(error) if error.sqlstate() == Some(INSUFFICIENT_PRIVILEGE) => {}
         expiring => findings.extend(clients::tokens(&expiring?)),
     }
+    findings.extend(waits::findings(&admin.store.stalls(true).await?));
     findings.extend(replays::stalled(admin).await?);
     findings.extend(upkeep::autovacuum(&vacuumed, &admin.store.schema));
     findings.push(upkeep::partitions(&tables, &admin.store.schema));

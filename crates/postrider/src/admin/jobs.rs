@@ -17,6 +17,7 @@ use crate::model::job::{
 };
 use crate::model::job_search::{ErrorGroups, JobSearch, StateCount};
 use crate::model::page::{Page, check_limit};
+use crate::model::step::JobSteps;
 use crate::store::FoundJob;
 use crate::{Awaited, Error, JobEnd, JobState};
 
@@ -99,8 +100,17 @@ impl Admin {
         Ok(Some(JobDetail { summary, arguments, key, tick_at, output, attempts, event }))
     }
 
+    /// Returns a job's steps, progress and groups.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn job_steps(&self, id: i64) -> Result<JobSteps, Error> {
+        self.store.job_steps(id).await
+    }
+
     /// Returns the JSON payloads by job id: a job's arguments, or the data and headers of its
-    /// event. Payloads that are not JSON, have expired or are too large are omitted.
+    /// event, and those of the events that it has waited for. A job is omitted if one of them is
+    /// not JSON, has expired or is too large.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -138,6 +148,16 @@ impl Admin {
     pub async fn retry_job(&self, id: i64) -> Result<Retried, Error> {
         let store = self.store.acting("job.retry", format_args!("job/{id}"));
         store.retry_job(id).await
+    }
+
+    /// Like [`Admin::retry_job`], but first forgets `step` and every step that did not finish
+    /// before it, so that they run again. If the job cannot be retried, it keeps its steps.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::NotFound`] when the job has no such step; nothing is changed then.
+    pub async fn retry_job_from(&self, id: i64, step: &str) -> Result<Retried, Error> {
+        let store = self.store.acting("job.retry_from_step", format_args!("job/{id}"));
+        store.retry_job_from(id, step).await
     }
 
     /// Cancels a waiting job immediately, or asks the worker of a running job to stop it.

@@ -9,14 +9,13 @@ mod start;
 use std::collections::HashMap;
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::Arc;
 use std::time::Duration;
 
 use postrider_core::{EventType, HandlerError, IntoOutcome, Kind, SinkType, Subscription};
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
-use super::consume::{Batch, Consumer, Delivery, Handler, Job};
+use super::consume::{Batch, Delivery, Handler, Job};
 use super::lease::LEASE;
 use super::relay::RelayConfig;
 use crate::model::duration::bounded;
@@ -198,8 +197,8 @@ impl EngineBuilder {
     }
 
     /// Declares a subscription or job kind whose jobs go to `consumer`.
-    pub(super) fn consume(mut self, own: Subscription, consumer: Arc<dyn Consumer>) -> Self {
-        self.subscriptions.push((own, Handler::Consumer(consumer)));
+    pub(super) fn consume(mut self, own: Subscription, handler: Handler) -> Self {
+        self.subscriptions.push((own, handler));
         self
     }
 

@@ -9,6 +9,7 @@
 #[cfg(feature = "webhook")]
 pub(super) mod alert;
 mod batch;
+mod checkpoints;
 mod concurrent;
 mod consumer;
 mod delivery;
@@ -20,6 +21,7 @@ mod serial;
 mod sink;
 mod sinks;
 mod sql;
+mod steps;
 mod supervisor;
 mod together;
 mod trace;
@@ -34,4 +36,5 @@ pub use delivery::Delivery;
 pub(super) use handler::Handler;
 pub use job::Job;
 pub(super) use sinks::Sinks;
+pub use steps::Steps;
 pub(super) use supervisor::{STOP_GRACE, Supervision};

@@ -19,7 +19,7 @@ use super::observer::Observer;
 use super::relay::{Relay, RelayConfig};
 use super::session::{Config, Sessions};
 use super::signals::{Signals, listener};
-use super::upkeep::{alerts, backpressure, housekeeping, periodic, replay};
+use super::upkeep::{alerts, backpressure, housekeeping, periodic, replay, waits};
 use crate::store::Store;
 use crate::{Database, Error, ErrorKind};
 
@@ -104,6 +104,7 @@ pub(super) async fn start(parts: Parts) -> Result<Handle, Error> {
     let session = sessions.open().await?;
     let [mut fan_outs, mut worker, mut rest] = <[Stage; 3]>::default();
     rest.spawn("rescue", |stop| rescue::run(store(), connectivity.clone(), signals.clone(), stop));
+    rest.spawn("waits", |stop| waits::run(store(), signals.clone(), stop));
     if parts.maintains {
         rest.spawn("housekeeping", |stop| housekeeping::run(store(), signals.clone(), stop));
         rest.spawn("backpressure", |stop| backpressure::run(store(), stop));

@@ -5,3 +5,4 @@ pub(super) mod backpressure;
 pub(super) mod housekeeping;
 pub(super) mod periodic;
 pub(super) mod replay;
+pub(super) mod waits;

@@ -217,6 +217,10 @@ const POLICY: &[Field] = &[
         )
         .flag("--rate JOBS/TIME")
         .example("100/1s"),
+    Field::new("discard_event", "Discard event", Text(255))
+        .help("The type of an event to record when a job is discarded, with the job's payload.")
+        .flag("--discard-event TYPE")
+        .example("order.failed"),
 ];
 
 const OF_PERIODIC: &[Field] = &[

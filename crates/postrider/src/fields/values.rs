@@ -155,6 +155,8 @@ impl Values {
             typed("policy", &self.clone().with_lanes()?.to_json()["policy"])?;
         let policy = policy.unwrap_or_default();
         policy.check()?;
+        let kind = self.get("discard_event").as_str().into_iter().fold(kind, Kind::discard_event);
+        kind.clone().into_subscription().check()?;
         Ok(kind.policy(policy).version(self.with_defaults().typed("version")?))
     }
 

@@ -57,6 +57,8 @@ pub enum ConcernKind {
     PinnedEvents,
     /// Some changes to a watched table record no event.
     BrokenWatch,
+    /// No engine wakes the jobs that wait for events, or finishes groups.
+    StalledWaits,
 }
 
 impl ConcernKind {
@@ -68,7 +70,10 @@ impl ConcernKind {
 
     /// Returns a key that sorts the most urgent first. Nothing recovers what a watch has missed.
     pub(crate) fn rank(self) -> (bool, Self) {
-        (self != Self::BrokenWatch, self)
+        (
+            self != Self::BrokenWatch,
+            if self == Self::StalledWaits { Self::OldBacklog } else { self },
+        )
     }
 
     /// Returns the kind of concern behind a stored alert.
@@ -76,6 +81,7 @@ impl ConcernKind {
         let waits_for = details.get("waits_for").and_then(Value::as_str);
         match cause {
             AlertCause::OldBacklog if waits_for == Some("key") => Self::HeldKeys,
+            AlertCause::OldBacklog if waits_for == Some("engine") => Self::StalledWaits,
             AlertCause::OldBacklog if waits_for.is_some() => Self::UnhandledJobs,
             AlertCause::OldBacklog => Self::OldBacklog,
             AlertCause::FailingEndpoint if details.contains_key("sink") => Self::UnreachableSink,
@@ -96,7 +102,9 @@ impl ConcernKind {
     /// Returns the cause of the alert that this concern leads to.
     pub(crate) fn cause(self) -> AlertCause {
         match self {
-            Self::OldBacklog | Self::UnhandledJobs | Self::HeldKeys => AlertCause::OldBacklog,
+            Self::OldBacklog | Self::UnhandledJobs | Self::HeldKeys | Self::StalledWaits => {
+                AlertCause::OldBacklog
+            }
             Self::FailingEndpoint | Self::UnreachableSink => AlertCause::FailingEndpoint,
             Self::DiscardedJobs | Self::FailingJobs => AlertCause::DiscardedJobs,
             Self::Backlog | Self::RefusedEvents | Self::UnmeasuredBacklog => AlertCause::Backlog,
@@ -118,6 +126,7 @@ impl ConcernKind {
             Self::StalledAdoption | Self::BrokenWatch => {
                 "run `postrider doctor` for the commands that repair it"
             }
+            Self::StalledWaits => "run an engine of this version; if one runs, read its log",
             Self::UnfinishedErasure => "repeat it with the same selection",
             Self::UnhandledJobs => "start a worker for these jobs, or pause or cancel them",
             Self::HeldKeys => "fix the cause, then retry or skip the job",
@@ -160,6 +169,7 @@ impl ConcernKind {
                 _ => format!("outbox {about}: {} set aside", count("events", "row is", "rows are")),
             },
             Self::BrokenWatch => format!("watch on {about} for {watch} misses changes: {reason}"),
+            Self::StalledWaits => format!("{about} have been stalled for at least {age}"),
             Self::Backlog => format!("{} waiting for fan-out", events("owed")),
             Self::OldBacklog => format!("an event has been waiting {age} for fan-out"),
             Self::PoisonedEvents => {

@@ -17,7 +17,7 @@ use crate::{Event, JobState};
 pub enum JobView {
     /// Due, and waiting for a worker.
     Pending,
-    /// Waiting for a first attempt in the future.
+    /// Waiting for a first attempt in the future, or suspended in a sleep or wait.
     Scheduled,
     /// Failed, and waiting for its next attempt.
     Retryable,
@@ -153,10 +153,11 @@ pub struct JobSummary {
 }
 
 impl JobSummary {
-    /// Returns the last error, unless a later attempt completed the job.
+    /// Returns the last error, unless a later attempt completed the job or began a sleep or wait.
     #[must_use]
     pub fn unresolved_error(&self) -> Option<&str> {
-        self.last_error.as_deref().filter(|_| self.state != JobView::Completed)
+        let is_resolved = matches!(self.state, JobView::Completed | JobView::Scheduled);
+        self.last_error.as_deref().filter(|_| !is_resolved)
     }
 }
 

@@ -49,6 +49,10 @@ pub enum WaitReason {
     Worker,
     /// Its subscription is new, and the jobs of past events are still being created.
     Backfill,
+    /// One of its steps sleeps.
+    Sleep,
+    /// One of its steps waits for an event.
+    Event,
 }
 
 impl WaitReason {
@@ -66,7 +70,7 @@ impl WaitReason {
 pub struct Waiting {
     /// The reason.
     pub reason: WaitReason,
-    /// The earliest time at which the wait ends, if that is known.
+    /// The earliest time at which the wait ends, if that is known. For an event, the timeout.
     #[serde(with = "time::serde::rfc3339::option")]
     pub until: Option<OffsetDateTime>,
     /// The job that this job is waiting behind.
@@ -120,12 +124,17 @@ pub(crate) struct PendingJob<'a> {
     pub(crate) token_at: Option<OffsetDateTime>,
     /// The first job of an ordered lane, unless it is this job.
     pub(crate) head: Option<i64>,
+    /// The unfinished sleep or wait whose deadline is no later than the job's due time.
+    pub(crate) step: Option<&'a str>,
+    pub(crate) awaited_type: Option<&'a str>,
+    pub(crate) deadline: Option<OffsetDateTime>,
 }
 
 impl PendingJob<'_> {
     /// Picks the reason that matters most.
     pub(crate) fn waiting(&self) -> Waiting {
-        self.hold().or_else(|| self.delay()).unwrap_or_else(|| self.when_due())
+        let found = self.hold().or_else(|| self.suspension()).or_else(|| self.delay());
+        found.unwrap_or_else(|| self.when_due())
     }
 
     fn is_webhook(&self) -> bool {
@@ -169,6 +178,26 @@ impl PendingJob<'_> {
             return Some(Waiting::new(WaitReason::HeldKey, sentence).behind(job));
         };
         Some(Waiting::new(reason, sentence))
+    }
+
+    /// Finds the sleep or wait in which the job is suspended.
+    fn suspension(&self) -> Option<Waiting> {
+        let (step, deadline) = self.step.zip(self.deadline).filter(|_| self.due_at > self.now)?;
+        match (self.awaited_type, deadline > self.now) {
+            (None, true) => {
+                let text = format!("step {step} sleeps, and ends");
+                Some(self.until(WaitReason::Sleep, &text, self.due_at))
+            }
+            (Some(awaited), true) => {
+                let text = format!("step {step} waits for {awaited}, and times out");
+                Some(self.until(WaitReason::Event, &text, self.due_at))
+            }
+            (Some(_), false) if !self.was_tried => {
+                let sentence = format!("step {step} times out once all earlier events are checked");
+                Some(Waiting::new(WaitReason::Event, sentence))
+            }
+            _ => None,
+        }
     }
 
     /// Finds the delay that ends last.

@@ -276,7 +276,7 @@ fn states(unique: &Unique) -> impl Iterator<Item = &'static str> {
 }
 
 /// Formats a duration as a PostgreSQL interval.
-fn interval(span: Duration) -> String {
+pub(super) fn interval(span: Duration) -> String {
     format!("{} microseconds", span.as_micros())
 }
 

@@ -14,6 +14,15 @@ pub struct JobRequest {
     pub(super) options: Map<String, Value>,
 }
 
+impl JobRequest {
+    /// Adds the job to its tenant's group of this name; see [`crate::Recorder::close_group`].
+    #[must_use]
+    pub fn group(mut self, name: impl Into<String>) -> Self {
+        self.options.insert("group".to_owned(), name.into().into());
+        self
+    }
+}
+
 impl From<NewJob> for JobRequest {
     fn from(job: NewJob) -> Self {
         Self { job, options: Map::new() }
@@ -38,7 +47,9 @@ mod described {
 
     /// The options that go to SQL as they are. The key of a duration ends in `_ms`, which SQL's
     /// name lacks.
-    const NEWER: &[Field] = &[];
+    const NEWER: &[Field] = &[Field::new("group", "Group", Text(1024))
+        .help("The name of a group to add the job to, such as `import:42`.")
+        .flag("--group NAME")];
 
     /// The fields of [`NewJob`].
     const OF_NEW_JOB: &[Field] = &[

@@ -39,6 +39,8 @@ impl Store {
                 let part: Option<Json<Box<RawValue>>> = row.try_get(column)?;
                 parts.extend(part.map(|Json(part)| part));
             }
+            let of_steps: Vec<Option<Json<Box<RawValue>>>> = row.try_get("of_steps")?;
+            parts.extend(of_steps.into_iter().flatten().map(|Json(part)| part));
         }
         Ok(payloads)
     }

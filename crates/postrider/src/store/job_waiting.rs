@@ -39,5 +39,8 @@ fn pending(row: &Row) -> Result<PendingJob<'_>, Error> {
         held_by: row.try_get("held_by")?,
         token_at: row.try_get("token_at")?,
         head: row.try_get("head")?,
+        step: row.try_get("step")?,
+        awaited_type: row.try_get("awaited_type")?,
+        deadline: row.try_get("deadline")?,
     })
 }

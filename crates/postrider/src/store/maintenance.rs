@@ -32,28 +32,33 @@ impl Store {
         let this = self.patient();
         let partitions = this.make_partitions().await;
         let retention = this.drop_old_days().await;
-        let is_done = matches!((&partitions, &retention), (Ok(true), Ok(true)));
-        let steps = [
+        let mut is_done = matches!((&partitions, &retention), (Ok(true), Ok(true)));
+        let mut steps = vec![
             ("partitions", partitions.map(|_| ())),
             ("retention", retention.map(|_| ())),
             ("deleted subscriptions", this.cancel_jobs_of_deleted().await.map(|_| ())),
             ("lanes of deleted subscriptions", this.forget_lanes().await),
             ("kept events", this.forget_kept_events().await),
-            ("idempotency keys", this.delete_in_batches(&this.statements.record_key_forget).await),
-            ("request keys", this.delete_in_batches(&this.statements.request_key_forget).await),
-            (
-                "routing history",
-                this.delete_in_batches(&this.statements.routing_history_trim).await,
-            ),
             ("inbox", this.forget_inbox().await),
-            ("replays", this.delete_in_batches(&this.statements.replay_forget).await),
-            ("unique keys", this.forget_unique_keys().await),
             #[cfg(feature = "webhook")]
             ("endpoints", this.judge_endpoints().await),
             ("sessions", this.forget_sessions().await),
             ("globs", this.narrow_globs().await),
             ("samples", this.thin_samples().await),
         ];
+        for (step, statement) in [
+            ("idempotency keys", &this.statements.record_key_forget),
+            ("request keys", &this.statements.request_key_forget),
+            ("routing history", &this.statements.routing_history_trim),
+            ("replays", &this.statements.replay_forget),
+            ("unique keys", &this.statements.unique_key_forget),
+            ("steps", &this.statements.step_forget),
+            ("awaited events", &this.statements.listed_event_forget),
+            ("groups", &this.statements.group_forget),
+        ] {
+            let deleted = this.delete_in_batches(statement).await;
+            steps.push((step, deleted.map(|is_all| is_done &= is_all)));
+        }
         let mut first = Ok(());
         for (step, outcome) in steps {
             if let Err(error) = outcome {
@@ -182,16 +187,16 @@ impl Store {
         Ok(())
     }
 
-    /// Repeats a deleting statement until its batch is not full, or the step's time is up.
-    async fn delete_in_batches(&self, statement: &Statement) -> Result<(), Error> {
+    /// Repeats a deleting statement until its batch is not full. Returns false if time ran out.
+    async fn delete_in_batches(&self, statement: &Statement) -> Result<bool, Error> {
         let started = Instant::now();
         while started.elapsed() < STEP_LIMIT {
             let params: &[super::Param<'_>] = &[&BATCH, &self.clock.shift()];
             if is_last(&self.query(statement, params).await?)? {
-                break;
+                return Ok(true);
             }
         }
-        Ok(())
+        Ok(false)
     }
 
     /// Deletes expired inbox entries, skipping days that are in use.
@@ -202,17 +207,6 @@ impl Store {
             let rows = self.query(&self.statements.inbox_forget, params).await?;
             let result: &str = rows.first().map_or(Ok("done"), |row| row.try_get("result"))?;
             if result != "more" {
-                break;
-            }
-        }
-        Ok(())
-    }
-
-    async fn forget_unique_keys(&self) -> Result<(), Error> {
-        let started = Instant::now();
-        while started.elapsed() < STEP_LIMIT {
-            let params: &[super::Param<'_>] = &[&BATCH, &self.clock.shift()];
-            if is_last(&self.query(&self.statements.unique_key_forget, params).await?)? {
                 break;
             }
         }

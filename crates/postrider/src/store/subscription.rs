@@ -264,6 +264,7 @@ impl Store {
             &settings,
             &custom_sink,
             &new.batch_max(),
+            &new.discard_event_type(),
         ];
         let rows = self.query_on(transaction, statement, params).await?;
         match (rows.first(), known) {

@@ -139,6 +139,18 @@ const CASES: &[Case] = &[
     ("trail_endpoints", "7, now(), now(), null, 501", &["job_of_endpoint"]),
     ("trail_jobs", "'{1,2}', 0", &["job_pkey"]),
     ("trail_subscriptions", "7, now(), 1", &["fanout_*_pkey"]),
+    ("step_forget", "1000, 0", &["job_step_to_check", "job_pkey", "job_completed_*_pkey"]),
+    ("listed_event_forget", "1000, 0", &["listed_event_age"]),
+    ("group_forget", "1000, 0", &["a_job_joins_a_group_once"]),
+    ("step_list", "7, 1000000", &["a_step_is_stored_once"]),
+    ("steps_reset", "7, 'a'", &["a_step_is_stored_once"]),
+    ("groups_of_job", "7, 20", &["group_member_of_job"]),
+    (
+        "group_list",
+        "null, null, null, null, false, 51, 1000, 0",
+        &["a_job_joins_a_group_once", "job_pkey"],
+    ),
+    ("alert_waits", "false, 1000", &["a_job_joins_a_group_once", "job_pkey"]),
     ("record_key_forget", "1000, 0", &["record_key_age", "record_key_pkey"]),
 ];
 
@@ -250,6 +262,8 @@ const NOT_HOT: &[&str] = &[
     "filter_problem",
     "filter_same",
     "function_find",
+    "group_close",
+    "group_find",
     "history_day_drop",
     "inbox_forget",
     "job_attempts",
@@ -363,6 +377,10 @@ const NOT_HOT: &[&str] = &[
     "watch_preview",
     "watch_put",
 ];
+
+/// Hot statements that call a function, whose plans `explain` does not show.
+const CALLS: &[&str] =
+    &["groups_finish", "step_load", "step_progress", "step_save", "wait_begin", "waits_wake"];
 
 /// Tables that grow with what is recorded: reading one as a whole is never right.
 fn grows(table: &str) -> bool {
@@ -523,7 +541,7 @@ async fn every_statement_can_be_prepared_with_the_types_that_it_declares() {
     }
     let known: BTreeSet<&str> = statements.iter().map(|(name, ..)| *name).collect();
     let sorted: BTreeSet<&str> =
-        CASES.iter().map(|(name, ..)| *name).chain(NOT_HOT.iter().copied()).collect();
+        CASES.iter().map(|(name, ..)| *name).chain([NOT_HOT, CALLS].concat()).collect();
     assert_eq!(known, sorted, "each statement is a case here, or is named as not hot");
 }
 

@@ -53,6 +53,14 @@ pub const FILL: &str = "
       from generate_series(1, 100000) n;
     insert into postrider.job_attempt select n, 1, now(), now(), null, 'retry',
       'x' from generate_series(1, 20000) n;
+    insert into postrider.job_step (job_id, name, tenant, started_at, finished_at, check_at)
+      select n, 'a', '', now(), now(), now() + n * interval '1 second'
+      from generate_series(1, 20000) n;
+    insert into postrider.listed_event select n, now() - n * interval '1 second', n
+      from generate_series(1, 20000) n;
+    insert into postrider.job_group (tenant, name) select '', n from generate_series(1, 1000) n;
+    insert into postrider.group_member (group_id, job_id, was_found)
+      select n / 20, n, false from generate_series(1, 20000) n;
     insert into postrider.record_key select gen_random_uuid(), sha256(''), n,
       now() - n * interval '1 second'
       from generate_series(1, 50000) n;

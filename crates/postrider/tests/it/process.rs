@@ -40,6 +40,9 @@ async fn part() {
         "works in order" => crate::ordering_with_crashes::works(database).await,
         #[cfg(feature = "webhook")]
         "delivers" => crate::webhooks::killed::delivers(database).await,
+        "fulfils orders" => {
+            take_over(&database, crate::steps::killed::worker(&database).await).await;
+        }
         "ticks" => crate::periodic_processes::ticks(database).await,
         "records" => {
             let event = NewEvent::new("a.b", "skewed").unwrap();

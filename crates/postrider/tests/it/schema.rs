@@ -11,6 +11,7 @@ use crate::schema_violations_endpoints::OF_ENDPOINTS;
 use crate::schema_violations_jobs::OF_JOBS;
 use crate::schema_violations_lanes::OF_LANES;
 use crate::schema_violations_replays::OF_REPLAYS;
+use crate::schema_violations_steps::OF_STEPS;
 
 /// What a test needs in the tables before it can break a rule.
 const GIVEN: &str = "
@@ -85,6 +86,7 @@ fn violations() -> impl Iterator<Item = &'static (&'static str, &'static str, &'
         OF_JOBS,
         OF_LANES,
         OF_REPLAYS,
+        OF_STEPS,
     ];
     all.into_iter().flatten()
 }

@@ -95,6 +95,18 @@ async fn a_split_loses_and_doubles_no_job_of_a_batch() {
 }
 
 #[tokio::test]
+#[ignore = "full tier: takes long"]
+async fn a_wait_loses_no_event() {
+    check("wait").await;
+}
+
+#[tokio::test]
+#[ignore = "full tier: takes long"]
+async fn a_group_finishes_once_and_after_all_its_jobs() {
+    check("group").await;
+}
+
+#[tokio::test]
 async fn a_migration_is_applied_once() {
     check("migration").await;
 }

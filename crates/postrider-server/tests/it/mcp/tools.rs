@@ -71,6 +71,12 @@ async fn an_assistant_follows_a_failed_webhook_and_sends_it_again() {
 async fn an_assistant_manages_jobs_and_each_change_is_audited_under_its_token() {
     let served = Served::serve(with_jobs(3).await, &[]).await;
     served.program.ok(&["periodic", "declare", "leap", "mail", "0 0 29 2 *"]).await;
+    served
+        .program
+        .client
+        .batch_execute("select postrider.hold_group('', 'import:42')")
+        .await
+        .unwrap();
     let token = served.token("bob", "operator").await;
     let ai = Assistant::http(&served.url, &token, Start::Discovery, User::default()).await;
     let (job, mail) = (json!({ "id": 1 }), json!({ "name": "mail" }));
@@ -85,6 +91,9 @@ async fn an_assistant_manages_jobs_and_each_change_is_audited_under_its_token() 
         ("show_job", job.clone(), r#""state":"cancelled""#),
         ("explain_waiting_job", json!({ "id": "2" }), "paused"),
         ("count_jobs", json!({ "subscription": "mail" }), r#""at_least":2"#),
+        ("show_job_steps", job.clone(), r#""steps":[]"#),
+        ("list_groups", json!({ "unfinished": true }), "import:42"),
+        ("show_group", json!({ "id": 1 }), r#""state":"open""#),
         ("list_periodic_jobs", json!({}), "0 0 29 2 *"),
         ("list_held_keys", json!({}), r#""items":[]"#),
         ("list_audit_entries", json!({ "actor": "bob (MCP)" }), "job.cancel"),

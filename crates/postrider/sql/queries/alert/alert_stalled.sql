@@ -2,10 +2,10 @@
 --   unhandled: jobs are due, but no process handles them and no client pulled within five minutes.
 --              `unhandled_ms` is the time since their last handler stopped, if that was recent.
 --   held:      a job that failed permanently holds its key.
---   failing:   one of the next or last jobs to become due has failed three times. Endpoints and unreachable
+--   failing:   one of a sample of the jobs not yet due has failed three times. Endpoints and unreachable
 --              sinks are reported separately.
 -- $1 clock shift in microseconds, $2 maximum rows of each.
--- Indexes: job_next, at most 40 entries per subscription and priority; lane_held, at most 1,000 per
+-- Indexes: job_next, at most 80 entries per subscription and priority; lane_held, at most 1,000 per
 -- subscription; lane_turn and lane_call_due, one probe.
 moment as materialized (
   select now() + $1 * interval '1 microsecond' as at
@@ -45,26 +45,33 @@ moment as materialized (
     select * from (
       select l.held_at, l.held_job_id, l.held_reason from {schema}.lane l
       where l.subscription_id = s.id and l.held is not null order by l.held_at limit 1000) l
-    where l.held_job_id is not null order by l.held_at limit 1) l
+    where l.held_job_id is not null and (
+      select true from {schema}.job_step x join {schema}.job j on j.id = x.job_id
+      where x.job_id = l.held_job_id and x.finished_at is null
+        and x.due_at between (select at from moment) and j.due_at + interval '1 second' limit 1) is null
+    order by l.held_at limit 1) l
   where s.lane_on_failure is not null
   order by l.held_at limit $2)
   union all
   (select 'failing', s.name, s.sink, j.created_at, j.id, j.last_error
   from active s cross join lateral (
     select j.* from generate_series(1, 4) p(priority) cross join lateral (
-      (select j.id, j.created_at, j.last_error, j.unreached_since,
+      (select j.id, j.created_at, j.due_at, j.last_error, j.unreached_since,
         j.attempt - coalesce(j.attempts_before, 0) as failures
       from {schema}.job j
       where j.subscription_id = s.id and j.priority = p.priority and j.due_at > (select at from moment)
-      order by j.due_at, j.id limit 20)
+      order by j.due_at desc, j.id desc limit 20)
       union all
-      -- Under steady traffic the next jobs are all early retries, whose backoff is short.
-      (select j.id, j.created_at, j.last_error, j.unreached_since,
-        j.attempt - coalesce(j.attempts_before, 0) as failures
-      from {schema}.job j
-      where j.subscription_id = s.id and j.priority = p.priority and j.due_at > (select at from moment)
-      order by j.due_at desc, j.id desc limit 20)) j
-    where j.failures >= 3 and j.unreached_since is null limit 1) j
+      -- Under steady traffic the next jobs are all early retries, and the last may all be suspended.
+      select j.* from unnest('{0,1 minute,10 minutes}'::interval[]) ahead cross join lateral (
+        select j.id, j.created_at, j.due_at, j.last_error, j.unreached_since, j.attempt - coalesce(j.attempts_before, 0)
+        from {schema}.job j
+        where j.subscription_id = s.id and j.priority = p.priority and j.due_at > (select at from moment) + ahead
+        order by j.due_at, j.id limit 20) j) j
+    where j.failures >= 3 and j.unreached_since is null
+      and (select true from {schema}.job_step x where x.job_id = j.id and x.finished_at is null
+        and x.due_at between (select at from moment) and j.due_at + interval '1 second' limit 1) is null
+    limit 1) j
   where s.name <> 'webhook.delivery'
   order by s.name limit $2)
 )

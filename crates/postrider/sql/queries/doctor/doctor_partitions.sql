@@ -1,8 +1,11 @@
 -- Per table, the days of future partitions and the rows in the default partition, not counting
--- events pinned by a retryable job. $1 count limit. A table without partitions has no row.
+-- events pinned by a retryable or suspended job. $1 count limit. A table without partitions has no row.
 with again as (
   select h.event_seq as seq, h.event_occurred_at as occurred_at from {schema}.job_discarded h
   where h.event_seq is not null
+  union all
+  select j.event_seq, j.event_occurred_at from {schema}.job_step s join {schema}.job j on j.id = s.job_id
+  where s.finished_at is null and exists (select from {schema}.event_default)
 )
 select p.parent, coalesce(max(d.day) - (clock_timestamp() at time zone 'UTC')::date, -1) as days_ahead,
   max(p.in_default) as in_default

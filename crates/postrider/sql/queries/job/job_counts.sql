@@ -8,7 +8,10 @@ with interest as materialized (
   where ($2 is null or s.name = $2) and ($3 is null or s.queue = $3)
 ), later as materialized (
   select j.was_tried from interest s cross join generate_series(1, 4) p(priority) cross join lateral (
-    select j.attempt > 0 or j.last_error is not null as was_tried from {schema}.job j
+    select (j.attempt > 0 or j.last_error is not null)
+      and (select true from {schema}.job_step x where x.job_id = j.id and x.finished_at is null
+        and x.due_at between now() + $1 * interval '1 microsecond' and j.due_at + interval '1 second' limit 1) is null as was_tried
+    from {schema}.job j
     where j.subscription_id = s.id and j.priority = p.priority and j.state = 'pending'
       and j.due_at > now() + $1 * interval '1 microsecond'
     order by j.due_at, j.id limit $5) j

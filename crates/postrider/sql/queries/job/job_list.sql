@@ -18,7 +18,9 @@ with interest as materialized (
   where ($2 is null or j.id < $2) and ($3 is null or j.state::text = any($3))
     and ($4 is null or $4 = 'later' and j.due_at > now() + $1 * interval '1 microsecond'
          or $4 = 'now' and j.due_at <= now() + $1 * interval '1 microsecond')
-    and ($5 is null or (j.attempt > 0 or j.last_error is not null) = $5)
+    and ($5 is null or $5 = ((j.attempt > 0 or j.last_error is not null)
+      and (select true from {schema}.job_step x where x.job_id = j.id and x.finished_at is null
+        and x.due_at between now() + $1 * interval '1 microsecond' and j.due_at + interval '1 second' limit 1) is null))
     and ($8 is null or j.tenant = $8)
     and (($6 is null and $7 is null) or j.subscription_id = any(array(select id from interest)))
     and ($3 is null or 'pending' = any($3) or 'running' = any($3))

@@ -1,6 +1,6 @@
 -- Last part: everything that can keep the given pending jobs from starting; `model/waiting.rs` picks
 -- the reason. $1 job ids, $2 clock shift in microseconds.
--- Indexes: job_pkey, lane_pkey and job_place_in_lane, one probe each per job. Running jobs are
+-- Indexes: job_pkey, lane_pkey, job_place_in_lane and a_step_is_stored_once, one probe each per job. Running jobs are
 -- counted through their leases, and only for a queue with a limit. No row for a job that is not
 -- pending.
 busy as materialized (
@@ -23,7 +23,7 @@ select w.id, now() + $2 * interval '1 microsecond' as now, j.due_at,
     then q.running_max end as full_queue,
   case when l.is_full then coalesce(l.running_max, s.lane_running_max) end as full_lane,
   l.held::text as held, nullif(l.held_until, 'infinity') as held_until,
-  nullif(l.held_job_id, j.id) as held_by, l.token_at,
+  nullif(l.held_job_id, j.id) as held_by, l.token_at, x.name as step, x.type as awaited_type, x.due_at as deadline,
   case when j.place is not null then nullif((
     select h.id from {schema}.job h where h.lane_id = j.lane_id and h.place is not null
     order by h.place, h.id limit 1), j.id) end as head
@@ -33,3 +33,7 @@ cross join lateral (select * from {schema}.job j where j.id = r.id and j.state =
 join {schema}.subscription s on s.id = j.subscription_id
 left join {schema}.queue q on q.name = s.queue collate "C"
 left join lateral (select * from {schema}.lane l where l.id = j.lane_id limit 1) l on true
+left join lateral (
+  select x.name, x.type, x.due_at from {schema}.job_step x
+  where x.job_id = j.id and x.finished_at is null and x.due_at <= j.due_at + interval '1 second'
+  order by x.due_at desc limit 1) x on true

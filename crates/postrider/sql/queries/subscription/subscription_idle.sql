@@ -9,6 +9,10 @@ with own as materialized (
 )
 select not ($2 and exists (
     select from {schema}.owed o where not exists (select from {schema}.fanout_failure f where f.seq = o.seq)))
+  and not exists (select from {schema}.wait_feed) and not ($2 and exists (select from {schema}.wait_call))
+  and not exists (
+    select from {schema}.job_group g where g.finished_at is null and g.closed_at is not null and not exists (
+      select from {schema}.group_member m join {schema}.job j on j.id = m.job_id where m.group_id = g.id))
   and not exists (
     select from own s
     where exists (select from {schema}.job j where j.subscription_id = s.id and (j.state = 'running'

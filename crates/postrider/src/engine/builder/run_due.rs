@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::EngineBuilder;
 use crate::engine::signals::Counts;
+use crate::engine::upkeep::waits;
 use crate::testing::Testing;
 use crate::{Error, ErrorKind};
 
@@ -33,7 +34,9 @@ impl EngineBuilder {
             if relays {
                 engine.enqueue_ticks().await?;
             }
+            let mut last_group = 0;
             while !engine.store.are_idle(&names, relays).await? {
+                waits::round(&engine.store, &engine.signals, &mut last_group).await?;
                 tokio::time::sleep(CHECK_EVERY).await;
             }
             Ok(())

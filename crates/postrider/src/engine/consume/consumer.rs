@@ -73,6 +73,8 @@ pub(crate) struct Input {
     pub(crate) subscription_id: i32,
     /// The number of this attempt, 1 for the first.
     pub(crate) attempt: i32,
+    /// Whether a failure would discard the job.
+    pub(crate) is_last_attempt: bool,
     /// The step of the backoff that follows a failure.
     pub(crate) step: i32,
     pub(crate) policy: Arc<ClaimPolicy>,

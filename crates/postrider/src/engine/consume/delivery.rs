@@ -9,7 +9,8 @@ use postrider_core::Event;
 use serde_json::value::RawValue;
 
 use super::consumer::Attempt;
-use crate::{Error, JobLease, Recorder, Transaction};
+use super::steps::Steps;
+use crate::{Error, JobLease, Transaction};
 
 /// An event delivered to a subscription's handler.
 #[derive(Debug, Clone)]
@@ -25,7 +26,8 @@ pub struct Delivery {
     /// The job and the token under which it is held.
     pub lease: JobLease,
     pub(super) replay_id: Option<i64>,
-    pub(super) recorder: Arc<Recorder>,
+    pub(super) is_last_attempt: bool,
+    pub(super) steps: Steps,
     pub(super) running: Arc<Attempt>,
     /// Its position in that attempt.
     pub(super) index: usize,
@@ -37,6 +39,18 @@ impl Delivery {
     #[must_use]
     pub fn replay_id(&self) -> Option<i64> {
         self.replay_id
+    }
+
+    /// The named steps, sleeps and waits of this delivery.
+    #[must_use]
+    pub fn steps(&self) -> &Steps {
+        &self.steps
+    }
+
+    /// Whether a failure of this attempt would discard the job.
+    #[must_use]
+    pub fn is_last_attempt(&self) -> bool {
+        self.is_last_attempt
     }
 
     /// Resolves when the attempt should end early, because the job was cancelled or the drain limit
@@ -89,7 +103,8 @@ impl Delivery {
         transaction: &mut T,
         output: Option<&RawValue>,
     ) -> Result<(), Error> {
-        self.recorder.complete(transaction, self.lease, output).await?;
+        self.steps.check_awake()?;
+        self.steps.recorder.complete(transaction, self.lease, output).await?;
         self.running.note_settled(self.index);
         Ok(())
     }

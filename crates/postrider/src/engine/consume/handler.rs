@@ -11,9 +11,12 @@ use serde_json::value::RawValue;
 use tokio_postgres::Transaction as PgTransaction;
 
 use super::batch::{Batch, complete_rest};
+use super::checkpoints::Checkpoints;
 use super::consumer::{Attempt, Consumer, Input};
 use super::delivery::Delivery;
 use super::job::Job;
+use super::pipe::Piped;
+use super::steps::Steps;
 use super::transaction::in_transaction;
 use crate::Recorder;
 use crate::engine::settle::End;
@@ -33,7 +36,7 @@ pub(crate) enum Work {
 struct Handling {
     function: Function,
     takes_batches: bool,
-    store: Store,
+    store: Arc<Store>,
     recorder: Arc<Recorder>,
 }
 
@@ -42,7 +45,13 @@ impl Consumer for Handling {
         Box::pin(async move {
             let leases = Vec::from_iter(jobs.iter().map(|job| job.lease));
             let timeout = jobs.first().map(|job| job.policy.timeout);
-            let Some((work, timeout)) = self.work_of(jobs, &attempt).zip(timeout) else { return };
+            let alone = leases.first().copied().filter(|_| !self.takes_batches);
+            let mut checkpoints = Checkpoints::new(&self.store, alone);
+            checkpoints.is_in_transaction = matches!(self.function, Function::InTransaction(_));
+            let steps =
+                Steps { checkpoints: Arc::new(checkpoints), recorder: Arc::clone(&self.recorder) };
+            let work = self.work_of(jobs, &attempt, &steps);
+            let Some((work, timeout)) = work.zip(timeout) else { return };
             let outcome = match &self.function {
                 Function::Plain(function) => function(work).await,
                 Function::InTransaction(function) => {
@@ -63,6 +72,7 @@ impl Consumer for Handling {
                     Box::pin(done).await.into_outcome()
                 }
             };
+            let outcome = steps.checkpoints.suspension().map_or(outcome, Outcome::Snooze);
             match self.takes_batches {
                 true => attempt.set_rest(End::Outcome(outcome)),
                 false => attempt.set(0, End::Outcome(outcome)),
@@ -80,8 +90,10 @@ impl Consumer for Handling {
 }
 
 impl Handling {
-    fn work_of(&self, jobs: Vec<Input>, attempt: &Arc<Attempt>) -> Option<Work> {
-        let mut each = (0..).zip(jobs).map(|(at, job)| self.work(job, at, Arc::clone(attempt)));
+    fn work_of(&self, jobs: Vec<Input>, attempt: &Arc<Attempt>, steps: &Steps) -> Option<Work> {
+        let mut each = (0..)
+            .zip(jobs)
+            .map(|(at, job)| Self::work(job, at, Arc::clone(attempt), steps.clone()));
         if !self.takes_batches {
             return each.next();
         }
@@ -97,9 +109,9 @@ impl Handling {
         }))
     }
 
-    fn work(&self, job: Input, index: usize, running: Arc<Attempt>) -> Work {
+    fn work(job: Input, index: usize, running: Arc<Attempt>, steps: Steps) -> Work {
         let Input { found, subscription, attempt, is_replay, replay_id, lease, .. } = job;
-        let recorder = Arc::clone(&self.recorder);
+        let is_last_attempt = job.is_last_attempt;
         match found {
             Found::Event(event) => Work::Delivery(Delivery {
                 event,
@@ -108,7 +120,8 @@ impl Handling {
                 is_replay,
                 lease,
                 replay_id,
-                recorder,
+                is_last_attempt,
+                steps,
                 running,
                 index,
             }),
@@ -120,7 +133,8 @@ impl Handling {
                 tick_at: job.tick_at,
                 attempt,
                 lease,
-                recorder,
+                is_last_attempt,
+                steps,
                 running,
             }),
         }
@@ -133,8 +147,8 @@ pub(crate) enum Handler {
     Function(Function),
     /// One that takes a [`Batch`].
     OfBatches(Function),
-    /// A consumer that needs nothing of the engine.
-    Consumer(Arc<dyn Consumer>),
+    /// A handler in another process.
+    Piped(Piped),
 }
 
 /// A type-erased function.
@@ -254,22 +268,22 @@ impl Handler {
     /// Whether it is a batch handler.
     pub(crate) fn takes_batches(&self) -> bool {
         match self {
-            Self::Consumer(consumer) => consumer.takes_batches(),
+            Self::Piped(piped) => piped.takes_batches,
             function => matches!(function, Self::OfBatches(_)),
         }
     }
 
     /// Makes the handler a consumer of the engine that has this store and recorder.
     pub(crate) fn consumer(self, store: &Store, recorder: &Arc<Recorder>) -> Arc<dyn Consumer> {
-        let takes_batches = self.takes_batches();
+        let (takes_batches, store) = (self.takes_batches(), Arc::new(store.clone()));
         match self {
             Self::Function(function) | Self::OfBatches(function) => Arc::new(Handling {
                 function,
                 takes_batches,
-                store: store.clone(),
+                store,
                 recorder: Arc::clone(recorder),
             }),
-            Self::Consumer(consumer) => consumer,
+            Self::Piped(piped) => piped.consumer(store),
         }
     }
 }

@@ -9,7 +9,8 @@ use serde_json::value::RawValue;
 use time::OffsetDateTime;
 
 use super::consumer::Attempt;
-use crate::{Error, JobLease, Recorder, Transaction};
+use super::steps::Steps;
+use crate::{Error, JobLease, Transaction};
 
 /// One job that an application or a periodic job enqueued, with arguments of the type `A`.
 #[derive(Debug, Clone)]
@@ -28,7 +29,8 @@ pub struct Job<A> {
     pub attempt: i32,
     /// The job and the token under which it is held.
     pub lease: JobLease,
-    pub(super) recorder: Arc<Recorder>,
+    pub(super) is_last_attempt: bool,
+    pub(super) steps: Steps,
     pub(super) running: Arc<Attempt>,
 }
 
@@ -37,6 +39,18 @@ impl<A> Job<A> {
     #[must_use]
     pub fn id(&self) -> i64 {
         self.lease.job_id
+    }
+
+    /// The named steps, sleeps and waits of this job.
+    #[must_use]
+    pub fn steps(&self) -> &Steps {
+        &self.steps
+    }
+
+    /// Whether a failure of this attempt would discard the job.
+    #[must_use]
+    pub fn is_last_attempt(&self) -> bool {
+        self.is_last_attempt
     }
 
     /// Resolves when the attempt should end early; see [`crate::Delivery::stop_requested`].
@@ -84,7 +98,8 @@ impl<A> Job<A> {
     where
         A: Sync,
     {
-        self.recorder.complete(transaction, self.lease, output).await?;
+        self.steps.check_awake()?;
+        self.steps.recorder.complete(transaction, self.lease, output).await?;
         self.running.note_settled(0);
         Ok(())
     }
@@ -99,7 +114,8 @@ impl<A> Job<A> {
             tick_at: self.tick_at,
             attempt: self.attempt,
             lease: self.lease,
-            recorder: self.recorder,
+            is_last_attempt: self.is_last_attempt,
+            steps: self.steps,
             running: self.running,
         }
     }

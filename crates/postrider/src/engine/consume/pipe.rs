@@ -6,6 +6,7 @@
 
 mod link;
 mod message;
+mod requests;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,9 +17,11 @@ pub(crate) use self::link::{Closed, Link, read_line};
 use self::link::{Refused, Sent};
 pub(crate) use self::message::ToWorker;
 use self::message::{Answer, Said};
+use super::checkpoints::Checkpoints;
 use super::consumer::{Attempt, Consumer, Input, Silence, Stop};
 use super::supervisor::STOP_GRACE;
 use crate::engine::settle::{End, not_stored};
+use crate::store::Store;
 
 /// The time that a stuck worker needs to end, besides the drain.
 const EXIT_WITHIN: Duration = STOP_GRACE.saturating_mul(6);
@@ -33,19 +36,25 @@ pub(crate) struct Piped {
     pub(crate) takes_batches: bool,
 }
 
-impl Consumer for Piped {
+/// A worker's handler, with the store for its steps.
+struct Piping {
+    handler: Piped,
+    store: Arc<Store>,
+}
+
+impl Consumer for Piping {
     fn consume(self: Arc<Self>, jobs: Vec<Input>, attempt: Arc<Attempt>) -> BoxFuture<'static, ()> {
         Box::pin(async move {
-            let end = match self.send(&jobs, &attempt).await {
+            let end = match self.handler.send(&jobs, &attempt).await {
                 Some(sent) => self.await_answer(&jobs, sent, &attempt).await,
                 None => End::Stopped(None),
             };
-            if self.takes_batches { attempt.set_rest(end) } else { attempt.set(0, end) }
+            if self.takes_batches() { attempt.set_rest(end) } else { attempt.set(0, end) }
         })
     }
 
     fn takes_batches(&self) -> bool {
-        self.takes_batches
+        self.handler.takes_batches
     }
 
     fn outlives_its_future(&self) -> bool {
@@ -54,6 +63,10 @@ impl Consumer for Piped {
 }
 
 impl Piped {
+    pub(super) fn consumer(self, store: Arc<Store>) -> Arc<dyn Consumer> {
+        Arc::new(Piping { handler: self, store })
+    }
+
     /// Sends jobs, once the worker has ended any attempt at them from a session that was lost.
     async fn send(&self, jobs: &[Input], attempt: &Attempt) -> Option<Sent> {
         let first = jobs.first()?;
@@ -69,29 +82,38 @@ impl Piped {
             }
         }
     }
+}
 
-    async fn await_answer(&self, jobs: &[Input], mut sent: Sent, attempt: &Attempt) -> End {
-        let job = &jobs[0];
+impl Piping {
+    async fn await_answer(&self, jobs: &[Input], sent: Sent, attempt: &Attempt) -> End {
+        let (Piped { link, stuck_after, drain_limit, takes_batches }, job) =
+            (&self.handler, &jobs[0]);
         let (id, name) = (job.lease.job_id, &*job.subscription);
+        let steps = Checkpoints::new(&self.store, (!takes_batches).then_some(job.lease));
+        let mut sent = std::pin::pin!(requests::serve(sent, link, &steps));
+        let ended = |answer, timeout| match steps.suspension() {
+            Some(delay) => End::Outcome(Outcome::Snooze(delay)),
+            None => end(answer, timeout, jobs, attempt),
+        };
         let reason = tokio::select! {
             biased;
-            answer = &mut sent => return end(answer.ok(), None, jobs, attempt),
+            answer = &mut sent => return ended(answer, None),
             reason = attempt.stop_requested() => reason,
         };
-        self.link.send(&ToWorker::Interrupt { id, reason });
+        link.send(&ToWorker::Interrupt { id, reason });
         let timeout =
             (reason == Stop::Timeout).then(|| self.explain(&Silence::Timeout(job.policy.timeout)));
-        if let Ok(answer) = tokio::time::timeout(self.stuck_after, sent).await {
-            return end(answer.ok(), timeout, jobs, attempt);
+        if let Ok(answer) = tokio::time::timeout(*stuck_after, sent).await {
+            return ended(answer, timeout);
         }
-        let stuck = format!("did not stop within {} ms", self.stuck_after.as_millis());
-        self.link.close(Closed::Stuck(format!(
+        let stuck = format!("did not stop within {} ms", stuck_after.as_millis());
+        link.close(Closed::Stuck(format!(
             "the handler of `{name}` was interrupted in job {id}, and {stuck}"
         )));
         // Other interruptions are no failures, so the job returns with the rest of the shutdown.
         let Some(timeout) = timeout else { return std::future::pending().await };
         let error = format!("{timeout}, and {stuck}; its worker was ended");
-        let end = End::Failed { error, delay: self.drain_limit + EXIT_WITHIN, is_permanent: false };
+        let end = End::Failed { error, delay: *drain_limit + EXIT_WITHIN, is_permanent: false };
         // No job may start elsewhere until the worker is gone.
         (0..jobs.len()).for_each(|index| attempt.set(index, end.clone()));
         end

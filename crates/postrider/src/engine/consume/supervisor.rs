@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
-use postrider_core::Outcome;
+use postrider_core::{OnFailure, Outcome};
 use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinError, JoinHandle};
 use tracing::{Instrument as _, Span};
@@ -105,6 +105,7 @@ impl Supervisor {
         let mut ending = Ending::of(&job, End::Unstarted);
         let (is_replay, subscription) = (job.is_replay(), Arc::clone(&self.name));
         let Claimed { found, subscription_id, attempt, policy, replay_id, key, lease, .. } = job;
+        let blocks = job.lane.is_some_and(|lane| lane.on_failure == Some(OnFailure::Block));
         let unreadable = |error: crate::Error| {
             ending.end = End::Outcome(Outcome::Discard(error.chain()));
         };
@@ -113,6 +114,7 @@ impl Supervisor {
             subscription,
             subscription_id,
             attempt,
+            is_last_attempt: job.budget.left <= 0 && !blocks,
             step: job.budget.step,
             policy,
             is_replay,

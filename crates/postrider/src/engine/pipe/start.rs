@@ -12,6 +12,7 @@ use serde_json::value::RawValue;
 
 use crate::admin::Since;
 use crate::engine::builder::EngineBuilder;
+use crate::engine::consume::Handler;
 use crate::engine::consume::pipe::{Link, Piped};
 use crate::fields::Given;
 use crate::model::duration::bounded;
@@ -115,7 +116,7 @@ impl Start {
             let takes_batches = self.batch_handlers.contains(&subscription.name);
             let consumer =
                 Piped { link: Arc::clone(link), stuck_after, drain_limit, takes_batches };
-            builder = builder.consume(subscription.clone(), Arc::new(consumer));
+            builder = builder.consume(subscription.clone(), Handler::Piped(consumer));
             builder = since.iter().copied().fold(builder, EngineBuilder::backfill);
         }
         for (queue, limit) in &self.queues {

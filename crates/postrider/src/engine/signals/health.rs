@@ -30,6 +30,8 @@ pub enum Part {
     Endpoints,
     /// Receives notifications. While the listener is down, events are found by polling.
     Listener,
+    /// Wakes the jobs whose event has come, and finishes groups.
+    Waits,
 }
 
 postrider_core::names!(pub Part {
@@ -42,6 +44,7 @@ postrider_core::names!(pub Part {
     Alerts = "alerts",
     Endpoints = "endpoints",
     Listener = "listener",
+    Waits = "waits",
 });
 
 impl Part {
@@ -50,7 +53,7 @@ impl Part {
         Self::VARIANTS.into_iter()
     }
 
-    /// Every part except [`Part::Endpoints`]; see [`Part::all`].
+    /// Every part except [`Part::Endpoints`] and [`Part::Waits`]; see [`Part::all`].
     pub const ALL: [Self; 8] = [
         Self::Relay,
         Self::Claims,

@@ -66,6 +66,8 @@ pub(super) fn stored_subscription(row: &Row) -> Result<StoredSubscription, Error
         },
         version: row.try_get("version")?,
     };
+    let discard_event: Option<&str> = row.try_get("discard_event")?;
+    let declared = discard_event.into_iter().fold(declared, Subscription::discard_event);
     Ok(StoredSubscription {
         id: row.try_get("id")?,
         declared: match row.try_get("batch_max")? {

@@ -9,13 +9,15 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use tokio::io::{
     AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _,
 };
-use tokio::sync::{Notify, oneshot, watch};
+use tokio::sync::{Notify, mpsc, oneshot, watch};
 
-use super::message::{Answer, Said, ToWorker};
+use super::message::{Answer, Reply, Said, ToWorker};
 use crate::engine::consume::consumer::Input;
 
 /// The longest line from a worker. The first holds all of its declarations.
 const LINE_BYTES_MAX: u64 = 16 * 1024 * 1024;
+/// The most requests of one job that may wait: two for each step that it can have.
+const REQUESTS_MAX: usize = 2_000;
 
 /// Why the engine should stop.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,8 +30,8 @@ pub(crate) enum Closed {
     Stuck(String),
 }
 
-/// The answer to a job. It fails if the worker exits first.
-pub(super) type Sent = oneshot::Receiver<Answer>;
+/// The requests of a job, and then its answer, unless the worker exits first.
+pub(super) type Sent = mpsc::Receiver<Box<Answer>>;
 
 /// Why a job was not sent.
 pub(super) enum Refused {
@@ -57,7 +59,7 @@ struct State {
 }
 
 struct Running {
-    answer: oneshot::Sender<Answer>,
+    lines: mpsc::Sender<Box<Answer>>,
     /// The jobs of a batch; empty for a single job.
     batch: Vec<i64>,
     /// Later attempts at the job, which wake when this is dropped.
@@ -84,10 +86,10 @@ impl Link {
                 return Err(Refused::StillRunning(ended));
             }
         }
-        let ((answer, sent), first) = (oneshot::channel(), jobs[0].lease.job_id);
+        let ((lines, sent), first) = (mpsc::channel(REQUESTS_MAX + 1), jobs[0].lease.job_id);
         let batch: Vec<i64> = ids().filter(|_| matches!(line, ToWorker::Batch { .. })).collect();
         state.first_ids.extend(batch.iter().map(|id| (*id, first)));
-        state.running.insert(first, Running { answer, batch, waiting: Vec::new() });
+        state.running.insert(first, Running { lines, batch, waiting: Vec::new() });
         self.queue(&mut state, line);
         Ok(sent)
     }
@@ -170,6 +172,29 @@ impl Link {
             return Ok(());
         }
         let id = answer.id.ok_or("missing field `id`")?;
+        match (answer.said, answer.call) {
+            (Said::Done | Said::Failed | Said::Snoozed, None) => self.take_answer(id, answer),
+            (Said::Done | Said::Failed | Said::Snoozed, _) => Err("unknown field `call`".into()),
+            (_, None) => Err("missing field `call`".into()),
+            (_, Some(call)) => {
+                self.take_request(id, call, answer);
+                Ok(())
+            }
+        }
+    }
+
+    fn take_request(&self, id: i64, call: u64, request: Answer) {
+        let mut state = self.state();
+        // The last place is for the answer.
+        let running = state.running.get(&id).filter(|running| running.lines.capacity() > 1);
+        if running.is_none_or(|running| running.lines.try_send(Box::new(request)).is_err()) {
+            let error = format!("job {id} is not running, or has {REQUESTS_MAX} open requests");
+            let reply = Reply::Failed { error, permanent: false };
+            self.queue(&mut state, &ToWorker::Reply { id, call, reply });
+        }
+    }
+
+    fn take_answer(&self, id: i64, answer: Answer) -> Result<(), String> {
         let mut state = self.state();
         let is_exception = |own: &Answer| {
             matches!(own.said, Said::Failed | Said::Snoozed)
@@ -182,7 +207,7 @@ impl Link {
             Some(running) => {
                 running.batch.iter().for_each(|job| _ = state.first_ids.remove(job));
                 // The attempt is over already if the engine gave up on it.
-                drop(running.answer.send(answer));
+                drop(running.lines.try_send(Box::new(answer)));
             }
             None if state.is_gone => {}
             None => return Err(format!("job {id} is not running")),

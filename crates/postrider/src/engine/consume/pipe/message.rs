@@ -21,6 +21,7 @@ pub(crate) enum ToWorker<'a> {
         /// As text, because not every parser keeps 64 bits.
         token: String,
         attempt: i32,
+        is_last_attempt: bool,
         kind: &'a str,
         tenant: &'a str,
         key: Option<&'a str>,
@@ -32,6 +33,7 @@ pub(crate) enum ToWorker<'a> {
         id: i64,
         token: String,
         attempt: i32,
+        is_last_attempt: bool,
         subscription: &'a str,
         is_replay: bool,
         replay_id: Option<i64>,
@@ -48,6 +50,22 @@ pub(crate) enum ToWorker<'a> {
         id: i64,
         reason: Stop,
     },
+    Reply {
+        id: i64,
+        call: u64,
+        #[serde(flatten)]
+        reply: Reply,
+    },
+}
+
+/// The reply to a request for a step.
+#[derive(Serialize)]
+#[serde(tag = "result", rename_all = "snake_case")]
+pub(crate) enum Reply {
+    Run,
+    Finished { output: Box<RawValue> },
+    Suspended,
+    Failed { error: String, permanent: bool },
 }
 
 impl<'a> ToWorker<'a> {
@@ -66,6 +84,7 @@ impl<'a> From<&'a Input> for ToWorker<'a> {
                 id,
                 token,
                 attempt,
+                is_last_attempt: job.is_last_attempt,
                 kind: &job.subscription,
                 tenant: &enqueued.tenant,
                 key: enqueued.key.as_deref(),
@@ -76,6 +95,7 @@ impl<'a> From<&'a Input> for ToWorker<'a> {
                 id,
                 token,
                 attempt,
+                is_last_attempt: job.is_last_attempt,
                 subscription: &job.subscription,
                 is_replay: job.is_replay,
                 replay_id: job.replay_id,
@@ -104,6 +124,16 @@ pub(crate) struct Answer {
     /// The deliveries of a batch that ended otherwise.
     #[serde(default)]
     pub(super) except: Vec<Self>,
+    /// The number of a request, which also has the following fields.
+    pub(super) call: Option<u64>,
+    #[serde(default)]
+    pub(super) name: String,
+    #[serde(default)]
+    pub(super) event_type: String,
+    #[serde(default)]
+    pub(super) subject: String,
+    #[serde(default, with = "time::serde::rfc3339::option")]
+    pub(super) since: Option<OffsetDateTime>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -114,4 +144,9 @@ pub(super) enum Said {
     Snoozed,
     /// Asks for a graceful stop, and concerns no job.
     Stop,
+    Step,
+    Save,
+    Sleep,
+    Wait,
+    Progress,
 }

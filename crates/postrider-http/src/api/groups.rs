@@ -1,0 +1,90 @@
+//! `/v1/groups`: list, show and close groups of jobs.
+//!
+//! Returns 404 for an unknown id. A name may be any text, so it is never part of a path.
+
+use axum::Json;
+use axum::http::StatusCode;
+use postrider::admin::{GroupDetail, GroupFilter, GroupSummary, Page};
+use serde::Deserialize;
+use utoipa::{IntoParams, ToSchema};
+use utoipa_axum::router::OpenApiRouter;
+use utoipa_axum::routes;
+
+use crate::{As, Body, Path, Problem, Producer, Query, Viewer, Web};
+
+pub(super) fn router() -> OpenApiRouter<Web> {
+    OpenApiRouter::new().routes(routes!(list)).routes(routes!(show)).routes(routes!(close))
+}
+
+/// Which groups to list.
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+struct ListParams {
+    /// Filter by tenant.
+    tenant: Option<String>,
+    /// Filter by the exact name. If the group has a tenant, give that too.
+    name: Option<String>,
+    /// List only open and closed groups.
+    unfinished: Option<bool>,
+    /// The `next` value of the previous page.
+    before: Option<i64>,
+    /// The maximum number of items.
+    #[param(minimum = 1, maximum = 1000, default = 50)]
+    limit: Option<i64>,
+}
+
+/// List groups of jobs, newest first
+///
+/// If `is_partial` is true, a group's counts are lower bounds; `/v1/groups/{id}` counts further.
+#[utoipa::path(get, path = "/groups", tag = "groups", params(ListParams), responses(
+    (status = 200, description = "A page of groups.", body = Page<GroupSummary>),
+))]
+async fn list(
+    caller: As<Viewer>,
+    Query(params): Query<ListParams>,
+) -> Result<Json<Page<GroupSummary>>, Problem> {
+    let mut filter = GroupFilter::of(params.tenant);
+    (filter.name, filter.before) = (params.name, params.before);
+    filter.unfinished = params.unfinished.unwrap_or_default();
+    filter.limit = params.limit.unwrap_or(filter.limit);
+    Ok(Json(caller.admin().groups(&filter).await?))
+}
+
+/// Show a group's progress, and its unfinished and failed jobs
+///
+/// Reads up to 250,000 of its jobs.
+#[utoipa::path(get, path = "/groups/{id}", tag = "groups", params(("id" = i64, Path)),
+    responses((status = 200, description = "The group.", body = GroupDetail)))]
+async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<GroupDetail>, Problem> {
+    let group = caller.admin().group(id).await?;
+    group.map(Json).ok_or_else(|| Problem::not_found(format!("there is no group {id}")))
+}
+
+/// A group to close.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct GroupToClose {
+    /// The group's name.
+    group: String,
+    /// The declared type of the event to record once its jobs have ended.
+    #[serde(rename = "type")]
+    event_type: String,
+    /// The tenant. Omit it if you do not use tenants.
+    #[serde(default)]
+    tenant: String,
+}
+
+/// Close a group
+///
+/// Once its jobs have ended, one event is recorded with their counts. Closing it again changes
+/// nothing. An unknown name is a group without jobs, which finishes at once.
+#[utoipa::path(post, path = "/groups/close", tag = "groups", request_body = GroupToClose,
+    responses((status = 204, description = "Closed.")))]
+async fn close(
+    caller: As<Producer>,
+    Body(body): Body<GroupToClose>,
+) -> Result<StatusCode, Problem> {
+    caller.admin().close_group(&body.group, &body.event_type, &body.tenant).await?;
+    Ok(StatusCode::NO_CONTENT)
+}

@@ -1,0 +1,211 @@
+//! A job's steps in the command line, the API and the panel, and retries from a step.
+
+use std::process::Stdio;
+
+use postrider_testkit::wait_until;
+use serde_json::{Value, json};
+use tokio::io::AsyncWriteExt as _;
+use tokio::process::ChildStdin;
+
+use crate::http::{Served, read_json};
+use crate::program::{PATIENCE, Program, Running};
+
+const EMAIL: &str = "a@b.example";
+const STEPS: &str = "select count(*) from postrider.job_step where name <> ''";
+
+/// A worker for job 1, which the test steers line by line.
+struct Worker {
+    engine: Running,
+    input: ChildStdin,
+    calls: usize,
+}
+
+impl Worker {
+    /// Starts a server that redacts `email`, and a worker that is running job 1.
+    async fn start(arguments: Value) -> (Served, Self) {
+        let served = Served::serve(Program::migrated().await, &["--redact", "$.email"]).await;
+        let mut child = served.program.command(&["pipe"]).stdin(Stdio::piped()).spawn().unwrap();
+        let input = child.stdin.take().unwrap();
+        let mut worker = Self { engine: Running::spawned(child), input, calls: 0 };
+        let (kinds, types) = (json!([{ "name": "fulfil" }]), json!([{ "name": "parcel.packed" }]));
+        let start = json!({ "type": "start", "protocol": 1, "kinds": kinds, "types": types });
+        worker.send(start).await;
+        worker.line("ready", 1).await;
+        let job = json!({ "kind": "fulfil", "arguments": arguments, "group": "orders" });
+        served.post("/v1/jobs", "", &job).await.error_for_status().unwrap();
+        worker.line("job", 1).await;
+        (served, worker)
+    }
+
+    async fn send(&mut self, line: Value) {
+        self.input.write_all(format!("{line}\n").as_bytes()).await.unwrap();
+    }
+
+    /// Waits for the engine's `nth` line of a type.
+    async fn line(&self, kind: &str, nth: usize) -> Value {
+        wait_until(&format!("{kind} {nth} arrives"), PATIENCE, async || {
+            let out = self.engine.out();
+            let lines = out.iter().map(|line| line.parse::<Value>().unwrap());
+            lines.filter(|line| line["type"] == kind).nth(nth - 1).ok_or(format!("{out:?}"))
+        })
+        .await
+    }
+
+    async fn ask(&mut self, mut request: Value, expected: &str) {
+        self.calls += 1;
+        (request["id"], request["call"]) = (json!(1), json!(self.calls));
+        self.send(request).await;
+        let reply = self.line("reply", self.calls).await;
+        assert_eq!(reply["result"], expected, "{reply}");
+    }
+
+    async fn step(&mut self, name: &str, output: Value) {
+        self.ask(json!({ "type": "step", "name": name }), "run").await;
+        self.ask(json!({ "type": "save", "name": name, "output": output }), "finished").await;
+    }
+
+    async fn wait_for_parcel(&mut self, program: &Program) {
+        let wait = json!({ "type": "wait", "name": "packed", "event_type": "parcel.packed",
+            "subject": "order:7", "delay_ms": 3_600_000 });
+        self.ask(wait, "suspended").await;
+        self.end(program, json!({ "type": "snoozed", "id": 1, "delay_ms": 0 })).await;
+    }
+
+    async fn end(&mut self, program: &Program, answer: Value) {
+        self.send(answer).await;
+        let running = "select count(*) from postrider.job where state = 'running'";
+        program.wait_for_count("the job is settled", running, 0).await;
+    }
+}
+
+pub(crate) async fn text(served: &Served, path: &str, token: &str) -> String {
+    served.get(path, token).await.error_for_status().unwrap().text().await.unwrap()
+}
+
+#[tokio::test]
+async fn a_suspended_job_shows_its_steps_and_no_longer_reads_as_failed() {
+    let (served, mut worker) = Worker::start(json!({})).await;
+    let program = &served.program;
+    for run in 2..=4 {
+        worker.send(json!({ "type": "failed", "id": 1, "error": "down", "delay_ms": 0 })).await;
+        worker.line("job", run).await;
+    }
+    worker.step("charge", json!("payment-9")).await;
+    worker.ask(json!({ "type": "progress", "output": "half-way" }), "finished").await;
+    worker.wait_for_parcel(program).await;
+
+    let sentence = "step packed waits for parcel.packed";
+    for shown in [
+        program.ok(&["jobs", "show", "1"]).await.out,
+        program.ok(&["jobs", "show", "1", "--json"]).await.out,
+        text(&served, "/jobs/1", "").await,
+    ] {
+        for words in ["scheduled", "payment-9", "half-way", "order:7", "orders", sentence] {
+            assert!(shown.contains(words), "no {words} in {shown}");
+        }
+    }
+    let listed = program.ok(&["jobs", "list", "--state", "scheduled"]).await.says(sentence);
+    assert!(!listed.out.contains("down"), "{listed:?}");
+    program.ok(&["jobs", "counts"]).await.says("retryable  0");
+    program.ok(&["jobs", "bulk", "cancel", "--state", "retryable"]).await.says("0 jobs");
+    assert!(!text(&served, "/v1/attention", "").await.contains("failing_jobs"));
+
+    // A failure on the way back to the wait is a failure again.
+    program.ok(&["jobs", "retry", "1"]).await;
+    worker.line("job", 5).await;
+    let failed = json!({ "type": "failed", "id": 1, "error": "down", "delay_ms": 1_200_000 });
+    worker.end(program, failed).await;
+    let around = "select count(*) from unnest('{5 min,1 day}'::interval[]) delay,
+        generate_series(1, 20) n, postrider.enqueue('fulfil', to_jsonb(n), delay => delay)";
+    assert_eq!(program.count(around).await, 40);
+    program.ok(&["jobs", "show", "1"]).await.says("retryable").says("next retry");
+    assert!(text(&served, "/v1/attention", "").await.contains("failing_jobs"));
+    program.ok(&["jobs", "cancel", "1"]).await;
+    assert!(text(&served, "/v1/jobs/1/steps", "").await.contains("interrupted"));
+}
+
+#[tokio::test]
+async fn a_retry_from_a_step_repeats_it_and_the_later_ones_or_changes_nothing() {
+    let (served, mut worker) = Worker::start(json!({})).await;
+    let program = &served.program;
+    let retry = async |step: &str| program.run(&["jobs", "retry", "1", "--from-step", step]).await;
+    worker.ask(json!({ "type": "progress", "output": 1 }), "finished").await;
+    for name in ["reserve", "charge", "bill"] {
+        worker.step(name, json!(1)).await;
+    }
+    retry("charge").await.code(1).complains("is running");
+    worker.wait_for_parcel(program).await;
+    program.ok(&["jobs", "cancel", "1"]).await;
+    for unknown in ["refund", ""] {
+        retry(unknown).await.code(1).complains("has no step");
+    }
+    assert_eq!(program.count("select count(*) from postrider.job").await, 0);
+    assert_eq!(program.count(STEPS).await, 4);
+
+    retry("charge").await.code(0).says("pending again, and runs from step charge");
+    assert_eq!(program.count(STEPS).await, 1);
+    worker.line("job", 2).await;
+    worker.ask(json!({ "type": "step", "name": "reserve" }), "finished").await;
+    worker.step("charge", json!(2)).await;
+    worker.wait_for_parcel(program).await;
+    let retried = served.post("/v1/jobs/1/retry-from-step", "", &json!({ "step": "packed" })).await;
+    assert_eq!(read_json(retried).await.1["result"], "due_now");
+    assert_eq!(program.count(STEPS).await, 2);
+    let audited = "select count(*) from postrider.audit
+        where action = 'job.retry_from_step' and target = 'job/1'";
+    assert_eq!(program.count(audited).await, 2);
+}
+
+#[tokio::test]
+async fn an_awaited_event_is_redacted_as_input_and_results_and_progress_as_output() {
+    let (served, mut worker) = Worker::start(json!({})).await;
+    let (viewer, admin) = (served.token("eve", "viewer").await, served.token("al", "admin").await);
+    let data = json!({ "email": EMAIL, "note": "harmless" });
+    worker.step("find", json!({ "customer": data })).await;
+    worker.ask(json!({ "type": "progress", "output": data }), "finished").await;
+    let seen = text(&served, "/v1/jobs/1/steps", &viewer).await;
+    assert!(!seen.contains(EMAIL) && seen.matches("harmless").count() == 2, "{seen}");
+
+    worker.wait_for_parcel(&served.program).await;
+    let event = json!({ "type": "parcel.packed", "subject": "order:7", "data": data });
+    served.post("/v1/events", &admin, &event).await;
+    worker.line("job", 2).await;
+    worker.step("mail", json!(EMAIL)).await;
+    let failed = json!({ "type": "failed", "id": 1, "error": EMAIL, "permanent": true });
+    worker.end(&served.program, failed).await;
+    for path in ["/v1/jobs/1/steps", "/v1/jobs/1", "/v1/jobs", "/v1/attention", "/jobs/1"] {
+        let (all, some) = (text(&served, path, &admin).await, text(&served, path, &viewer).await);
+        assert!(all.contains(EMAIL), "{path}: {all}");
+        assert!(!some.contains(EMAIL) && !some.contains("Retry from"), "{path}: {some}");
+    }
+    let seen = read_json(served.get("/v1/jobs/1/steps", &viewer).await).await.1;
+    assert_eq!(seen["steps"][1]["event"]["data"], json!({ "email": "•••", "note": "harmless" }));
+}
+
+#[tokio::test]
+async fn the_largest_results_are_omitted_and_masked_arguments_withhold_the_rest() {
+    let (served, mut worker) = Worker::start(json!({ "email": EMAIL })).await;
+    for part in 0..5 {
+        worker.step(&format!("part:{part}"), json!("x".repeat(250_000 - part))).await;
+    }
+    worker.step("mail", json!(EMAIL)).await;
+    let steps = &read_json(served.get("/v1/jobs/1/steps", "").await).await.1["steps"];
+    assert!(steps[0]["omitted_bytes"] == 250_002 && steps[0]["result"].is_null());
+    assert!(steps[1]["result"].is_string() && steps[5]["result"] == EMAIL);
+    assert!(text(&served, "/jobs/1", "").await.len() < 20_000);
+    let viewer = served.token("eve", "viewer").await;
+    assert!(!text(&served, "/v1/jobs/1/steps", &viewer).await.contains(EMAIL));
+}
+
+#[tokio::test]
+async fn a_masked_result_withholds_the_errors_that_may_quote_it() {
+    let (served, mut worker) = Worker::start(json!({})).await;
+    worker.step("find", json!({ "email": EMAIL })).await;
+    let failed = json!({ "type": "failed", "id": 1, "error": EMAIL, "permanent": true });
+    worker.end(&served.program, failed).await;
+    let (viewer, admin) = (served.token("eve", "viewer").await, served.token("al", "admin").await);
+    for path in ["/v1/jobs/1", "/v1/jobs"] {
+        assert!(text(&served, path, &admin).await.contains(EMAIL), "{path}");
+        assert!(!text(&served, path, &viewer).await.contains(EMAIL), "{path}");
+    }
+}

@@ -1,0 +1,28 @@
+-- The events that Postrider records itself.
+
+-- Records an event without the checks of `record`, for callers that must not fail.
+create or replace function {schema}.record_unchecked(type text, subject text, key text, tenant text,
+  data jsonb, body bytea, content_type text, headers jsonb) returns void language plpgsql as $$
+declare
+  -- The transaction id first, the sequence second, as in `record`.
+  seq bigint := case when pg_current_xact_id() is not null then nextval('{schema_in_literal}.event_seq') end;
+  occurred_at timestamptz := clock_timestamp();
+begin
+  insert into {schema}.event as e (seq, occurred_at, id, type, subject, key, tenant, data, body, content_type, headers)
+    values (seq, occurred_at, {schema}.event_id(occurred_at), $1, $2, $3, $4, $5, $6, $7, $8);
+  insert into {schema}.owed as o (seq, occurred_at) values (seq, occurred_at);
+  perform {schema}.wake_relay('owed');
+end
+$$;
+
+-- Records an event of a reserved type, which `record` would reject.
+create or replace function {schema}.notice(type text, subject text, tenant text, data jsonb) returns void
+  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
+begin
+  -- An engine may call this function, but must not record the application's events.
+  if starts_with($1, 'postrider.') is not true then
+    raise insufficient_privilege using message = 'notice records only the types postrider.*';
+  end if;
+  perform {schema}.record_unchecked($1, $2, $2, $3, $4, null, null, null);
+end
+$$;

@@ -1,0 +1,112 @@
+-- Stores and reads the steps of a job. Every write holds the job under its token.
+
+-- Locks a running job against its settle and its rescue, and returns its tenant.
+create or replace function {schema}.hold_job(job_id bigint, token bigint) returns text language plpgsql as $$
+declare
+  tenant text;
+begin
+  for try in 1..2 loop
+    select j.tenant into tenant from {schema}.job j
+      where j.id = $1 and j.lease_token = $2 and j.batch_size is null for share;
+    if found then
+      return tenant;
+    end if;
+    perform {schema}.split_whole($1, $2);
+  end loop;
+  perform {schema}.refuse_stale($1, $2);
+end
+$$;
+
+-- Returns when a job that completes today will have left the history.
+create or replace function {schema}.next_step_check(at timestamptz) returns timestamptz
+  language plpgsql stable as $$
+begin
+  return date_trunc('day', at, 'UTC') + interval '25 hours' + (select s.completed_retention from {schema}.setting s);
+end
+$$;
+
+-- Rejects a new step with an invalid name, or one that takes its job over a limit.
+create or replace function {schema}.check_step(job_id bigint, name text, bytes integer) returns void
+  language plpgsql as $$
+declare
+  total record;
+begin
+  if {schema}.is_name($2, 255) is not true then
+    perform {schema}.check_text('name', $2, 255, null);
+  end if;
+  select count(*) + 1 as steps, sum(s.bytes) + $3 as bytes,
+      (select 16::bigint * t.data_bytes_max from {schema}.setting t) as bytes_max
+    into total from {schema}.job_step s where s.job_id = $1 and s.name not in ('', $2);
+  if total.steps > 1000 or total.bytes > total.bytes_max then
+    perform {schema}.refuse('PR003', 'name',
+      format('a job may have 1000 steps, and %s bytes of results', total.bytes_max),
+      'Divide the work among the jobs of a group.');
+  end if;
+end
+$$;
+
+-- Returns a job's finished steps. It first leaves its batch, so that no handler's transaction has to split that.
+create or replace function {schema}.load_steps(job_id bigint, token bigint) returns table (name text, output jsonb)
+  language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+begin
+  if not exists (select from {schema}.job j where j.id = $1 and j.lease_token = $2 and j.batch_size is null) then
+    perform {schema}.hold_job($1, $2);
+  end if;
+  return query select s.name::text collate "default", coalesce(s.output, 'null') from {schema}.job_step s
+    where s.job_id = $1 and s.name <> '' and s.finished_at is not null;
+end
+$$;
+
+-- Public API: stores the result of a step in the caller's transaction.
+create or replace function {schema}.save_step(
+  job_id bigint, token bigint, name text, output jsonb default null, duration interval default null)
+  returns void language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+  job_tenant text := {schema}.hold_job($1, $2);
+  at timestamptz := clock_timestamp();
+  size integer;
+begin
+  if not {schema}.is_short($4) then
+    perform {schema}.check_json('output', $4, null);
+  end if;
+  size := coalesce(octet_length($4::text), 0);
+  perform {schema}.check_step($1, $3, size);
+  insert into {schema}.job_step as s (job_id, name, tenant, started_at, finished_at, check_at, bytes, output)
+    values ($1, $3, job_tenant, at - least(greatest($5, '0'), '1 day'), at, {schema}.next_step_check(at), size, $4)
+    -- A deployment may have turned a wait into this step.
+    on conflict on constraint a_step_is_stored_once do update
+      set (finished_at, bytes, output, due_at, type, subject, subject_hash) = (at, size, $4, null, null, null, null)
+      where s.finished_at is null;
+  if not found then
+    perform {schema}.refuse('PR002', 'name', format('name: the step %s has already finished', to_json($3)),
+      'Give each step of a job its own name.');
+  end if;
+end
+$$;
+
+create or replace function {schema}.report_progress(job_id bigint, token bigint, progress jsonb)
+  returns void language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+  job_tenant text := {schema}.hold_job($1, $2);
+begin
+  if not {schema}.is_short($3) then
+    perform {schema}.refuse('PR002', 'progress', 'progress: is longer than 1024 bytes');
+  end if;
+  insert into {schema}.job_step (job_id, name, tenant, started_at, finished_at, check_at, output)
+    values ($1, '', job_tenant, now(), now(), {schema}.next_step_check(now()), $3)
+    on conflict on constraint a_step_is_stored_once do update set finished_at = now(), output = $3;
+end
+$$;
+
+-- Returns an unfinished job's state for unique jobs. One with steps will not do all its work again, so
+-- it counts as running.
+create or replace function {schema}.unique_state(job_id bigint, state {schema}.job_state) returns text
+  language plpgsql stable as $$
+begin
+  return case when exists (select from {schema}.job_step s where s.job_id = $1 and s.name <> '')
+    then 'running' else $2::text end;
+end
+$$;

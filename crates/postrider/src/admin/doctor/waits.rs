@@ -1,0 +1,38 @@
+//! Checks that waiting jobs are woken, and that groups finish.
+//!
+//! These are warnings, because the deployment that runs the doctor may bring the missing engine.
+
+use super::{Finding, short_list};
+use crate::model::attention::ConcernKind;
+use crate::model::duration::duration;
+use crate::model::group::Stalls;
+
+pub(super) fn findings(stalls: &Stalls) -> Vec<Finding> {
+    let run_engine = ConcernKind::StalledWaits.advice();
+    let mut findings = vec![match stalls.overdue_ms {
+        None => Finding::ok("waits", "no check for awaited events is overdue"),
+        Some(ms) => {
+            let found = format!("a check for awaited events has been due for {}", duration(ms));
+            Finding::warning("waits", found, run_engine).number("oldest_ms", ms)
+        }
+    }];
+    let close = "close it: postrider groups list --unfinished, then: postrider groups close";
+    for (ids, what, advice) in [
+        (&stalls.closed, "closed and idle, but not finished", run_engine),
+        (&stalls.open, "open for over a day, and without unfinished jobs", close),
+    ] {
+        if !ids.is_empty() {
+            let names = Vec::from_iter(ids.iter().map(|id| format!("group {id}")));
+            let found = format!("{what}: {}", short_list(&names, ", "));
+            findings.push(Finding::warning("groups", found, advice).number("groups", ids.len()));
+        }
+    }
+    if stalls.closed.is_empty() && stalls.open.is_empty() {
+        let found = match stalls.is_partial {
+            true => "none of those checked is stalled; others are too large or too many to check",
+            false => "no group is stalled or left open",
+        };
+        findings.push(Finding::ok("groups", found));
+    }
+    findings
+}

@@ -1,0 +1,154 @@
+//! The rules for the steps of one attempt, which Rust handlers and piped workers share.
+//!
+//! Stored steps are read once, when the first begins, so a job without steps costs no statement.
+
+use std::collections::HashMap;
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+use serde_json::value::RawValue;
+use tokio::sync::Mutex;
+
+use crate::model::wait::Wait;
+use crate::store::{Store, Waited};
+use crate::{Error, ErrorKind, JobLease};
+
+const NAME_BYTES_MAX: usize = 255;
+
+/// Why a handler cannot go on.
+pub(super) enum Halt {
+    /// The job sleeps or waits.
+    Suspended,
+    Failed {
+        error: String,
+        is_permanent: bool,
+    },
+}
+
+impl Halt {
+    pub(super) fn retry(name: &str, problem: impl std::fmt::Display) -> Self {
+        Self::Failed {
+            error: format!("step `{name:.NAME_BYTES_MAX$}`: {problem}"),
+            is_permanent: false,
+        }
+    }
+
+    /// What the database cannot store, it will refuse after the next attempt too.
+    pub(super) fn of(name: &str, error: &Error) -> Self {
+        let is_permanent = error.kind() == ErrorKind::TooLarge
+            || error.sqlstate().is_some_and(|code| code.starts_with("22") || code == "54001");
+        let hint = error.hint().map(|hint| format!("\n{hint}")).unwrap_or_default();
+        Self::Failed { error: format!("step `{name}`: {}{hint}", error.chain()), is_permanent }
+    }
+}
+
+enum Step {
+    /// Finished by an earlier run.
+    Stored(Box<RawValue>),
+    Begun(Instant),
+    /// Its result was returned in this run.
+    Used,
+}
+
+/// The steps of one attempt at a job.
+pub(super) struct Checkpoints {
+    store: Arc<Store>,
+    /// `None` for a batch handler, which cannot suspend one of its jobs.
+    lease: Option<JobLease>,
+    /// Whether the handler runs in the engine's transaction, which a suspension would roll back.
+    pub(super) is_in_transaction: bool,
+    /// Locked during each statement, so that a job takes one connection however many steps it runs.
+    steps: Mutex<Option<HashMap<String, Step>>>,
+    suspended_until: OnceLock<Instant>,
+}
+
+impl Checkpoints {
+    pub(super) fn new(store: &Arc<Store>, lease: Option<JobLease>) -> Self {
+        let (steps, suspended_until) = Default::default();
+        Self { store: Arc::clone(store), lease, is_in_transaction: false, steps, suspended_until }
+    }
+
+    pub(super) fn lease(&self) -> Result<JobLease, Halt> {
+        let error = "a batch handler has no steps; use a handler for single events";
+        self.lease.ok_or_else(|| Halt::Failed { error: error.to_owned(), is_permanent: false })
+    }
+
+    /// The delay for which to snooze the job if it is suspended, whatever its handler returns.
+    pub(super) fn suspension(&self) -> Option<Duration> {
+        self.suspended_until.get().map(|until| until.saturating_duration_since(Instant::now()))
+    }
+
+    /// Returns a step's stored result, or `None` if it must run.
+    pub(super) async fn begin(&self, name: &str) -> Result<Option<Box<RawValue>>, Halt> {
+        self.begin_in(&mut *self.steps.lock().await, name).await
+    }
+
+    async fn begin_in(
+        &self,
+        steps: &mut Option<HashMap<String, Step>>,
+        name: &str,
+    ) -> Result<Option<Box<RawValue>>, Halt> {
+        if self.suspension().is_some() {
+            return Err(Halt::Suspended);
+        }
+        if !(1..=NAME_BYTES_MAX).contains(&name.len()) || name.contains(char::is_control) {
+            return Err(Halt::retry(name, "a name has 1 to 255 bytes, and no control character"));
+        }
+        if steps.is_none() {
+            let stored = self.store.load_steps(self.lease()?).await;
+            let stored = stored.map_err(|error| Halt::of(name, &error))?.into_iter();
+            *steps = Some(stored.map(|(name, result)| (name, Step::Stored(result))).collect());
+        }
+        let steps = steps.get_or_insert_default();
+        match steps.insert(name.to_owned(), Step::Used) {
+            Some(Step::Stored(result)) => Ok(Some(result)),
+            Some(Step::Used) => {
+                Err(Halt::retry(name, "has already finished; give each step its own name"))
+            }
+            Some(Step::Begun(_)) | None => {
+                steps.insert(name.to_owned(), Step::Begun(Instant::now()));
+                Ok(None)
+            }
+        }
+    }
+
+    /// Stores the result of a step, even if another has suspended the job meanwhile.
+    pub(super) async fn save(&self, name: &str, result: &RawValue) -> Result<(), Halt> {
+        let mut steps = self.steps.lock().await;
+        let step = steps.as_mut().and_then(|steps| steps.get_mut(name));
+        let Some(step @ &mut Step::Begun(at)) = step else {
+            return Err(Halt::retry(name, "is not running; give each step its own name"));
+        };
+        let saved = self.store.save_step(self.lease()?, name, result, at.elapsed()).await;
+        saved.map(|()| *step = Step::Used).map_err(|error| Halt::of(name, &error))
+    }
+
+    /// Returns the result of a sleep or wait if it is over, and otherwise suspends the job.
+    pub(super) async fn wait(&self, name: &str, wait: Wait) -> Result<Box<RawValue>, Halt> {
+        let mut steps = self.steps.lock().await;
+        if let Some(result) = self.begin_in(&mut steps, name).await? {
+            return Ok(result);
+        }
+        if self.is_in_transaction {
+            let problem = "a handler in a transaction cannot sleep or wait; use a plain handler";
+            return Err(Halt::retry(name, problem));
+        }
+        let waited = self.store.begin_wait(self.lease()?, name, wait).await;
+        match waited.map_err(|error| Halt::of(name, &error))? {
+            Waited::Over(result) => {
+                steps.get_or_insert_default().insert(name.to_owned(), Step::Used);
+                Ok(result)
+            }
+            Waited::Lasts(delay) => {
+                self.suspended_until.get_or_init(|| Instant::now() + delay);
+                Err(Halt::Suspended)
+            }
+        }
+    }
+
+    pub(super) async fn report_progress(&self, progress: &RawValue) -> Result<(), Halt> {
+        let _one_statement = self.steps.lock().await;
+        let reported = self.store.report_progress(self.lease()?, progress).await;
+        reported.map_err(|error| Halt::Failed { error: error.chain(), is_permanent: false })
+    }
+}

@@ -1,0 +1,44 @@
+//! Serves a worker's requests for the steps of one job.
+
+use std::time::Duration;
+
+use serde_json::value::RawValue;
+
+use super::link::{Link, Sent};
+use super::message::{Answer, Reply, Said, ToWorker};
+use crate::engine::consume::checkpoints::{Checkpoints, Halt};
+use crate::model::wait::Wait;
+
+/// Replies to requests in their order, and returns the answer that follows them. `None` means
+/// that the worker has exited.
+pub(super) async fn serve(mut lines: Sent, link: &Link, steps: &Checkpoints) -> Option<Answer> {
+    loop {
+        let line = *lines.recv().await?;
+        let (Some(id), Some(call)) = (line.id, line.call) else { return Some(line) };
+        // Boxed, so that a job without steps does not allocate room for a statement.
+        let reply = match Box::pin(perform(line, steps)).await {
+            Ok(None) => Reply::Run,
+            Ok(Some(output)) => Reply::Finished { output },
+            Err(Halt::Suspended) => Reply::Suspended,
+            Err(Halt::Failed { error, is_permanent }) => {
+                Reply::Failed { error, permanent: is_permanent }
+            }
+        };
+        link.send(&ToWorker::Reply { id, call, reply });
+    }
+}
+
+async fn perform(request: Answer, steps: &Checkpoints) -> Result<Option<Box<RawValue>>, Halt> {
+    let (name, output) = (&request.name, request.output.unwrap_or_default());
+    let timeout = Duration::from_millis(request.delay_ms.unwrap_or_default());
+    match request.said {
+        Said::Save => steps.save(name, &output).await.map(|()| Some(Box::default())),
+        Said::Progress => steps.report_progress(&output).await.map(|()| Some(Box::default())),
+        Said::Sleep => steps.wait(name, Wait::sleep(timeout)).await.map(Some),
+        Said::Wait => {
+            let event = Some((request.event_type, request.subject));
+            steps.wait(name, Wait { event, timeout, since: request.since }).await.map(Some)
+        }
+        _ => steps.begin(name).await,
+    }
+}

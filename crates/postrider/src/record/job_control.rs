@@ -1,0 +1,105 @@
+//! Reads and cancels an enqueued job in the caller's transaction.
+
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
+
+use super::{Recorder, Transaction, from_json};
+use crate::{Error, JobState};
+
+/// Names an enqueued job. Ids can be guessed, so also give the kind if the id comes from a user.
+#[derive(Debug, Clone, Copy)]
+pub struct JobRef<'a> {
+    id: i64,
+    tenant: &'a str,
+    kind: Option<&'a str>,
+}
+
+impl<'a> JobRef<'a> {
+    /// The job with this id, if it has no tenant.
+    #[must_use]
+    pub fn new(id: i64) -> Self {
+        Self { id, tenant: "", kind: None }
+    }
+
+    /// Finds the job only in this tenant.
+    #[must_use]
+    pub fn tenant(self, tenant: &'a str) -> Self {
+        Self { tenant, ..self }
+    }
+
+    /// Finds the job only if it has this kind.
+    #[must_use]
+    pub fn kind(self, kind: &'a str) -> Self {
+        Self { kind: Some(kind), ..self }
+    }
+
+    async fn call<T: Transaction, R: DeserializeOwned>(
+        self,
+        transaction: &mut T,
+        sql: &str,
+    ) -> Result<R, Error> {
+        let id = self.id.to_string();
+        let params = [Some(id.as_str()), Some(self.tenant), self.kind];
+        from_json(transaction.call(sql, &params).await?.as_deref())
+    }
+}
+
+/// What an application can see of its job.
+#[derive(Debug, Clone, Deserialize)]
+#[non_exhaustive]
+pub struct JobStatus {
+    /// The state.
+    pub state: JobState,
+    /// How many attempts it has used.
+    pub attempt: i32,
+    /// The progress that its handler reported last.
+    pub progress: Option<Box<RawValue>>,
+    /// The step in which it sleeps or waits.
+    pub waits_in: Option<String>,
+    /// The output, once it has completed.
+    pub output: Option<Box<RawValue>>,
+    /// The last error, unless it has completed.
+    pub error: Option<String>,
+}
+
+/// The result of [`Recorder::cancel_job`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Cancellation {
+    /// The job was pending, and will not run.
+    Cancelled,
+    /// The job is running, and may still complete before it is stopped.
+    AskedToStop,
+    /// The job has already finished.
+    AlreadyFinished,
+    /// There is no such job.
+    NotFound,
+}
+
+impl Recorder {
+    /// Returns a job's state, progress and result, or `None` if there is no such job.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn job_status<T: Transaction>(
+        &self,
+        transaction: &mut T,
+        job: JobRef<'_>,
+    ) -> Result<Option<JobStatus>, Error> {
+        job.call(transaction, &self.job_status).await
+    }
+
+    /// Cancels a job when the transaction commits. The job is locked until then, so call this last.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn cancel_job<T: Transaction>(
+        &self,
+        transaction: &mut T,
+        job: JobRef<'_>,
+    ) -> Result<Cancellation, Error> {
+        job.call(transaction, &self.cancel_job).await
+    }
+}

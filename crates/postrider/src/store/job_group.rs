@@ -1,0 +1,84 @@
+//! Tables `job_group` and `group_member`.
+
+pub(crate) mod rows;
+
+use rows::{GroupDetail, GroupSummary, summary};
+
+use super::{Param, Store};
+use crate::Error;
+use crate::model::group::{GroupFilter, GroupName, Stalls};
+
+/// The members that are read for a page, of which each group gets an equal share.
+const PAGE_MEMBERS_MAX: i64 = 50_000;
+/// The members that are read for a single group.
+const MEMBERS_MAX: i64 = 250_000;
+/// The members that are named in each state.
+const MEMBERS_NAMED: i32 = 50;
+/// The groups that are named for a job.
+const GROUPS_NAMED: i64 = 20;
+
+impl Store {
+    /// Finishes some groups above the id `after`. Returns where to continue: 0 after the last.
+    pub(crate) async fn finish_groups(&self, after: i64) -> Result<i64, Error> {
+        Ok(self.only_row(&self.statements.groups_finish, &[&after]).await?.try_get("after")?)
+    }
+
+    /// A page of groups with one extra row, newest first. The limit must be positive.
+    pub(crate) async fn groups(&self, filter: &GroupFilter) -> Result<Vec<GroupSummary>, Error> {
+        let GroupFilter { tenant, name, unfinished, before, limit } = filter;
+        // No index finds a name in all tenants.
+        let tenant = tenant.as_deref().or(name.as_ref().map(|_| ""));
+        let (rows, members) = (limit + 1, PAGE_MEMBERS_MAX / limit);
+        let params: &[Param<'_>] =
+            &[&None::<i64>, &tenant, name, before, unfinished, &rows, &members, &0_i32];
+        self.query(&self.statements.group_list, params).await?.iter().map(summary).collect()
+    }
+
+    pub(crate) async fn group(&self, id: i64) -> Result<Option<GroupDetail>, Error> {
+        let any = None::<&str>;
+        let params: &[Param<'_>] =
+            &[&id, &any, &any, &None::<i64>, &false, &1_i64, &MEMBERS_MAX, &MEMBERS_NAMED];
+        let rows = self.query(&self.statements.group_list, params).await?;
+        let Some(row) = rows.first() else { return Ok(None) };
+        Ok(Some(GroupDetail {
+            summary: summary(row)?,
+            unfinished_job_ids: row.try_get("unfinished_ids")?,
+            discarded_job_ids: row.try_get("discarded_ids")?,
+            cancelled_job_ids: row.try_get("cancelled_ids")?,
+        }))
+    }
+
+    pub(crate) async fn group_id(&self, name: &str, tenant: &str) -> Result<Option<i64>, Error> {
+        let rows = self.query(&self.statements.group_find, &[&name, &tenant]).await?;
+        Ok(rows.first().map(|row| row.try_get("id")).transpose()?)
+    }
+
+    pub(super) async fn groups_of_job(&self, job: i64) -> Result<Vec<GroupName>, Error> {
+        let rows = self.query(&self.statements.groups_of_job, &[&job, &GROUPS_NAMED]).await?;
+        rows.iter()
+            .map(|row| Ok(GroupName { id: row.try_get("id")?, name: row.try_get("name")? }))
+            .collect()
+    }
+
+    pub(crate) async fn close_group(
+        &self,
+        name: &str,
+        event_type: &str,
+        tenant: &str,
+    ) -> Result<(), Error> {
+        self.query(&self.statements.group_close, &[&name, &event_type, &tenant]).await.map(drop)
+    }
+
+    /// Looks for stalled waits and groups. A thorough search includes open and larger groups.
+    pub(crate) async fn stalls(&self, is_thorough: bool) -> Result<Stalls, Error> {
+        let members: i64 = if is_thorough { 10_000 } else { 1_000 };
+        let row = self.only_row(&self.statements.alert_waits, &[&is_thorough, &members]).await?;
+        let overdue_ms: i64 = row.try_get("overdue_ms")?;
+        Ok(Stalls {
+            overdue_ms: (overdue_ms > Stalls::AFTER_MS).then_some(overdue_ms),
+            closed: row.try_get("closed")?,
+            open: row.try_get("open")?,
+            is_partial: row.try_get("is_partial")?,
+        })
+    }
+}

@@ -1,0 +1,105 @@
+//! Table `job_step`: the steps, waits and progress of running jobs.
+//!
+//! A call with a lease fails with [`crate::ErrorKind::Stale`] once that is lost.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use serde_json::value::RawValue;
+use tokio_postgres::types::Json;
+
+use super::{Param, Store, check_time, micros};
+use crate::model::duration::bounded;
+use crate::model::wait::Wait;
+use crate::{Error, JobLease};
+
+/// The state of a sleep or wait.
+pub(crate) enum Waited {
+    /// With its event, or null.
+    Over(Box<RawValue>),
+    /// The job should be snoozed for this long.
+    Lasts(Duration),
+}
+
+/// When waits and groups need their next round, from the least to the most urgent.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum NextRound {
+    Unused,
+    /// After a fan-out or a settle.
+    AfterActivity,
+    Soon,
+    Now,
+}
+
+/// The result of a round of waits.
+pub(crate) struct Woken {
+    pub(crate) jobs: i32,
+    pub(crate) next: NextRound,
+    /// Whether a closed group is unfinished, which spares an idle engine a second statement.
+    pub(crate) has_groups: bool,
+}
+
+impl Store {
+    /// The results of a job's finished steps, by name.
+    pub(crate) async fn load_steps(
+        &self,
+        job: JobLease,
+    ) -> Result<HashMap<String, Box<RawValue>>, Error> {
+        let rows = self.query(&self.statements.step_load, &[&job.job_id, &job.token]).await?;
+        rows.iter()
+            .map(|row| Ok((row.try_get("name")?, row.try_get::<_, Json<_>>("output")?.0)))
+            .collect()
+    }
+
+    pub(crate) async fn save_step(
+        &self,
+        job: JobLease,
+        name: &str,
+        output: &RawValue,
+        took: Duration,
+    ) -> Result<(), Error> {
+        let params: &[Param<'_>] = &[&job.job_id, &job.token, &name, &Json(output), &micros(took)];
+        self.query(&self.statements.step_save, params).await.map(drop)
+    }
+
+    pub(crate) async fn report_progress(
+        &self,
+        job: JobLease,
+        progress: &RawValue,
+    ) -> Result<(), Error> {
+        let params: &[Param<'_>] = &[&job.job_id, &job.token, &Json(progress)];
+        self.query(&self.statements.step_progress, params).await.map(drop)
+    }
+
+    /// Begins a sleep or wait, or continues the one with this name.
+    pub(crate) async fn begin_wait(
+        &self,
+        job: JobLease,
+        name: &str,
+        wait: Wait,
+    ) -> Result<Waited, Error> {
+        check_time("since", wait.since)?;
+        let (event_type, subject) = wait.event.unzip();
+        let (timeout, shift) = (micros(bounded(wait.timeout)), self.clock.shift());
+        let params: &[Param<'_>] =
+            &[&job.job_id, &job.token, &name, &timeout, &event_type, &subject, &wait.since, &shift];
+        let row = self.only_row(&self.statements.wait_begin, params).await?;
+        if let Some(Json(result)) = row.try_get("result")? {
+            return Ok(Waited::Over(result));
+        }
+        let delay: i64 = row.try_get("delay_us")?;
+        Ok(Waited::Lasts(Duration::from_micros(delay.unsigned_abs())))
+    }
+
+    /// Makes some jobs due whose event has come.
+    pub(crate) async fn wake_waits(&self) -> Result<Woken, Error> {
+        let row = self.only_row(&self.statements.waits_wake, &[&self.clock.shift()]).await?;
+        let next = match row.try_get("next")? {
+            Some("now") => NextRound::Now,
+            Some("soon") => NextRound::Soon,
+            Some(_) => NextRound::AfterActivity,
+            None => NextRound::Unused,
+        };
+        Ok(Woken { jobs: row.try_get("woken")?, next, has_groups: row.try_get("has_groups")? })
+    }
+}

@@ -1,0 +1,86 @@
+//! Steps, waits, groups, and what an application can do with its jobs.
+
+mod control;
+mod groups;
+pub(crate) mod killed;
+mod removal;
+mod stored;
+mod waits;
+
+use std::future::Future;
+use std::time::Duration;
+
+use postrider::{Backoff, EngineBuilder, HandlerError, Job, Kind, Outcome, Policy, Wait};
+use serde_json::{Value, json};
+
+use crate::fixture::Fixture;
+
+const HOUR: Duration = Duration::from_secs(3600);
+
+type Output = Result<Value, HandlerError>;
+
+/// The job kind `k`, with two attempts that are a minute apart.
+fn kind() -> Kind<Value> {
+    let backoff = Backoff::list([Duration::from_secs(60)]).unwrap();
+    Kind::named("k").unwrap().policy(Policy { max_attempts: 2, backoff, ..Policy::default() })
+}
+
+/// A database with that kind, and the types `a` and `b`.
+async fn declared() -> Fixture {
+    let fixture = Fixture::new().await;
+    fixture.declare(&["a", "b"]).await;
+    fixture.worker(kind(), waits_for_x).declare_only().await.unwrap();
+    fixture.sql("set search_path = public, postrider").await;
+    fixture
+}
+
+/// Returns the data of an event `b` about `x`, or "timeout" after an hour.
+async fn waits_for_x(job: Job<Value>) -> Output {
+    let event = job.steps().wait("w", Wait::new("b", "x", HOUR)).await?;
+    Ok(event.map_or(Ok(json!("timeout")), |event| event.data())?)
+}
+
+async fn fails(_: Job<Value>) -> Output {
+    Err(HandlerError::permanent("no"))
+}
+
+impl Fixture {
+    fn worker<F>(
+        &self,
+        kind: Kind<Value>,
+        handler: impl Fn(Job<Value>) -> F + Send + Sync + 'static,
+    ) -> EngineBuilder
+    where
+        F: Future<Output = Output> + Send + 'static,
+    {
+        self.engine().handle(kind, move |job| {
+            let output = handler(job);
+            async { Ok::<_, HandlerError>(Outcome::done_with(&output.await?)?) }
+        })
+    }
+
+    /// Runs `sql`, and then the due jobs of `k`. Returns each job's state, attempts, and output or
+    /// error.
+    async fn after<F>(
+        &self,
+        sql: &str,
+        handler: impl Fn(Job<Value>) -> F + Send + Sync + 'static,
+    ) -> Vec<String>
+    where
+        F: Future<Output = Output> + Send + 'static,
+    {
+        self.sql(sql).await;
+        self.worker(kind(), handler).run_due().await.unwrap();
+        let ends = "select concat_ws(' ', state, attempt, split_part(said, E'\\n', 1)) from (
+            select id, state, attempt, last_error as said from job union all
+            select id, state, attempt, coalesce(output::text, last_error) from job_history) j
+            order by id";
+        self.texts(ends).await
+    }
+
+    /// The code and message of the error that `sql` must cause.
+    async fn refusal_of(&self, sql: &str) -> String {
+        let error = self.client.batch_execute(sql).await.unwrap_err();
+        format!("{} {}", error.code().unwrap().code(), error.as_db_error().unwrap().message())
+    }
+}

@@ -1,0 +1,91 @@
+//! A closed group ends in one event. `worlds/group.world` has the races.
+
+use postrider::{GroupState, HandlerError, Job, JobRequest, NewJob};
+use serde_json::{Value, json};
+
+use super::{Output, declared, waits_for_x};
+
+const EVENTS: &str = "select concat_ws(' ', tenant, type, subject, data) from event order by seq";
+
+/// Job 1 waits for the group `x`, and job 2 fails.
+async fn handler(job: Job<Value>) -> Output {
+    match job.id() {
+        1 => Ok(waits_for_x(job).await?["total"].take()),
+        2 => Err(HandlerError::permanent("no")),
+        _ => Ok(json!(0)),
+    }
+}
+
+#[tokio::test]
+async fn a_group_finishes_once_it_is_closed_with_counts_that_outlive_the_history() {
+    let mut fixture = declared().await;
+    fixture.sql("select enqueue('k', tenant => 't')").await;
+    let member = |tenant: &str| {
+        JobRequest::from(NewJob { tenant: tenant.into(), ..NewJob::new("k").unwrap() }).group("x")
+    };
+    let members = ["t", "t", "t", "t", "other"].map(member);
+    fixture.recorder.enqueue_requests(&mut fixture.client, &members).await.unwrap();
+    fixture.sql("select cancel_job(3, 't')").await;
+    let status =
+        fixture.recorder.group_status(&mut fixture.client, "x", "t").await.unwrap().unwrap();
+    assert_eq!((status.state, status.unfinished, status.cancelled), (GroupState::Open, 3, 1));
+    assert_eq!(fixture.after("", handler).await[0], "pending 0");
+    for sql in ["delete from job_history", ""] {
+        fixture.recorder.close_group(&mut fixture.client, "x", "b", "t").await.unwrap();
+        assert_eq!(fixture.after(sql, handler).await, ["completed 1 4"]);
+    }
+    let counts = r#"t b x {"total": 4, "cancelled": 1, "completed": 2, "discarded": 1}"#;
+    assert_eq!(fixture.texts(EVENTS).await, [counts]);
+    let late = fixture.recorder.enqueue_request(&mut fixture.client, &members[0]).await;
+    assert_eq!(late.unwrap_err().to_string(), r#"group: "x" has finished"#);
+}
+
+#[tokio::test]
+async fn an_existing_unique_job_joins_a_group_and_an_empty_group_finishes() {
+    let fixture = declared().await;
+    fixture.sql("select enqueue('k', unique_by => '{}'), cancel_job(1)").await;
+    let groups = r#"select enqueue_many(
+            '[{"kind": "k", "group": "g", "unique_by": [], "unique_states": ["cancelled"]}]');
+        select close_group('g', 'a'), close_group('empty', 'a')"#;
+    fixture.after(groups, handler).await;
+    assert_eq!(
+        fixture.texts(EVENTS).await,
+        [
+            r#" a g {"total": 1, "cancelled": 1, "completed": 0, "discarded": 0}"#,
+            r#" a empty {"total": 0, "cancelled": 0, "completed": 0, "discarded": 0}"#,
+        ]
+    );
+}
+
+#[tokio::test]
+async fn an_invalid_group_changes_nothing() {
+    let fixture = declared().await;
+    for (call, refusal) in [
+        ("close_group('g', 'c')", "PR001 type: c is not declared"),
+        ("close_group('g', null)", "PR002 type: is empty"),
+        ("close_group('', 'a')", "PR002 group: is empty"),
+        ("close_group('g', 'a'), close_group('g', 'b')", "was closed with the type a"),
+        (r#"enqueue_many('[{"kind": "k"}, {"kind": "k", "group": 1}]')"#, "not be a JSON number"),
+    ] {
+        let found = fixture.refusal_of(&format!("select {call}")).await;
+        assert!(found.ends_with(refusal), "{found}");
+    }
+    assert_eq!(fixture.count("select count(*) from job_group").await, 0);
+}
+
+#[tokio::test]
+async fn a_large_group_waits_for_a_member_that_was_retried_after_it_had_been_passed() {
+    let fixture = declared().await;
+    let members = r#"select enqueue_many(jsonb_agg('{"kind": "k", "group": "g"}'::jsonb))
+        from generate_series(1, 300); select close_group('g', 'a'), cancel_job(2);
+        delete from job where id > 2; select finish_groups(0)"#;
+    fixture.sql(members).await;
+    fixture.admin().await.retry_job(2).await.unwrap();
+    for id in [1, 2] {
+        let awaited = "select awaited_job_id from job_group where finished_at is null";
+        assert_eq!(fixture.count(awaited).await, id);
+        fixture.sql(&format!("select cancel_job({id}), finish_groups(0), finish_groups(0)")).await;
+    }
+    let counts = r#" a g {"total": 300, "cancelled": 2, "completed": 298, "discarded": 0}"#;
+    assert_eq!(fixture.texts(EVENTS).await, [counts]);
+}

@@ -1,0 +1,150 @@
+//! Sleeps, and which events end a wait. `worlds/wait.world` has the races.
+
+use postrider::{Delivery, HandlerError, Job, OnFailure, Outcome, Wait};
+use serde_json::{Value, json};
+use time::OffsetDateTime;
+
+use super::{HOUR, Output, declared, kind, waits_for_x};
+use crate::support::eager;
+
+#[tokio::test]
+async fn a_sleep_uses_no_attempt_and_is_ended_by_neither_a_retry_nor_its_handler() {
+    async fn handler(job: Job<Value>) -> Output {
+        let has_slept = job.steps().sleep("nap", HOUR).await.is_ok();
+        Ok(json!(job.steps().run("next", async { Ok(has_slept) }).await.ok()))
+    }
+    let fixture = declared().await;
+    assert_eq!(fixture.after("select enqueue('k')", handler).await, ["pending 0"]);
+    let early = "select advance_time('30 min'); update job set due_at = now()";
+    assert_eq!(fixture.after(early, handler).await, ["pending 0"]);
+    assert_eq!(fixture.after("select advance_time('31 min')", handler).await, ["completed 1 true"]);
+}
+
+#[tokio::test]
+async fn only_an_event_with_its_type_subject_and_tenant_ends_a_wait_before_the_timeout() {
+    let fixture = declared().await;
+    let others = "select enqueue('k', tenant => 'one'), enqueue('k', tenant => 'two'),
+        record('a', 'x', tenant => 'one'), record('b', 'y', tenant => 'one'), record('b', 'x')";
+    assert_eq!(fixture.after(others, waits_for_x).await, ["pending 0", "pending 0"]);
+    let late = "select record('b', 'x', '7', tenant => 'one'), advance_time('2 hours')";
+    let ends = fixture.after(late, waits_for_x).await;
+    assert_eq!(ends, ["completed 1 7", r#"completed 1 "timeout""#]);
+}
+
+#[tokio::test]
+async fn waits_in_a_loop_get_earlier_events_in_order_unless_they_are_too_old() {
+    async fn handler(job: Job<Value>) -> Output {
+        let mut payloads = Vec::new();
+        for n in 0..2 {
+            let wait = Wait::new("b", "x", HOUR).since(OffsetDateTime::now_utc() - HOUR);
+            let event = json!(job.steps().wait(&format!("w{n}"), wait).await?);
+            payloads.push(event.get("data").unwrap_or(&event["body"]).clone());
+        }
+        Ok(json!(payloads))
+    }
+    let fixture = declared().await;
+    let past = "select record('b', 'x', '1');
+        update event set occurred_at = now() - interval '2 hours';
+        select record('b', 'x', '2');
+        select record_many(jsonb_agg('{\"type\": \"a\", \"subject\": \"x\"}'::jsonb))
+        from generate_series(1, 10000);
+        select record('b', 'x', body => '\\x00ff', content_type => 'a/b'), enqueue('k');
+        delete from owed";
+    assert_eq!(fixture.after(past, handler).await, [r#"completed 1 [2, "00ff"]"#]);
+}
+
+#[tokio::test]
+async fn an_event_whose_fan_out_failed_counts_at_the_deadline() {
+    let fixture = declared().await;
+    fixture.after("select enqueue('k')", waits_for_x).await;
+    let poisoned = "select record('b', 'x', '7'), advance_time('2 hours'); delete from owed;
+        insert into fanout_failure (seq, occurred_at, tenant, key, poisoned_at, last_error)
+        select seq, occurred_at, tenant, key, now(), 'failed' from event";
+    assert_eq!(fixture.after(poisoned, waits_for_x).await, ["completed 1 7"]);
+}
+
+#[tokio::test]
+async fn a_wait_for_an_undeclared_type_fails_at_once() {
+    let ends =
+        declared().await.after("delete from event_type; select enqueue('k')", waits_for_x).await;
+    assert_eq!(ends, ["pending 1 step `w`: type: b is not declared"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn one_event_wakes_more_jobs_than_a_round_takes_and_a_queue_has_slots() {
+    let fixture = declared().await;
+    let _engine = fixture.worker(kind(), waits_for_x).queue("default", 20).start().await.unwrap();
+    fixture.sql("select enqueue('k') from generate_series(1, 520)").await;
+    fixture.wait_count("select count(*) from job_attempt where outcome = 'snoozed'", 520).await;
+    fixture.wait_count("select count(*) from wait_call", 0).await;
+    fixture.sql("select record('b', 'x', '7')").await;
+    fixture.wait_count("select count(*) from job_completed where output = '7'", 520).await;
+}
+
+#[tokio::test]
+async fn a_waiting_delivery_holds_up_its_key_until_a_later_event_of_that_key_wakes_it() {
+    async fn handler(delivery: Delivery) -> Result<Outcome, HandlerError> {
+        let next = match delivery.event.seq {
+            1 => delivery.steps().wait("next", Wait::new("a", "x", HOUR)).await?,
+            _ => None,
+        };
+        Ok(Outcome::done_with(&[delivery.event.seq, next.map_or(0, |event| event.seq)])?)
+    }
+    let fixture = declared().await;
+    let ordered = || eager("s", &["a", "b"], 1).in_order(OnFailure::Park);
+    let mut ends = Vec::new();
+    for events in ["record('a', 'x'), record('b', 'x'), record('a', 'y')", "record('a', 'x')"] {
+        fixture.sql(&format!("select {events}")).await;
+        fixture.engine().subscribe(ordered(), handler).run_due().await.unwrap();
+        let done = "select output::text from job_history order by finished_at, id";
+        ends.push(fixture.texts(done).await.concat());
+    }
+    assert_eq!(ends, ["[3, 0]", "[3, 0][1, 4][2, 0][4, 0]"]);
+}
+
+#[tokio::test]
+async fn a_fan_out_notes_nothing_where_nobody_waits() {
+    let fixture = declared().await;
+    fixture.after("select record('b', 'x')", waits_for_x).await;
+    assert_eq!(fixture.count("select count(*) from wait_feed_id_seq where is_called").await, 0);
+}
+
+#[tokio::test]
+async fn a_waiting_delivery_does_not_fill_the_backlog_that_its_event_must_pass() {
+    async fn handler(delivery: Delivery) -> Result<(), HandlerError> {
+        delivery.steps().wait("w", Wait::new("b", "x", HOUR)).await.map(drop)
+    }
+    let fixture = declared().await;
+    for (sql, unfinished) in [
+        ("select record('a', 'x', tenant => 't')", 1),
+        ("select limit_backlog('tenant', 't', 1); select record('b', 'x', tenant => 't')", 0),
+    ] {
+        fixture.sql(sql).await;
+        fixture.engine().subscribe(eager("s", &["a"], 1), handler).run_due().await.unwrap();
+        assert_eq!(fixture.count("select count(*) from job").await, unfinished);
+    }
+}
+
+#[tokio::test]
+async fn the_wait_of_a_cancelled_job_costs_its_events_nothing_until_a_retry() {
+    let fixture = declared().await;
+    fixture.after("select enqueue('k')", waits_for_x).await;
+    let calls = "select last_value from wait_call_id_seq";
+    let before = fixture.count(calls).await;
+    fixture.after("select cancel_job(1), record('b', 'x', '7')", waits_for_x).await;
+    assert_eq!(fixture.count(calls).await, before);
+    fixture.admin().await.retry_job(1).await.unwrap();
+    assert_eq!(fixture.after("", waits_for_x).await, ["completed 1 7"]);
+}
+
+#[tokio::test]
+async fn a_handler_in_a_transaction_cannot_wait() {
+    let fixture = declared().await;
+    fixture.sql("select enqueue('k')").await;
+    let worker = fixture.engine().queue("default", 1).handle_in_transaction(kind(), |job, _| {
+        Box::pin(async move { job.steps().sleep("nap", HOUR).await.map(|()| None) })
+    });
+    worker.run_due().await.unwrap();
+    let errors = fixture.texts("select last_error from job where attempt = 1").await;
+    assert!(errors.concat().contains("cannot sleep or wait"), "{errors:?}");
+}
