@@ -1,9 +1,12 @@
-//! Lets one query read the jobs of schemas with and without batches.
+//! Lets one query read the jobs of schemas with and without batches, and knows which have
+//! steps.
 
 use crate::database::fill;
 use crate::{Database, Error};
 
 const HAS_BATCHES: &str = include_str!("../sql/has_batches.sql");
+const HAS_STEPS: &str = include_str!("../sql/has_steps.sql");
+const GROUP_EVENTS: &str = include_str!("../sql/group_events.sql");
 const EACH_JOB: &str = include_str!("../sql/each_job.sql");
 const EACH_ROW: &str = "(select id as row_id, * from {schema}.{table})";
 
@@ -14,15 +17,20 @@ const SHARED: &str = "subscription_id, state, origin, key, arguments, attempt, c
 #[derive(Clone, Copy)]
 pub(crate) struct Layout {
     pub(crate) has_batches: bool,
+    pub(crate) has_steps: bool,
 }
 
 impl Layout {
     pub(crate) async fn of(database: &Database<'_>) -> Result<Self, Error> {
-        Ok(Self { has_batches: !database.query(HAS_BATCHES, &[]).await?.is_empty() })
+        Ok(Self {
+            has_batches: !database.query(HAS_BATCHES, &[]).await?.is_empty(),
+            has_steps: !database.query(HAS_STEPS, &[]).await?.is_empty(),
+        })
     }
 
     /// Replaces `{jobs}` and `{history}` with tables that have a row for each job, and
-    /// `{batch_max}` and `{batch_size}` with those columns or null.
+    /// `{batch_max}` and `{batch_size}` with those columns or null. `{group_events}` becomes a
+    /// table of finished groups.
     pub(crate) fn fill(self, template: &str) -> String {
         let jobs = |table, columns| {
             let query = if self.has_batches { EACH_JOB } else { EACH_ROW };
@@ -32,6 +40,7 @@ impl Layout {
         let values = [
             column("batch_max"),
             column("batch_size"),
+            ("group_events", GROUP_EVENTS),
             (
                 "jobs",
                 &jobs(

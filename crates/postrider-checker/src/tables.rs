@@ -42,6 +42,17 @@ const BATCH_CHECKS: [(Rule, &str, &str); 3] = checks![
     Order "batch_keeps_order" "the order of keys in batched subscriptions",
 ];
 
+/// The further checks of a schema with steps and groups.
+const STEP_CHECKS: [(Rule, &str, &str); 7] = checks![
+    Lost "wait_is_woken" "that no wake-up was lost",
+    Lost "group_has_event" "the events and counts of finished groups",
+    Phantom "wait_has_its_event" "the events that ended waits",
+    Duplicate "wait_event_is_single" "that an event counts once for each waiting job",
+    Duplicate "group_event_is_single" "that no group has two events",
+    Stuck "wake_up_moves" "the age of pending wake-ups",
+    Stuck "group_finishes" "that closed groups finish",
+];
+
 /// How much [`Database::inspect`] reads, and how long work may wait.
 #[derive(Clone, Debug)]
 pub struct Scope {
@@ -86,6 +97,7 @@ impl Database<'_> {
         ];
         let layout = Layout::of(self).await?;
         let further = BATCH_CHECKS.into_iter().filter(|_| layout.has_batches);
+        let further = further.chain(STEP_CHECKS.into_iter().filter(|_| layout.has_steps));
         for (rule, subject, cases) in CHECKS.into_iter().chain(further) {
             match self.check_table(layout, rule, cases, &values, &mut report).await {
                 Err(Error::Database(error)) if error.as_db_error().is_some() => {

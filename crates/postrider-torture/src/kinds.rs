@@ -54,6 +54,8 @@ named! {
         LeastPrivileges,
         /// Bursts for batched subscriptions: handlers, batch handlers and pulls, some in order.
         Batches,
+        /// Processes with steps, sleeps and waits; groups; discard events.
+        Steps,
     }
 }
 
@@ -149,7 +151,8 @@ named! {
 impl Load {
     /// Returns whether the load runs in the worker processes.
     pub(crate) fn needs_workers(self) -> bool {
-        matches!(self, Self::Workers | Self::Jobs | Self::Schedules | Self::Bulk | Self::Batches)
+        matches!(self, Self::Workers | Self::Jobs | Self::Schedules | Self::Bulk)
+            || matches!(self, Self::Batches | Self::Steps)
     }
 }
 

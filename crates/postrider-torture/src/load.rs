@@ -7,6 +7,7 @@ pub(crate) mod producers;
 pub(crate) mod pull;
 pub(crate) mod recipients;
 pub(crate) mod replays;
+pub(crate) mod steps;
 mod webhooks;
 
 use std::rc::Rc;
@@ -42,6 +43,9 @@ pub(crate) async fn set_up(world: &Rc<World>) -> Result {
         world.operate(&format!("{command} {}", recipient.flags())).await?;
     }
     recipients::record_promises(world).await?;
+    if world.plan.has(Load::Steps) {
+        steps::set_up(world).await?;
+    }
     if world.plan.has(Load::Watches) {
         world.operate(operators::WATCH).await?;
     }
@@ -63,6 +67,9 @@ pub(crate) fn start(world: &Rc<World>) -> Vec<JoinHandle<()>> {
     tasks.extend(operators::start(world));
     if world.plan.has(Load::Replays) {
         tasks.push(crate::spawn(replays::keep_replaying(Rc::clone(world))));
+    }
+    if world.plan.has(Load::Steps) {
+        tasks.push(crate::spawn(steps::keep_starting(Rc::clone(world))));
     }
     tasks
 }

@@ -15,6 +15,7 @@ pub(crate) struct Program {
     pub(crate) has_worker: bool,
     pub(crate) has_replays: bool,
     pub(crate) has_batches: bool,
+    has_steps: bool,
     /// Whether its schema can repair a move, and move triggers to a table's copy.
     repairs: bool,
 }
@@ -45,10 +46,18 @@ impl Machine {
             }
             let worker = help("torture-worker").await;
             let has_worker = worker.is_ok();
+            let has_steps = worker.as_ref().is_ok_and(|text| text.contains("--steps"));
             let has_batches = worker.is_ok_and(|text| text.contains("--batch-handler"));
             let has_replays = help("replay").await.is_ok();
             let repairs = help("erase").await.is_ok_and(|text| text.contains("--all-tenants"));
-            programs.push(Program { path, has_worker, has_replays, has_batches, repairs });
+            programs.push(Program {
+                path,
+                has_worker,
+                has_replays,
+                has_batches,
+                has_steps,
+                repairs,
+            });
         }
         let mut list = sandbox.command(&programs[0].path);
         let sinks = output_of(list.args(["subscriptions", "sinks"])).await?;
@@ -61,6 +70,10 @@ impl Machine {
         // Deploys may leave only the programs that do not advance replays.
         if load == Load::Replays && !self.programs.iter().all(|program| program.has_replays) {
             return Some("the command `replay` in every --program".into());
+        }
+        let all_have_steps = self.programs.iter().all(|program| program.has_steps);
+        if load == Load::Steps && !(all_have_steps && self.workers.is_empty()) {
+            return Some("steps and `torture` in every --program, and no --worker".into());
         }
         let came_with_replays = matches!(load, Load::Adoptions | Load::LeastPrivileges);
         if came_with_replays && !self.programs[0].has_replays {

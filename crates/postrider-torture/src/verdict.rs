@@ -5,7 +5,7 @@ use tokio_postgres::Client;
 
 use crate::journal::{FINDINGS_MAX, SECOND};
 use crate::kinds::{Kind, Load};
-use crate::load::{producers, replays};
+use crate::load::{producers, replays, steps};
 use crate::plan::Fault;
 use crate::postgres::rows;
 use crate::report::{Finding, INCOMPLETE, Moment};
@@ -46,6 +46,9 @@ pub(crate) async fn judge(world: &World) -> Result<Vec<String>> {
         }
     }
     judge_discards(world, &client).await?;
+    if world.plan.has(Load::Steps) {
+        steps::judge(world, &client).await?;
+    }
     for summary in rows(&client, include_str!("sql/ticks.sql")).await?.concat() {
         journal.find("schedule", summary, (journal.began, now()), Vec::new());
     }

@@ -4,6 +4,8 @@
 //! line of JSON, and in between waits for a line `CALL OUTCOME` on standard input. Drivers of other
 //! versions run this command too, so its arguments and lines may only be extended.
 
+mod steps;
+
 use std::collections::BTreeMap;
 use std::io::Write as _;
 use std::process::ExitCode;
@@ -12,7 +14,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use postrider::admin::Admin;
-use postrider::{Batch, Delivery, Engine, HandlerError, Job, Kind, Outcome, SinkKind, Source};
+use postrider::{
+    Batch, Delivery, Engine, HandlerError, Job, Kind, Outcome, SinkKind, Source, Subscription,
+};
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
@@ -43,6 +47,9 @@ pub(super) struct Args {
     /// Those of the subscriptions that have a batch handler.
     #[arg(long, value_name = "NAME")]
     batch_handler: Vec<String>,
+    /// Also handle the processes of the load `steps`.
+    #[arg(long)]
+    steps: bool,
     /// The number of concurrent jobs per queue, except for handlers in a transaction.
     #[arg(long, value_name = "N", default_value_t = 50)]
     concurrency: usize,
@@ -63,8 +70,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let builder = Engine::builder(args.engine.database(context)?).schema(context.schema.clone());
     let mut builder = args.engine.with_session_mode(builder)?;
     for name in &args.names {
-        let missing = || Failure::operation(format!("`{name}` does not exist"));
-        let declared = admin.subscription(name).await?.ok_or_else(missing)?.declared;
+        let declared = declaration(&admin, name).await?;
         let queue = declared.policy.queue.clone();
         builder = if declared.source == Source::Enqueue {
             let kind = Kind::named(name.as_str()).map_err(Failure::usage)?;
@@ -88,11 +94,19 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
             builder.queue(queue, args.concurrency).subscribe(declared, handler)
         };
     }
+    if args.steps {
+        builder = Box::pin(steps::handle(builder, &admin, context.database()?)).await?;
+    }
     drop(admin);
     std::thread::spawn(read_outcomes);
     let handle = builder.start().await?;
     handle.run_until(signals.first()).await?;
     Ok(ExitCode::SUCCESS)
+}
+
+async fn declaration(admin: &Admin, name: &str) -> Result<Subscription, Failure> {
+    let missing = || Failure::operation(format!("`{name}` does not exist"));
+    Ok(admin.subscription(name).await?.ok_or_else(missing)?.declared)
 }
 
 async fn consume(sink: SinkKind, url: &str) -> Result<ExitCode, HandlerError> {

@@ -75,6 +75,11 @@ async fn the_saved_plans_run_without_findings_and_leave_nothing_behind() {
                 assert!(report["counts"][group].is_object(), "no {group} in {report}");
             }
         }
+        if report["plan"]["loads"].as_array().unwrap().contains(&"steps".into()) {
+            for rule in ["step", "wait", "group"] {
+                assert!(report["counts"]["checked"][rule].is_u64(), "no {rule} in {report}");
+            }
+        }
         assert!(scratch.is_empty());
     }
 }

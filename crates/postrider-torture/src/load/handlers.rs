@@ -13,7 +13,7 @@ use tokio::process::{ChildStdin, ChildStdout};
 use tokio::sync::Mutex;
 
 use crate::journal::SECOND;
-use crate::kinds::{Point, Target};
+use crate::kinds::{Load, Point, Target};
 use crate::random::Random;
 use crate::world::World;
 use crate::{Result, pause, spawn};
@@ -35,6 +35,7 @@ pub(crate) fn arguments(world: &World, target: Target) -> Vec<&str> {
     }
     let program = &world.machine.programs[world.process(target).program.get()];
     let mut words = vec!["torture-worker"];
+    words.extend(world.plan.has(Load::Steps).then_some("--steps"));
     for recipient in world.recipients.iter().filter(|recipient| recipient.runs_in_workers()) {
         let name = recipient.name.as_str();
         words.push(name);
@@ -77,6 +78,7 @@ pub(crate) async fn serve(
         let call = line["call"].as_u64().ok_or("a line has no call number")?;
         if let Some(end) = line["end"].as_str() {
             let delivery = running.remove(&call).ok_or("an attempt ended without a start")?;
+            let Some(delivery) = delivery else { continue };
             let fact = if end == "done" { Fact::Succeeded } else { Fact::Failed };
             world.journal.write(&writer, fact(delivery));
             continue;
@@ -87,8 +89,12 @@ pub(crate) async fn serve(
             world.journal.count("shared a call", &delivery.recipient, 1);
         }
         let (work_ms, outcome) = decide(&world, &delivery.recipient, &mut random);
+        // Steps are judged by their effects, and stay out of the history.
+        let delivery = line["step"].is_null().then_some(delivery);
         running.insert(call, delivery.clone());
-        world.journal.write(&writer, Fact::Started(delivery));
+        if let Some(delivery) = delivery {
+            world.journal.write(&writer, Fact::Started(delivery));
+        }
         let (world, input) = (Rc::clone(&world), Rc::clone(&input));
         spawn(async move {
             world.process(target).proxy.pass(Point::InHandler).await;
@@ -100,7 +106,7 @@ pub(crate) async fn serve(
             }
         });
     }
-    for delivery in running.into_values() {
+    for delivery in running.into_values().flatten() {
         world.journal.write(&writer, Fact::Failed(delivery));
     }
     Ok(())

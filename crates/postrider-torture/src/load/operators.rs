@@ -107,5 +107,8 @@ pub(crate) async fn finish(world: &World) -> Result {
     if world.plan.has(Load::Schedules) {
         world.operate("periodic pause clock").await?;
     }
+    if world.plan.has(Load::Steps) {
+        super::steps::finish(world).await?;
+    }
     super::replays::backfill(world).await
 }

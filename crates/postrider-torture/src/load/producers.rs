@@ -141,7 +141,7 @@ pub(crate) async fn write_burst(world: &World) -> Result {
     Ok(())
 }
 
-async fn connect(world: &World) -> Result<Client> {
+pub(super) async fn connect(world: &World) -> Result<Client> {
     let port = world.process(Target::Producers).proxy.port;
     postgres::connect(&world.postgres.url("app", port, "producers").parse()?).await
 }
@@ -280,7 +280,11 @@ async fn transact(world: &World, client: &Client, business: &Business) -> Result
 }
 
 /// Reports a business write that the server refused, unless a fault of the server explains it.
-fn judge_failure(world: &World, error: &(dyn std::error::Error + 'static), began: Micros) {
+pub(super) fn judge_failure(
+    world: &World,
+    error: &(dyn std::error::Error + 'static),
+    began: Micros,
+) {
     world.journal.log("producers", &crate::describe(error));
     let refusal = error.downcast_ref().and_then(tokio_postgres::Error::as_db_error);
     let Some(refusal) = refusal.filter(|refusal| refusal.severity() == "ERROR") else { return };
