@@ -18,6 +18,7 @@ mod report;
 mod retention;
 mod rounds;
 mod sink;
+mod steps;
 mod telemetry;
 mod watch;
 mod webhook;
@@ -96,6 +97,8 @@ pub(crate) enum Kind {
     Watch,
     /// An insert into an adopted outbox table against `record`.
     Adopt,
+    /// Fan-out and drain beside a million waiting jobs (ten times --events), and a large group.
+    Steps,
 }
 
 /// Benchmark options.
@@ -104,7 +107,8 @@ pub(crate) enum Kind {
 pub struct Args {
     /// What to measure.
     kind: Kind,
-    /// Number of rounds; each runs both sides [default: 5, or 1 for the slow `held` and `backlog`].
+    /// Number of rounds; each runs both sides [default: 5; 3 for `steps`; 1 for `held` and
+    /// `backlog`].
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1000))]
     rounds: Option<u16>,
     /// Seconds per side and round, for fixed-duration benchmarks.
@@ -116,7 +120,7 @@ pub struct Args {
     /// The kind of transaction that blocks vacuum in `held`.
     #[arg(long, value_enum, default_value_t = Holder::Reader)]
     holder: Holder,
-    /// How many jobs run at once in `drain`.
+    /// How many jobs run at once in `drain` and `steps`.
     #[arg(long, default_value_t = 2000, value_parser = clap::value_parser!(u16).range(1..=10_000))]
     concurrency: u16,
     /// The broker for `sink`: kafka, mqtt, nats, rabbitmq or redis.
@@ -175,7 +179,11 @@ async fn run(
     url: Option<&str>,
     program: Program,
 ) -> Result<report::Report, BenchError> {
-    let usual = if matches!(args.kind, Kind::Held | Kind::Backlog) { 1 } else { 5 };
+    let usual = match args.kind {
+        Kind::Held | Kind::Backlog => 1,
+        Kind::Steps => 3,
+        _ => 5,
+    };
     let settings = Settings {
         rounds: args.rounds.unwrap_or(usual).into(),
         seconds: args.seconds,
@@ -246,6 +254,7 @@ async fn measure(
         Kind::Webhook => webhook::webhook(db, settings).await,
         Kind::Watch => watch::watch(db, settings).await,
         Kind::Adopt => Box::pin(adopt::adopt(db, settings)).await,
+        Kind::Steps => Box::pin(steps::steps(db, settings)).await,
     }
 }
 

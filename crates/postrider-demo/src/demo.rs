@@ -15,6 +15,7 @@ mod args;
 mod chaos;
 mod db;
 mod failure;
+mod fulfilment;
 mod monitor;
 mod orders;
 mod partners;
@@ -207,6 +208,10 @@ fn introduce(args: &Args, target: i64, view: &View) {
         "Both workers run three subscribers: search.index follows changes to the orders table in \
          batches and keeps each order's latest state, billing.ledger books each payment exactly \
          once, and audit sometimes fails and is retried.",
+    );
+    view.print(
+        "Every tenth order also starts a process with steps: it reserves the goods, waits up to a \
+         second for the payment, and then packs or releases them.",
     );
     view.print(
         "Three partners receive webhooks for the first orders: `prompt` accepts them immediately, \

@@ -65,6 +65,17 @@ impl BenchDb {
         Ok(())
     }
 
+    /// Replaces the baseline's tables with a second installation, and returns its schema.
+    pub(crate) async fn install_as_baseline(&mut self) -> Result<Schema, BenchError> {
+        let empty = "drop schema ceiling cascade; create schema ceiling";
+        self.client
+            .batch_execute(&format!("{empty}; comment on schema ceiling is '{MARK}'"))
+            .await?;
+        let schema = Schema::new("ceiling")?;
+        migrate::apply(&mut self.client, &schema).await?;
+        Ok(schema)
+    }
+
     /// Updates the planner statistics of Postrider's tables.
     pub(crate) async fn analyze(&self) -> Result<(), BenchError> {
         Ok(self.client.batch_execute(include_str!("../../bench/analyze.sql")).await?)

@@ -21,7 +21,7 @@ const FANOUT: &str = include_str!("../../bench/ceiling/fanout.sql");
 const DRAIN: &str = include_str!("../../bench/ceiling/drain.sql");
 pub(super) const FILL_OWED: &str = include_str!("../../bench/ours/fill_owed.sql");
 pub(super) const FILL_JOBS: &str = include_str!("../../bench/ours/fill_jobs.sql");
-const FANOUT_RATE: &str = include_str!("../../bench/ours/fanout_rate.sql");
+pub(super) const FANOUT_RATE: &str = include_str!("../../bench/ours/fanout_rate.sql");
 pub(super) const DRAIN_RATE: &str = include_str!("../../bench/ours/drain_rate.sql");
 const CEILING_JOBS: &str = include_str!("../../bench/ours/ceiling_jobs.sql");
 

@@ -89,6 +89,8 @@ impl Monitor {
         stats.pending = (jobs - stats.running).max(0);
         stats.handled = row.try_get("handled")?;
         stats.retries = row.try_get("retries")?;
+        stats.waiting = row.try_get("waiting")?;
+        stats.processes = row.try_get("processes")?;
         stats.webhooks = self.tally.webhooks.load(Ordering::Acquire);
         stats.refused_webhooks = self.tally.refused_webhooks.load(Ordering::Acquire);
         stats.kills = self.tally.kills.load(Ordering::Acquire);

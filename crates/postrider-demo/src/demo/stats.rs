@@ -23,6 +23,10 @@ pub(super) struct Stats {
     pub(super) running: i64,
     pub(super) handled: i64,
     pub(super) retries: i64,
+    /// Processes that wait for a payment.
+    pub(super) waiting: i64,
+    /// Processes that have finished.
+    pub(super) processes: i64,
     /// Webhooks that partners accepted.
     pub(super) webhooks: u64,
     pub(super) refused_webhooks: u64,
@@ -63,6 +67,14 @@ impl Stats {
                     thousands(self.running),
                     thousands(self.handled),
                     thousands(self.retries)
+                ),
+            ),
+            (
+                "processes",
+                format!(
+                    "{} waiting for a payment, {} finished",
+                    thousands(self.waiting),
+                    thousands(self.processes)
                 ),
             ),
             (

@@ -27,6 +27,12 @@ pub(super) struct Verdict {
     duplicate_fanouts: i64,
     phantom: i64,
     ledger_mismatch: i64,
+    /// Processes with a missing or repeated step, or whose wait had the wrong result.
+    process_mismatch: i64,
+    /// Processes that took their last step.
+    processes: i64,
+    /// Processes whose wait ended with the payment.
+    processes_paid: i64,
     /// Webhooks that are missing, went to the wrong partner, or have an invalid signature.
     webhook_mismatch: i64,
     /// Webhooks that partners accepted.
@@ -62,6 +68,9 @@ impl Verdict {
             duplicate_fanouts: row.try_get("duplicate_fanouts")?,
             phantom: row.try_get("phantom")?,
             ledger_mismatch: row.try_get("ledger_mismatch")?,
+            process_mismatch: row.try_get("process_mismatch")?,
+            processes: row.try_get("processes")?,
+            processes_paid: row.try_get("processes_paid")?,
             webhook_mismatch: row.try_get("webhook_mismatch")?,
             webhooks: row.try_get("webhooks")?,
             webhooks_refused: row.try_get("webhooks_refused")?,
@@ -87,6 +96,8 @@ impl Verdict {
         check(self.phantom != 0, format!("{} rolled-back events left traces", self.phantom));
         let mismatch = self.ledger_mismatch;
         check(mismatch != 0, format!("the ledger is wrong for {mismatch} orders"));
+        let processes = self.process_mismatch;
+        check(processes != 0, format!("{processes} processes took the wrong steps"));
         let webhooks = self.webhook_mismatch;
         check(webhooks != 0, format!("{webhooks} webhooks are missing, misrouted or badly signed"));
         let (fanned, recorded) = (self.fanned_out, self.recorded);
@@ -118,6 +129,11 @@ impl Verdict {
             (n(self.fanned_out), "events fanned out"),
             (n(self.handled), "jobs handled"),
             (n(self.retries), "failed attempts, all retried"),
+            (n(self.processes), "processes with steps finished"),
+            (
+                n(self.processes_paid),
+                "of these got the payment they waited for; the rest timed out",
+            ),
             (n(self.webhooks), "signed webhooks accepted by the three partners"),
             (n(self.webhooks_refused), "webhooks rejected at first, then retried"),
             (n(self.kills), "worker processes killed by SIGKILL"),
@@ -129,6 +145,10 @@ impl Verdict {
             (self.phantom, "phantom: rolled back, but found anyway"),
             (self.duplicate_fanouts, "fanned out twice"),
             (self.ledger_mismatch, "ledger entries missing, duplicated or with the wrong amount"),
+            (
+                self.process_mismatch,
+                "processes that skipped or repeated a step, or missed a payment",
+            ),
             (self.webhook_mismatch, "webhooks missing, sent to the wrong partner or badly signed"),
         ];
         let at_broker = [
@@ -174,6 +194,9 @@ mod tests {
             duplicate_fanouts: 0,
             phantom: 0,
             ledger_mismatch: 0,
+            process_mismatch: 0,
+            processes: 2,
+            processes_paid: 1,
             webhook_mismatch: 0,
             webhooks: 6,
             webhooks_refused: 1,
@@ -193,6 +216,7 @@ mod tests {
             Verdict { duplicate_fanouts: 1, ..good() },
             Verdict { phantom: 1, ..good() },
             Verdict { ledger_mismatch: 1, ..good() },
+            Verdict { process_mismatch: 1, ..good() },
             Verdict { webhook_mismatch: 1, ..good() },
             Verdict { fanned_out: 9, ..good() },
         ] {

@@ -1,4 +1,4 @@
-//! A worker process: an engine that runs the three subscribers and sends webhooks.
+//! A worker process: an engine that runs the subscribers and sends webhooks.
 //!
 //! It exits when standard input, a pipe from the demo, closes. On failure it prints the error and
 //! exits, and the demo restarts it. It shares only the database with the demo, just as a real
@@ -20,8 +20,8 @@ use tokio_postgres::{Client, Statement};
 use super::db::ENGINE_SCHEMA;
 use super::failure::Failure;
 use super::orders::{ROW_CHANGED, declared_types};
-use super::partners;
 use super::rng::{Rng, stream_of};
+use super::{fulfilment, partners};
 
 /// The line that a worker prints to standard output once it has started.
 pub(super) const READY: &str = "ready";
@@ -119,7 +119,7 @@ pub(super) async fn run(url: &str, name: &str, seed: u64) -> Result<bool, Failur
     let application = std::env::var(APPLICATION_NAME).unwrap_or_else(|_| name.to_owned());
     let database = Database::new(url)?.with_application_name(application).pool_size(POOL);
     let shop = Arc::new(Shop::open(&database, name, seed).await?);
-    let mut builder = Engine::builder(database)
+    let mut builder = Engine::builder(database.clone())
         .schema(Schema::new(ENGINE_SCHEMA)?)
         .name(name)
         .lease(LEASE)
@@ -133,6 +133,7 @@ pub(super) async fn run(url: &str, name: &str, seed: u64) -> Result<bool, Failur
     if let Ok(key) = std::env::var(MASTER_KEY) {
         builder = builder.webhooks(partners::webhooks(&key)?);
     }
+    builder = fulfilment::subscribe(builder, database, policy("fulfilment"))?;
     let engine = subscribe(builder, &shop)?.start().await?;
     println!("{READY}");
     let disconnected = wait_for_stop(&shop).await;

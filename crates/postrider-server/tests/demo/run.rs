@@ -25,6 +25,7 @@ async fn chaos_interrupts_jobs_and_nothing_is_lost_invented_or_duplicated() {
         ("duplicate_fanouts", 0),
         ("phantom", 0),
         ("ledger_mismatch", 0),
+        ("process_mismatch", 0),
     ] {
         assert_eq!(verdict[field], json!(wanted), "{field} in {verdict}");
     }
@@ -37,6 +38,7 @@ async fn chaos_interrupts_jobs_and_nothing_is_lost_invented_or_duplicated() {
         ("rescued", 1),
         ("retries", 1),
         ("late_commits", 1),
+        ("processes", 1),
     ];
     for (field, least) in least {
         assert!(verdict[field].as_i64() >= Some(least), "{field} in {verdict}");

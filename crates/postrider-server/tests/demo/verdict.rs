@@ -39,6 +39,20 @@ const DAMAGES: &[Damage] = &[
             where event_id = (select event_id from public.saved); drop table public.saved",
     },
     Damage {
+        what: "a step took effect twice",
+        fields: &["process_mismatch"],
+        apply: "insert into stock_move select order_id, step, gen_random_uuid() from stock_move
+            where step = 'reserve' limit 1",
+        revert: "delete from stock_move where step = 'reserve' and event_id is not null",
+    },
+    Damage {
+        what: "processes did not continue after their wait",
+        fields: &["process_mismatch"],
+        apply: "create table public.saved as select * from stock_move where step <> 'reserve';
+            delete from stock_move where step <> 'reserve'",
+        revert: "insert into stock_move select * from public.saved; drop table public.saved",
+    },
+    Damage {
         what: "an event was never audited",
         fields: &["lost"],
         apply: "create table public.saved as select * from audit
@@ -147,10 +161,11 @@ async fn failing_fields(database: &TestDatabase, code: i32) -> Vec<&'static str>
     let ended = ended(database, "--verdict-only --chaos --json").await;
     assert_eq!(ended.code(), Some(code), "{ended:#?}");
     let verdict = ended.json();
-    let mut found: Vec<&str> = ["lost", "duplicate_fanouts", "phantom", "ledger_mismatch"]
-        .into_iter()
-        .filter(|field| verdict[*field] != 0)
-        .collect();
+    let mut found: Vec<&str> =
+        ["lost", "duplicate_fanouts", "phantom", "ledger_mismatch", "process_mismatch"]
+            .into_iter()
+            .filter(|field| verdict[*field] != 0)
+            .collect();
     if verdict["fanned_out"] != verdict["recorded"] {
         found.push("fanned_out");
     }

@@ -6,6 +6,8 @@ select (select count(*) from postrider_demo.owed) as owed,
   (select coalesce(sum(coalesce(batch_size, 1)), 0) from postrider_demo.job_history
    where state = 'completed') as handled,
   (select count(*) from postrider_demo.job_attempt where outcome = 'retry') as retries,
+  (select count(*) from postrider_demo.job_step where subject_hash is not null and finished_at is null) as waiting,
+  (select count(*) from postrider_demo_shop.stock_move where step <> 'reserve') as processes,
   array(select s.name from postrider_demo.session s where s.ended_at is null order by 1) as sessions,
   array(
     select (select coalesce(sum(coalesce(j.batch_size, 1)), 0)

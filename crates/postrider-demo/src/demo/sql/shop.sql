@@ -1,5 +1,5 @@
 -- The shop's schema: its orders, a journal of committed events, and the subscribers' output.
--- `ledger` and `audit` have no primary key, so that an event handled twice shows up.
+-- `ledger`, `audit` and `stock_move` have no primary key, so that an event handled twice shows up.
 create table postrider_demo_shop.customer_order (
   id bigint primary key,
   status text not null,
@@ -46,6 +46,13 @@ create table postrider_demo_shop.audit (
   attempt integer not null,
   ok boolean not null,
   worker text not null
+);
+
+-- Written by `fulfilment`, in the transaction of each step. `event_id` is the payment that it waited for.
+create table postrider_demo_shop.stock_move (
+  order_id bigint not null,
+  step text not null,
+  event_id uuid
 );
 
 -- Written by the partners: one row per webhook received, accepted or not.

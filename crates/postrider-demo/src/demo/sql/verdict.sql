@@ -107,6 +107,23 @@ ledger_mismatch as (
     from postrider_demo_shop.ledger group by order_id) booked using (order_id)
   where booked.entries is distinct from 1 or booked.amount is distinct from paid.amount
 ),
+-- A process reserves once, and then packs for its own payment or releases. It must not miss a payment
+-- that another subscriber had handled before the timeout.
+paid_in_time as (
+  select e.id from postrider_demo.job_step w
+  join postrider_demo.event e on e.type = w.type and e.subject = w.subject
+  join postrider_demo.job_history h on h.event_seq = e.seq and h.finished_at < w.due_at
+), process_mismatch as (
+  select count(*) as n from (
+    select order_id, min(event_id::text) filter (where type = 'order.paid') as payment,
+      bool_or(event_id in (select id from paid_in_time)) as was_in_time
+    from j where order_id % 10 = 1 group by order_id) o
+  full join (
+    select order_id, array_agg(step order by step) as steps, min(event_id::text) as payment
+    from postrider_demo_shop.stock_move group by order_id) m using (order_id)
+  where (m.steps = '{pack,reserve}' and m.payment = o.payment
+    or m.steps = '{release,reserve}' and not o.was_in_time) is not true
+),
 -- Each partner must accept every event of the orders it follows (row changes included), receive no
 -- others, and verify every signature. A webhook interrupted by a kill may arrive twice with the
 -- same id.
@@ -136,6 +153,9 @@ select (select count(*) from j) as recorded,
   job_twins.n + fanout_twins.n + recorded_twins.n + audit_twins.n as duplicate_fanouts,
   phantom_events.n + phantom_changes.n + phantom_effects.n + phantom_rows.n as phantom,
   ledger_mismatch.n as ledger_mismatch,
+  (select n from process_mismatch) as process_mismatch,
+  (select count(*) from postrider_demo_shop.stock_move where step <> 'reserve') as processes,
+  (select count(*) from postrider_demo_shop.stock_move where step = 'pack') as processes_paid,
   webhook_mismatch.n as webhook_mismatch,
   (select count(*) from postrider_demo_shop.webhook where taken) as webhooks,
   (select count(*) from postrider_demo_shop.webhook where not taken) as webhooks_refused,
