@@ -5,7 +5,7 @@ use crate::setup::{NODE_CLIENT, PYTHON};
 
 /// The programs that use the Python package or compare it with a release.
 const PYTHON_PROGRAMS: [&str; 4] = [
-    "examples/python/consumer.py examples/python/worker.py",
+    "examples/python/consumer.py examples/python/worker.py examples/python/order_process.py",
     "released/interface.py released/43/client.py released/43/worker.py",
     "crates/postrider/tests/it/conformance/worker.py",
     "crates/postrider-torture/workers/worker.py examples/django-shop",

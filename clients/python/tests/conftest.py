@@ -1,4 +1,7 @@
-"""A real server. The tests need `postrider` on the PATH and a database in DATABASE_URL."""
+"""A real server. The tests need `postrider` on the PATH and a database in DATABASE_URL.
+
+Those that let time pass need the word `test` in the database's name.
+"""
 
 import asyncio
 import inspect

@@ -12,6 +12,7 @@ from ._errors import (
     RejectedError,
     SchemaError,
     StaleError,
+    StepError,
     TooLargeError,
     UndeclaredKindError,
     UndeclaredTypeError,
@@ -19,8 +20,9 @@ from ._errors import (
 from ._inbox import AsyncInbox, Inbox
 from ._json import dumps, loads
 from ._messages import Batch, Delivery, Event, Job, parse_event
-from ._outcomes import Discard, Interrupted, Retry, Snooze
+from ._outcomes import Discard, Interrupted, Retry, Snooze, Suspended
 from ._recorder import AsyncRecorder, Enqueued, EventOptions, JobOptions, NewEvent, NewJob, Recorder
+from ._status import GroupStatus, JobStatus
 from ._worker import Worker
 
 __all__ = [
@@ -37,6 +39,7 @@ __all__ = [
     "EventOptions",
     "EventType",
     "ForgottenError",
+    "GroupStatus",
     "IdTakenError",
     "Inbox",
     "Interrupted",
@@ -44,6 +47,7 @@ __all__ = [
     "Job",
     "JobKind",
     "JobOptions",
+    "JobStatus",
     "NewEvent",
     "NewJob",
     "PeriodicOptions",
@@ -56,7 +60,9 @@ __all__ = [
     "SchemaError",
     "Snooze",
     "StaleError",
+    "StepError",
     "SubscriptionOptions",
+    "Suspended",
     "TooLargeError",
     "UndeclaredKindError",
     "UndeclaredTypeError",

@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 from ._errors import InvalidError, invalid
 from ._json import Encode, dumps
 from ._messages import Batch, Delivery, Job
-from ._outcomes import Discard, Interrupted, Retry
+from ._outcomes import Discard, Interrupted, Retry, Unstorable
 from ._report import cut, describe
 
 log = logging.getLogger("postrider_client")
@@ -118,7 +118,13 @@ class Call:
             log.warning("%s is interrupted: %s", self, reason)
             self.message.interrupted.set()
             with contextlib.suppress(RuntimeError):  # The loop is closed.
-                self._loop.call_soon_threadsafe(lambda: self._task and self._task.cancel())
+                self._loop.call_soon_threadsafe(self._cancel)
+
+    def _cancel(self) -> None:
+        lease = self.message._lease
+        for task in {self._task, *(lease.opened.tasks() if lease and lease.opened else ())}:
+            if task and task.get_loop() is self._loop:
+                task.cancel()
 
     def run(self) -> bool:
         """Returns whether the handler succeeded."""
@@ -173,7 +179,10 @@ class Call:
             log.error("%s failed: %s", name, text.partition("\n")[0], exc_info=error)
         delay = error.delay if isinstance(error, Retry) else None
         delay_ms = None if delay is None else round(delay * 1000)
-        return {"error": text, "delay_ms": delay_ms, "permanent": isinstance(error, Discard)}
+        is_permanent = isinstance(error, Discard) or (
+            isinstance(error, BaseExceptionGroup) and error.subgroup(Unstorable) is not None
+        )
+        return {"error": text, "delay_ms": delay_ms, "permanent": is_permanent}
 
     def output_json(self, encode: Encode | None) -> str:
         """Returns the output, or a note on why it is not stored: the work must not be repeated."""

@@ -10,7 +10,16 @@ from ._errors import invalid
 from ._json import Encode, dumps, loads
 from ._messages import Job
 from ._models import Parser, unchanged
-from ._recorder import AsyncRecorder, Enqueued, EventOptions, JobOptions, NewJob, Recorder
+from ._recorder import (
+    AsyncRecorder,
+    Enqueued,
+    EventOptions,
+    JobOptions,
+    NewJob,
+    Recorder,
+    type_name,
+)
+from ._status import Cancellation, JobStatus
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -33,6 +42,8 @@ class Policy(TypedDict, total=False):
     running_max: int
     rate: str
     """Jobs per lane and period, such as `100/1s`."""
+    discard_event: "EventType[Any] | str"
+    """The type of an event to record when a job is discarded, with the job's payload."""
     version: int
     """A declaration never overwrites one with a higher version."""
 
@@ -91,6 +102,8 @@ def declaration(name: str, options: Mapping[str, Any]) -> dict[str, Any]:
     policy["lanes"] = take("in_order", "running_max", "rate")
     if "lanes" in rest:
         policy["lanes"]["by"] = rest.pop("lanes")
+    if "discard_event" in rest:
+        rest["discard_event"] = type_name(rest["discard_event"])
     return {"name": name, "policy": policy, **rest}
 
 
@@ -140,6 +153,28 @@ class JobKind(Definition, Generic[T, R]):
         self, connection: AsyncConnection, arguments: Iterable[T], **options: Unpack[JobOptions]
     ) -> list[Enqueued]:
         return await self._async_recorder.enqueue_many(connection, self._jobs(arguments, options))
+
+    def status(self, connection: Connection, job_id: int, *, tenant: str = "") -> JobStatus | None:
+        """Returns the state of a job of this kind and tenant, or None if there is no such job."""
+        return self._recorder.job_status(connection, job_id, tenant=tenant, kind=self.name)
+
+    def cancel(self, connection: Connection, job_id: int, *, tenant: str = "") -> Cancellation:
+        """Cancels a job of this kind and tenant in the connection's transaction."""
+        return self._recorder.cancel_job(connection, job_id, tenant=tenant, kind=self.name)
+
+    async def status_async(
+        self, connection: AsyncConnection, job_id: int, *, tenant: str = ""
+    ) -> JobStatus | None:
+        return await self._async_recorder.job_status(
+            connection, job_id, tenant=tenant, kind=self.name
+        )
+
+    async def cancel_async(
+        self, connection: AsyncConnection, job_id: int, *, tenant: str = ""
+    ) -> Cancellation:
+        return await self._async_recorder.cancel_job(
+            connection, job_id, tenant=tenant, kind=self.name
+        )
 
     def _jobs(self, arguments: Iterable[T | None], options: JobOptions) -> list[NewJob]:
         checked = (self._checked(each, "arguments") for each in arguments)

@@ -152,3 +152,12 @@ def run_in_transaction(connection: Any, call: Call) -> Any:
 async def run_in_transaction_async(connection: Any, call: Call) -> Any:
     transaction = await run_async(connection, TRANSACTION)
     return only(await run_async(connection, guarded(call, transaction)))
+
+
+def current_transaction(connection: Any) -> str:
+    """Returns the id of the connection's transaction, and refuses a connection without one."""
+    return str(run_in_transaction(connection, replace(TRANSACTION, input={})))
+
+
+async def current_transaction_async(connection: Any) -> str:
+    return str(await run_in_transaction_async(connection, replace(TRANSACTION, input={})))

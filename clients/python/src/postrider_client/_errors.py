@@ -60,6 +60,10 @@ class StaleError(PostriderError):
     """The job's lease was lost, so another worker has the job or has settled it."""
 
 
+class StepError(PostriderError):
+    """The engine refused a step, sleep, wait or progress report, or could not store it."""
+
+
 class EngineError(PostriderError):
     """The engine could not start, or ended with a failure."""
 

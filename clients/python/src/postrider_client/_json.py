@@ -20,11 +20,13 @@ def dumps(value: object, *, encode: Encode | None = None) -> str:
     `encode` converts any other value, or raises `TypeError`.
     """
     # `json` cannot write a number verbatim, so a decimal is first written as a marked string.
-    marker = uuid4().hex
+    marker = ""
 
     def convert(value: Any) -> object:
+        nonlocal marker
         match value:
             case Decimal():
+                marker = marker or uuid4().hex
                 return f"{marker}{value}" if value.is_finite() else float(value)
             case UUID():
                 return str(value)
@@ -53,6 +55,8 @@ def dumps(value: object, *, encode: Encode | None = None) -> str:
         text = json.dumps(value, default=convert, allow_nan=False)
     except (TypeError, ValueError, RecursionError) as error:
         raise InvalidError(f"cannot write JSON: {error}") from error
+    if not marker:
+        return text
     first, *marked = text.split(f'"{marker}')
     return first + "".join(part.replace('"', "", 1) for part in marked)
 

@@ -4,9 +4,11 @@ import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, Generic
+from typing import TYPE_CHECKING, Any, Generic, overload
 from uuid import UUID
 
+from . import _requests
+from ._channel import Reply
 from ._drivers import (
     AsyncConnection,
     Call,
@@ -14,19 +16,27 @@ from ._drivers import (
     run_in_transaction,
     run_in_transaction_async,
 )
+from ._duration import Duration
 from ._errors import invalid
-from ._json import Encode, loads
-from ._outcomes import Interrupted
+from ._json import loads
+from ._lease import Lease
+from ._outcomes import Interrupted, Suspended
+from ._recorder import type_name
+from ._steps import Step
 
 if TYPE_CHECKING:
     # `typing` supports defaults only from Python 3.13.
     from typing_extensions import TypeVar
+
+    from ._definitions import EventType
 
     T = TypeVar("T", default=Any)
 else:
     from typing import TypeVar
 
     T = TypeVar("T")
+
+R = TypeVar("R")
 
 
 @dataclass(kw_only=True)
@@ -46,39 +56,19 @@ class Event(Generic[T]):
     content_type: str | None = None
 
 
-@dataclass(slots=True)
-class Lease:
-    """What a handler needs to complete its job in its own transaction."""
-
-    schema: str
-    encode: Encode | None
-    job_id: int
-    token: str
-    is_used: bool = False
-
-    def completion(self, output: object) -> Call:
-        arguments = "(input ->> 'job')::bigint, (input ->> 'token')::bigint, input -> 'output'"
-        fields: dict[str, object] = {"job": self.job_id, "token": self.token}
-        if output is not None:
-            fields["output"] = output
-        expression = f"(select true from {self.schema}.complete({arguments}))"
-        return Call(expression, fields, encode=self.encode)
-
-    def completion_of(self, job_ids: list[int]) -> Call:
-        ids = "array(select jsonb_array_elements_text(input -> 'jobs')::bigint)"
-        function = f"{self.schema}.complete_many({ids}, (input ->> 'token')::bigint)"
-        return Call(f"(select true from {function})", {"jobs": job_ids, "token": self.token})
-
-
 @dataclass(kw_only=True)
 class Message:
     """What a job and a delivery have in common."""
 
     attempt: int = 1
     """The number of this attempt, 1 for the first."""
+    is_last_attempt: bool = field(default=False, compare=False)
+    """Whether a failure would discard the job. Always false for a delivery over HTTP."""
     interrupted: threading.Event = field(default_factory=threading.Event, repr=False, compare=False)
     """Set when the handler must stop. It must then raise, because returning completes the job."""
-    _lease: Lease | None = field(default=None, init=False, repr=False, compare=False)
+    # Arguments, so that a copy from `dataclasses.replace` does not run its steps unstored.
+    _lease: Lease | None = field(default=None, repr=False, compare=False)
+    _is_pulled: bool = field(default=False, repr=False, compare=False)
 
     def raise_if_interrupted(self) -> None:
         """Ends a handler that runs in a thread, if it must stop."""
@@ -101,10 +91,178 @@ class Message:
         await run_in_transaction_async(connection, lease.completion(output))
         lease.is_used = True
 
+    @overload
+    def step(
+        self,
+        name: str,
+        function: Callable[[], object],
+        *,
+        connection: "Connection | None" = ...,
+        model: type[R],
+    ) -> R: ...
+    @overload
+    def step(
+        self,
+        name: str,
+        function: Callable[[], object],
+        *,
+        connection: "Connection | None" = ...,
+        model: Any = ...,
+    ) -> Any: ...
+    def step(
+        self,
+        name: str,
+        function: Callable[[], object],
+        *,
+        connection: "Connection | None" = None,
+        model: Any = Any,
+    ) -> Any:
+        """Calls `function` and stores its result, or returns the result of an earlier run.
+
+        The result is read back from JSON, as a `model` if one is given. With a `connection`, it is
+        stored in that transaction, so the function's writes happen exactly once. Commit right
+        afterwards.
+        """
+        step = Step(self._lease_for_new_step(), name, function, model)
+        return step.run(connection, self.raise_if_interrupted)
+
+    @overload
+    async def step_async(
+        self,
+        name: str,
+        function: Callable[[], object],
+        *,
+        connection: "AsyncConnection | None" = ...,
+        model: type[R],
+    ) -> R: ...
+    @overload
+    async def step_async(
+        self,
+        name: str,
+        function: Callable[[], object],
+        *,
+        connection: "AsyncConnection | None" = ...,
+        model: Any = ...,
+    ) -> Any: ...
+    async def step_async(
+        self,
+        name: str,
+        function: Callable[[], object],
+        *,
+        connection: "AsyncConnection | None" = None,
+        model: Any = Any,
+    ) -> Any:
+        """Like `step`, in a coroutine. It awaits the function's result if that is awaitable."""
+        step = Step(self._lease_for_new_step(), name, function, model)
+        return await step.run_async(connection, self.raise_if_interrupted)
+
+    def sleep(self, name: str, duration: Duration) -> None:
+        """Raises `Suspended` until `duration` has passed since the first call with this name."""
+        request = _requests.sleep(name, duration)
+        if lease := self._lease_for_new_step():
+            lease.channel.ask(request)
+
+    async def sleep_async(self, name: str, duration: Duration) -> None:
+        """Like `sleep`, in a coroutine."""
+        request = _requests.sleep(name, duration)
+        if lease := self._lease_for_new_step():
+            await lease.channel.ask_async(request)
+
+    @overload
+    def wait_for_event(
+        self,
+        name: str,
+        type: "EventType[R]",
+        subject: str,
+        *,
+        timeout: Duration,
+        since: datetime | None = ...,
+    ) -> Event[R] | None: ...
+    @overload
+    def wait_for_event(
+        self, name: str, type: str, subject: str, *, timeout: Duration, since: datetime | None = ...
+    ) -> Event | None: ...
+    def wait_for_event(
+        self,
+        name: str,
+        type: "EventType[Any] | str",
+        subject: str,
+        *,
+        timeout: Duration,
+        since: datetime | None = None,
+    ) -> Event | None:
+        """Returns the oldest event with this type and subject that the job has not had yet.
+
+        Earlier events count too, from `since` on. Raises `Suspended` until there is one, and
+        returns None after the timeout.
+        """
+        request = _requests.wait(name, type_name(type), subject, timeout, since)
+        lease = self._lease_for_new_step()
+        return awaited(lease.channel.ask(request), type) if lease else None
+
+    @overload
+    async def wait_for_event_async(
+        self,
+        name: str,
+        type: "EventType[R]",
+        subject: str,
+        *,
+        timeout: Duration,
+        since: datetime | None = ...,
+    ) -> Event[R] | None: ...
+    @overload
+    async def wait_for_event_async(
+        self, name: str, type: str, subject: str, *, timeout: Duration, since: datetime | None = ...
+    ) -> Event | None: ...
+    async def wait_for_event_async(
+        self,
+        name: str,
+        type: "EventType[Any] | str",
+        subject: str,
+        *,
+        timeout: Duration,
+        since: datetime | None = None,
+    ) -> Event | None:
+        """Like `wait_for_event`, in a coroutine."""
+        request = _requests.wait(name, type_name(type), subject, timeout, since)
+        lease = self._lease_for_new_step()
+        return awaited(await lease.channel.ask_async(request), type) if lease else None
+
+    def report_progress(self, value: object) -> None:
+        """Stores up to 1 KiB of JSON, for `Recorder.job_status` and operators."""
+        if lease := self._lease_for_progress():
+            lease.channel.ask(_requests.progress(value, lease.encode))
+
+    async def report_progress_async(self, value: object) -> None:
+        """Like `report_progress`, in a coroutine."""
+        if lease := self._lease_for_progress():
+            await lease.channel.ask_async(_requests.progress(value, lease.encode))
+
+    def _lease_for_steps(self) -> Lease | None:
+        """Returns None for a message that a test has built."""
+        if self._is_pulled:
+            raise RuntimeError("a `Worker` over HTTP has no steps or progress: use an `App`")
+        if isinstance(self, Delivery) and self.batch:
+            raise RuntimeError("a batch handler has no steps or progress: use `subscription`")
+        return self._lease
+
+    def _lease_for_progress(self) -> Lease | None:
+        # The engine would wait for the handler's transaction, and the handler for the engine.
+        if self._lease and self._lease.is_used:
+            raise RuntimeError("the job is completed: report progress before `complete`")
+        return self._lease_for_steps()
+
+    def _lease_for_new_step(self) -> Lease | None:
+        self.raise_if_interrupted()
+        return self._lease_for_steps()
+
     def _held_alone(self) -> Lease:
         if isinstance(self, Delivery) and self.batch:
             raise RuntimeError("this delivery is part of a batch: use the batch's `complete`")
-        return self._held()
+        lease = self._held()
+        if lease.opened and lease.opened.is_suspended:
+            raise Suspended
+        return lease
 
     def _held(self) -> Lease:
         if self._lease is None:
@@ -232,9 +390,19 @@ def to_event(fields: dict[str, Any]) -> Event:
     )
 
 
+def awaited(reply: Reply, type: "EventType[Any] | str") -> Event | None:
+    if reply["output"] is None:
+        return None
+    event = to_event(reply["output"])
+    if not isinstance(type, str):
+        event.data = type._parse(event.data, "data")
+    return event
+
+
 def to_delivery(fields: dict[str, Any]) -> Delivery:
     return Delivery(
         attempt=fields["attempt"],
+        is_last_attempt=fields.get("is_last_attempt", False),
         event=to_event(fields["event"]),
         is_replay=fields["is_replay"],
         replay_id=fields.get("replay_id"),
@@ -245,6 +413,7 @@ def to_delivery(fields: dict[str, Any]) -> Delivery:
 def to_job(fields: dict[str, Any]) -> Job:
     return Job(
         attempt=fields["attempt"],
+        is_last_attempt=fields.get("is_last_attempt", False),
         id=fields["id"],
         kind=fields["kind"],
         arguments=fields["arguments"],

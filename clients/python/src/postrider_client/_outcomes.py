@@ -25,3 +25,14 @@ class Discard(Exception):
 
 class Interrupted(Exception):
     """The handler had to stop: after a timeout, a cancellation, a lost lease or a shutdown."""
+
+
+class Suspended(BaseException):
+    """A sleep or wait ends the handler's run. The job is suspended even if this is caught.
+
+    It is no `Exception`, so that `except Exception` does not take it for a failure.
+    """
+
+
+class Unstorable(Discard):
+    """A step's result cannot be stored. Discards the job even from within an exception group."""

@@ -1,16 +1,33 @@
 """Records events and enqueues jobs in the caller's transaction. The database validates them."""
 
+import dataclasses
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
-from typing import Any, Literal, NamedTuple, NotRequired, TypedDict, Unpack
+from typing import (
+    TYPE_CHECKING,
+    Any,
+    Literal,
+    NamedTuple,
+    NotRequired,
+    TypedDict,
+    TypeVar,
+    Unpack,
+    cast,
+)
 from uuid import UUID
 
 from ._drivers import AsyncConnection, Call, Connection, quote, run, run_async
 from ._duration import Duration, seconds
 from ._errors import invalid
-from ._json import Encode
+from ._json import Encode, loads
+from ._status import Cancellation, GroupStatus, JobState, JobStatus
 
-JobState = Literal["pending", "running", "completed", "discarded", "cancelled"]
+if TYPE_CHECKING:
+    from ._definitions import EventType
+
+Status = TypeVar("Status", JobStatus, GroupStatus)
+
+ID_TENANT_KIND = "(input ->> 0)::bigint, input ->> 1, input ->> 2"
 
 
 class EventOptions(TypedDict, total=False):
@@ -46,6 +63,7 @@ class JobOptions(TypedDict, total=False):
     unique_for: Duration | None
     debounce: Duration | None
     debounce_max: Duration | None
+    group: str | None
 
 
 class NewJob(JobOptions):
@@ -80,6 +98,18 @@ def element(item: Mapping[str, Any]) -> dict[str, object]:
     return fields
 
 
+def type_name(type: "EventType[Any] | str") -> object:
+    """Leaves any other value for its receiver to refuse."""
+    return type if isinstance(type, str) else getattr(type, "name", type)
+
+
+def status(model: type[Status], rows: list[str]) -> Status | None:
+    if not rows:
+        return None
+    row = loads(rows[0])
+    return model(**{each.name: row[each.name] for each in dataclasses.fields(model)})
+
+
 class BaseRecorder:
     def __init__(self, *, schema: str = "postrider", encode: Encode | None = None) -> None:
         self._schema, self._encode = quote(schema), encode
@@ -95,6 +125,23 @@ class BaseRecorder:
 
     def _lock_key(self, key: str, tenant: str) -> Call:
         return Call(f"{self._schema}.lock_key(input ->> 0, input ->> 1)", [key, tenant])
+
+    def _job_status(self, job_id: int, tenant: str, kind: str | None) -> Call:
+        return self._rows(f"job_status({ID_TENANT_KIND})", [job_id, tenant, kind])
+
+    def _cancel_job(self, job_id: int, tenant: str, kind: str | None) -> Call:
+        return Call(f"{self._schema}.cancel_job({ID_TENANT_KIND})", [job_id, tenant, kind])
+
+    def _close_group(self, name: str, type: object, tenant: str) -> Call:
+        function = f"{self._schema}.close_group(input ->> 0, input ->> 1, input ->> 2)"
+        return Call(f"(select true from {function})", [name, type, tenant])
+
+    def _group_status(self, name: str, tenant: str) -> Call:
+        return self._rows("group_status(input ->> 0, input ->> 1)", [name, tenant])
+
+    def _rows(self, function: str, arguments: list[object]) -> Call:
+        # As text, so that numbers keep their digits.
+        return Call(f"array(select to_json(r)::text from {self._schema}.{function} r)", arguments)
 
 
 class Recorder(BaseRecorder):
@@ -136,6 +183,30 @@ class Recorder(BaseRecorder):
     def lock_key(self, connection: Connection, key: str, *, tenant: str = "") -> str:
         """Locks an ordering key until the transaction ends, so that its events commit in order."""
         return str(run(connection, self._lock_key(key, tenant)))
+
+    def job_status(
+        self, connection: Connection, job_id: int, *, tenant: str = "", kind: str | None = None
+    ) -> JobStatus | None:
+        """Returns the state of a job of this tenant and kind, or None if there is no such job."""
+        return status(JobStatus, run(connection, self._job_status(job_id, tenant, kind)))
+
+    def cancel_job(
+        self, connection: Connection, job_id: int, *, tenant: str = "", kind: str | None = None
+    ) -> Cancellation:
+        """Cancels a job of this tenant and kind at the commit, and locks it until then."""
+        return cast(Cancellation, run(connection, self._cancel_job(job_id, tenant, kind)))
+
+    def close_group(
+        self, connection: Connection, name: str, type: "EventType[Any] | str", *, tenant: str = ""
+    ) -> None:
+        """Has one event of this type recorded, once all jobs of the group have ended."""
+        run(connection, self._close_group(name, type_name(type), tenant))
+
+    def group_status(
+        self, connection: Connection, name: str, *, tenant: str = ""
+    ) -> GroupStatus | None:
+        """Counts the jobs of a group, or returns None if there is no such group."""
+        return status(GroupStatus, run(connection, self._group_status(name, tenant)))
 
 
 class AsyncRecorder(BaseRecorder):
@@ -181,3 +252,36 @@ class AsyncRecorder(BaseRecorder):
     async def lock_key(self, connection: AsyncConnection, key: str, *, tenant: str = "") -> str:
         """Locks an ordering key until the transaction ends, so that its events commit in order."""
         return str(await run_async(connection, self._lock_key(key, tenant)))
+
+    async def job_status(
+        self, connection: AsyncConnection, job_id: int, *, tenant: str = "", kind: str | None = None
+    ) -> JobStatus | None:
+        """Returns the state of a job of this tenant and kind, or None if there is no such job."""
+        return status(
+            JobStatus, await run_async(connection, self._job_status(job_id, tenant, kind))
+        )
+
+    async def cancel_job(
+        self, connection: AsyncConnection, job_id: int, *, tenant: str = "", kind: str | None = None
+    ) -> Cancellation:
+        """Cancels a job of this tenant and kind at the commit, and locks it until then."""
+        return cast(
+            Cancellation, await run_async(connection, self._cancel_job(job_id, tenant, kind))
+        )
+
+    async def close_group(
+        self,
+        connection: AsyncConnection,
+        name: str,
+        type: "EventType[Any] | str",
+        *,
+        tenant: str = "",
+    ) -> None:
+        """Has one event of this type recorded, once all jobs of the group have ended."""
+        await run_async(connection, self._close_group(name, type_name(type), tenant))
+
+    async def group_status(
+        self, connection: AsyncConnection, name: str, *, tenant: str = ""
+    ) -> GroupStatus | None:
+        """Counts the jobs of a group, or returns None if there is no such group."""
+        return status(GroupStatus, await run_async(connection, self._group_status(name, tenant)))

@@ -18,11 +18,13 @@ from queue import SimpleQueue
 from typing import IO, Any, TypeVar, cast
 
 from ._call import STOPS, Call, Handler, Hooks, log
+from ._channel import ENDED, Reply, Waiter, wake
 from ._drivers import quote
 from ._errors import EngineError
 from ._json import Encode, loads
-from ._messages import Batch, Delivery, Job, Lease, to_delivery, to_job
-from ._outcomes import Snooze
+from ._lease import Lease
+from ._messages import Batch, Delivery, Job, to_delivery, to_job
+from ._outcomes import Snooze, Suspended
 from ._program import Program, failure
 from ._report import cut, describe
 from ._threads import Threads
@@ -41,6 +43,7 @@ REASONS = {
     "lease_lost": "its lease was lost",
 }
 JOB_ID = re.compile(rb'\{"type":"\w+","id":(\d+)')
+REPLY_IDS = re.compile(rb'\{"type":"reply","id":(\d+),"call":(\d+)')
 
 
 @dataclass(frozen=True)
@@ -65,6 +68,7 @@ class Session:
         self._outbox.put(work.start)
         self._threads = Threads()
         self._tasks: set[asyncio.Task[None]] = set()
+        self._replies: list[tuple[Waiter, Reply]] = []
         self._error: BaseException | None = None
         self._is_over = False
         self._ended, self._idle = asyncio.Event(), asyncio.Event()
@@ -106,6 +110,8 @@ class Session:
         calls = [c for c in self.running.copy().values() if not c.message.interrupted.is_set()]
         for call in calls:
             call.interrupt("the engine has ended")
+        for call in self.running.copy().values():
+            call.message._held().close("the engine has ended")
         return bool(calls)
 
     def _on_loop(self, function: Callable[..., object], *arguments: object) -> None:
@@ -147,12 +153,18 @@ class Session:
             coroutines = [call for message in messages if (call := self._take(message))]
             if coroutines:
                 self._on_loop(self._start, coroutines)
+            if self._replies:
+                wake(self._replies)
+                self._replies.clear()
 
     def _parse(self, line: bytes) -> Any:
         try:
             return loads(line, parse_float=self._work.parse_float)
         except RecursionError:
             error = "the payload is nested too deeply for Python"
+            if ids := REPLY_IDS.match(line):
+                failed = {"result": "failed", "error": error, "permanent": False}
+                return {"type": "reply", "id": int(ids[1]), "call": int(ids[2]), **failed}
             for job in JOB_ID.findall(line, endpos=64):
                 self._outbox.put(json.dumps({"type": "failed", "id": int(job), "error": error}))
             return {"type": None}
@@ -169,6 +181,10 @@ class Session:
                     return call
                 work = partial(self._context.copy().run, call.run)
                 self._threads.submit(work, partial(self._answer, call))
+            case "reply" if running := self.running.get(fields["id"]):
+                channel = running.message._held().opened
+                if channel and (waiter := channel.take(fields)):
+                    self._replies.append((waiter, fields))
             case "interrupt" if running := self.running.get(fields["id"]):
                 running.interrupt(REASONS.get(fields["reason"], fields["reason"]))
             case "ready":
@@ -186,7 +202,15 @@ class Session:
         return Batch(self._leased(to_delivery(each), each) for each in fields["deliveries"])
 
     def _leased(self, message: M, fields: dict[str, Any]) -> M:
-        message._lease = Lease(self._schema, self._work.encode, fields["id"], fields["token"])
+        work = self._work
+        message._lease = Lease(
+            self._schema,
+            work.encode,
+            work.parse_float,
+            fields["id"],
+            fields["token"],
+            self._outbox.put,
+        )
         return message
 
     def _start(self, calls: list[Call]) -> None:
@@ -201,7 +225,14 @@ class Session:
 
     def _answer(self, call: Call) -> None:
         lease = call.message._held()
-        if call.error is None and call.output is None and not lease.is_used and not call.batch:
+        if lease.opened and lease.opened.defers(partial(self._answer, call)):
+            return
+        lease.close(ENDED)
+        if lease.opened and lease.opened.is_suspended:
+            # Whatever the handler made of it. The engine chooses the delay.
+            call.output, call.error = None, Suspended()
+            line = f'{{"type":"snoozed","id":{lease.job_id},"delay_ms":0}}'
+        elif call.error is None and call.output is None and not lease.is_used and not call.batch:
             line = f'{{"type":"done","id":{lease.job_id}}}'
         else:
             fields = {"id": lease.job_id, "in_transaction": lease.is_used}

@@ -254,10 +254,13 @@ class Worker:
         given: Job | Delivery | Batch
         if source.collection == "kinds":
             given = to_job(pulled[0])
+            given._is_pulled = True
         else:
             # The handler may change the payloads of a batch, and then get each again.
             fresh = copied(pulled) if len(pulled) > 1 else pulled
             deliveries = [to_delivery({**each, "subscription": source.name}) for each in fresh]
+            for delivery in deliveries:
+                delivery._is_pulled = True
             given = Batch(deliveries) if source.handler.takes_batch else deliveries[0]
         return Call(source.handler, given, self._hooks, asyncio.get_running_loop())
 

@@ -16,7 +16,7 @@ from ._drivers import AsyncConnection, Connection
 from ._duration import DAY, Duration, seconds
 from ._json import loads
 from ._messages import Delivery, Event, Job, to_event
-from ._outcomes import Snooze
+from ._outcomes import Snooze, Suspended
 from ._program import Program, failure
 from ._session import Session
 
@@ -47,6 +47,7 @@ class Run:
     message: Job | Delivery
     output: Any
     error: BaseException | None
+    """A `Suspended` if the job now sleeps or waits."""
 
 
 @contextlib.contextmanager
@@ -75,7 +76,7 @@ class Testing:
         self.app.declare(migrate=False)
 
     def advance(self, time: Duration) -> None:
-        """Lets time pass for delays, backoffs, rates, unique keys and periodic jobs."""
+        """Lets time pass for delays, waits, backoffs, rates, unique keys and periodic jobs."""
         span = seconds("time", time, 0, 3650 * DAY)
         self.app._program().run("testing", "advance", f"{round(span * 1000)}ms")
 
@@ -105,7 +106,7 @@ class Testing:
         work = self.app._work({"concurrency": 1, "migrate": False}, owns_process=False)
         await Session(replace(work, flags=[*work.flags, "--until-idle"], on_end=note)).serve()
         for run in runs if raise_errors else []:
-            if run.error and not isinstance(run.error, Snooze):
+            if run.error and not isinstance(run.error, Snooze | Suspended):
                 raise run.error
         return runs
 
