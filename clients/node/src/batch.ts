@@ -1,13 +1,46 @@
 // The batches that batch handlers receive.
 
 import { invalid } from "./errors.js";
-import { type Batch, type Delivery, type DeliveryFields, toDelivery } from "./messages.js";
+import { type Batch, type Delivery, type DeliveryFields, type Event, toEvent } from "./messages.js";
+import { refusedSteps } from "./steps.js";
 
 const BATCH_MAX = 1_000;
+const NO_STEPS = refusedSteps("a batch handler has no steps; use a handler for single events");
 
 export function checkBatch(batch: unknown): void {
   if (typeof batch !== "number" || !Number.isInteger(batch) || batch < 2 || batch > BATCH_MAX) {
     throw invalid("batch", `must be between 2 and ${BATCH_MAX} events, got ${batch}`);
+  }
+}
+
+class Member<T> implements Delivery<T> {
+  /** Not enumerable, so that a delivery can be logged or written as JSON. */
+  readonly #batch: Batch<T>;
+  event: Event<T>;
+  attempt: number;
+  isLastAttempt?: boolean;
+  isReplay: boolean;
+  replayId: number | null;
+  signal: AbortSignal;
+  subscription: string;
+
+  static {
+    Object.defineProperties(Member.prototype, NO_STEPS);
+  }
+
+  constructor(fields: DeliveryFields<T>, batch: Batch<T>) {
+    this.#batch = batch;
+    this.event = toEvent(fields.event);
+    this.attempt = fields.attempt;
+    if (fields.is_last_attempt !== undefined) this.isLastAttempt = fields.is_last_attempt;
+    this.isReplay = fields.is_replay;
+    this.replayId = fields.replay_id ?? null;
+    this.signal = batch.signal;
+    this.subscription = batch.subscription;
+  }
+
+  get batch(): Batch<T> {
+    return this.#batch;
   }
 }
 
@@ -20,15 +53,14 @@ export class BatchOf<T = unknown> implements Batch<T> {
   deliveries: Batch<T>["deliveries"];
   protected isCompleted = false;
 
+  static {
+    Object.defineProperties(BatchOf.prototype, NO_STEPS);
+  }
+
   constructor(subscription: string, given: readonly DeliveryFields<T>[], signal: AbortSignal) {
     this.subscription = subscription;
     this.signal = signal;
-    // `batch` is not enumerable, so that a delivery can be logged or written as JSON.
-    this.all = given.map((each) =>
-      Object.defineProperty({ ...toDelivery(each, signal), subscription }, "batch", {
-        value: this,
-      }),
-    );
+    this.all = given.map((each) => new Member(each, this));
     this.deliveries = [...this.all];
   }
 

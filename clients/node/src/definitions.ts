@@ -4,7 +4,14 @@ import type { Transaction } from "./drivers.js";
 import { DAY, milliseconds } from "./duration.js";
 import { invalid } from "./errors.js";
 import { checkStored, type StandardSchema } from "./payloads.js";
-import type { Enqueued, EventOptions, JobOptions, Recorder } from "./recorder.js";
+import type {
+  Cancellation,
+  Enqueued,
+  EventOptions,
+  JobOptions,
+  JobStatus,
+  Recorder,
+} from "./recorder.js";
 
 /** How the jobs of a kind or subscription run. The engine checks the values. */
 export interface Policy {
@@ -20,6 +27,8 @@ export interface Policy {
   runningMax?: number;
   /** Jobs per lane and period, such as `100/1s`. */
   rate?: string;
+  /** The type of an event to record when a job is discarded. It has the job's payload. */
+  discardEvent?: string | { name: string };
   /** A declaration never overwrites one with a higher version. */
   version?: number;
 }
@@ -70,7 +79,7 @@ export function rejectUnknown(rest: object): void {
 /** Arranges a policy as the engine reads it. */
 export function declaration(name: string, options: Policy) {
   const { queue = "default", maxAttempts, timeoutMs, priority, backoff, ...more } = options;
-  const { inOrder, lanes, runningMax, rate, version, ...rest } = more;
+  const { inOrder, lanes, runningMax, rate, discardEvent, version, ...rest } = more;
   rejectUnknown(rest);
   const wait = (delay: number) => `${milliseconds("backoff", delay)}ms`;
   const policy = {
@@ -81,7 +90,8 @@ export function declaration(name: string, options: Policy) {
     backoff: Array.isArray(backoff) ? backoff.map(wait).join() : backoff,
     lanes: { in_order: inOrder, by: lanes, running_max: runningMax, rate },
   };
-  return { name, policy, version };
+  const discard_event = typeof discardEvent === "object" ? discardEvent?.name : discardEvent;
+  return { name, policy, discard_event, version };
 }
 
 /** A payload may be left out if `{}` would do. */
@@ -120,6 +130,16 @@ export class JobKind<Input = unknown> {
     for (const args of this.schema ? all : []) await checkStored(this.schema, args, "arguments");
     const jobs = all.map((args) => ({ ...options, kind: this.name, arguments: args }));
     return this.#recorder.enqueueMany(tx, jobs);
+  }
+
+  /** Returns the state, progress and result of a job of this kind, or null if there is none. */
+  status(tx: Transaction, id: number, options?: { tenant?: string }): Promise<JobStatus | null> {
+    return this.#recorder.jobStatus(tx, id, { ...options, kind: this.name });
+  }
+
+  /** Cancels a job of this kind when the transaction commits. Call it last. */
+  cancel(tx: Transaction, id: number, options?: { tenant?: string }): Promise<Cancellation> {
+    return this.#recorder.cancelJob(tx, id, { ...options, kind: this.name });
   }
 }
 

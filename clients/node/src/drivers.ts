@@ -4,7 +4,7 @@
 // parsers cannot change a value.
 
 import { invalid, translate } from "./errors.js";
-import { stringify } from "./json.js";
+import { parse, stringify } from "./json.js";
 
 /**
  * A client or transaction of pg, Prisma, Drizzle, Knex, postgres.js or Kysely, in this order. For
@@ -81,25 +81,45 @@ export async function run<T>(tx: Transaction, expression: string, input?: unknow
   }
 }
 
+/** Like `run`, but reads numbers as for a handler, with all their digits. */
+export async function runExact<T>(
+  tx: Transaction,
+  expression: string,
+  input?: unknown,
+): Promise<T> {
+  // The space keeps Kysely's plugin from parsing the text.
+  const [text] = await run<[string | null]>(tx, `array[' ' || (${expression})::text]`, input);
+  return parse(text ?? "null") as T;
+}
+
 const TRANSACTION = "pg_current_xact_id()::text";
+const AUTOCOMMIT = "is not in a transaction; begin one that also does the work";
+
+/** Returns the id of the open transaction, and refuses a connection that has none. */
+export async function openTransaction(tx: Transaction, field: string): Promise<string> {
+  const id = await run<string>(tx, TRANSACTION);
+  if (id !== (await run(tx, TRANSACTION))) throw invalid(field, AUTOCOMMIT);
+  return id;
+}
 
 /**
  * Like `run`, unless the statement would commit by itself. It takes effect only if two statements
- * see the same transaction id, which works with any driver.
+ * see the same transaction id, which works with any driver. `opened` is from `openTransaction`.
  */
 export async function runInTransaction<T>(
   tx: Transaction,
   expression: string,
   input: object,
+  opened?: string,
 ): Promise<T> {
   const guarded = `coalesce(case when ${TRANSACTION} = input ->> 'transaction'
     then json_build_array(${expression}) end, '[]')`;
   const results = await run<T[]>(tx, guarded, {
     ...input,
-    transaction: await run(tx, TRANSACTION),
+    transaction: opened ?? (await run(tx, TRANSACTION)),
   });
   if (results.length === 0) {
-    throw invalid("tx", "is not in a transaction; begin one that also does the work");
+    throw invalid("tx", opened ? "has ended during the step; commit after it" : AUTOCOMMIT);
   }
   return results[0] as T;
 }

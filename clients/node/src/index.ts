@@ -27,16 +27,21 @@ export type { Hook } from "./hooks.js";
 export { type FirstTimeOptions, Inbox } from "./inbox.js";
 export { ExactNumber, parse, stringify } from "./json.js";
 export { type Batch, type Delivery, type Event, type Job, parseEvent } from "./messages.js";
-export { Discard, Interrupted, Retry, Snooze } from "./outcomes.js";
+export { Discard, Interrupted, Retry, Snooze, Suspended } from "./outcomes.js";
 export type { StandardSchema } from "./payloads.js";
 export {
+  type Cancellation,
   type Enqueued,
   type EventOptions,
+  type GroupStatus,
   type JobOptions,
+  type JobScope,
+  type JobStatus,
   type NewEvent,
   type NewJob,
   Recorder,
 } from "./recorder.js";
 export type { Logger } from "./report.js";
 export type { RunningBatch, RunningDelivery, RunningJob } from "./running.js";
+export type { StepOptions, Steps, Stored, WaitOptions } from "./steps.js";
 export { type HandlerOptions, Worker, type WorkerOptions } from "./worker.js";

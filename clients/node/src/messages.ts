@@ -20,6 +20,8 @@ export interface Event<T = unknown> {
 interface Message {
   /** The number of this attempt, 1 for the first. */
   attempt: number;
+  /** Whether a failure would discard the job. Missing for an event that is pulled over HTTP. */
+  isLastAttempt?: boolean;
   /** Aborts when the handler must stop. It must then throw, because returning completes the job. */
   signal: AbortSignal;
 }
@@ -67,6 +69,7 @@ export interface EventFields<T> extends Omit<Event<T>, "occurredAt" | "body" | "
 
 export interface DeliveryFields<T> {
   attempt: number;
+  is_last_attempt?: boolean;
   is_replay: boolean;
   replay_id?: number | null;
   event: EventFields<T>;
@@ -77,7 +80,7 @@ export interface PulledEvent<T> extends DeliveryFields<T> {
   is_in_lane: boolean;
 }
 
-export interface PulledJob<T> extends Omit<Job<T>, "tickAt" | "signal"> {
+export interface PulledJob<T> extends Omit<Job<T>, "tickAt" | "signal" | "isLastAttempt"> {
   receipt: string;
   is_in_lane: boolean;
   is_last_attempt: boolean;
@@ -105,7 +108,17 @@ export function toDelivery<T>(pulled: DeliveryFields<T>, signal: AbortSignal): D
 }
 
 export function toJob<T>(pulled: PulledJob<T>, signal: AbortSignal): Job<T> {
-  const { id, kind, attempt, tenant, key } = pulled;
+  const { id, kind, attempt, tenant, key, is_last_attempt: isLastAttempt } = pulled;
   const tickAt = pulled.tick_at === null ? null : new Date(pulled.tick_at);
-  return { id, kind, arguments: pulled.arguments, attempt, tenant, key, tickAt, signal };
+  return {
+    id,
+    kind,
+    arguments: pulled.arguments,
+    attempt,
+    isLastAttempt,
+    tenant,
+    key,
+    tickAt,
+    signal,
+  };
 }

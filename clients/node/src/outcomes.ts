@@ -33,3 +33,8 @@ export class Discard extends Error {
 export class Interrupted extends Error {
   override readonly name = "Interrupted";
 }
+
+/** Ends the run of a handler whose job sleeps or waits. It is no failure, so pass it on. */
+export class Suspended extends Error {
+  override readonly name = "Suspended";
+}

@@ -1,6 +1,6 @@
 // Records events and enqueues jobs in the caller's transaction. The database validates them.
 
-import { quote, run, type Transaction } from "./drivers.js";
+import { quote, run, runExact, type Transaction } from "./drivers.js";
 import { milliseconds } from "./duration.js";
 import { invalid } from "./errors.js";
 
@@ -38,6 +38,8 @@ export interface JobOptions {
   /** Replaces a pending duplicate's arguments, and postpones it by this much. */
   debounceMs?: number;
   debounceMaxMs?: number;
+  /** The name of a group to add the job to. */
+  group?: string;
 }
 
 export interface NewJob extends JobOptions {
@@ -51,6 +53,37 @@ export interface Enqueued {
   result: "inserted" | "exists" | "replaced";
 }
 
+/** Where to look for a job. Ids can be guessed, so give both if the id comes from a user. */
+export interface JobScope {
+  /** Without it, only jobs without a tenant are found. */
+  tenant?: string;
+  kind?: string;
+}
+
+export interface JobStatus {
+  state: "pending" | "running" | "completed" | "discarded" | "cancelled";
+  attempt: number;
+  /** The last value that the handler reported, or null. */
+  progress: unknown;
+  /** The step in which the job sleeps or waits. */
+  waitsIn: string | null;
+  output: unknown;
+  /** The last error, unless the job has completed. */
+  error: string | null;
+}
+
+export type Cancellation = "cancelled" | "asked_to_stop" | "already_finished" | "not_found";
+
+export interface GroupStatus {
+  state: "open" | "closed" | "finished";
+  total: number;
+  unfinished: number;
+  completed: number;
+  discarded: number;
+  cancelled: number;
+}
+
+const JOB = "(input ->> 'id')::bigint, coalesce(input ->> 'tenant', ''), input ->> 'kind'";
 const DURATIONS = new Set(["delay", "uniqueFor", "debounce", "debounceMax"]);
 
 /** Converts an option to the form that the batch functions read. */
@@ -115,6 +148,40 @@ export class Recorder {
     const rows = `select json_build_object('id', job_id, 'result', result)
       from ${this.#schema}.enqueue_many(input) order by batch_place`;
     return run(tx, `array(${rows})`, jobs.map(element));
+  }
+
+  /** Returns the state, progress and result of an enqueued job, or null if there is none. */
+  async jobStatus(tx: Transaction, id: number, scope?: JobScope): Promise<JobStatus | null> {
+    const row = `select state, attempt, progress, waits_in as "waitsIn", output, error
+      from ${this.#schema}.job_status(${JOB})`;
+    return runExact(tx, `select to_json(s) from (${row}) s`, { ...scope, id });
+  }
+
+  /** Cancels a job when the transaction commits. Call it last, because it locks the job. */
+  async cancelJob(tx: Transaction, id: number, scope?: JobScope): Promise<Cancellation> {
+    return run(tx, `${this.#schema}.cancel_job(${JOB})`, { ...scope, id });
+  }
+
+  /** Closes a group. Once its jobs have ended, one event of this type gives their counts. */
+  async closeGroup(
+    tx: Transaction,
+    name: string,
+    type: string | { name: string },
+    options: { tenant?: string } = {},
+  ): Promise<void> {
+    const input = [name, typeof type === "string" ? type : type?.name, options.tenant ?? ""];
+    const call = `${this.#schema}.close_group(input ->> 0, input ->> 1, input ->> 2)`;
+    await run(tx, `(select true from ${call})`, input);
+  }
+
+  /** Counts the jobs of a group. Returns null if there is no such group. */
+  async groupStatus(
+    tx: Transaction,
+    name: string,
+    options: { tenant?: string } = {},
+  ): Promise<GroupStatus | null> {
+    const call = `${this.#schema}.group_status(input ->> 0, input ->> 1)`;
+    return runExact(tx, `select to_json(s) from ${call} s`, [name, options.tenant ?? ""]);
   }
 
   /** Locks an ordering key until the transaction ends, so that its events commit in order. */

@@ -1,6 +1,7 @@
 // The jobs and deliveries that an app's handlers receive.
 
 import { BatchOf } from "./batch.js";
+import { Checkpoints } from "./checkpoints.js";
 import { runInTransaction, type Transaction } from "./drivers.js";
 import {
   type Batch,
@@ -11,19 +12,25 @@ import {
   toEvent,
 } from "./messages.js";
 import { Interrupted } from "./outcomes.js";
+import type { Requests } from "./requests.js";
+import type { Steps } from "./steps.js";
 
 interface Completable {
   /**
    * Completes the job in the transaction, so that its writes happen exactly once. Call this last,
    * and commit before the handler returns.
    * @throws {StaleError} if the job's lease was lost. The transaction then cannot commit.
+   * @throws {Suspended} if a sleep or wait has ended this run.
    */
   readonly complete: (tx: Transaction, output?: unknown) => Promise<void>;
 }
 
-export interface RunningJob<T = unknown> extends Job<T>, Completable {}
+export interface RunningJob<T = unknown> extends Job<T>, Completable, Steps {
+  isLastAttempt: boolean;
+}
 
-export interface RunningDelivery<T = unknown> extends Delivery<T>, Completable {
+export interface RunningDelivery<T = unknown> extends Delivery<T>, Completable, Steps {
+  isLastAttempt: boolean;
   subscription: string;
 }
 
@@ -40,6 +47,7 @@ interface Line {
   id: number;
   token: string;
   attempt: number;
+  is_last_attempt: boolean;
 }
 
 export interface JobLine extends Line, Pick<Job, "kind" | "tenant" | "key" | "arguments"> {
@@ -55,7 +63,7 @@ export interface DeliveryLine extends Line {
   event: EventFields<unknown>;
 }
 
-export interface BatchLine extends Omit<Line, "attempt"> {
+export interface BatchLine extends Pick<Line, "id" | "token"> {
   type: "batch";
   subscription: string;
   deliveries: DeliveryLine[];
@@ -67,14 +75,19 @@ export class Run {
   readonly name: string;
   readonly message: Job | Delivery;
   readonly batch: RunningBatchOf | undefined;
-  readonly #token: string;
-  readonly #schema: string;
+  readonly token: string;
+  readonly schema: string;
+  readonly #requests: Requests;
   /** Made on demand, because it costs more than the rest of a short job. */
   #controller: AbortController | undefined;
-  isInterrupted = false;
+  /** Made by the first step. */
+  checkpoints: Checkpoints | undefined;
+  interruption: Interrupted | undefined;
+  /** Whether the handler and its hooks have ended. */
+  hasEnded = false;
   isInTransaction = false;
 
-  constructor(line: JobLine | DeliveryLine | BatchLine, schema: string) {
+  constructor(line: JobLine | DeliveryLine | BatchLine, schema: string, requests: Requests) {
     this.id = line.id;
     this.name = line.type === "job" ? line.kind : line.subscription;
     if (line.type === "batch") {
@@ -83,8 +96,9 @@ export class Run {
     } else {
       this.message = line.type === "job" ? new JobOf(line, this) : new DeliveryOf(line, this);
     }
-    this.#token = line.token;
-    this.#schema = schema;
+    this.token = line.token;
+    this.schema = schema;
+    this.#requests = requests;
   }
 
   get controller(): AbortController {
@@ -92,23 +106,29 @@ export class Run {
     return this.#controller;
   }
 
+  get steps(): Checkpoints {
+    this.checkpoints ??= new Checkpoints(this, this.#requests);
+    return this.checkpoints;
+  }
+
   interrupt(reason: string): void {
-    this.isInterrupted = true;
-    this.controller.abort(new Interrupted(reason));
+    this.interruption ??= new Interrupted(reason);
+    this.controller.abort(this.interruption);
   }
 
   async complete(tx: Transaction, output: unknown): Promise<void> {
-    const call = `${this.#schema}.complete(
+    if (this.checkpoints?.suspension) throw this.checkpoints.suspension;
+    const call = `${this.schema}.complete(
       (input ->> 'id')::bigint, (input ->> 'token')::bigint, input -> 'output')`;
-    const input = { id: this.id, token: this.#token, output: output ?? undefined };
+    const input = { id: this.id, token: this.token, output: output ?? undefined };
     await runInTransaction(tx, `(select true from ${call})`, input);
     this.isInTransaction = true;
   }
 
   async completeMany(tx: Transaction, ids: number[]): Promise<void> {
-    const call = `${this.#schema}.complete_many(
+    const call = `${this.schema}.complete_many(
       array(select jsonb_array_elements_text(input -> 'ids')::bigint), (input ->> 'token')::bigint)`;
-    await runInTransaction(tx, `(select true from ${call})`, { ids, token: this.#token });
+    await runInTransaction(tx, `(select true from ${call})`, { ids, token: this.token });
     this.isInTransaction = true;
   }
 
@@ -142,10 +162,12 @@ export class RunningBatchOf extends BatchOf implements RunningBatch {
 class MessageOf {
   readonly #run: Run;
   attempt: number;
+  isLastAttempt: boolean;
 
   constructor(line: Line, run: Run) {
     this.#run = run;
     this.attempt = line.attempt;
+    this.isLastAttempt = line.is_last_attempt;
   }
 
   get signal(): AbortSignal {
@@ -154,6 +176,26 @@ class MessageOf {
 
   get complete(): Completable["complete"] {
     return (tx, output) => this.#run.complete(tx, output);
+  }
+
+  get step(): Steps["step"] {
+    return (...given) => this.#run.steps.step(...given) as Promise<never>;
+  }
+
+  get sleep(): Steps["sleep"] {
+    return (...given) => this.#run.steps.sleep(...given);
+  }
+
+  get waitForEvent(): Steps["waitForEvent"] {
+    return (...given) => this.#run.steps.wait(...given) as Promise<never>;
+  }
+
+  get reportProgress(): Steps["reportProgress"] {
+    return (progress) => this.#run.steps.reportProgress(progress);
+  }
+
+  get isSuspended(): boolean {
+    return this.#run.checkpoints?.suspension !== undefined;
   }
 }
 

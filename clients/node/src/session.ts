@@ -7,9 +7,10 @@ import { quote } from "./drivers.js";
 import { EngineError } from "./errors.js";
 import { type Hook, within } from "./hooks.js";
 import { parse } from "./json.js";
-import { Snooze } from "./outcomes.js";
+import { Interrupted, Snooze } from "./outcomes.js";
 import { type Child, type Database, exited, notStarted, startProgram } from "./program.js";
-import { cut, type Failure, failure, type Logger, outputJson } from "./report.js";
+import { cut, describe, type Failure, failure, type Logger, outputJson } from "./report.js";
+import { type Reply, Requests } from "./requests.js";
 import { type BatchLine, type DeliveryLine, type JobLine, Run } from "./running.js";
 import { waitForAll } from "./wait.js";
 
@@ -17,6 +18,7 @@ import { waitForAll } from "./wait.js";
 const CLEANUP_MS = 5_000;
 /** For all errors of a batch. A line may have 16 MiB, and JSON writes a byte as up to six. */
 const ERRORS_BYTES_MAX = 2_500_000;
+const ENGINE_ENDED = "the engine has ended";
 const REASONS: Record<string, string> = {
   timeout: "it timed out",
   cancelled: "it was cancelled",
@@ -28,6 +30,7 @@ type Line =
   | JobLine
   | DeliveryLine
   | BatchLine
+  | Reply
   | { type: "interrupt"; id: number; reason: string }
   | { type: "ready" }
   | { type: "error"; message: string; hint: string | null };
@@ -52,6 +55,7 @@ export class Session {
   readonly #work: Work;
   readonly #schema: string;
   readonly #child: Child;
+  readonly #requests = new Requests((line) => this.#send(line));
   #unsent = "";
   #partial = "";
   #fail: (error: unknown) => void = () => {};
@@ -81,12 +85,13 @@ export class Session {
   /** Interrupts the handlers that a killed engine has left. */
   async #cleanUp(): Promise<void> {
     this.#child.stdin.end();
-    const runs = [...this.running.values()].filter((run) => !run.isInterrupted);
+    this.#requests.end(new Interrupted(ENGINE_ENDED));
+    const runs = [...this.running.values()].filter((run) => !run.interruption);
     if (runs.length === 0) return;
     const idle = new Promise<void>((resolve) => {
       this.#onIdle = resolve;
     });
-    for (const run of runs) this.#interrupt(run, "the engine has ended");
+    for (const run of runs) this.#interrupt(run, ENGINE_ENDED);
     await waitForAll([idle], CLEANUP_MS);
   }
 
@@ -114,7 +119,9 @@ export class Session {
 
   #take(line: Line): void {
     if (line.type === "job" || line.type === "delivery" || line.type === "batch") {
-      void this.#run(new Run(line, this.#schema));
+      void this.#run(new Run(line, this.#schema, this.#requests));
+    } else if (line.type === "reply") {
+      this.#requests.take(line);
     } else if (line.type === "interrupt") {
       const run = this.running.get(line.id);
       if (run) this.#interrupt(run, REASONS[line.reason] ?? line.reason);
@@ -137,15 +144,32 @@ export class Session {
     const handler = handlers.get(run.name) as Handler;
     this.running.set(run.id, run);
     const given = (run.batch ?? run.message) as never;
-    let line: string;
+    let result: unknown;
+    let hasThrown = false;
     try {
-      line = this.#done(run, await within(hooks, run.message, () => handler(given)));
+      result = await within(hooks, run.message, () => handler(given));
     } catch (thrown) {
-      line = JSON.stringify({ ...this.#unfinished(run, thrown), ...this.#fields(run) });
+      result = thrown;
+      hasThrown = true;
+    }
+    run.hasEnded = true;
+    if (run.checkpoints) {
+      const errors = await run.checkpoints.drain();
+      // A job that runs again repeats these calls.
+      for (const error of hasThrown || run.checkpoints.suspension ? [] : errors) {
+        this.#work.logger.warn(`${run} did not await a call that failed: ${describe(error)}`);
+      }
     }
     this.running.delete(run.id);
-    this.#send(line);
+    this.#send(this.#answer(run, result, hasThrown));
     if (this.running.size === 0) this.#onIdle?.();
+  }
+
+  #answer(run: Run, result: unknown, hasThrown: boolean): string {
+    const isSuspended = run.checkpoints?.suspension !== undefined;
+    if (!isSuspended && !hasThrown) return this.#done(run, result);
+    const outcome = isSuspended ? { type: "snoozed" } : this.#unfinished(run, result);
+    return JSON.stringify({ ...outcome, ...this.#fields(run) });
   }
 
   #done(run: Run, output: unknown): string {
@@ -171,7 +195,7 @@ export class Session {
   #unfinished(run: Run, thrown: unknown, name = `${run}`): { type: string } & Partial<Failure> {
     if (thrown instanceof Snooze) return { type: "snoozed", delay_ms: thrown.delayMs };
     const details = failure(thrown);
-    if (!run.isInterrupted) this.#work.logger.error(`${name} failed: ${details.error}`);
+    if (!run.interruption) this.#work.logger.error(`${name} failed: ${details.error}`);
     return { type: "failed", ...details };
   }
 }

@@ -3,11 +3,10 @@
 import { type App, inside } from "./app.js";
 import { BatchOf } from "./batch.js";
 import type { EventType, JobKind } from "./definitions.js";
-import { quote, run, type Transaction } from "./drivers.js";
+import { quote, runExact, type Transaction } from "./drivers.js";
 import { DAY, milliseconds } from "./duration.js";
-import { parse } from "./json.js";
 import { type Delivery, type Event, type EventFields, type Job, toEvent } from "./messages.js";
-import { Snooze } from "./outcomes.js";
+import { Snooze, Suspended } from "./outcomes.js";
 import { validated } from "./payloads.js";
 import { runProgram } from "./program.js";
 import type { RunningDelivery } from "./running.js";
@@ -31,6 +30,7 @@ export interface Run {
   name: string;
   message: Job | Delivery;
   output?: unknown;
+  /** A `Suspended` if the job sleeps or waits, whatever its handler did then. */
   error?: unknown;
 }
 
@@ -48,7 +48,7 @@ export class Testing {
     await this.#app.declare({ migrate: false });
   }
 
-  /** Lets time pass for delays, backoffs, rates, unique keys and periodic jobs. */
+  /** Lets time pass for delays, sleeps, waits, backoffs, rates, unique keys and periodic jobs. */
   async advance(timeMs: number): Promise<void> {
     const span = `${milliseconds("timeMs", timeMs, 0, 3_650 * DAY)}ms`;
     await runProgram(inside(this.#app).database, ["testing", "advance", span]);
@@ -76,7 +76,14 @@ export class Testing {
         runs.push({ name, message, ...result });
       }
     });
-    const failed = runs.find((each) => "error" in each && !(each.error instanceof Snooze));
+    const suspended = new Set(runs.filter(({ message }) => Reflect.get(message, "isSuspended")));
+    for (const run of suspended) {
+      delete run.output;
+      if (!(run.error instanceof Suspended)) run.error = new Suspended("the job is suspended");
+    }
+    const failed = runs.find(
+      (each) => "error" in each && !(each.error instanceof Snooze) && !suspended.has(each),
+    );
     if (failed && throwErrors) throw failed.error;
     return runs;
   }
@@ -104,9 +111,6 @@ export class Testing {
   }
 
   async #list<T>(tx: Transaction, name: string): Promise<T[]> {
-    // As text, so that numbers are read as for a handler.
-    const call = `json_build_array(${quote(inside(this.#app).database.schema)}.${name}()::text)`;
-    const [text] = await run<[string]>(tx, call, null);
-    return parse(text) as T[];
+    return runExact(tx, `${quote(inside(this.#app).database.schema)}.${name}()`);
   }
 }

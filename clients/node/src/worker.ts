@@ -32,6 +32,7 @@ import {
 import { Presence } from "./presence.js";
 import type { Logger } from "./report.js";
 import { runUntilSignal } from "./signals.js";
+import { refusedSteps } from "./steps.js";
 import { backoff, pause } from "./wait.js";
 
 /** A pull is never abandoned, since it may have leased jobs. Short pulls keep stops quick. */
@@ -41,6 +42,7 @@ const CLEANUP_MS = 5_000;
 const CONCURRENCY_MAX = 500;
 /** A renewal can name 100,000 jobs, and a worker holds up to twice as many as it runs. */
 const RUNNING_MAX = 50_000;
+const NO_STEPS = refusedSteps("a worker over HTTP has no steps; run this handler in an `App`");
 
 export interface WorkerOptions {
   /** Defaults to POSTRIDER_URL, or else `http://127.0.0.1:8340`. */
@@ -266,6 +268,7 @@ export class Worker {
   }
 
   #call<M extends Job | Delivery>(handler: (message: M) => unknown, message: M): unknown {
+    Object.defineProperties(message, NO_STEPS);
     return within(this.#hooks, message, () => handler(message));
   }
 

@@ -2,33 +2,14 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
-import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { type TestContext, test } from "node:test";
-import pg from "pg";
 import * as v from "valibot";
 import { z } from "zod";
-import { App, Discard, Recorder, Retry } from "../src/index.js";
+import { Discard, Recorder, Retry } from "../src/index.js";
 import { describe } from "../src/report.js";
-import { connectionString, until } from "./server.js";
-
-const HISTORY = "select state::text, output from job_history order by id";
-const ATTEMPTS = "select outcome, split_part(error, e'\\n', 1) from job_attempt order by job_id";
-
-/** An app with a schema of its own. */
-function project(t: TestContext) {
-  const schema = `project_${randomUUID().slice(0, 8)}`;
-  const db = new pg.Pool({ connectionString, options: `-c search_path=${schema}` });
-  const app = new App({ schema, logger: { warn() {}, error() {} } });
-  const rows = async (text: string) => (await db.query({ text, rowMode: "array" })).rows;
-  const has = (text: string, expected: unknown[][]) => until(() => rows(text), expected);
-  t.after(async () => {
-    await app.stop();
-    await db.query(`drop schema if exists ${schema} cascade`);
-    await db.end();
-  });
-  return { schema, db, app, rows, has };
-}
+import { ATTEMPTS, HISTORY, project } from "./project.js";
+import { until } from "./server.js";
 
 test("definitions declare, type and parse", async (t) => {
   const { schema, db, app, rows, has } = project(t);

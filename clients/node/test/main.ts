@@ -3,6 +3,8 @@
 import "./app.js";
 import "./batches.js";
 import "./drivers.js";
+import "./order-process.js";
 import "./recorder.js";
+import "./steps.js";
 import "./testing.js";
 import "./worker.js";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { after, beforeEach, test } from "node:test";
 import pg from "pg";
 import { z } from "zod";
-import { App } from "../src/index.js";
+import { App, Suspended } from "../src/index.js";
 import { Testing } from "../src/testing.js";
 
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
@@ -19,6 +19,12 @@ const added = app.event<number>("item.added");
 app.batchSubscription("index", added, { batch: 10, backoff: [3_600_000] }, (batch) => {
   for (const each of batch.deliveries)
     if (each.event.data === 1) batch.fail(each, new RangeError());
+});
+const followUp = app.job("follow-up", async ({ sleep, waitForEvent }) => {
+  await sleep("pause", 3_600_000).catch((cause) => Promise.reject(new Error("wrapped", { cause })));
+  const first = await waitForEvent("first", added, "cart", { timeoutMs: 3_600_000 });
+  const second = await waitForEvent("second", added, "cart", { timeoutMs: 3_600_000 });
+  return [first?.data, second];
 });
 
 const postrider = new Testing(app);
@@ -70,4 +76,15 @@ test("each delivery of a batch is listed", async () => {
   );
   await postrider.advance(4_000_000);
   await assert.rejects(postrider.runDue(), RangeError);
+});
+
+test("sleeps and waits end with time and with events", async () => {
+  const { id } = await followUp.enqueue(pool);
+  assert.ok((await postrider.runDue())[0]?.error instanceof Suspended);
+  await postrider.advance(3_600_000);
+  await added.record(pool, "cart", 5);
+  await postrider.runDue();
+  assert.equal((await followUp.status(pool, id))?.waitsIn, "second");
+  await postrider.advance(3_600_000);
+  assert.deepEqual((await postrider.runDue()).at(-1)?.output, [5, null]);
 });

@@ -84,6 +84,20 @@ test("a handler chooses the outcome", async (t) => {
   await becomesPending(jobs[4], { attempt: 0, dueInHours: 2 });
 });
 
+test("a pulled job knows its last attempt, and has no steps", async (t) => {
+  const [id] = await enqueue("stepless", 1, "--max-attempts 2 --backoff 1ms");
+  const seen: unknown[] = [];
+  const worker = newWorker().job("stepless", (job) => {
+    seen.push(job.isLastAttempt);
+    // @ts-expect-error Only the jobs of an app have steps.
+    return job.step("first", () => {});
+  });
+  serve(t, worker);
+  const error = "TypeError: a worker over HTTP has no steps; run this handler in an `App`";
+  await ends(id, "discarded", 2, error);
+  assert.deepEqual(seen, [false, true]);
+});
+
 test("events arrive in order and intact, and replays are marked", async (t) => {
   postrider("subscriptions create paid --type order.paid --sink pull --in-order block");
   const data = [2n ** 70n, new ExactNumber("19.99000000000000000001")];

@@ -1,0 +1,78 @@
+// The requests that jobs send to the engine for their steps, and its replies.
+//
+// An invalid line would end the engine and all its jobs, so what goes into a line is checked first.
+
+import { invalid } from "./errors.js";
+import { stringify } from "./json.js";
+
+/** A line may have 16 MiB, which includes the other fields. */
+const OUTPUT_BYTES_MAX = 16 * 1024 * 1024 - 4096;
+
+export interface Request {
+  type: "step" | "save" | "sleep" | "wait" | "progress";
+  name?: string;
+  delay_ms?: number;
+  event_type?: string;
+  subject?: string;
+  since?: string | undefined;
+}
+
+export type Reply = { type: "reply"; call: number } & (
+  | { result: "run" | "suspended" }
+  | { result: "finished"; output: unknown }
+  | { result: "failed"; error: string; permanent: boolean }
+);
+
+interface Open {
+  resolve(reply: Reply): void;
+  reject(error: Error): void;
+}
+
+export class Requests {
+  readonly #send: (line: string) => void;
+  readonly #open = new Map<number, Open>();
+  #calls = 0;
+  #ended: Error | undefined;
+
+  constructor(send: (line: string) => void) {
+    this.#send = send;
+  }
+
+  ask(id: number, request: Request, outputJson?: string): Promise<Reply> {
+    if (this.#ended) return Promise.reject(this.#ended);
+    const call = ++this.#calls;
+    const head = JSON.stringify({ ...request, id, call });
+    this.#send(outputJson ? `${head.slice(0, -1)},"output":${outputJson}}` : head);
+    return new Promise((resolve, reject) => this.#open.set(call, { resolve, reject }));
+  }
+
+  take(reply: Reply): void {
+    this.#open.get(reply.call)?.resolve(reply);
+    this.#open.delete(reply.call);
+  }
+
+  /** Fails all open and later requests. */
+  end(error: Error): void {
+    this.#ended = error;
+    for (const { reject } of this.#open.values()) reject(error);
+    this.#open.clear();
+  }
+}
+
+export function checkedText(field: string, text: string, bytesMax: number): string {
+  const fits = typeof text === "string" && text !== "" && Buffer.byteLength(text) <= bytesMax;
+  if (fits && !/\p{Surrogate}/u.test(text) && !text.includes("\0")) return text;
+  throw invalid(field, `must be a valid string of 1 to ${bytesMax} bytes`);
+}
+
+export function checkedTime(field: string, time: Date): string {
+  const year = time instanceof Date ? time.getUTCFullYear() : 0;
+  if (year >= 1 && year <= 9999) return time.toISOString();
+  throw invalid(field, "must be a valid Date in the years 1 to 9999");
+}
+
+export function checkedJson(field: string, value: unknown, bytesMax = OUTPUT_BYTES_MAX): string {
+  const text = stringify(value);
+  if (Buffer.byteLength(text) <= bytesMax) return text;
+  throw invalid(field, `is longer than ${bytesMax} bytes`);
+}

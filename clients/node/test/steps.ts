@@ -1,0 +1,317 @@
+// Steps, waits, groups and job control, with the real program.
+
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { test } from "node:test";
+import { z } from "zod";
+import {
+  Interrupted,
+  type Job,
+  Recorder,
+  type RunningJob,
+  type Stored,
+  Suspended,
+  type Transaction,
+} from "../src/index.js";
+import { DRIVERS } from "./drivers.js";
+import { project } from "./project.js";
+import { until } from "./server.js";
+
+const HOUR = 3_600_000;
+const never = () => assert.fail("this step must not run");
+
+function gate() {
+  let open = () => {};
+  const opened = new Promise<void>((resolve) => {
+    open = resolve;
+  });
+  return { open, opened };
+}
+
+// Programs build jobs for their own tests, so `Job` must get no required field.
+({}) as Pick<
+  Job,
+  "id" | "kind" | "arguments" | "attempt" | "tenant" | "key" | "tickAt" | "signal"
+> satisfies Job;
+
+type Tree = string | Tree[] | { [key: string]: Tree };
+({}) as Stored<{ tree: Tree; at: Date[] }> satisfies { tree: Tree; at: string[] };
+
+test("steps", async (t) => {
+  const { schema, db, app, rows, has, logged } = project(t);
+  const recorder = new Recorder({ schema });
+  const packed = app.event("parcel.packed", { data: z.object({ day: z.coerce.date() }) });
+  const [finished, failed] = [app.event("import.finished"), app.event("work.failed")];
+  const handlers: ((job: RunningJob) => unknown)[] = [];
+  const policy = { backoff: "1ms", maxAttempts: 2, discardEvent: failed };
+  const work = app.job<number>("work", policy, (job) => handlers[job.arguments]?.(job));
+  const other = app.job("other", () => {});
+  const added = app.event("item.added");
+  app.subscription("single", added, { batch: 10 }, async ({ step, sleep, isLastAttempt }) => {
+    await sleep("pause", 50);
+    return step("answer", () => [isLastAttempt]);
+  });
+  app.batchSubscription("batched", added, { batch: 10, maxAttempts: 1 }, (batch) => {
+    assert.equal(batch.deliveries[0]?.isLastAttempt, true);
+    for (const each of [batch, ...batch.deliveries]) {
+      // @ts-expect-error Neither has steps.
+      assert.throws(() => each.step("first", never), /a batch handler has no steps/);
+    }
+  });
+  await app.start();
+
+  const start = async (handler: (job: RunningJob) => unknown, maxAttempts = 1) =>
+    (await work.enqueue(db, handlers.push(handler) - 1, { maxAttempts })).id;
+  const status = async (id: number) => (await work.status(db, id)) ?? assert.fail("no such job");
+  const waitsIn = (id: number, name: string) => until(async () => (await status(id)).waitsIn, name);
+  async function ends(id: number, state = "completed") {
+    await has(`select from job where id = ${id}`, []);
+    const ended = await status(id);
+    assert.equal(ended.state, state, `${ended.error}`);
+    return ended;
+  }
+
+  await t.test("run once, and give JSON to every attempt", async () => {
+    const seen: unknown[] = [];
+    const id = await start(async ({ step, attempt, isLastAttempt }) => {
+      const result: { at: string; big: number | bigint; text: string } = await step(
+        "first",
+        async () => ({
+          at: new Date(0),
+          big: 2n ** 70n,
+          text: `attempt ${attempt}`,
+        }),
+      );
+      const nothing: null = await step("second", () => {});
+      seen.push([result, nothing, isLastAttempt]);
+      await step("third", () => assert.ok(isLastAttempt));
+    }, 2);
+    await ends(id);
+    const result = { at: "1970-01-01T00:00:00.000Z", big: 2n ** 70n, text: "attempt 1" };
+    assert.deepEqual(seen, [
+      [result, null, false],
+      [result, null, true],
+    ]);
+  });
+
+  await t.test("commit with the transaction of each driver", async (t) => {
+    const check = async ([name, connect]: [string, (typeof DRIVERS)[string]]) => {
+      const { pool, begin, close } = connect();
+      t.after(close);
+      const id = await start(async ({ step, attempt }) => {
+        await assert.rejects(step("alone", never, { connection: pool }), /not in a transaction/);
+        let result: unknown;
+        await begin(async (connection) => {
+          const write = () => finished.record(connection, name).then(() => [attempt, 2n ** 70n]);
+          result = await step("write", write, { connection });
+          assert.ok(attempt > 1, "before the commit");
+        });
+        assert.ok(attempt > 2, "after the commit");
+        return result;
+      }, 3);
+      await ends(id);
+      assert.deepEqual(await rows(`select from event where subject = '${name}'`), [[]]);
+      assert.deepEqual((await work.status(pool, id))?.output, [2, 2n ** 70n]);
+      assert.equal(await work.cancel(pool, id), "already_finished");
+      assert.equal(await recorder.groupStatus(pool, "none"), null);
+    };
+    await Promise.all(Object.entries(DRIVERS).map(check));
+  });
+
+  await t.test("discard their job if a result cannot be stored", async (t) => {
+    const { begin, close } = DRIVERS.pg?.() ?? assert.fail();
+    t.after(close);
+    const results = [new Map(), never, "\0", "\ud800", "x".repeat(300_000), "é".repeat(2 ** 23)];
+    const ids = results.flatMap((result) => [
+      start(({ step }) => step("odd", () => result), 2),
+      start(
+        ({ step }) =>
+          begin(async (connection) => void (await step("odd", () => result, { connection }))),
+        2,
+      ),
+    ]);
+    for (const id of await Promise.all(ids)) {
+      const { attempt, error } = await ends(id, "discarded");
+      assert.match(`${attempt} ${error}`, /^1 step `odd`: /);
+      assert.deepEqual(await rows(`select type from event where subject = 'job:${id}'`), [
+        [failed.name],
+      ]);
+    }
+  });
+
+  await t.test("refuse mistakes, and the engine goes on", async () => {
+    const id = await start(async ({ step, sleep, waitForEvent, reportProgress }) => {
+      const timeoutMs = HOUR;
+      const mistakes: [string, Promise<unknown>][] = [
+        ["name", step(7 as never, never)],
+        ["name", step("\ud800", never)],
+        ["work", step("a", Promise.resolve() as never)],
+        ["tx", step("b", never, { tx: db } as never)],
+        ["connection", step("c", never, { connection: undefined as unknown as Transaction })],
+        ["durationMs", sleep("d", -1)],
+        ["timeoutMs", waitForEvent("e", packed, "x", { timeout: 5 } as never)],
+        ["type", waitForEvent("f", undefined as never, "x", { timeoutMs })],
+        ["subject", waitForEvent("g", packed, 7 as never, { timeoutMs })],
+        ["since", waitForEvent("h", packed, "x", { timeoutMs, since: new Date(8e15) })],
+        ["progress", reportProgress("x".repeat(2_000))],
+      ];
+      await assert.rejects(waitForEvent("i", "parcel.lost", "x", { timeoutMs }), /parcel\.lost/);
+      for (const [field, call] of mistakes) await assert.rejects(call, { field });
+      await assert.rejects(step("twice", never), /must not run/);
+      await step("twice", () => assert.rejects(step("twice", never), /already running/));
+      await assert.rejects(step("twice", never), /already finished/);
+      const connection = await db.connect();
+      await connection.query("begin");
+      const early = step("early", async () => void (await connection.query("commit")), {
+        connection,
+      });
+      await assert.rejects(
+        early.finally(() => connection.release()),
+        /ended during the step/,
+      );
+    });
+    await ends(id);
+  });
+
+  await t.test("wait for an event, and parse it", async () => {
+    const id = await start(async ({ waitForEvent }) => {
+      const event = await waitForEvent("packed", packed, "order:1", { timeoutMs: HOUR });
+      const since = new Date(Date.now() + HOUR);
+      const none = await waitForEvent("newer", packed, "order:2", { timeoutMs: 0, since });
+      const old = await waitForEvent("older", packed.name, "order:2", { timeoutMs: HOUR });
+      return [event?.data.day.getUTCDate(), Number(event?.occurredAt) > 0, none, old?.data];
+    });
+    await waitsIn(id, "packed");
+    for (const subject of ["order:2", "order:1"])
+      await packed.record(db, subject, { day: "2027-01-02" });
+    assert.deepEqual((await ends(id)).output, [2, true, null, { day: "2027-01-02" }]);
+  });
+
+  await t.test("suspend their job quietly, whatever the handler does then", async () => {
+    logged.length = 0;
+    const refused: unknown[] = [];
+    const ids = [
+      await start((job) => job.sleep("nap", HOUR)),
+      await start((job) => void job.sleep("nap", HOUR)),
+      await start((job) => job.sleep("nap", HOUR).catch(() => assert.fail("wrapped"))),
+      await start(async (job) => {
+        const note = (error: unknown) => refused.push(error instanceof Suspended);
+        await job.sleep("nap", HOUR).catch(note);
+        await job.step("next", never).catch(note);
+        await job.complete(db).catch(note);
+      }),
+    ];
+    for (const id of ids) {
+      await waitsIn(id, "nap");
+      assert.equal((await status(id)).attempt, 0);
+      assert.equal(await work.cancel(db, id), "cancelled");
+    }
+    assert.deepEqual([refused, logged], [[true, true, true], []]);
+  });
+
+  await t.test("that outlast their handler hold up its answer", async () => {
+    const stops = [
+      (job: RunningJob) => job.sleep("nap", HOUR),
+      (job: RunningJob) => job.step("fails", never),
+    ];
+    for (const stop of stops) {
+      const [slow, left] = [gate(), [] as RunningJob[]];
+      const id = await start((job) =>
+        Promise.all([job.step("slow", () => slow.opened), stop(job)]).finally(() => left.push(job)),
+      );
+      await until(() => left.length, 1);
+      // An early answer would be settled before this later one.
+      await ends(await start(() => {}));
+      const { state } = await status(id);
+      slow.open();
+      assert.equal(state, "running");
+      await has(`select from job where id = ${id} and state = 'running'`, []);
+      assert.deepEqual(await rows(`select from job_step where job_id = ${id} and name = 'slow'`), [
+        [],
+      ]);
+      for (const job of left)
+        await assert.rejects(job.reportProgress(1), /handler has ended|suspended/);
+    }
+    await ends(await start((job) => void job.step("forgotten", never)));
+    assert.match(`${logged.at(-1)}`, /did not await a call that failed/);
+    const forgetsOne = async (job: RunningJob) => {
+      void job.step("early", () => assert.fail("lost"));
+      await job.step("caught", never).catch(() => {});
+      await job.step("later", () => {});
+    };
+    await ends(await start(forgetsOne));
+    assert.match(`${logged.at(-1)}`, /did not await a call that failed: .*lost/);
+  });
+
+  await t.test("report progress, and do not begin after an interruption", async () => {
+    const id = await start(async ({ step, reportProgress, signal }) => {
+      await step("first", async () => {
+        for (let done = 1; done <= 3_000; done++) void reportProgress({ done });
+        await once(signal, "abort");
+      });
+      await step("second", () => {});
+    });
+    await until(async () => (await status(id)).progress, { done: 3_000 });
+    assert.equal(await other.status(db, id), null);
+    assert.equal(await other.cancel(db, id), "not_found");
+    assert.equal(await work.status(db, id, { tenant: "acme" }), null);
+    assert.equal(await work.cancel(db, id, { tenant: "acme" }), "not_found");
+    assert.equal(await recorder.cancelJob(db, id), "asked_to_stop");
+    await ends(id, "cancelled");
+    assert.deepEqual(await rows(`select name from job_step where job_id = ${id} and name > ''`), [
+      ["first"],
+    ]);
+  });
+
+  await t.test("can follow a group", async () => {
+    const [group, tenant] = ["import:1", "acme"];
+    await other.enqueueMany(db, [1, 2], { group, tenant });
+    const counts = { total: 2, completed: 2, discarded: 0, cancelled: 0 };
+    await until(() => recorder.groupStatus(db, group, { tenant }), {
+      state: "open",
+      unfinished: 0,
+      ...counts,
+    });
+    handlers.push(
+      async (job) => (await job.waitForEvent("all", finished, group, { timeoutMs: HOUR }))?.data,
+    );
+    const { id } = await work.enqueue(db, handlers.length - 1, { tenant });
+    await recorder.closeGroup(db, group, finished, { tenant });
+    await until(async () => (await recorder.jobStatus(db, id, { tenant }))?.output, counts);
+  });
+
+  await t.test("work in deliveries, but not in batch handlers", async () => {
+    await recorder.recordMany(
+      db,
+      ["a", "b"].map((subject) => ({ type: added.name, subject })),
+    );
+    const ended = `select state::text, output, sum(coalesce(batch_size, 1))::int from job_history
+      where event_seq is not null group by 1, 2 order by 2`;
+    await has(ended, [
+      ["completed", [false], 2],
+      ["completed", null, 2],
+    ]);
+  });
+});
+
+test("open and later requests end with a killed engine", async (t) => {
+  const { db, app } = project(t);
+  const errors: unknown[] = [];
+  const kind = app.job("work", async ({ step, signal }) => {
+    const begun = gate();
+    const running = step("running", async () => {
+      begun.open();
+      await once(signal, "abort");
+    });
+    await begun.opened;
+    const engine = execFileSync("pgrep", ["-n", "-P", `${process.pid}`, "-f", " pipe "]);
+    process.kill(Number.parseInt(`${engine}`, 10), "SIGKILL");
+    for (const call of [step("open", never), running])
+      await call.catch((error) => errors.push(error));
+  });
+  await app.declare();
+  await kind.enqueue(db);
+  await assert.rejects(app.serve(), /killed by SIGKILL/);
+  assert.deepEqual(errors, Array(2).fill(new Interrupted("the engine has ended")));
+});
