@@ -13,6 +13,8 @@ FETCH = 500
 """How many jobs a worker fetches at a time."""
 FETCHES = 2
 """How many fetches a worker may have in progress, where a system lets us choose."""
+POLL_SECONDS = 0.05
+STEPS = ("charge", "pack", "ship")
 
 URL = os.environ["DATABASE_URL"]
 WARM_UP_SECONDS = 0.5
@@ -31,11 +33,16 @@ def order(number: int) -> Order:
     }
 
 
+def step_result(payload: Order) -> object:
+    return {"order": payload["id"], "status": "done"}
+
+
 class System(ABC, Generic[Connection]):
     """A job queue under test."""
 
     handled = 0
     is_tracing = False
+    has_steps = False
 
     @abstractmethod
     async def install(self) -> None:
@@ -45,9 +52,9 @@ class System(ABC, Generic[Connection]):
     async def connect(self) -> Connection:
         """Open a connection of the application."""
 
-    @abstractmethod
     async def transact(self, connection: Connection, payload: Order, *, with_job: bool) -> None:
         """Commit a business row together with a job, or with a bare insert of the payload."""
+        raise NotImplementedError("this adapter is only for the workload `steps`")
 
     @abstractmethod
     async def send_batch(self, connection: Connection, orders: list[Order]) -> None:
@@ -84,6 +91,8 @@ class System(ABC, Generic[Connection]):
                         await self.send_batch(connection, [order(n) for n in range(int(size))])
                     case ["work"]:
                         tasks.create_task(self.work())
+                    case ["steps"]:
+                        self.has_steps = True
                     case ["trace"]:
                         self.is_tracing = True
                     case ["count"]:

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, TypeAlias
 
 import asyncpg
-from adapter import FETCH, FETCHES, URL, Order, System
+from adapter import FETCH, FETCHES, STEPS, URL, Order, System, step_result
 from postrider_client import App, Job, Worker
 
 Connection: TypeAlias = "asyncpg.Connection[Any]"
@@ -23,6 +23,9 @@ app = App()
 
 @app.job("order.ship")
 async def ship(job: Job) -> None:
+    if system.has_steps:
+        for name in STEPS:
+            await job.step_async(name, lambda: step_result(job.arguments))
     system.handle(job.arguments)
 
 

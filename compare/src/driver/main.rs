@@ -31,16 +31,17 @@ struct Options {
     systems: Vec<String>,
     /// The workloads to run
     #[arg(long, value_delimiter = ',')]
-    #[arg(default_value = "write,drain,stream,snapshot,latency,fanout")]
+    #[arg(default_value = "write,drain,stream,snapshot,latency,fanout,steps")]
     workloads: Vec<Workload>,
     /// How often to run everything
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=100))]
     rounds: u32,
-    /// The jobs or events of a run; twice as many beside a snapshot
+    /// The jobs or events of a run; twice as many beside a snapshot, and a tenth with steps
     #[arg(long, default_value_t = 100_000)]
     #[arg(value_parser = clap::value_parser!(u32).range(1000..=10_000_000))]
     jobs: u32,
-    /// The time limit for filling or draining a queue; twice as long beside a snapshot
+    /// The time limit for filling or draining a queue; twice as long beside a snapshot, and ten
+    /// times with steps
     #[arg(long, default_value_t = 6, value_parser = clap::value_parser!(u64).range(1..=3600))]
     seconds: u64,
     /// Where to write the table and the drawing
@@ -62,6 +63,8 @@ async fn main() -> Result<()> {
     if !options.systems.is_empty() {
         systems.retain(|system| options.systems.iter().any(|name| name == system.name));
     }
+    systems.retain(|system| options.workloads.iter().any(|workload| workload.suits(system)));
+    ensure!(!systems.is_empty(), "no chosen system has a chosen workload; see compare/README.md");
     if options.needs {
         systems.iter().flat_map(|system| system.needs()).for_each(|need| println!("needs {need}"));
         return Ok(());
@@ -119,7 +122,7 @@ async fn run(
     let mut failures = Vec::new();
     for round in 1..=options.rounds {
         for workload in &options.workloads {
-            for system in &systems {
+            for system in systems.iter().filter(|system| workload.suits(system)) {
                 let label = format!("round {round}, {workload:?}, {}", system.name);
                 match workload.run(system, server, size).await {
                     Ok(samples) => {

@@ -12,6 +12,7 @@ pub enum Metric {
     Drain,
     Stream,
     Snapshot,
+    Steps,
     LatencyP50,
     LatencyP99,
     // The fan-out, with its number of subscribers.
@@ -30,6 +31,7 @@ impl Metric {
             Self::Drain => "drain, jobs/s".to_owned(),
             Self::Stream => "stream, jobs/s".to_owned(),
             Self::Snapshot => "snapshot, jobs/s".to_owned(),
+            Self::Steps => "three steps, jobs/s".to_owned(),
             Self::LatencyP50 => "p50, ms".to_owned(),
             Self::LatencyP99 => "p99, ms".to_owned(),
             Self::Deliveries(subscribers) => format!("to {subscribers}, deliveries/s"),
@@ -148,15 +150,17 @@ impl Results {
         self.notes.iter().fold(text, |text, note| text + note + "\n")
     }
 
-    /// Returns the table of all systems, and Postrider's ratios to its peers.
+    /// Returns the table of the systems with these metrics, and Postrider's ratios to its peers.
     fn table(&self, metrics: &[Metric]) -> String {
         let mut text = row("system", "history", metrics.iter().map(|metric| metric.title()));
         text += &row("---", "---", metrics.iter().map(|_| "--:".to_owned()));
-        for (system, samples) in &self.systems {
+        let systems = (self.systems.iter())
+            .filter(|(_, samples)| samples.iter().any(|sample| metrics.contains(&sample.metric)));
+        for (system, samples) in systems.clone() {
             let history = if system.keeps_history { "yes" } else { "no" };
             text += &row(system.name, history, metrics.iter().map(|metric| cell(samples, *metric)));
         }
-        for (system, samples) in &self.systems {
+        for (system, samples) in systems {
             if system.role == Role::Postrider {
                 for (title, peers) in self.peer_groups(system) {
                     let ratios = metrics.iter().map(|metric| self.ratio(samples, *metric, &peers));

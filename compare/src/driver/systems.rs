@@ -70,7 +70,7 @@ const PGQ_UNFINISHED: &str = "
       offset 0) events";
 const GRAPHILE_UNFINISHED: &str = "select 1 from graphile_worker._private_jobs";
 
-pub const SYSTEMS: [&System; 18] = [
+pub const SYSTEMS: [&System; 20] = [
     &System {
         name: "postrider-batched",
         role: Role::Postrider,
@@ -209,6 +209,22 @@ pub const SYSTEMS: [&System; 18] = [
         unfinished: Some("select 1 from procrastinate_jobs where status <> 'succeeded'"),
     },
     &System {
+        name: "dbos",
+        role: Role::Peer,
+        keeps_history: true,
+        fanout: Fanout::Jobs,
+        program: Program::Python("dbos_adapter.py", &[]),
+        unfinished: Some("select 1 from dbos.workflow_status where status <> 'SUCCESS'"),
+    },
+    &System {
+        name: "absurd",
+        role: Role::Peer,
+        keeps_history: true,
+        fanout: Fanout::Jobs,
+        program: Program::Python("absurd_adapter.py", &[]),
+        unfinished: Some("select 1 from absurd.t_default where state <> 'completed'"),
+    },
+    &System {
         name: "sql",
         role: Role::Baseline,
         keeps_history: true,
@@ -231,6 +247,16 @@ impl System {
     /// Returns the query that counts the completed jobs, where a row may stand for several.
     pub fn completed(&self) -> Option<&'static str> {
         (self.role == Role::Postrider).then_some(POSTRIDER_COMPLETED)
+    }
+
+    /// Returns the query that counts the stored steps, if the system's adapter has steps.
+    pub fn stored_steps(&self) -> Option<&'static str> {
+        match self.name {
+            "postrider-python" => Some("select count(*)::float8 from postrider.job_step"),
+            "dbos" => Some("select count(*)::float8 from dbos.operation_outputs"),
+            "absurd" => Some("select count(*)::float8 from absurd.c_default"),
+            _ => None,
+        }
     }
 
     /// Returns the extension that the server must have, and the end of its Debian package's name.

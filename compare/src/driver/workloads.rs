@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use postrider_compare::Connection as _;
 use sqlx::{AssertSqlSafe, PgConnection};
 use tokio::time::sleep;
@@ -11,7 +11,7 @@ use crate::adapter::Adapter;
 use crate::cost::Cost;
 use crate::results::{Metric, Sample, quantile};
 use crate::server::Server;
-use crate::systems::{Database, Fanout, System};
+use crate::systems::{Database, Fanout, Role, System};
 
 const BATCH: u32 = 1000;
 const WRITERS: u32 = 16;
@@ -21,6 +21,7 @@ const LATENCY_WARM_UP: usize = 10;
 const LATENCY_SAMPLES: usize = 100;
 /// Long enough for a worker to become idle, and no multiple of a common poll interval.
 const LATENCY_PAUSE: Duration = Duration::from_millis(47);
+const STEPS: f64 = 3.0;
 const MANY_SUBSCRIBERS: u32 = 10;
 /// Lets a worker open its connections, which is no cost of an event.
 const WORKER_START: Duration = Duration::from_millis(500);
@@ -44,9 +45,11 @@ pub enum Workload {
     Latency,
     /// Events for one subscriber and for ten, with their WAL and processor time
     Fanout,
+    /// A drain of jobs with three stored steps
+    Steps,
 }
 
-/// A step ends after this many jobs or this much time.
+/// Filling or draining ends after this many jobs or this much time.
 #[derive(Debug, Clone, Copy)]
 pub struct Size {
     pub jobs: u32,
@@ -76,6 +79,14 @@ struct Delivered {
 type Progress = Vec<(Instant, f64)>;
 
 impl Workload {
+    /// Whether the system takes part. The peers with steps are not measured as plain queues.
+    pub fn suits(self, system: &System) -> bool {
+        match self {
+            Self::Steps => system.stored_steps().is_some(),
+            _ => system.stored_steps().is_none() || system.role == Role::Postrider,
+        }
+    }
+
     pub async fn run(
         self,
         system: &System,
@@ -91,6 +102,7 @@ impl Workload {
             Self::Stream => run.stream(size).await,
             Self::Snapshot => run.snapshot(Size { jobs: 2 * size.jobs, time: 2 * size.time }).await,
             Self::Latency => run.latency().await,
+            Self::Steps => run.steps(Size { jobs: size.jobs / 10, time: 10 * size.time }).await,
             Self::Fanout => {
                 let one = run.fan_out(size).await?;
                 let many =
@@ -134,6 +146,19 @@ impl<'a> Run<'a> {
         let wanted = f64::from(size.jobs);
         let batches = Metric::Batches.sample(batches).cut(jobs < wanted);
         Ok(vec![batches, Metric::Drain.sample(rate).cut(finished < wanted)])
+    }
+
+    async fn steps(mut self, size: Size) -> Result<Vec<Sample>> {
+        let count = self.system.stored_steps().context("the system has no steps")?;
+        let (jobs, _) = self.fill(size).await?;
+        let mut worker = Adapter::start(self.system, &self.database).await?;
+        worker.ask("steps").await?;
+        let start = Instant::now();
+        worker.ask("work").await?;
+        let (finished, rate) = self.finish(&mut worker, jobs, start, size.time).await?;
+        let stored: f64 = sqlx::query_scalar(count).fetch_one(&mut self.observer).await?;
+        ensure!(stored >= STEPS * finished, "{finished} jobs stored only {stored} steps");
+        Ok(vec![Metric::Steps.sample(rate).cut(finished < f64::from(size.jobs))])
     }
 
     async fn stream(mut self, size: Size) -> Result<Vec<Sample>> {
