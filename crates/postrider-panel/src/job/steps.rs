@@ -93,7 +93,7 @@ fn details(frame: &Frame, step: &JobStep) -> Markup {
         @if let Some(bytes) = step.omitted_bytes {
             span .soft { (display::number(bytes.into())) " bytes, not shown" }
         }
-        @if let Some(deadline) = step.deadline { span .sub {
+        @if let Some(deadline) = step.deadline.filter(|_| step.finished_at.is_none()) { span .sub {
             "deadline " (time(deadline, frame.now))
             @if let Some(since) = step.since { "; events since " (display::timestamp(since)) }
         } }
