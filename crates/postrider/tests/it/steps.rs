@@ -19,10 +19,14 @@ const HOUR: Duration = Duration::from_secs(3600);
 
 type Output = Result<Value, HandlerError>;
 
-/// The job kind `k`, with two attempts that are a minute apart.
-fn kind() -> Kind<Value> {
+/// Two attempts that are a minute apart.
+fn policy() -> Policy {
     let backoff = Backoff::list([Duration::from_secs(60)]).unwrap();
-    Kind::named("k").unwrap().policy(Policy { max_attempts: 2, backoff, ..Policy::default() })
+    Policy { max_attempts: 2, backoff, ..Policy::default() }
+}
+
+fn kind() -> Kind<Value> {
+    Kind::named("k").unwrap().policy(policy())
 }
 
 /// A database with that kind, and the types `a` and `b`.

@@ -55,6 +55,7 @@ async fn a_discarded_job_causes_one_event_whose_own_failure_causes_none() {
     let fixture = declared().await;
     let work = "select enqueue('k', '[1]', tenant => 't'), enqueue('k'), cancel_job(2),
         record('a', 'x', '[2]', key => 'y')";
+    fixture.worker(kind().discard_event("b"), fails).declare_only().await.unwrap();
     fixture.sql(work).await;
     let everything = eager("s", &["**"], 1).discard_event("b");
     let worker = fixture.worker(kind().discard_event("undeclared"), fails);

@@ -4,7 +4,7 @@ use postrider::{Delivery, HandlerError, Job, OnFailure, Outcome, Wait};
 use serde_json::{Value, json};
 use time::OffsetDateTime;
 
-use super::{HOUR, Output, declared, kind, waits_for_x};
+use super::{HOUR, Output, declared, kind, policy, waits_for_x};
 use crate::support::eager;
 
 #[tokio::test]
@@ -147,4 +147,28 @@ async fn a_handler_in_a_transaction_cannot_wait() {
     worker.run_due().await.unwrap();
     let errors = fixture.texts("select last_error from job where attempt = 1").await;
     assert!(errors.concat().contains("cannot sleep or wait"), "{errors:?}");
+}
+
+#[tokio::test]
+async fn a_delivery_that_has_recovered_and_sleeps_is_reported_neither_for_its_key_nor_its_event() {
+    async fn handler(delivery: Delivery) -> Result<(), HandlerError> {
+        match delivery.attempt {
+            1 => Err(HandlerError::permanent("no")),
+            _ => delivery.steps().sleep("nap", HOUR).await,
+        }
+    }
+    let fixture = declared().await;
+    let statements = postrider::for_tests::statements(&postrider::Schema::default());
+    let text = |name| statements.iter().find(|one| one.0 == name).unwrap().1.replace("$1", "0");
+    let stalls = text("alert_stalled").replace("$2", "9");
+    let held = format!("select count(*) from ({stalls}) s where stall = 'held'");
+    let stray = format!("select max(in_default) from ({}) p", text("doctor_partitions"));
+    let old_event = "select record('a', 'x'); update event set occurred_at = '2020-01-01';
+        update owed set occurred_at = '2020-01-01'";
+    for (sql, reported) in [(old_event, 1), ("select advance_time('2 min')", 0)] {
+        fixture.sql(sql).await;
+        let ordered = eager("s", &["a"], 1).policy(policy()).in_order(OnFailure::Block);
+        fixture.engine().subscribe(ordered, handler).run_due().await.unwrap();
+        assert_eq!([fixture.count(&held).await, fixture.count(&stray).await], [reported; 2]);
+    }
 }
