@@ -130,7 +130,6 @@ with listed(role, kind, name, privileges) as (values
   ('engine', 'function', 'watch_states', 'execute'),
   ('engine', 'function', 'begin_wait', 'execute'),
   ('engine', 'function', 'cancel_unfinished', 'execute'),
-  ('engine', 'function', 'count_group', 'execute'),
   ('engine', 'function', 'finish_groups', 'execute'),
   ('engine', 'function', 'load_steps', 'execute'),
   ('engine', 'function', 'report_progress', 'execute'),

@@ -87,7 +87,7 @@ async fn explains(client: &Client, but: &[&str]) -> String {
 
 /// Those of the HTTP server are run by no engine, and those of `apply` and of watched tables only
 /// by the owner.
-const OF_SERVER: [&str; 14] = [
+const OF_SERVER: [&str; 15] = [
     "access_",
     "adoption_",
     "applied_",
@@ -95,6 +95,7 @@ const OF_SERVER: [&str; 14] = [
     "backlog_limit_put",
     "erasure_mentions",
     "erasure_next",
+    "group_close",
     "retention_delete",
     "retention_put",
     "token_",
