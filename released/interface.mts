@@ -11,11 +11,13 @@ const options = { strict: true, module: ts.ModuleKind.NodeNext, lib: ["lib.es202
 const program = ts.createProgram([index], { ...options, types: ["node"] });
 const checker = program.getTypeChecker();
 
-/** Names the members of a union. */
+/** Names the members of a union. Sorts nested literals, which TypeScript orders by first use. */
 function alternatives(type: ts.Type): string[] {
   const parts = type.isUnion() ? type.types : [type];
   return parts.map((part) =>
-    checker.typeToString(part, undefined, ts.TypeFormatFlags.NoTruncation),
+    checker
+      .typeToString(part, undefined, ts.TypeFormatFlags.NoTruncation)
+      .replace(/"\w+"( \| "\w+")+/g, (literals) => literals.split(" | ").sort().join(" | ")),
   );
 }
 
