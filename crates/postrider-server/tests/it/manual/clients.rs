@@ -73,14 +73,14 @@ async fn run_shop(shop: &str, client: &str, test: &str, work: &str) {
 #[ignore = "full tier: needs other languages"]
 async fn the_django_shop_passes_its_tests_and_runs() {
     let test = format!(
-        "python3 -m venv --without-pip venv
+        r#"python3 -m venv --without-pip venv
          {PYTHON} -m pip --python=venv install --quiet --no-compile -r requirements.txt ./*.whl
-         venv/bin/pytest shop"
+         venv/bin/pytest shop
+         venv/bin/python manage.py migrate
+         venv/bin/python manage.py shell -c 'from django.test import Client
+Client(SERVER_NAME="localhost").post("/orders", {{"email": "ada@example.com"}})'"#
     );
-    let work = r#"venv/bin/python manage.py migrate
-        venv/bin/python manage.py shell -c 'from django.test import Client
-Client(SERVER_NAME="localhost").post("/orders", {"email": "ada@example.com"})'
-        exec venv/bin/python -u manage.py postrider_worker"#;
+    let work = "exec venv/bin/python -u manage.py postrider_worker";
     run_shop("django-shop", "python", &test, work).await;
 }
 
