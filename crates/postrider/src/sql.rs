@@ -4,80 +4,13 @@
 //! statements share parts, their files are joined in the order given, and `sql/composed` shows the
 //! result. A statement has the same text for every call, so that its prepared plan is reused.
 
-use std::sync::OnceLock;
+mod statement;
 
 use tokio_postgres::types::Type;
 
+pub(crate) use self::statement::Statement;
+use self::statement::statements;
 use crate::Schema;
-
-/// A statement and the types of its parameters.
-#[derive(Debug)]
-pub(crate) struct Statement {
-    pub(crate) name: &'static str,
-    pub(crate) text: String,
-    pub(crate) types: &'static [Type],
-    template: &'static str,
-    partitioned_tables: OnceLock<Vec<&'static str>>,
-}
-
-impl Statement {
-    fn new(
-        name: &'static str,
-        template: &'static str,
-        types: &'static [Type],
-        schema: &Schema,
-    ) -> Self {
-        let text = schema.render(template);
-        Self { name, text, types, template, partitioned_tables: OnceLock::new() }
-    }
-
-    /// The tables of which the statement may lock every daily partition. An insert locks only the
-    /// partitions that it writes.
-    pub(crate) fn partitioned_tables(&self) -> &[&'static str] {
-        self.partitioned_tables.get_or_init(|| {
-            let (mut tables, mut before) = (Vec::new(), "");
-            for word in self.template.split([' ', '\n', ',', '(', ')']) {
-                match word.strip_prefix("{schema}.").unwrap_or_default() {
-                    _ if matches!(before, "into" | "only") => {}
-                    "job_history" => tables.extend(["job_completed", "job_discarded"]),
-                    table @ ("event" | "fanout" | "job_completed" | "job_discarded"
-                    | "job_attempt") => tables.push(table),
-                    _ => {}
-                }
-                before = word;
-            }
-            tables
-        })
-    }
-}
-
-macro_rules! statements {
-    ($($(#[$doc:meta])* $name:ident: [$($file:literal),+] ($($type:ident),*);)+) => {
-        /// The statements by name.
-        #[derive(Debug)]
-        pub(crate) struct Statements { $($(#[$doc])* pub(crate) $name: Statement,)+ }
-
-        impl Statements {
-            /// Renders all statements for `schema`.
-            pub(crate) fn new(schema: &Schema) -> Self {
-                Self { $($name: Statement::new(
-                    stringify!($name),
-                    concat!($(include_str!(concat!("../sql/queries/", $file, ".sql"))),+),
-                    { const TYPES: &[Type] = &[$(Type::$type),*]; TYPES },
-                    schema,
-                ),)+ }
-            }
-
-            /// Returns all statements, for tests that prepare each one.
-            pub(crate) fn all(&self) -> Vec<&Statement> {
-                vec![$(&self.$name),+]
-            }
-        }
-
-        /// The files of each statement.
-        pub(crate) const FILES: &[(&str, &[&str])] = &[$((stringify!($name), &[$($file),+])),+];
-    };
-}
 
 statements! {
     access_is_open: ["access_token/access_is_open"] ();

@@ -193,7 +193,7 @@ impl Store {
         Ok(Self {
             source: Arc::new(ConnectionPool::new(database)?),
             schema: schema.clone(),
-            statements: Arc::new(Statements::new(schema)),
+            statements: Statements::shared(schema),
             clock: Clock::default(),
             mode: StatementMode::Prepared,
             limit: database.answer_limit_set(),
