@@ -37,6 +37,12 @@ impl std::fmt::Debug for Server {
     }
 }
 
+impl PartialEq for Server {
+    fn eq(&self, other: &Self) -> bool {
+        self.target.parameters == other.target.parameters
+    }
+}
+
 impl Server {
     /// Reads a URL or a `keyword=value` string, and completes it from the process's environment.
     ///
@@ -63,6 +69,31 @@ impl Server {
     #[must_use]
     pub fn place(&self) -> String {
         self.target.place(&self.target.hosts[0])
+    }
+
+    /// Returns the same login at another host, port or database.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Configuration`] when one of them is malformed.
+    pub fn at(
+        &self,
+        host: Option<&str>,
+        port: Option<&str>,
+        dbname: Option<&str>,
+    ) -> Result<Self, Error> {
+        Ok(Self { target: Arc::new(Target::of(self.target.parameters.at([host, port, dbname])?)?) })
+    }
+
+    /// Returns the first host: its name, or the directory of its socket.
+    #[must_use]
+    pub fn host(&self) -> &str {
+        &self.target.hosts[0].name
+    }
+
+    /// Returns the name of the database.
+    #[must_use]
+    pub fn dbname(&self) -> &str {
+        self.target.dbname()
     }
 
     /// Returns the port of the first host.

@@ -13,12 +13,14 @@ use crate::Error;
 
 const URL: &str = "the database URL";
 
+#[derive(Clone, PartialEq)]
 struct Value {
     bytes: Vec<u8>,
     origin: String,
 }
 
 /// Validated parameters by their libpq keywords.
+#[derive(Clone, PartialEq)]
 pub(crate) struct Parameters {
     values: BTreeMap<&'static str, Value>,
     home: Option<PathBuf>,
@@ -55,6 +57,19 @@ impl Parameters {
         {
             parameters.set("sslmode", mode.into());
         }
+        Ok(parameters)
+    }
+
+    /// Returns a copy with another host, port or database name.
+    pub(crate) fn at(&self, place: [Option<&str>; 3]) -> Result<Self, Error> {
+        let mut parameters = self.clone();
+        if place[0].is_some() {
+            parameters.values.remove("hostaddr");
+        }
+        for (name, value) in ["host", "port", "dbname"].into_iter().zip(place) {
+            value.into_iter().for_each(|value| parameters.set(name, value.into()));
+        }
+        KEYWORDS.iter().try_for_each(|keyword| parameters.validate(keyword))?;
         Ok(parameters)
     }
 

@@ -37,7 +37,10 @@ pub(crate) struct Target {
 
 impl Target {
     pub(crate) fn new(text: &str, environment: &Environment) -> Result<Self, Error> {
-        let parameters = Parameters::resolve(text, environment)?;
+        Self::of(Parameters::resolve(text, environment)?)
+    }
+
+    pub(crate) fn of(parameters: Parameters) -> Result<Self, Error> {
         let hosts = Host::list(&parameters)?;
         let user = parameters.text("user").map(str::to_owned).or_else(|| whoami::username().ok());
         let user = user.ok_or_else(|| {
@@ -56,7 +59,7 @@ impl Target {
         Ok(target)
     }
 
-    fn dbname(&self) -> &str {
+    pub(crate) fn dbname(&self) -> &str {
         self.parameters.text("dbname").unwrap_or(&self.user)
     }
 

@@ -995,3 +995,27 @@ CREATE TABLE watch_snapshot (
   CONSTRAINT watch_snapshot_watch_id_fkey FOREIGN KEY (watch_id) REFERENCES watch(id) ON DELETE CASCADE,
   CONSTRAINT a_finished_snapshot_keeps_no_key CHECK (finished_at IS NULL OR num_nonnulls(after_key, last_value) = 0)
 );
+
+CREATE TABLE fleet_process (
+  id uuid NOT NULL,
+  service text NOT NULL,
+  name text NOT NULL,
+  expires_at timestamptz NOT NULL,
+  list bigint NOT NULL,
+  list_problem text,
+  reports jsonb NOT NULL,
+  failing text[] NOT NULL,
+  CONSTRAINT fleet_process_pkey PRIMARY KEY (id)
+);
+
+CREATE TABLE fleet_lease (
+  service text NOT NULL,
+  session_id uuid NOT NULL,
+  CONSTRAINT fleet_lease_pkey PRIMARY KEY (service)
+);
+
+CREATE TABLE fleet_join (
+  name text NOT NULL,
+  joined_at timestamptz NOT NULL DEFAULT now(),
+  CONSTRAINT fleet_join_pkey PRIMARY KEY (name)
+);

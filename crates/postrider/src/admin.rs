@@ -38,6 +38,7 @@ mod endpoint_health;
 mod endpoints;
 mod erasure;
 mod events;
+mod fleet;
 mod groups;
 mod held_keys;
 #[cfg(feature = "webhook")]
@@ -122,6 +123,7 @@ pub use crate::model::event::{
     EventDetail, EventFilter, EventJob, EventPage, EventRef, EventSearch, EventState, EventSummary,
     FanoutFailure, Requeued, Skipped,
 };
+pub use crate::model::fleet::{DatabaseState, DatabaseStatus, FleetOverview, FleetProcess};
 pub use crate::model::group::{GroupFilter, GroupName};
 pub use crate::model::job::{
     Cancelled, JobAttempt, JobDetail, JobFilter, JobSummary, JobView, Retried,

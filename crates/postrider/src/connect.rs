@@ -3,6 +3,7 @@
 //! Our connections use short TCP keepalives and the settings that our statements rely on. The crate
 //! `postrider-connect` reads the URL and opens them.
 
+mod fleet;
 mod mark;
 mod pool;
 mod pooling;
@@ -19,6 +20,7 @@ use tokio::sync::OnceCell;
 use tokio::time::Instant;
 use tokio_postgres::{CancelToken, Client, GenericClient, SimpleQueryMessage};
 
+pub use self::fleet::{Fleet, FleetDatabase, FleetList};
 pub(crate) use self::mark::Mark;
 pub(crate) use self::pool::{Object, Pool, PoolError};
 pub(crate) use self::pooling::Pooling;
@@ -47,6 +49,8 @@ const CANCEL_LIMIT: Duration = Duration::from_secs(5);
 #[derive(Clone)]
 pub struct Database {
     server: Server,
+    /// Its entry in a fleet's list.
+    pub(crate) listed: Option<Arc<fleet::Entry>>,
     application_name: String,
     pool_size: usize,
     answer_limit: Duration,
@@ -99,6 +103,7 @@ impl Database {
         Self {
             application_name: server.application_name().to_owned(),
             server,
+            listed: None,
             pool_size: 8,
             answer_limit: ANSWER_LIMIT,
             mark: Mark::new(),

@@ -54,7 +54,7 @@ pub use record::{
 pub use schema::{DEFAULT_SCHEMA, Schema};
 
 #[cfg(feature = "engine")]
-pub use connect::Database;
+pub use connect::{Database, Fleet, FleetDatabase, FleetList};
 #[cfg(feature = "engine")]
 pub use engine::{ATTEMPT_BUCKETS_MS, Counts, Job, Observer, Pipe, Steps};
 #[cfg(feature = "engine")]

@@ -137,6 +137,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(51, "endpoint_logins", "0051_endpoint_logins"),
     migration!(52, "sources", "0052_sources"),
     migration!(53, "watch_snapshots", "0053_watch_snapshots"),
+    migration!(54, "fleet", "0054_fleet"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released

@@ -19,6 +19,7 @@ pub(crate) mod delivery;
 pub(crate) mod duration;
 pub(crate) mod erasure;
 pub(crate) mod event;
+pub(crate) mod fleet;
 pub(crate) mod group;
 pub(crate) mod job;
 pub(crate) mod job_search;

@@ -365,6 +365,16 @@ statements! {
     sample_take: ["sample/sample_take"] (INT8, INT8, INT8, INT8);
     sample_thin: ["sample/sample_thin"] (INT8);
 
+    fleet_beat: ["fleet/fleet_beat"] (UUID, TEXT, TEXT, INT8, INT8, TEXT, JSONB, TEXT_ARRAY);
+    fleet_declarations: ["fleet/fleet_declarations"] ();
+    fleet_inserts: ["fleet/fleet_inserts"] (OID_ARRAY);
+    fleet_join: ["fleet/fleet_join"] (JSONB, TEXT);
+    fleet_processes: ["fleet/fleet_processes"] ();
+    fleet_standing: ["fleet/fleet_standing"] (TEXT, TEXT);
+    fleet_take: ["fleet/fleet_take"] (TEXT, UUID, BOOL);
+    fleet_visit: ["owed/watermark_checkpoint", "fleet/fleet_visit"]
+        (UUID, INT8, TEXT_ARRAY, BOOL, BOOL, INT8, INT8, INT8);
+
     registration_put: ["session/registration_put"] (UUID, INT4, TEXT_ARRAY);
     registration_sinks: ["session/registration_sinks"] (UUID, INT4_ARRAY, TEXT_ARRAY);
     session_expire: ["session/session_expire"] (TIMESTAMPTZ, INT8, TIMESTAMPTZ, INT8);

@@ -36,6 +36,7 @@ mod event;
 mod event_type;
 mod fanout;
 mod fanout_failure;
+pub(crate) mod fleet;
 mod functions;
 mod guard;
 mod job;
@@ -122,7 +123,7 @@ pub(crate) use subscription::StoredSubscription;
 
 use crate::connect::{Mark, Object, PoolError, TOO_MANY_CONNECTIONS};
 use crate::sql::{Statement, Statements};
-use crate::{Database, Error, ErrorKind, Invalid, MasterKeys, Schema};
+use crate::{Database, Error, ErrorKind, FleetDatabase, Invalid, MasterKeys, Schema};
 
 /// The offset of Postrider's clock from the database's; zero except in tests.
 #[derive(Debug, Clone, Default)]
@@ -228,6 +229,16 @@ impl Store {
     pub(crate) fn apart(&self, connections: usize, limit: Duration) -> Result<Self, Error> {
         let database = self.source.database.clone().pool_size(connections);
         Ok(Self { source: Arc::new(ConnectionPool::new(&database)?), limit, ..self.clone() })
+    }
+
+    /// Returns this database's entry in the list of its fleet.
+    pub(crate) fn listed(&self) -> Option<FleetDatabase> {
+        FleetDatabase::of(&self.source.database)
+    }
+
+    /// Changes the size of the pool.
+    pub(crate) fn resize(&self, connections: usize) {
+        self.source.pool.resize(connections);
     }
 
     /// Closes connections that have been idle for `time`.

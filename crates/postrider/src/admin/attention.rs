@@ -64,6 +64,7 @@ async fn other_concerns(store: &Store, limits: &AlertLimits) -> Result<Vec<Conce
     concerns.extend(of_watches(&watches));
     concerns.extend(watches.iter().filter_map(of_snapshot).take(CONCERNS_MAX as usize));
     concerns.extend(of_stalls(&store.stalls(false).await?));
+    concerns.extend(super::fleet::concerns(&store.fleet_overview().await?));
     concerns.extend(store.stalled_adoptions().await?);
     concerns.extend(store.stalled_erasures().await?);
     concerns.extend(store.endpoint_concerns(None).await?);

@@ -1,6 +1,7 @@
 //! The engine's builder: declarations, handlers and resource limits.
 
 mod backfill;
+mod fleet;
 mod keys;
 mod pool;
 mod run_due;
@@ -19,7 +20,7 @@ use super::consume::{Batch, Delivery, Handler, Job};
 use super::lease::LEASE;
 use super::relay::RelayConfig;
 use crate::model::duration::bounded;
-use crate::{Database, Error, ErrorKind, MasterKeys, Periodic, Schema, admin};
+use crate::{Database, Error, ErrorKind, Fleet, MasterKeys, Periodic, Schema, admin};
 
 /// A boxed future. The alias is private, so that the documentation spells it out.
 type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
@@ -29,6 +30,7 @@ pub struct EngineBuilder {
     database: Database,
     /// A direct connection for `LISTEN` and session locks, when `database` is behind a pooler.
     sessions: Option<Database>,
+    fleet: Option<Fleet>,
     schema: Schema,
     types: Vec<EventType>,
     subscriptions: Vec<(Subscription, Handler)>,
@@ -56,6 +58,7 @@ impl EngineBuilder {
         Self {
             database,
             sessions: None,
+            fleet: None,
             schema: Schema::default(),
             types: Vec::new(),
             subscriptions: Vec::new(),

@@ -18,7 +18,7 @@ use super::lease::{Connectivity, Heartbeat, LEASE, rescue};
 use super::observer::Observer;
 use super::relay::{Relay, RelayConfig};
 use super::session::{Config, Sessions};
-use super::signals::{Signals, listener};
+use super::signals::{Counters, Signals, listener};
 use super::upkeep::{alerts, backpressure, housekeeping, periodic, replay, waits};
 use crate::store::Store;
 use crate::{Database, Error, ErrorKind};
@@ -29,6 +29,7 @@ const TASKS_CHECK_EVERY: Duration = Duration::from_secs(1);
 const RELAY_WAIT: Duration = Duration::from_secs(5);
 
 /// The validated configuration from the builder.
+#[derive(Clone)]
 pub(super) struct Parts {
     pub(super) store: Store,
     /// The database used for `LISTEN` and session locks.
@@ -39,8 +40,8 @@ pub(super) struct Parts {
     pub(super) listens: bool,
     pub(super) lease: Duration,
     pub(super) waiters_max: usize,
+    pub(super) counters: Arc<Counters>,
     /// The id of the delivery job kind, if this process turns events into deliveries to endpoints.
-    #[cfg_attr(not(feature = "webhook"), allow(dead_code, reason = "always `None`"))]
     pub(super) delivery_kind: Option<i32>,
 }
 
@@ -89,7 +90,8 @@ impl Drop for Stage {
 
 /// Opens the session and starts every task.
 pub(super) async fn start(parts: Parts) -> Result<Handle, Error> {
-    let (signals, handover) = (Arc::new(Signals::default()), Arc::new(Handover::default()));
+    let signals = Arc::new(Signals { counters: parts.counters, ..Signals::default() });
+    let handover = Arc::new(Handover::default());
     let connectivity = Arc::new(Connectivity::new(parts.lease));
     let is_leader = Arc::new(AtomicBool::new(false));
     let (store, drain_limit) = (|| parts.store.clone(), parts.config.drain_limit);
@@ -164,11 +166,46 @@ impl Handle {
         self.observer.clone()
     }
 
+    /// Adds a task that stops together with the worker.
+    pub(super) fn spawn<F>(
+        &mut self,
+        name: &'static str,
+        task: impl FnOnce(watch::Receiver<bool>) -> F,
+    ) where
+        F: Future<Output = ()> + Send + 'static,
+    {
+        self.stages[1].spawn(name, task);
+    }
+
+    /// Stops everything but the running attempts and their lease.
+    pub(super) async fn retire(&mut self) {
+        self.observer.signals.is_retiring.send_replace(true);
+        let [fan_outs, worker, rest] = &mut self.stages;
+        let _ = tokio::time::timeout(RELAY_WAIT, std::mem::take(fan_outs).stop()).await;
+        worker.stop.send_replace(true);
+        let _ = tokio::time::timeout(RELAY_WAIT, std::mem::take(rest).stop()).await;
+    }
+
+    /// Waits for the attempts of a retired engine. The drain limit begins only with `shutdown`.
+    pub(super) async fn finish(mut self, shutdown: impl Future<Output = ()> + Send) {
+        tokio::select! {
+            () = self.stages[1].stop() => return,
+            () = shutdown => {}
+        }
+        self.signals.is_retiring.send_replace(false);
+        self.shutdown().await;
+    }
+
+    /// Returns the name of a task that exited unexpectedly.
+    pub(super) fn ended_task(&self) -> Option<&'static str> {
+        let mut tasks = self.stages.iter().flat_map(|stage| &stage.tasks);
+        tasks.find(|(_, task)| task.is_finished()).map(|(name, _)| *name)
+    }
+
     /// Resolves with the name of a task that exited unexpectedly.
     async fn task_ended(&mut self) -> &'static str {
         loop {
-            let mut tasks = self.stages.iter().flat_map(|stage| &stage.tasks);
-            if let Some((name, _)) = tasks.find(|(_, task)| task.is_finished()) {
+            if let Some(name) = self.ended_task() {
                 return name;
             }
             tokio::time::sleep(TASKS_CHECK_EVERY).await;

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use postrider_core::{SinkType, Subscription};
-use tokio::sync::{mpsc, watch};
+use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -32,6 +32,7 @@ const SESSION_AGAIN: Duration = Duration::from_secs(1);
 pub(super) const QUEUE_LIMIT_DEFAULT: usize = 50;
 
 /// A subscription that this process declares and consumes.
+#[derive(Clone)]
 pub(super) struct Declared {
     pub(super) subscription: Subscription,
     pub(super) consumer: Arc<dyn Consumer>,
@@ -40,6 +41,7 @@ pub(super) struct Declared {
 }
 
 /// What every session of an engine does.
+#[derive(Clone)]
 pub(super) struct Config {
     pub(super) declared: Vec<Declared>,
     /// The kinds of sinks whose subscriptions this process serves.
@@ -55,6 +57,26 @@ pub(super) struct Config {
     pub(super) poll: Duration,
     /// How long running attempts may take to finish at shutdown.
     pub(super) drain_limit: Duration,
+    /// The ids of the declared subscriptions, if a session must not declare them again.
+    pub(super) ids: Option<Vec<i32>>,
+    /// The limits that queues share with the other databases of a fleet, by queue name.
+    pub(super) process_limits: HashMap<String, Arc<Semaphore>>,
+}
+
+impl Config {
+    /// Registers the declared subscriptions under a session, and returns their ids.
+    pub(super) async fn register(&self, store: &Store, session: Uuid) -> Result<Vec<i32>, Error> {
+        let own = Vec::from_iter(self.declared.iter().map(|own| own.subscription.clone()));
+        match &self.ids {
+            _ if own.is_empty() => Ok(Vec::new()),
+            None => Ok(store.declare(&[], &own, Some(session)).await?.subscription_ids),
+            Some(ids) => {
+                let globs = Vec::from_iter(own.iter().map(|own| own.globs.to_texts()));
+                let registrations = Vec::from_iter(ids.iter().copied().zip(globs));
+                store.register(session, &registrations).await.map(|()| ids.clone())
+            }
+        }
+    }
 }
 
 /// Opens and runs the sessions of an engine.
@@ -87,18 +109,15 @@ impl Sessions {
         let (presence, lease) = (Presence::of(id), self.connectivity.lease());
         let renewal = self.store.open_session(id, name, *runs_relay, lease, master_key_ids).await?;
         self.connectivity.renewed(renewal);
-        let own: Vec<Subscription> = declared.iter().map(|own| own.subscription.clone()).collect();
-        let ids = match own.is_empty() {
-            true => Vec::new(),
-            false => self.store.declare(&[], &own, Some(id)).await?.subscription_ids,
-        };
+        let ids = self.config.register(&self.store, id).await?;
         let stored = self.store.subscriptions().await?;
         let register = |(id, own): (i32, &Subscription)| {
             // Newer code or an operator may have changed the queue.
             let stored = stored.iter().find(|stored| stored.id == id);
             (id, stored.map_or(own, |stored| &stored.declared).policy.queue.clone())
         };
-        let registered = ids.into_iter().zip(&own).map(register).collect();
+        let own = declared.iter().map(|own| &own.subscription);
+        let registered = ids.into_iter().zip(own).map(register).collect();
         Ok(Session { id, opened_at, _presence: presence, registered })
     }
 
@@ -141,8 +160,9 @@ impl Sessions {
         let settler = Settler::new(self.store.clone(), session.id, Arc::clone(&self.signals));
         let settling = tokio::spawn(settler.run(to_settle));
         let (signals, running) = (Arc::clone(&self.signals), watch::Sender::new(()));
-        let worker = self
-            .worker(session, Supervision { status: status.clone(), signals, finished, running });
+        let supervision =
+            Supervision { status: status.clone(), signals, finished, running, process_limit: None };
+        let worker = self.worker(session, supervision);
         self.handover.open(Arc::clone(&worker.holdings), worker.takers.clone());
         let Config { poll, drain_limit, .. } = self.config;
         let mut tasks = Tasks {
@@ -202,8 +222,9 @@ impl Sessions {
                 Capacity::new(if is_unchecked { 1 } else { limit }, scheduler.queues().of(queue))
             });
             let (declared, consumer) = (&own.subscription, Arc::clone(&own.consumer));
-            let taker =
-                Concurrent::new(declared, consumer, Arc::clone(capacity), supervision.clone());
+            let process_limit = config.process_limits.get(&declared.policy.queue).cloned();
+            let supervision = Supervision { process_limit, ..supervision.clone() };
+            let taker = Concurrent::new(declared, consumer, Arc::clone(capacity), supervision);
             takers.insert(*id, Arc::new(taker));
         }
         let (store, types) = (self.store.clone(), config.sinks.clone());

@@ -5,6 +5,11 @@ mod health;
 pub(super) mod listener;
 mod wake;
 
+use std::sync::Arc;
+
+use tokio::sync::watch;
+
+pub(super) use counts::Counters;
 pub use counts::{ATTEMPT_BUCKETS_MS, Counts};
 pub use health::{Health, Part, Trouble};
 
@@ -13,5 +18,14 @@ pub use health::{Health, Part, Trouble};
 pub(super) struct Signals {
     pub(super) wakes: wake::Wakes,
     pub(super) health: health::HealthRegistry,
-    pub(super) counters: counts::Counters,
+    pub(super) counters: Arc<Counters>,
+    /// Whether the engine stops while its process goes on, so that attempts may take their time.
+    pub(super) is_retiring: watch::Sender<bool>,
+}
+
+impl Signals {
+    pub(super) async fn until_not_retiring(&self) {
+        // `self` has the sender, so only the condition ends the wait.
+        let _ = self.is_retiring.subscribe().wait_for(|is_retiring| !is_retiring).await;
+    }
 }

@@ -89,8 +89,12 @@ impl Worker {
 
     /// Lets attempts finish within `limit`, and then asks the rest to stop.
     async fn drain(&self, limit: Duration) {
-        let Supervision { status, running, .. } = &self.supervision;
+        let Supervision { status, running, signals, .. } = &self.supervision;
         self.return_lost().await;
+        tokio::select! {
+            () = signals.until_not_retiring() => {}
+            () = running.closed() => {}
+        }
         if tokio::time::timeout(limit, running.closed()).await.is_err() {
             tracing::info!(jobs = running.receiver_count(), "stopping unfinished handlers");
         }

@@ -63,6 +63,10 @@ pub enum ConcernKind {
     FailingSource,
     /// The snapshot of a watched table is unfinished, and has stood still for a minute.
     UnfinishedSnapshot,
+    /// A database of the fleet is not served, or the fleet's list is faulty.
+    UnservedDatabase,
+    /// A database of the fleet has active alerts.
+    DatabaseAlerts,
 }
 
 impl ConcernKind {
@@ -76,7 +80,10 @@ impl ConcernKind {
     pub(crate) fn rank(self) -> (bool, Self) {
         (
             self != Self::BrokenWatch,
-            if self == Self::StalledWaits { Self::OldBacklog } else { self },
+            match self {
+                Self::StalledWaits | Self::UnservedDatabase => Self::OldBacklog,
+                kind => kind,
+            },
         )
     }
 
@@ -86,6 +93,7 @@ impl ConcernKind {
         match cause {
             AlertCause::OldBacklog if waits_for == Some("key") => Self::HeldKeys,
             AlertCause::OldBacklog if waits_for == Some("engine") => Self::StalledWaits,
+            AlertCause::OldBacklog if waits_for == Some("fleet") => Self::UnservedDatabase,
             AlertCause::OldBacklog if waits_for.is_some() => Self::UnhandledJobs,
             AlertCause::OldBacklog => Self::OldBacklog,
             AlertCause::FailingEndpoint if details.contains_key("source") => Self::FailingSource,
@@ -107,9 +115,12 @@ impl ConcernKind {
     /// Returns the cause of the alert that this concern leads to.
     pub(crate) fn cause(self) -> AlertCause {
         match self {
-            Self::OldBacklog | Self::UnhandledJobs | Self::HeldKeys | Self::StalledWaits => {
-                AlertCause::OldBacklog
-            }
+            Self::OldBacklog
+            | Self::UnhandledJobs
+            | Self::HeldKeys
+            | Self::StalledWaits
+            | Self::UnservedDatabase
+            | Self::DatabaseAlerts => AlertCause::OldBacklog,
             Self::FailingEndpoint | Self::UnreachableSink | Self::FailingSource => {
                 AlertCause::FailingEndpoint
             }
@@ -138,6 +149,8 @@ impl ConcernKind {
             Self::StalledWaits => "run an engine of this version; if one runs, read its log",
             Self::FailingSource => "correct its settings, then let the sender send again",
             Self::UnfinishedSnapshot => "read what its command waits for, or repeat it to go on",
+            Self::UnservedDatabase => "remove the cause, or correct the fleet's list",
+            Self::DatabaseAlerts => "see the alerts of that database",
             Self::UnfinishedErasure => "repeat it with the same selection",
             Self::UnhandledJobs => "start a worker for these jobs, or pause or cancel them",
             Self::HeldKeys => "fix the cause, then retry or skip the job",
@@ -181,6 +194,9 @@ impl ConcernKind {
             },
             Self::BrokenWatch => format!("watch on {about} for {watch} misses changes: {reason}"),
             Self::UnfinishedSnapshot => format!("snapshot of {about} for {watch} stands still"),
+            Self::UnservedDatabase if text("database").is_empty() => reason.to_owned(),
+            Self::UnservedDatabase => format!("{about} has not been served for {age}: {reason}"),
+            Self::DatabaseAlerts => format!("{about} has {}", count("alerts", "alert", "alerts")),
             Self::StalledWaits => format!("{about} have been stalled for at least {age}"),
             Self::Backlog => format!("{} waiting for fan-out", events("owed")),
             Self::OldBacklog => format!("an event has been waiting {age} for fan-out"),

@@ -35,6 +35,21 @@ impl Store {
         renewal(rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "no session was opened"))?)
     }
 
+    /// Notes that a session handles subscriptions which are declared already.
+    pub(crate) async fn register(
+        &self,
+        session: Uuid,
+        subscriptions: &[(i32, Vec<String>)],
+    ) -> Result<(), Error> {
+        let mut connection = self.connection().await?;
+        let transaction = connection.begin().await?;
+        for (id, globs) in subscriptions {
+            let params: &[Param<'_>] = &[&session, id, globs];
+            self.query_on(&transaction, &self.statements.registration_put, params).await?;
+        }
+        transaction.commit().await
+    }
+
     /// Renews a session. Returns `None` if the session has ended.
     pub(crate) async fn renew_session(
         &self,

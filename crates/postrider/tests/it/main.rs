@@ -41,6 +41,7 @@ mod examples;
 mod failed_heads;
 mod fanout_single;
 mod fixture;
+mod fleet;
 #[cfg(feature = "webhook")]
 mod forbidden_addresses;
 mod gate;
@@ -126,6 +127,7 @@ mod schema_violations_access;
 mod schema_violations_adoptions;
 mod schema_violations_alerts;
 mod schema_violations_endpoints;
+mod schema_violations_fleet;
 mod schema_violations_jobs;
 mod schema_violations_lanes;
 mod schema_violations_replays;

@@ -8,6 +8,7 @@ use crate::schema_violations_access::OF_ACCESS;
 use crate::schema_violations_adoptions::OF_ADOPTIONS;
 use crate::schema_violations_alerts::OF_ALERTS;
 use crate::schema_violations_endpoints::OF_ENDPOINTS;
+use crate::schema_violations_fleet::OF_FLEETS;
 use crate::schema_violations_jobs::OF_JOBS;
 use crate::schema_violations_lanes::OF_LANES;
 use crate::schema_violations_replays::OF_REPLAYS;
@@ -81,6 +82,7 @@ fn violations() -> impl Iterator<Item = &'static (&'static str, &'static str, &'
         VIOLATIONS, //
         OF_ACCESS,
         OF_ADOPTIONS,
+        OF_FLEETS,
         OF_ALERTS,
         OF_ENDPOINTS,
         OF_JOBS,

@@ -11,7 +11,10 @@ select * from (
     end as state,
     (extract(epoch from clock_timestamp() - coalesce(s.ended_at, s.expires_at)) * 1000)::bigint as over_ms
   from {schema}.session s
-  where s.worker_id is null or s.worker_id = s.id) known
+  where (s.worker_id is null or s.worker_id = s.id)
+    -- The lease on a database of a fleet stands for its process while that runs no engine there.
+    and not (s.id in (select l.session_id from {schema}.fleet_lease l) and exists (
+      select from {schema}.session o where o.ended_at is null and o.name = s.name and o.id <> s.id))) known
 where known.state is not null
 order by known.started_at desc
 limit 1000

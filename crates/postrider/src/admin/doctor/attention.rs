@@ -9,8 +9,8 @@ use crate::model::attention::{Concern, ConcernKind};
 /// The number of characters shown from a job's error.
 const ERROR_SHOWN: usize = 200;
 
-/// Each check's name, the concerns that it reports, and its text when there are none.
-const CHECKS: [(&str, &[ConcernKind], &str); 8] = [
+/// Each check's name, the concerns that it reports, and its text when there are none, if any.
+const CHECKS: [(&str, &[ConcernKind], &str); 9] = [
     ("erasures", &[ConcernKind::UnfinishedErasure], "no erasure was left unfinished"),
     ("snapshots", &[ConcernKind::UnfinishedSnapshot], "no snapshot of a table was left unfinished"),
     (
@@ -31,6 +31,7 @@ const CHECKS: [(&str, &[ConcernKind], &str); 8] = [
         "no endpoint is failing",
     ),
     ("sources", &[ConcernKind::FailingSource], "no source is failing"),
+    ("fleet", &[ConcernKind::UnservedDatabase, ConcernKind::DatabaseAlerts], ""),
 ];
 
 pub(super) fn findings(concerns: &[Concern]) -> Vec<Finding> {
@@ -38,7 +39,7 @@ pub(super) fn findings(concerns: &[Concern]) -> Vec<Finding> {
     for (check, kinds, passed) in CHECKS {
         let found: Vec<_> = concerns.iter().filter(|one| kinds.contains(&one.kind)).collect();
         findings.extend(found.iter().take(NAMES_MAX).map(|concern| finding(check, concern)));
-        if found.is_empty() {
+        if found.is_empty() && !passed.is_empty() {
             findings.push(Finding::ok(check, passed));
         } else if found.len() > NAMES_MAX {
             let more = format!("and {} more", found.len() - NAMES_MAX);
@@ -67,6 +68,7 @@ fn finding(check: &'static str, concern: &Concern) -> Finding {
         ConcernKind::UnfinishedSnapshot => {
             format!("watch '{about}' {} --snapshot", concern.detail("watch"))
         }
+        ConcernKind::UnservedDatabase | ConcernKind::DatabaseAlerts => "fleet status".into(),
         ConcernKind::HeldKeys => format!("keys list {about}"),
         ConcernKind::DisabledEndpoint => format!("endpoints enable {about}"),
         ConcernKind::FailingEndpoint => format!("endpoints test {about}"),

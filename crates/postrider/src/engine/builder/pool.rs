@@ -16,8 +16,9 @@ const OWN_HOLDERS: &str = "relay, claims, settles, lease, maintenance, and one f
 const CALLS_MAX: usize = 16;
 
 impl EngineBuilder {
-    /// Rejects a pool that could be exhausted. Returns the connections available to SQL sinks.
-    pub(super) fn check_pool(&self) -> Result<usize, Error> {
+    /// Rejects a pool that could be exhausted. Returns the size that it needs, and the connections
+    /// available to SQL sinks.
+    pub(super) fn check_pool(&self) -> Result<(usize, usize), Error> {
         let queue_of = |subscription: &Subscription| subscription.policy.queue.clone();
         let holding: std::collections::BTreeSet<String> = self
             .subscriptions
@@ -30,7 +31,7 @@ impl EngineBuilder {
         let calls = usize::from(self.sinks.iter().any(|sink| sink.kind == SinkKind::Sql));
         let (needed, size) = (OWN_CONNECTIONS + handlers + calls, self.database.pool_size_max());
         if needed <= size {
-            return Ok((size - needed + calls).min(CALLS_MAX));
+            return Ok((needed, (size - needed + calls).min(CALLS_MAX)));
         }
         let queues: Vec<String> =
             holding.iter().map(|queue| format!("{} in queue `{queue}`", limit(queue))).collect();

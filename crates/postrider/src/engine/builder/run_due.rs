@@ -25,6 +25,7 @@ impl EngineBuilder {
         self.check_schema().await?;
         Testing::new(&self.database, &self.schema).require_test_database().await?;
         self.sinks.clear();
+        self.fleet = None;
         #[cfg(feature = "webhook")]
         drop(self.webhooks.take());
         let names: Vec<String> = self.subscriptions.iter().map(|own| own.0.name.clone()).collect();

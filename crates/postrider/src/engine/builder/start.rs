@@ -3,6 +3,7 @@
 //! An unworkable configuration fails here, before any loop runs. A started engine has a current
 //! schema, stored declarations and a sufficiently large pool.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -32,24 +33,32 @@ impl EngineBuilder {
     /// subscription or too small a pool; [`ErrorKind::Schema`] for a missing or incompatible
     /// schema; [`ErrorKind::Unreachable`] if the database does not respond.
     pub async fn start(self) -> Result<Handle, Error> {
-        lifecycle::start(self.prepare().await?).await
+        match self.fleet.clone() {
+            Some(fleet) => Box::pin(self.start_fleet(fleet)).await,
+            None => lifecycle::start(self.prepare(None).await?).await,
+        }
     }
 
     /// Does what [`EngineBuilder::start`] does, but starts nothing. Use this in a deployment, so
     /// that events can be recorded and jobs enqueued before the first engine runs.
     ///
     /// # Errors
-    /// See [`EngineBuilder::start`].
+    /// See [`EngineBuilder::start`]. In a fleet, every database is tried before one is reported.
     pub async fn declare_only(self) -> Result<(), Error> {
-        self.prepare().await.map(drop)
+        match self.fleet.clone() {
+            Some(fleet) => Box::pin(self.declare_in_fleet(&fleet)).await,
+            None => self.prepare(None).await.map(drop),
+        }
     }
 
-    async fn prepare(mut self) -> Result<Parts, Error> {
+    /// Checks the configuration and the database, and stores the declarations. A database of a
+    /// fleet first gets those of `main`.
+    pub(super) async fn prepare(mut self, main: Option<&Store>) -> Result<Parts, Error> {
         if let Some(problem) = self.problem.take() {
             return Err(problem);
         }
         self.check_subscriptions()?;
-        let function_slots = self.check_pool()?;
+        let (_, function_slots) = self.check_pool()?;
         self.check_schema().await?;
         // One connection is reserved for the heartbeat.
         let shared = self.database.clone().pool_size(self.database.pool_size_max() - 1);
@@ -59,6 +68,10 @@ impl EngineBuilder {
         }
         store.check_privileges("engine").await?;
         store.check_not_moved().await?;
+        if let Some(main) = main {
+            store.clock = main.clock.clone();
+            Box::pin(store.join_fleet(main)).await?;
+        }
         let master_key_ids = self.check_master_keys(&store).await?;
         let recorder = Arc::new(Recorder::new(&self.schema));
         let declare = |(subscription, handler): (Subscription, Handler)| Declared {
@@ -89,6 +102,8 @@ impl EngineBuilder {
             runs_relay: self.relay.is_some(),
             poll: self.poll,
             drain_limit: self.drain_limit,
+            ids: None,
+            process_limits: HashMap::new(),
         };
         Ok(Parts {
             store,
@@ -99,6 +114,7 @@ impl EngineBuilder {
             listens: !self.poll_only,
             lease: self.lease,
             waiters_max: self.waiters_max,
+            counters: Arc::default(),
             delivery_kind: declared.subscription_ids.last().copied().filter(|_| has_deliveries),
         })
     }

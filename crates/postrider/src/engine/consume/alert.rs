@@ -14,6 +14,7 @@ use time::OffsetDateTime;
 
 use super::handler::Handler;
 use super::job::Job;
+use crate::FleetDatabase;
 use crate::model::alert::AlertCause;
 use crate::model::attention::ConcernKind;
 use crate::webhook::alerts::{ALERT, Listener};
@@ -83,11 +84,12 @@ pub(crate) fn kind() -> Kind<()> {
 pub(crate) fn handler(webhooks: Webhooks, listener: Arc<Listener>) -> Handler {
     Handler::job(move |job: Job<Transition>| {
         let (webhooks, listener) = (webhooks.clone(), Arc::clone(&listener));
-        async move { send(&webhooks, &listener, &job.arguments).await }
+        async move { send(&webhooks, &listener, &job).await }
     })
 }
 
-async fn send(webhooks: &Webhooks, listener: &Listener, transition: &Transition) -> Outcome {
+async fn send(webhooks: &Webhooks, listener: &Listener, job: &Job<Transition>) -> Outcome {
+    let (transition, listed) = (&job.arguments, job.database());
     let Some(cause) = AlertCause::parse(&transition.cause) else {
         // A newer program may know the cause.
         return Outcome::Retry(format!("unknown alert cause `{}`", transition.cause));
@@ -102,7 +104,7 @@ async fn send(webhooks: &Webhooks, listener: &Listener, transition: &Transition)
         details: &transition.details,
         raised_at: transition.raised_at,
         cleared_at: transition.cleared_at,
-        database: &transition.database,
+        database: listed.as_ref().map_or(&transition.database, FleetDatabase::name),
         schema: &transition.schema,
     };
     let data = match serde_json::value::to_raw_value(&payload) {

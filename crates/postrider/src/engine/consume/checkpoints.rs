@@ -52,7 +52,7 @@ enum Step {
 
 /// The steps of one attempt at a job.
 pub(super) struct Checkpoints {
-    store: Arc<Store>,
+    pub(super) store: Arc<Store>,
     /// `None` for a batch handler, which cannot suspend one of its jobs.
     lease: Option<JobLease>,
     /// Whether the handler runs in the engine's transaction, which a suspension would roll back.

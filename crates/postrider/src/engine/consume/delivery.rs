@@ -10,7 +10,7 @@ use serde_json::value::RawValue;
 
 use super::consumer::Attempt;
 use super::steps::Steps;
-use crate::{Error, JobLease, Transaction};
+use crate::{Error, FleetDatabase, JobLease, Transaction};
 
 /// An event delivered to a subscription's handler.
 #[derive(Debug, Clone)]
@@ -39,6 +39,12 @@ impl Delivery {
     #[must_use]
     pub fn replay_id(&self) -> Option<i64> {
         self.replay_id
+    }
+
+    /// The database of the fleet that holds this delivery; `None` for the engine's own database.
+    #[must_use]
+    pub fn database(&self) -> Option<FleetDatabase> {
+        self.steps.checkpoints.store.listed()
     }
 
     /// The named steps, sleeps and waits of this delivery.

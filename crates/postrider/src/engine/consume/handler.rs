@@ -142,6 +142,7 @@ impl Handling {
 }
 
 /// What handles the jobs of a subscription that the program declares.
+#[derive(Clone)]
 pub(crate) enum Handler {
     /// A function of this program.
     Function(Function),
@@ -152,11 +153,12 @@ pub(crate) enum Handler {
 }
 
 /// A type-erased function.
+#[derive(Clone)]
 pub(crate) enum Function {
     /// Takes the work and returns an outcome.
-    Plain(Box<dyn Fn(Work) -> BoxFuture<'static, Outcome> + Send + Sync>),
+    Plain(Arc<dyn Fn(Work) -> BoxFuture<'static, Outcome> + Send + Sync>),
     /// Works in a transaction of the engine, which settles the job and commits.
-    InTransaction(Box<TransactionHandler>),
+    InTransaction(Arc<TransactionHandler>),
 }
 
 /// The result of a transactional handler: an optional output, or an error.
@@ -178,7 +180,7 @@ impl Handler {
         F: Fn(Delivery) -> Fut + Send + Sync + 'static,
         Fut: Future<Output: IntoOutcome> + Send + 'static,
     {
-        Self::Function(Function::Plain(Box::new(move |work| match work {
+        Self::Function(Function::Plain(Arc::new(move |work| match work {
             Work::Delivery(delivery) => boxed(function(delivery)),
             _ => Box::pin(async { Err::<(), _>(misplaced("delivery")).into_outcome() }),
         })))
@@ -192,7 +194,7 @@ impl Handler {
             + Sync
             + 'static,
     {
-        Self::Function(Function::InTransaction(Box::new(move |work, transaction| match work {
+        Self::Function(Function::InTransaction(Arc::new(move |work, transaction| match work {
             Work::Delivery(delivery) => function(delivery, transaction),
             _ => Box::pin(async { Err(misplaced("delivery")) }),
         })))
@@ -204,7 +206,7 @@ impl Handler {
         F: Fn(Batch) -> Fut + Send + Sync + 'static,
         Fut: Future<Output: IntoOutcome> + Send + 'static,
     {
-        Self::OfBatches(Function::Plain(Box::new(move |work| match work {
+        Self::OfBatches(Function::Plain(Arc::new(move |work| match work {
             Work::Batch(batch) => boxed(function(batch)),
             _ => Box::pin(async { Err::<(), _>(misplaced("batch")).into_outcome() }),
         })))
@@ -218,7 +220,7 @@ impl Handler {
             + Sync
             + 'static,
     {
-        Self::OfBatches(Function::InTransaction(Box::new(move |work, transaction| match work {
+        Self::OfBatches(Function::InTransaction(Arc::new(move |work, transaction| match work {
             Work::Batch(batch) => {
                 Box::pin(function(batch, transaction).map(|end| end.map(|()| None)))
             }
@@ -233,7 +235,7 @@ impl Handler {
         F: Fn(Job<A>) -> Fut + Send + Sync + 'static,
         Fut: Future<Output: IntoOutcome> + Send + 'static,
     {
-        Self::Function(Function::Plain(Box::new(move |work| match typed(work) {
+        Self::Function(Function::Plain(Arc::new(move |work| match typed(work) {
             Ok(job) => boxed(function(job)),
             Err(error) => Box::pin(async { Err::<(), _>(error).into_outcome() }),
         })))
@@ -248,7 +250,7 @@ impl Handler {
             + Sync
             + 'static,
     {
-        Self::Function(Function::InTransaction(Box::new(move |work, transaction| {
+        Self::Function(Function::InTransaction(Arc::new(move |work, transaction| {
             match typed(work) {
                 Ok(job) => function(job, transaction),
                 Err(error) => Box::pin(async { Err(error) }),

@@ -10,7 +10,7 @@ use time::OffsetDateTime;
 
 use super::consumer::Attempt;
 use super::steps::Steps;
-use crate::{Error, JobLease, Transaction};
+use crate::{Error, FleetDatabase, JobLease, Transaction};
 
 /// One job that an application or a periodic job enqueued, with arguments of the type `A`.
 #[derive(Debug, Clone)]
@@ -39,6 +39,12 @@ impl<A> Job<A> {
     #[must_use]
     pub fn id(&self) -> i64 {
         self.lease.job_id
+    }
+
+    /// The database of the fleet that holds this job; `None` for the engine's own database.
+    #[must_use]
+    pub fn database(&self) -> Option<FleetDatabase> {
+        self.steps.checkpoints.store.listed()
     }
 
     /// The named steps, sleeps and waits of this job.

@@ -27,6 +27,7 @@ use crate::store::Store;
 const EXIT_WITHIN: Duration = STOP_GRACE.saturating_mul(6);
 
 /// A worker's handler.
+#[derive(Clone)]
 pub(crate) struct Piped {
     pub(crate) link: Arc<Link>,
     /// How long a handler may go on after it was asked to stop.

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use postrider_core::{OnFailure, Outcome};
-use tokio::sync::{mpsc, watch};
+use tokio::sync::{Semaphore, SemaphorePermit, mpsc, watch};
 use tokio::task::{JoinError, JoinHandle};
 use tracing::{Instrument as _, Span};
 
@@ -36,6 +36,9 @@ pub(crate) struct Supervision {
     pub(crate) finished: mpsc::UnboundedSender<Vec<Finished>>,
     /// Has a receiver for each job that is not on that way yet.
     pub(crate) running: watch::Sender<()>,
+    /// The limit on attempts that a queue shares with the other databases of a fleet. A slot would
+    /// not do: it stays taken while its database is down.
+    pub(crate) process_limit: Option<Arc<Semaphore>>,
 }
 
 /// A claimed job in the supervisor's care, until [`Supervisor::settle`].
@@ -143,6 +146,13 @@ impl Supervisor {
     /// Makes one attempt at those of `jobs` that may start, and sets the end of each. Returns how
     /// long that took.
     pub(super) async fn run(&self, jobs: &mut [Charge]) -> Duration {
+        let _permit = match &self.session.process_limit {
+            Some(limit) => match Box::pin(self.wait_for(limit, jobs)).await {
+                None => return Duration::ZERO,
+                permit => permit,
+            },
+            None => None,
+        };
         let (mut started, mut inputs, began) =
             (Vec::new(), Vec::with_capacity(jobs.len()), Instant::now());
         let is_shared = jobs.iter().any(Charge::is_in_shared_queue);
@@ -167,6 +177,25 @@ impl Supervisor {
             self.session.signals.counters.ended(end.outcome(), matches!(end, End::Duplicate), took);
         }
         took
+    }
+
+    /// Waits for a permit, unless the jobs must return unstarted.
+    async fn wait_for<'a>(
+        &self,
+        limit: &'a Semaphore,
+        jobs: &[Charge],
+    ) -> Option<SemaphorePermit<'a>> {
+        let Supervision { status, signals, .. } = &self.session;
+        let shutdown = async {
+            status.until(|status| status.phase != Phase::Working).await;
+            signals.until_not_retiring().await;
+        };
+        tokio::select! {
+            biased;
+            permit = limit.acquire() => permit.ok(),
+            () = status.until(|now| jobs.iter().all(|job| Self::holds_back(job, now))) => None,
+            () = shutdown => None,
+        }
     }
 
     async fn attempt(&self, jobs: &mut [&mut Charge], inputs: Vec<Input>, is_shared: bool) {

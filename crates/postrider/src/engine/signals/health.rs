@@ -32,6 +32,8 @@ pub enum Part {
     Listener,
     /// Wakes the jobs whose event has come, and finishes groups.
     Waits,
+    /// Serves the databases of a fleet. It fails while one of them does, or their list.
+    Fleet,
 }
 
 postrider_core::names!(pub Part {
@@ -45,6 +47,7 @@ postrider_core::names!(pub Part {
     Endpoints = "endpoints",
     Listener = "listener",
     Waits = "waits",
+    Fleet = "fleet",
 });
 
 impl Part {
@@ -53,7 +56,7 @@ impl Part {
         Self::VARIANTS.into_iter()
     }
 
-    /// Every part except [`Part::Endpoints`] and [`Part::Waits`]; see [`Part::all`].
+    /// The parts of the first release; see [`Part::all`].
     pub const ALL: [Self; 8] = [
         Self::Relay,
         Self::Claims,

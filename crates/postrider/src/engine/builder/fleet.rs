@@ -1,0 +1,86 @@
+//! Lets an engine serve a fleet beside its own database.
+
+use std::sync::Arc;
+
+use futures_util::StreamExt as _;
+use tokio::sync::Semaphore;
+
+use super::EngineBuilder;
+use crate::engine::fleet;
+use crate::engine::lifecycle::{self, Handle};
+use crate::engine::session::QUEUE_LIMIT_DEFAULT;
+use crate::{Database, Error, Fleet};
+
+/// How many databases get their declarations at once.
+const DECLARING_MAX: usize = 4;
+
+impl EngineBuilder {
+    /// Also serves the databases of `fleet`, with the same declarations and handlers. The engine's
+    /// own database is the fleet's main database, and the only one that must be reachable at start.
+    ///
+    /// Processes with the same handlers divide the databases between them. The limits of
+    /// [`EngineBuilder::queue`] hold for all databases together. A transactional handler works in
+    /// the database of its job, which [`crate::Delivery::database`] names for other handlers.
+    #[must_use]
+    pub fn fleet(mut self, fleet: Fleet) -> Self {
+        self.fleet = Some(fleet);
+        self
+    }
+
+    pub(super) async fn start_fleet(self, fleet: Fleet) -> Result<Handle, Error> {
+        let (main, list) = (self.database.clone(), fleet.list(&self.database).await?);
+        let (template, pool_size) = (self.copy_for(main.clone()), self.check_pool()?.0);
+        let mut parts = self.prepare(None).await?;
+        let config = &mut parts.config;
+        for queue in config.declared.iter().map(|own| &own.subscription.policy.queue) {
+            let limit = config.queues.get(queue).copied().unwrap_or(QUEUE_LIMIT_DEFAULT);
+            config.process_limits.insert(queue.clone(), Arc::new(Semaphore::new(limit)));
+        }
+        let store = parts.store.clone();
+        let prepare: fleet::Prepare = Box::new(move |database| {
+            let (builder, main) = (template.copy_for(database.pool_size(pool_size)), store.clone());
+            Box::pin(async move { builder.prepare(Some(&main)).await })
+        });
+        let mut handle = lifecycle::start(parts.clone()).await?;
+        let service = fleet::Service::new(fleet, parts, prepare, pool_size);
+        let signals = Arc::clone(&handle.signals);
+        handle.spawn("fleet", |stop| fleet::run(service, main, list, signals, stop));
+        Ok(handle)
+    }
+
+    pub(super) async fn declare_in_fleet(self, fleet: &Fleet) -> Result<(), Error> {
+        let list = fleet.list(&self.database).await?;
+        let template = &self.copy_for(self.database.clone());
+        let main = &self.prepare(None).await?.store;
+        let each = futures_util::stream::iter(list.databases).map(|listed| async move {
+            let builder = template.copy_for(listed.database().clone());
+            let error = builder.prepare(Some(main)).await.err()?;
+            let message = format!("database {}: {}", listed.name(), error.chain());
+            Some(error.hint().into_iter().fold(Error::new(error.kind(), message), Error::with_hint))
+        });
+        let errors: Vec<_> = each.buffered(DECLARING_MAX).collect().await;
+        list.problems.into_iter().chain(errors.into_iter().flatten()).next().map_or(Ok(()), Err)
+    }
+
+    fn copy_for(&self, database: Database) -> Self {
+        Self {
+            database,
+            sessions: None,
+            fleet: None,
+            problem: None,
+            schema: self.schema.clone(),
+            types: self.types.clone(),
+            subscriptions: self.subscriptions.clone(),
+            backfills: self.backfills.clone(),
+            sinks: self.sinks.clone(),
+            periodic: self.periodic.clone(),
+            queues: self.queues.clone(),
+            name: self.name.clone(),
+            relay: self.relay.clone(),
+            keys: self.keys.clone(),
+            #[cfg(feature = "webhook")]
+            webhooks: self.webhooks.clone(),
+            ..*self
+        }
+    }
+}

@@ -1,0 +1,259 @@
+//! Takes the lease on one database, and holds it by visits.
+//!
+//! The lease is a session that registers the process's subscriptions and never has jobs. So to
+//! retention, alerts and the doctor, a sleeping database has a running engine. A holder keeps the
+//! lease until another process takes it, so a database is not left unserved in between.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::FutureExt as _;
+use tokio::sync::{Notify, watch};
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+use tracing::Instrument as _;
+use uuid::Uuid;
+
+use super::assignment::Role;
+use super::engines::Engines;
+use super::server::{ANSWER_WITHIN, Server};
+use super::service::{Reporting, Service, describe};
+use super::upkeep::Upkeep;
+use crate::engine::lease::neighbours::Presence;
+use crate::engine::lifecycle::Parts;
+use crate::engine::session::Config;
+use crate::jitter::jittered;
+use crate::model::fleet::{DatabaseState, Load};
+use crate::store::Store;
+use crate::store::fleet::Visit;
+use crate::{Error, FleetDatabase};
+
+/// How long one database may keep the others of its server from being taken.
+const TAKE_WITHIN: Duration = Duration::from_secs(5);
+
+/// The task of one listed database.
+pub(super) struct Keeper {
+    pub(super) service: Arc<Service>,
+    pub(super) server: Arc<Server>,
+    pub(super) listed: FleetDatabase,
+    pub(super) reporting: Reporting,
+}
+
+/// The hold on a database.
+struct Lease {
+    session: Uuid,
+    parts: Parts,
+    hints: Arc<Notify>,
+    _presence: Presence,
+}
+
+impl Keeper {
+    /// Runs until the sender of `is_listed` is dropped, and the running jobs have ended.
+    pub(super) async fn run(self, mut is_listed: watch::Receiver<()>) {
+        let span = tracing::warn_span!("fleet", database = self.listed.name());
+        let mut retired = JoinSet::new();
+        let keeping = async {
+            loop {
+                let lease = tokio::select! {
+                    biased;
+                    _ = is_listed.changed() => break,
+                    lease = self.until_taken() => lease,
+                };
+                self.hold(&lease, &mut retired, &mut is_listed).boxed().await;
+                // Two processes may disagree for a moment about who is the owner.
+                let _ = timeout(self.service.timing.beat, is_listed.changed()).await;
+            }
+        };
+        keeping.instrument(span).await;
+        while retired.join_next().await.is_some() {}
+    }
+
+    fn role(&self) -> Role {
+        self.service.assignment.borrow().role(self.listed.name())
+    }
+
+    async fn until_owner(&self, is_owner: bool) {
+        let mut changes = self.service.assignment.subscribe();
+        while (self.role() == Role::Owner) != is_owner {
+            let _ = changes.changed().await;
+        }
+    }
+
+    async fn until_taken(&self) -> Box<Lease> {
+        let retry = || jittered(self.service.timing.retry);
+        loop {
+            let before = self.role();
+            let _ = timeout(retry(), self.until_owner(true)).await;
+            // A standby acts only on what lasts.
+            let taken = match (before, self.role()) {
+                (_, Role::Owner) | (Role::Standby, Role::Standby) => self.take().boxed().await,
+                _ => Ok(None),
+            };
+            match taken {
+                Ok(Some(lease)) => return lease,
+                Ok(None) => self.reporting.clear(),
+                Err(error) => {
+                    self.report((DatabaseState::Failing, Some(describe(&error))), None);
+                    let _ = timeout(retry(), self.until_owner(false)).await;
+                }
+            }
+        }
+    }
+
+    /// Returns `None` if another process has the lease, and is to keep it.
+    async fn take(&self) -> Result<Option<Box<Lease>>, Error> {
+        let store = Store::new(self.listed.database(), &self.service.main.store.schema)?;
+        let store = store.unnamed_statements();
+        let is_held = match self.briefly(&store, store.is_held(&self.service.id)).await {
+            Err(error) if error.is_transient() => return Err(error),
+            // A missing schema is installed or explained below.
+            is_held => is_held.unwrap_or(false),
+        };
+        let permit = self.server.taking.acquire().await;
+        if self.role() == Role::None || is_held && self.role() == Role::Standby {
+            return Ok(None);
+        }
+        let mut opening = std::pin::pin!(self.open());
+        if let Ok(opened) = timeout(TAKE_WITHIN, &mut opening).await {
+            return opened;
+        }
+        // It waits for a lock, or for a long migration.
+        drop(permit);
+        opening.await
+    }
+
+    async fn open(&self) -> Result<Option<Box<Lease>>, Error> {
+        let (service, database) = (&*self.service, self.listed.database());
+        let mut parts = (service.prepare)(database.clone()).await?;
+        parts.config.process_limits.clone_from(&service.main.config.process_limits);
+        parts.counters = Arc::clone(&service.main.counters);
+        let Config { name, runs_relay, master_key_ids, .. } = &parts.config;
+        let (store, session, lifetime) = (&parts.store, Uuid::new_v4(), service.timing.lease);
+        let presence = Presence::of(session);
+        store.open_session(session, name, *runs_relay, lifetime, master_key_ids).await?;
+        parts.config.ids = Some(parts.config.register(store, session).await?);
+        let is_owner = self.role() == Role::Owner;
+        let Some(id) = store.take_database(&service.id, session, is_owner).await? else {
+            return store.close_session(session).await.map(|()| None);
+        };
+        store.close_idle();
+        tracing::info!("serving a database");
+        let hints = self.server.hints(id, database.clone());
+        Ok(Some(Box::new(Lease { session, parts, hints, _presence: presence })))
+    }
+
+    /// Serves the database until the lease is lost or the database leaves the list.
+    async fn hold(
+        &self,
+        lease: &Lease,
+        retired: &mut JoinSet<()>,
+        is_listed: &mut watch::Receiver<()>,
+    ) {
+        let (store, upkeep) = (&lease.parts.store, Upkeep::default());
+        let mut engines = Engines::new(&self.service, &self.server.budget, &lease.parts, retired);
+        tokio::select! {
+            () = self.serve(lease, &mut engines, &upkeep, is_listed) => {}
+            never = upkeep.run(&self.service, &self.server, store) => match never {},
+        }
+        engines.retire().await;
+        drop(engines);
+        let leave = async {
+            store.close_session(lease.session).await?;
+            store.narrow_globs().await
+        };
+        // Otherwise the lease expires.
+        let _ = timeout(ANSWER_WITHIN * 2, self.briefly(store, leave)).await;
+    }
+
+    async fn serve(
+        &self,
+        lease: &Lease,
+        engines: &mut Engines<'_>,
+        upkeep: &Upkeep,
+        is_listed: &mut watch::Receiver<()>,
+    ) {
+        loop {
+            let was_owner = self.role() == Role::Owner;
+            let visit = tokio::select! {
+                biased;
+                _ = is_listed.changed() => return,
+                visit = self.visit(lease, engines.has_connections()) => visit,
+            };
+            let followed = match visit {
+                Ok(Some(visit)) => engines.follow(&visit).await.map(|()| visit),
+                Ok(None) => return self.reporting.clear(),
+                Err(error) => Err(error),
+            };
+            let work_in = match followed {
+                Ok(visit) => {
+                    self.note(engines, upkeep, visit.load);
+                    visit.work_in
+                }
+                Err(error) => {
+                    self.report((DatabaseState::Failing, Some(describe(&error))), None);
+                    if !error.is_transient() {
+                        // It may have been dropped or restored, and must be checked anew.
+                        return;
+                    }
+                    engines.give_way().await;
+                    self.service.timing.retry
+                }
+            };
+            let handed_over = async {
+                self.until_owner(false).await;
+                sleep(self.service.timing.beat).await;
+            };
+            tokio::select! {
+                _ = is_listed.changed() => return,
+                () = engines.until_visit(work_in, &lease.hints) => {}
+                () = handed_over, if was_owner => {}
+                // The lease may have gone to a process that has died since.
+                () = self.until_owner(true), if !was_owner => {}
+            }
+        }
+    }
+
+    async fn visit(&self, lease: &Lease, has_connections: bool) -> Result<Option<Visit>, Error> {
+        let (store, Service { timing, duties, main, .. }) = (&lease.parts.store, &*self.service);
+        let visit = store.visit((lease.session, timing.lease), duties, main.lease / 3);
+        if has_connections { visit.await } else { self.briefly(store, visit).await }
+    }
+
+    /// Runs `work` on one of the connections that the server has set aside for visits.
+    async fn briefly<T>(
+        &self,
+        store: &Store,
+        work: impl Future<Output = Result<T, Error>> + Send,
+    ) -> Result<T, Error> {
+        let silent = || self.listed.database().silent();
+        // If the server is silent, its databases must not queue for minutes to find that out.
+        let patience = self.service.timing.visit.max(ANSWER_WITHIN * 2);
+        let _permit =
+            timeout(patience, self.server.visits.acquire()).await.map_err(|_| silent())?;
+        let done = timeout(ANSWER_WITHIN, work).await.unwrap_or_else(|_| Err(silent()));
+        store.close_idle();
+        done
+    }
+
+    fn note(&self, engines: &Engines<'_>, upkeep: &Upkeep, load: Load) {
+        let mut state = engines.state();
+        if state.0 != DatabaseState::Asleep || load != Load::default() {
+            upkeep.is_eventful.send_replace(true);
+        }
+        if *upkeep.is_failing.borrow() {
+            let process = &self.service.main.config.name;
+            let problem = format!("its upkeep fails; see the log of {process}");
+            state = (DatabaseState::Failing, Some(problem));
+        }
+        self.report(state, Some(load));
+    }
+
+    fn report(&self, (state, problem): (DatabaseState, Option<String>), load: Option<Load>) {
+        if self.reporting.set(state, problem.clone(), load) {
+            match problem {
+                Some(problem) => tracing::warn!(problem, "cannot serve a database; will retry"),
+                None => tracing::debug!(state = state.as_str(), "a database changed its state"),
+            }
+        }
+    }
+}

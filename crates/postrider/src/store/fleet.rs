@@ -1,0 +1,172 @@
+//! Tables `fleet_process`, in the main database, and `fleet_lease` and `fleet_join`, in the others.
+
+use std::time::Duration;
+
+use serde_json::value::RawValue;
+use tokio_postgres::Row;
+use tokio_postgres::types::Json;
+use uuid::Uuid;
+
+use super::route::Change;
+use super::{Param, Store, micros};
+use crate::model::count::COUNT_MAX;
+use crate::model::fleet::{FleetOverview, Load, Report, Reporter};
+use crate::sql::Statement;
+use crate::{Error, ErrorKind};
+
+/// What the processes of a fleet know of each other.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Peer {
+    pub(crate) id: Uuid,
+    pub(crate) service: String,
+    /// The hash of the names in its list.
+    pub(crate) list: i64,
+    /// The databases that it cannot serve, by name.
+    pub(crate) failing: Vec<String>,
+}
+
+/// The work of a process, besides the subscriptions that it registers.
+pub(crate) struct Duties {
+    pub(crate) sinks: Vec<&'static str>,
+    pub(crate) relays: bool,
+    pub(crate) maintains: bool,
+}
+
+/// What the holder of a database's lease found there.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Visit {
+    /// The time until it has work; a day at most.
+    pub(crate) work_in: Duration,
+    /// Whether a session is late, or has ended with jobs.
+    pub(crate) needs_rescue: bool,
+    pub(crate) load: Load,
+}
+
+impl Store {
+    /// Renews a process for `lifetime`. Returns those that were live before.
+    pub(crate) async fn beat(
+        &self,
+        (own, name): (&Peer, &str),
+        lifetime: Duration,
+        list_problem: Option<&str>,
+        reports: Option<&[Report]>,
+    ) -> Result<Vec<Peer>, Error> {
+        let (lifetime, reports) = (micros(lifetime), reports.map(Json));
+        let Peer { id, service, list, failing } = own;
+        let params: &[Param<'_>] =
+            &[id, service, &name, &lifetime, list, &list_problem, &reports, failing];
+        let peer = |row: &Row| {
+            let (id, service) = (row.try_get("id")?, row.try_get("service")?);
+            Ok(Peer { id, service, list: row.try_get("list")?, failing: row.try_get("failing")? })
+        };
+        self.query(&self.statements.fleet_beat, params).await?.iter().map(peer).collect()
+    }
+
+    pub(crate) async fn fleet_overview(&self) -> Result<FleetOverview, Error> {
+        let reporter = |row: &Row| {
+            Ok(Reporter {
+                name: row.try_get("name")?,
+                service: row.try_get("service")?,
+                list_problem: row.try_get("list_problem")?,
+                gone_ms: row.try_get("gone_ms")?,
+                reports: row.try_get::<_, Json<_>>("reports")?.0,
+            })
+        };
+        let rows = self.query(&self.statements.fleet_processes, &[]).await?;
+        Ok(FleetOverview::of(&rows.iter().map(reporter).collect::<Result<Vec<_>, Error>>()?))
+    }
+
+    /// The number of rows ever inserted into each of these databases of the server.
+    pub(crate) async fn inserts(&self, databases: &[u32]) -> Result<Vec<i64>, Error> {
+        Ok(self.fleet_row(&self.statements.fleet_inserts, &[&databases]).await?.try_get(0)?)
+    }
+
+    /// Whether a process of `service` holds this database.
+    pub(crate) async fn is_held(&self, service: &str) -> Result<bool, Error> {
+        let row = self.fleet_row(&self.statements.fleet_standing, &[&"", &service]).await?;
+        Ok(row.try_get("is_held")?)
+    }
+
+    /// Takes the lease on this database. Returns the database's id on its server if that worked.
+    pub(crate) async fn take_database(
+        &self,
+        service: &str,
+        session: Uuid,
+        even_if_held: bool,
+    ) -> Result<Option<u32>, Error> {
+        let params: &[Param<'_>] = &[&service, &session, &even_if_held];
+        let rows = self.query(&self.statements.fleet_take, params).await?;
+        Ok(rows.first().map(|row| row.try_get("oid")).transpose()?)
+    }
+
+    /// Renews the lease on this database, and looks for work. Returns `None` if the lease is lost.
+    pub(crate) async fn visit(
+        &self,
+        (session, lifetime): (Uuid, Duration),
+        Duties { sinks, relays, maintains }: &Duties,
+        late: Duration,
+    ) -> Result<Option<Visit>, Error> {
+        let (lifetime, late, shift) = (micros(lifetime), micros(late), self.clock.shift());
+        let params: &[Param<'_>] =
+            &[&session, &lifetime, sinks, relays, maintains, &late, &shift, &COUNT_MAX];
+        let rows = self.query(&self.statements.fleet_visit, params).await?;
+        let Some(row) = rows.first() else { return Ok(None) };
+        Ok(Some(Visit {
+            work_in: Duration::from_micros(row.try_get::<_, i64>("work_in_us")?.unsigned_abs()),
+            needs_rescue: row.try_get("needs_rescue")?,
+            load: Load {
+                owed: row.try_get("owed")?,
+                due: row.try_get("due")?,
+                lag_ms: row.try_get("lag_ms")?,
+                alerts: row.try_get("alerts")?,
+            },
+        }))
+    }
+
+    /// Copies the declarations of `main`, unless this database has joined. Returns whether it did.
+    pub(crate) async fn join_fleet(&self, main: &Self) -> Result<bool, Error> {
+        let Some(listed) = self.listed() else { return Ok(false) };
+        let standing = &self.statements.fleet_standing;
+        if self.fleet_row(standing, &[&listed.name(), &""]).await?.try_get("has_joined")? {
+            return Ok(false);
+        }
+        match self.acting("fleet.join", listed.name()).copy(main, listed.name()).await {
+            Ok(None) => Ok(true),
+            Ok(Some(file)) => {
+                let message = format!("it lacks endpoints or watches of the plan `{file}`");
+                Err(Error::new(ErrorKind::Conflict, message)
+                    .with_hint("run `postrider apply` with that file on the fleet"))
+            }
+            Err(error) if error.sqlstate() == Some("42501") => {
+                let message = "it has not joined the fleet, which takes the operator's privileges";
+                Err(Error::new(ErrorKind::Configuration, message)
+                    .with_hint("run `postrider migrate` on the fleet"))
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Returns the name of a plan that must still be applied.
+    async fn copy(&self, main: &Self, name: &str) -> Result<Option<String>, Error> {
+        let row = main.fleet_row(&main.statements.fleet_declarations, &[]).await?;
+        let declarations: Json<Box<RawValue>> = row.try_get(0)?;
+        let mut connection = self.connection().await?;
+        let transaction = connection.begin().await?;
+        self.lock_routing(&transaction).await?;
+        let join = &self.statements.fleet_join;
+        let row = only(self.query_on(&transaction, join, &[&declarations, &name]).await?)?;
+        let (types, ids): (_, Vec<i32>) = (row.try_get("types")?, row.try_get("subscriptions")?);
+        let change = Change { types, created: ids.len(), subscriptions: ids.into_iter().collect() };
+        self.reroute(&transaction, change).await?;
+        transaction.commit().await?;
+        Ok(row.try_get("file")?)
+    }
+
+    async fn fleet_row(&self, statement: &Statement, params: &[Param<'_>]) -> Result<Row, Error> {
+        only(self.query(statement, params).await?)
+    }
+}
+
+fn only(mut rows: Vec<Row>) -> Result<Row, Error> {
+    rows.pop().ok_or_else(|| Error::new(ErrorKind::Bug, "a statement of the fleet returned no row"))
+}
