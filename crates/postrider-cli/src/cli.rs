@@ -20,6 +20,7 @@ mod events;
 mod failure;
 mod fields;
 mod files;
+mod fleet;
 mod global;
 mod groups;
 mod held_keys;
@@ -67,6 +68,7 @@ use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use config::Config;
 use context::Context;
 use failure::Failure;
+use fleet::Scope;
 use global::Global;
 use postrider_http::Pages;
 
@@ -190,6 +192,9 @@ enum Command {
     Check(check::Args),
     /// Print or run the SQL that grants a database role the minimum privileges it needs.
     Roles(roles::Args),
+    /// Show the state of many databases that are served as one.
+    #[command(subcommand)]
+    Fleet(fleet::Command),
     /// Prepare a database for an application's tests, and let time pass in it.
     #[command(subcommand)]
     Testing(testing::Command),
@@ -228,6 +233,10 @@ pub fn main(pages: Pages) -> ExitCode {
     {
         return config.with_origin(Failure::of_setting("database_url")(error)).report();
     }
+    let scope = Scope::of(&matches);
+    if let Err(failure) = scope.check() {
+        return failure.report();
+    }
     let has_database_flag = matches.value_source("database_url") == Some(ValueSource::CommandLine);
     // These commands create their own runtime or need none.
     let command = match cli.command {
@@ -251,7 +260,7 @@ pub fn main(pages: Pages) -> ExitCode {
     if delivers && let Some(warning) = otel.endpoint_warning() {
         tracing::warn!(target: "postrider::telemetry", "{warning}");
     }
-    run(command, &Context::new(cli.global, config, pages))
+    run(command, &scope, &Context::new(cli.global, config, pages))
 }
 
 #[cfg(feature = "torture")]
@@ -292,7 +301,7 @@ fn parse(config: &Config) -> Result<clap::ArgMatches, Failure> {
 }
 
 /// Runs a command on a new runtime and reports its failure.
-fn run(command: Command, context: &Context) -> ExitCode {
+fn run(command: Command, scope: &Scope, context: &Context) -> ExitCode {
     // One thread keeps the lines of `tail` and `pipe` in the order in which jobs were claimed.
     let mut builder = match command {
         Command::Tail(_) | Command::Pipe(pipe::Args { sinks: false, .. }) => {
@@ -300,13 +309,17 @@ fn run(command: Command, context: &Context) -> ExitCode {
         }
         _ => tokio::runtime::Builder::new_multi_thread(),
     };
-    let has_own_database = matches!(command, Command::Up(_));
+    let mut has_own_database = matches!(command, Command::Up(_));
     let outcome = builder
         .enable_all()
         .build()
         .map_err(|error| Failure::operation(format!("cannot start the runtime: {error}")))
         .and_then(|runtime| {
-            let outcome = runtime.block_on(dispatch(command, context));
+            let outcome = runtime.block_on(async {
+                let context = scope.select(context).await?;
+                has_own_database |= context.listed().is_some();
+                Box::pin(dispatch(command, &context)).await
+            });
             // A read from standard input can block forever and must not keep the process alive.
             runtime.shutdown_background();
             outcome
@@ -376,6 +389,7 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Erase(args) => Box::pin(erase::run(args, context)).await,
         Command::Doctor(args) => doctor::run(args, context).await,
         Command::Check(args) => Box::pin(check::run(args, context)).await,
+        Command::Fleet(command) => Box::pin(fleet::run(command, context)).await,
         Command::Testing(command) => Box::pin(testing::run(command, context)).await,
         Command::Verify(args) => verify::run(args, context).await,
     }

@@ -6,7 +6,7 @@
 use std::io::IsTerminal as _;
 
 use postrider::admin::{Admin, Via};
-use postrider::{Database, EventType, Glob, Invalid, Schema};
+use postrider::{Database, EventType, Fleet, FleetDatabase, Glob, Invalid, Schema};
 use postrider_http::Pages;
 
 use super::config::Config;
@@ -42,9 +42,10 @@ pub(super) fn misplaced_url(error: &clap::Error, config: &Config) -> Option<Fail
 }
 
 /// The environment that a command runs in.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Context {
     url: DatabaseUrl,
+    databases: Databases,
     pub(super) schema: Schema,
     pub(super) output: Output,
     pub(super) config: Config,
@@ -52,11 +53,23 @@ pub(super) struct Context {
     pub(super) pages: Pages,
 }
 
+/// The databases that a command concerns.
+#[derive(Debug, Clone)]
+enum Databases {
+    /// There is no fleet.
+    Only,
+    /// The whole fleet. Connections go to its main database.
+    Fleet(Fleet),
+    Main,
+    Listed(Box<FleetDatabase>),
+}
+
 impl Context {
     pub(super) fn new(global: Global, config: Config, pages: Pages) -> Self {
         let colors = !global.forbids_color() && std::io::stdout().is_terminal();
         let output = Output { json: global.json, colors };
         Self {
+            databases: global.fleet().map_or(Databases::Only, Databases::Fleet),
             url: config.development.url().cloned().or(global.database_url).unwrap_or_default(),
             schema: global.schema,
             output,
@@ -65,24 +78,49 @@ impl Context {
         }
     }
 
-    /// Returns a copy of this context for another database.
+    /// Returns a copy of this context for another database, outside any fleet.
     pub(super) fn with_url(&self, url: DatabaseUrl) -> Self {
-        Self {
-            url,
-            schema: self.schema.clone(),
-            output: self.output,
-            config: self.config.clone(),
-            pages: self.pages,
-        }
+        Self { url, ..self.without_fleet() }
     }
 
-    /// Returns the connection string in use.
+    /// Returns a copy of this context that knows of no fleet.
+    pub(super) fn without_fleet(&self) -> Self {
+        Self { databases: Databases::Only, ..self.clone() }
+    }
+
+    /// Returns a copy of this context for the fleet's main database alone.
+    pub(super) fn in_main(&self) -> Self {
+        Self { databases: Databases::Main, ..self.clone() }
+    }
+
+    /// Returns a copy of this context for one listed database alone.
+    pub(super) fn in_database(&self, listed: &FleetDatabase) -> Self {
+        Self { databases: Databases::Listed(Box::new(listed.clone())), ..self.clone() }
+    }
+
+    /// Returns the fleet, unless one of its databases was chosen.
+    pub(super) fn fleet(&self) -> Option<Fleet> {
+        let Databases::Fleet(fleet) = &self.databases else { return None };
+        Some(fleet.clone())
+    }
+
+    /// Returns the listed database that was chosen.
+    pub(super) fn listed(&self) -> Option<&FleetDatabase> {
+        let Databases::Listed(listed) = &self.databases else { return None };
+        Some(listed)
+    }
+
+    /// Returns the connection string in use; in a fleet, that of the main database.
     pub(super) fn url(&self) -> &DatabaseUrl {
         &self.url
     }
 
-    /// Returns the database given by the URL, the `PG*` variables or the development server.
+    /// Returns the chosen database of the fleet, or else the one given by the URL, the `PG*`
+    /// variables or the development server.
     pub(super) fn database(&self) -> Result<Database, Failure> {
+        if let Some(listed) = self.listed() {
+            return Ok(listed.database().clone());
+        }
         match self.url.database() {
             Err(error) if error.field() == Some("url") => Err(Failure::usage(error).hint(
                 "set DATABASE_URL or pass --database-url postgres://user:password@host/database; \

@@ -17,6 +17,7 @@ use time::OffsetDateTime;
 use super::context::Context;
 use super::events::{parse_since, print_outcome};
 use super::failure::Failure;
+use super::fleet;
 use super::output::{Output, Table, counted, short, time};
 use super::webhooks::WebhookArgs;
 
@@ -63,6 +64,7 @@ enum Command {
     #[command(after_help = SHOW_HELP)]
     Show {
         /// The delivery id.
+        #[arg(value_parser = fleet::id::<i64>)]
         id: i64,
     },
     /// Resend one delivery, or the events that an endpoint missed.
@@ -73,9 +75,10 @@ enum Command {
 #[derive(Debug, clap::Args)]
 struct ListArgs {
     /// The endpoint id.
+    #[arg(value_parser = fleet::id::<i64>)]
     endpoint: i64,
     /// Only deliveries of the event with this id or seq.
-    #[arg(long)]
+    #[arg(long, value_parser = fleet::id::<EventRef>)]
     event: Option<EventRef>,
     /// Only deliveries of events with this subject. Each page searches 10000 deliveries.
     #[arg(long)]
@@ -96,9 +99,10 @@ struct ListArgs {
 struct RedeliverArgs {
     /// The id of the delivery to resend.
     #[arg(required_unless_present = "endpoint", conflicts_with = "endpoint")]
+    #[arg(value_parser = fleet::id::<i64>)]
     id: Option<i64>,
     /// Resend the events that this endpoint missed.
-    #[arg(long, value_name = "ID", requires = "since")]
+    #[arg(long, value_name = "ID", requires = "since", value_parser = fleet::id::<i64>)]
     endpoint: Option<i64>,
     /// How far back to go: an age such as 2h or 3d, or a timestamp such as 2026-01-31T12:00:00Z.
     #[arg(long, value_name = "SPAN", value_parser = parse_since, requires = "endpoint")]

@@ -10,7 +10,7 @@ mod settings;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use postrider::admin::Page;
+use postrider::admin::{EventRef, Page};
 use postrider::fields::parse_duration;
 use postrider::webhook::{Endpoint, Endpoints};
 use serde_json::json;
@@ -18,6 +18,7 @@ use serde_json::json;
 use super::context::Context;
 use super::events::print_outcome;
 use super::failure::Failure;
+use super::fleet;
 use super::output::{Output, Table, safe, short, time, time_or_none};
 use super::webhooks::WebhookArgs;
 
@@ -114,7 +115,7 @@ enum Command {
 #[derive(Debug, clap::Args)]
 pub(super) struct IdArgs {
     /// The endpoint id.
-    #[arg(value_name = "ID")]
+    #[arg(value_name = "ID", value_parser = fleet::id::<i64>)]
     id: i64,
 }
 
@@ -155,8 +156,8 @@ struct WhyArgs {
     #[command(flatten)]
     endpoint: IdArgs,
     /// The event's id or seq (sequence number).
-    #[arg(value_name = "EVENT")]
-    event: postrider::admin::EventRef,
+    #[arg(value_name = "EVENT", value_parser = fleet::id::<EventRef>)]
+    event: EventRef,
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {

@@ -16,6 +16,7 @@ use time::OffsetDateTime;
 
 use super::context::{self, Context};
 use super::failure::Failure;
+use super::fleet;
 use super::output::{Output, Table, safe, short, time, time_or_none};
 
 const LIST_HELP: &str = "\
@@ -58,6 +59,7 @@ pub(super) enum Command {
     #[command(after_help = SHOW_HELP)]
     Show {
         /// The event's id or seq (sequence number).
+        #[arg(value_parser = fleet::id::<EventRef>)]
         event: EventRef,
         /// Also list the subscribers to other types or tenants.
         #[arg(long)]
@@ -75,6 +77,7 @@ pub(super) enum Command {
 #[derive(Debug, clap::Args)]
 pub(super) struct EventArgs {
     /// The event's id or seq (sequence number).
+    #[arg(value_parser = fleet::id::<EventRef>)]
     event: EventRef,
 }
 

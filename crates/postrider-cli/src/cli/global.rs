@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::ValueEnum;
 use clap::builder::{NonEmptyStringValueParser, TypedValueParser as _};
-use postrider::{DEFAULT_SCHEMA, Schema};
+use postrider::{DEFAULT_SCHEMA, Fleet, Schema};
 
 use crate::database_url::DatabaseUrl;
 
@@ -20,6 +20,18 @@ pub(super) struct Global {
     #[arg(value_name = "NAME", hide_env_values = true)]
     #[arg(value_parser = NonEmptyStringValueParser::new().try_map(Schema::new))]
     pub(super) schema: Schema,
+    /// A file that lists the other databases of a fleet: a name and a URL on each line.
+    #[arg(long, global = true, env = "POSTRIDER_FLEET", hide_env_values = true)]
+    #[arg(value_name = "FILE")]
+    fleet: Option<PathBuf>,
+    /// A query on the main database that lists the others of a fleet, or `citus` for its nodes.
+    #[arg(long, global = true, env = "POSTRIDER_FLEET_QUERY", hide_env_values = true)]
+    #[arg(value_name = "SQL", value_parser = NonEmptyStringValueParser::new())]
+    fleet_query: Option<String>,
+    /// Work on this database of the fleet only. An id can also name it: acme:42.
+    #[arg(long = "in", alias = "in-database", global = true, value_name = "NAME")]
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    in_database: Option<String>,
     /// Print one JSON document instead of tables.
     #[arg(long, global = true)]
     pub(super) json: bool,
@@ -56,6 +68,14 @@ impl Global {
     /// Returns the database URL, if one was given.
     pub(super) fn url(&self) -> Option<&str> {
         self.database_url.as_deref().filter(|url| !url.trim().is_empty())
+    }
+
+    /// Returns the configured fleet.
+    pub(super) fn fleet(&self) -> Option<Fleet> {
+        match &self.fleet_query {
+            Some(query) => Some(Fleet::query(query)),
+            None => self.fleet.as_ref().map(Fleet::file),
+        }
     }
 
     /// Whether `NO_COLOR` or the flag forbids colours.

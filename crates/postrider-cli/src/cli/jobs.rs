@@ -125,7 +125,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
 }
 
 fn parse_id(text: &str) -> Result<i64, &'static str> {
-    text.parse().map_err(|_| "a job id must be a number")
+    super::fleet::id(text).map_err(|_| "a job id must be a number")
 }
 
 fn tries(job: &JobSummary) -> String {

@@ -11,6 +11,7 @@ use postrider::admin::{Admin, Replay, ReplayAction, ReplayChanged, ReplayFilter,
 
 use super::context::Context;
 use super::failure::Failure;
+use super::fleet;
 use super::output::{Table, counted, safe, span, time, time_or_none};
 
 /// How often `wait` reads the progress.
@@ -50,6 +51,7 @@ pub(super) enum Command {
 #[derive(Debug, clap::Args)]
 pub(super) struct IdArgs {
     /// The replay's id.
+    #[arg(value_parser = fleet::id::<i64>)]
     id: i64,
 }
 

@@ -9,6 +9,7 @@ use postrider::webhook::{Endpoint, EndpointSettings, Endpoints};
 use crate::cli::context::Context;
 use crate::cli::failure::Failure;
 use crate::cli::fields::Flags;
+use crate::cli::fleet;
 
 const CREATE_HELP: &str = "\
 The secret is printed once; the receiver needs it to verify webhooks. Only event
@@ -42,6 +43,7 @@ pub(super) struct CreateArgs {
 #[command(after_help = UPDATE_HELP)]
 pub(super) struct UpdateArgs {
     /// The endpoint id.
+    #[arg(value_parser = fleet::id::<i64>)]
     id: i64,
     #[command(flatten)]
     flags: Flags<EndpointSettings>,

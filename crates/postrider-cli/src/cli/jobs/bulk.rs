@@ -63,6 +63,9 @@ pub(in crate::cli) enum Command {
 
 /// Arguments of `jobs bulk move`.
 #[derive(Debug, clap::Args)]
+// Replaces the global option, because `--in` is the delay here.
+#[command(arg = clap::Arg::new("in_database").long("in-database").value_name("NAME")
+    .help("Work on this database of the fleet only"))]
 pub(in crate::cli) struct MoveArgs {
     /// The delay from now, such as 90s, 10m or 2h.
     #[arg(long = "in", value_name = "TIME", value_parser = parse_duration)]

@@ -1,0 +1,120 @@
+//! The commands on a fleet, and `postrider fleet status`.
+
+mod scope;
+
+use std::process::ExitCode;
+
+use postrider::admin::{DatabaseState, DatabaseStatus, FleetOverview, FleetProcess};
+use serde::Serialize;
+
+pub(super) use self::scope::{Scope, id};
+use super::context::Context;
+use super::failure::Failure;
+use super::output::{Output, Table, counted, name_list, safe, span};
+
+const STATUS_HELP: &str = "\
+Reads what the fleet's processes have reported to the main database, so it waits
+for no other database. Exits with code 1 if a database is failing or unserved,
+or an entry of the list is invalid.
+
+Examples:
+  postrider fleet status --fleet fleet.txt
+  postrider fleet status --json | jq -r '.databases[] | select(.alerts > 0) | .name'";
+
+/// How many databases the table has without `--all`.
+const ROWS_MAX: usize = 20;
+
+/// Subcommands of `fleet`.
+#[derive(Debug, clap::Subcommand)]
+pub(super) enum Command {
+    /// Show how each database is served, the worst first.
+    #[command(after_help = STATUS_HELP)]
+    Status {
+        /// Show every database, not only the worst 20. JSON always has all.
+        #[arg(long)]
+        all: bool,
+    },
+}
+
+/// The overview, compared with the list as this command reads it.
+#[derive(Serialize)]
+struct Status {
+    /// The listed databases that no process has reported on.
+    unreported: Vec<String>,
+    databases: Vec<DatabaseStatus>,
+    processes: Vec<FleetProcess>,
+    list_problems: Vec<String>,
+}
+
+pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
+    let Command::Status { all } = command;
+    let FleetOverview { databases, processes, .. } =
+        context.admin().await?.fleet_overview().await?;
+    let mut status = Status { unreported: vec![], databases, processes, list_problems: vec![] };
+    if let Some(fleet) = context.fleet() {
+        let list = fleet.list(&context.database()?).await?;
+        let names = Vec::from_iter(list.databases.iter().map(|listed| listed.name().to_owned()));
+        // A process that has ended may have reported databases that have left since.
+        status.databases.retain(|one| {
+            one.state != DatabaseState::Unserved || names.binary_search(&one.name).is_ok()
+        });
+        let is_unreported = |name: &String| !status.databases.iter().any(|one| one.name == *name);
+        status.unreported = names.into_iter().filter(is_unreported).collect();
+        status.list_problems = list.problems.iter().map(ToString::to_string).collect();
+    } else if status.databases.is_empty() && status.processes.is_empty() {
+        return Err(scope::no_fleet());
+    }
+    for problem in status.processes.iter().filter_map(|process| process.list_problem.as_ref()) {
+        if !status.list_problems.iter().any(|known| problem.starts_with(known)) {
+            status.list_problems.push(problem.clone());
+        }
+    }
+    let rows = if all { usize::MAX } else { ROWS_MAX };
+    context.output.print(&status, |status| status.render(rows, context.output))?;
+    Ok(ExitCode::from(u8::from(status.broken() > 0 || !status.list_problems.is_empty())))
+}
+
+impl Status {
+    fn broken(&self) -> usize {
+        let broken = self.databases.iter().filter(|one| one.state >= DatabaseState::Unserved);
+        broken.count() + self.unreported.len()
+    }
+
+    fn render(&self, rows: usize, output: Output) -> String {
+        let head = ["DATABASE", "STATE", "OWED", "DUE", "LAG", "ALERTS", "PROCESSES", "PROBLEM"];
+        let unreported = self.unreported.iter().map(|name| {
+            let problem = "no process has reported on it";
+            [name, "unserved", "", "", "", "", "", problem].map(str::to_owned)
+        });
+        let reported = self.databases.iter().map(|one| {
+            [
+                one.name.clone(),
+                one.state.as_str().to_owned(),
+                one.owed.to_string(),
+                one.due.to_string(),
+                if one.lag_ms > 0 { span(one.lag_ms) } else { String::new() },
+                if one.alerts > 0 { one.alerts.to_string() } else { String::new() },
+                name_list(&one.processes),
+                one.problem.clone().unwrap_or_default(),
+            ]
+        });
+        let mut table = Table::new(output, &head);
+        unreported.chain(reported).take(rows).for_each(|row| table.row(row));
+        let mut text = table.fit_terminal().render("the list has no databases");
+        let total = self.unreported.len() + self.databases.len();
+        if total > rows {
+            text.push_str(&format!("and {} more; see --all\n", total - rows));
+        }
+        let processes = match self.processes.len() {
+            0 => "no process runs; start one: postrider serve".to_owned(),
+            1 => "1 process".to_owned(),
+            count => format!("{count} processes"),
+        };
+        let (total, broken) = (counted(total, "listed database"), self.broken());
+        text.push_str(&format!("\n{total}, {broken} failing or unserved; {processes}\n"));
+        for problem in &self.list_problems {
+            text.push_str(&format!("{}: {}\n", output.word("problem"), safe(problem)));
+        }
+        text
+    }
+}
