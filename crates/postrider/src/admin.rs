@@ -29,6 +29,7 @@ mod backpressure;
 mod bulk;
 #[cfg(feature = "webhook")]
 mod catalogue;
+mod citus;
 #[cfg(feature = "webhook")]
 mod deliveries;
 mod doctor;
@@ -74,6 +75,7 @@ use time::OffsetDateTime;
 
 pub use access::TOKEN_LOCAL;
 pub use bulk::{BulkDone, BulkProgress};
+pub use citus::install_on_citus;
 pub use doctor::{Finding, Level, Limits, Report, examine};
 #[cfg(feature = "webhook")]
 pub use endpoints::{EndpointCreated, EndpointMade, Endpoints, TestSent};

@@ -145,6 +145,13 @@ impl Error {
         self
     }
 
+    /// Names the database of a fleet in which the error occurred.
+    #[cfg(feature = "engine")]
+    pub(crate) fn in_database(&self, name: &str) -> Self {
+        let named = Self::new(self.kind(), format!("database {name}: {}", self.chain()));
+        self.hint().into_iter().fold(named, Self::with_hint)
+    }
+
     /// Adds the name of the rejected input field.
     pub(crate) fn with_field(mut self, field: impl Into<String>) -> Self {
         self.0.field = Some(field.into());

@@ -194,6 +194,7 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/adopt_parts.sql"),
     include_str!("../sql/functions/inbox.sql"),
     include_str!("../sql/functions/incoming.sql"),
+    include_str!("../sql/functions/citus.sql"),
     include_str!("../sql/functions/moved.sql"),
     include_str!("../sql/functions/testing.sql"),
 ];
@@ -209,11 +210,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 37;
+const FUNCTIONS_REVISION: i32 = 38;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x025c_c1ed_a497_0742;
+const FUNCTIONS_HASH: u64 = 0x6a17_b43b_1878_9b5b;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

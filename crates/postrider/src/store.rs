@@ -14,6 +14,7 @@ mod alert_causes;
 mod applied;
 mod audit;
 mod backlog_limit;
+mod citus;
 mod connection;
 #[cfg(feature = "webhook")]
 mod delivery;

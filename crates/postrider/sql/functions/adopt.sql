@@ -137,6 +137,7 @@ declare
   class pg_class := (select c from pg_class c where c.oid = relation);
   mapping jsonb;
 begin
+  perform {schema}.citus_check_capture(relation, false);
   if class.relkind not in ('r', 'p') or class.relpersistence = 't' or class.relispartition
       or class.relnamespace in ({schema_literal}::regnamespace, 'pg_catalog'::regnamespace)
       or class.relkind = 'r' and exists (select from pg_inherits i where i.inhparent = relation) then

@@ -86,7 +86,7 @@ end
 $$;
 
 -- Returns what is wrong after a move or a load: a 'sequence' that is behind, a table without its one
--- 'row', or a table with the triggers of a 'watch' or an 'adoption' that is not stored.
+-- 'row', or a table with the triggers of a 'watch' or an 'adoption' that is not stored. See also `citus_faults`.
 create or replace function {schema}.move_faults() returns table (fault text, name text)
   language sql security definer set search_path = pg_catalog, pg_temp set jit = off set lock_timeout = '1s' as $$
   select 'sequence', c.relname::text from {schema}.sequences_behind(2) s join pg_class c on c.oid = s.sequence
@@ -96,6 +96,8 @@ create or replace function {schema}.move_faults() returns table (fault text, nam
     ('access_key', exists (select from {schema}.access_key))) t(name, has_row) where not t.has_row
   union all
   select distinct u.kind, u.relation::text from {schema}.unlisted_triggers() u
+  union all
+  select * from {schema}.citus_faults()
 $$;
 
 -- Advances the sequences that are behind, and discards checkpoints from another server. Returns one

@@ -51,6 +51,7 @@ create or replace function {schema}.check_watched(relation regclass) returns voi
 declare
   class pg_class;
 begin
+  perform {schema}.citus_check_capture(relation, true);
   select * into class from pg_class c where c.oid = relation;
   if not found then
     perform {schema}.refuse('PR002', 'table', 'table: is missing');

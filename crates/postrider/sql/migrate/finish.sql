@@ -17,3 +17,4 @@ $$;
 update {schema}.function_set set revision = {revision}, schema_name = {schema_literal};
 select {schema}.watch_renew();
 select {schema}.adopt_renew();
+select {schema}.citus_renew();

@@ -8,3 +8,5 @@ where s.name = 'deadlock_timeout' and exists (
   join pg_stat_activity a on a.pid = l.pid and a.usesysid is null
   join pg_class c on c.oid = l.relation and c.relnamespace = to_regnamespace({schema_literal})
   where l.granted and l.mode = 'ShareUpdateExclusiveLock');
+-- Each node of a Citus cluster is migrated by itself.
+select set_config('citus.enable_ddl_propagation', 'off', true) where current_setting('citus.enable_ddl_propagation', true) = 'on';

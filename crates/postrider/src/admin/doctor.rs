@@ -165,7 +165,6 @@ async fn run_checks(
         connection::wake_up(&database, &store, pooling).await,
         server::notifications(info.notification_queue_usage),
     ];
-    findings.extend(server::citus(&info));
     findings.extend(server::limits(&connections, &info.role));
     findings.extend(server::horizon(&store.horizon_holders().await?, limits.held));
     findings.push(server::visibility(&info));
@@ -208,8 +207,10 @@ const INSUFFICIENT_PRIVILEGE: &str = "42501";
 /// Runs the checks that need an installed schema.
 async fn check_tables(admin: &Admin) -> Result<Vec<Finding>, Error> {
     let moved = admin.store.move_faults().await?;
-    let mut findings: Vec<Finding> =
-        moved.iter().map(|fault| Finding::problem("move", &fault.found, &fault.advice)).collect();
+    let mut findings = Vec::from_iter(moved.iter().map(|fault| match fault.is_warning {
+        true => Finding::warning(fault.check, &fault.found, &fault.advice),
+        false => Finding::problem(fault.check, &fault.found, &fault.advice),
+    }));
     if moved.iter().any(|fault| fault.lacks_rows) {
         return Ok(findings);
     }

@@ -20,6 +20,7 @@ use crate::{Error, ErrorKind};
 /// The maximum number of databases. Each process visits its share three times a minute.
 const DATABASES_MAX: usize = 5_000;
 const NAME_BYTES_MAX: usize = 63;
+const CITUS_NODES: &str = include_str!("../../sql/citus/nodes.sql");
 const COLUMNS: [&str; 5] = ["name", "url", "host", "port", "dbname"];
 const COLUMNS_HINT: &str = "return `name`, and either `url` or some of `host`, `port` and `dbname`";
 
@@ -102,6 +103,17 @@ impl Fleet {
         Self::of(Origin::Query(query.into()))
     }
 
+    /// Lists the workers of the Citus cluster whose coordinator is the main database, as
+    /// `node-GROUP`. Their writers cannot notify, so engines never sleep, and poll every 100 ms.
+    #[must_use]
+    pub fn citus() -> Self {
+        Self { sleep_after: bounded(Duration::MAX), ..Self::query(CITUS_NODES) }
+    }
+
+    pub(crate) fn is_citus(&self) -> bool {
+        matches!(&self.origin, Origin::Query(query) if query == CITUS_NODES)
+    }
+
     fn of(origin: Origin) -> Self {
         Self { origin, connections: 60, sleep_after: Duration::from_secs(30) }
     }
@@ -117,7 +129,9 @@ impl Fleet {
     /// Sets how long an idle database keeps its engine and connections. Defaults to 30 seconds.
     #[must_use]
     pub fn sleep_after(mut self, idle: Duration) -> Self {
-        self.sleep_after = bounded(idle);
+        if !self.is_citus() {
+            self.sleep_after = bounded(idle);
+        }
         self
     }
 

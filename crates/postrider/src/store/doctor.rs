@@ -30,7 +30,6 @@ pub(crate) struct ServerInfo {
     pub(crate) role: String,
     /// Whether this role can see the sessions of other roles.
     pub(crate) sees_all_sessions: bool,
-    pub(crate) has_citus: bool,
 }
 
 /// The server's connections, and Postrider's share of them.
@@ -168,7 +167,6 @@ impl Store {
             notification_queue_usage: row.try_get("notification_queue_usage")?,
             role: row.try_get("role")?,
             sees_all_sessions: row.try_get("sees_all_sessions")?,
-            has_citus: row.try_get("has_citus")?,
         })
     }
 

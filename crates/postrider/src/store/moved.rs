@@ -1,11 +1,16 @@
-//! The signs of a database that was moved or loaded only in part; see `sql/functions/moved.sql`.
+//! The signs of a database that was moved or loaded only in part, or whose tables Citus has moved
+//! to other nodes; see `sql/functions/moved.sql`.
 
 use super::Store;
 use crate::{Error, ErrorKind};
 
 /// Something that a move or a load has left wrong.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct MoveFault {
+    /// The name of the doctor's check.
+    pub(crate) check: &'static str,
+    /// Whether it may pass by itself.
+    pub(crate) is_warning: bool,
     /// What was found, in one sentence.
     pub(crate) found: String,
     /// The suggested fix.
@@ -28,20 +33,34 @@ impl Store {
                 advice: format!(
                     "repeat `postrider {command}` for them, which replaces the triggers"
                 ),
-                stops_engines: false,
-                lacks_rows: false,
+                check: "move",
+                ..MoveFault::default()
             };
             let repairable = |found: &str| MoveFault {
                 found: format!("{found}: {names}"),
                 advice: format!("run: {}", self.schema.migrate_command()),
                 stops_engines: true,
                 lacks_rows: fault == "row",
+                check: "move",
+                is_warning: false,
             };
             faults.push(match fault {
                 "sequence" => repairable("sequences are behind their tables, as after a move"),
                 "row" => repairable("tables that need a row are empty"),
                 "watch" => unlisted("a watch", "watch"),
                 "adoption" => unlisted("an adoption", "adopt outbox"),
+                "citus" => MoveFault {
+                    check: "citus",
+                    advice: "run: postrider citus install".to_owned(),
+                    ..repairable("changes to tables on Citus nodes can commit without their events")
+                },
+                "citus_unserved" => MoveFault {
+                    check: "citus",
+                    found: format!("events are routed to nodes that no process serves: {names}"),
+                    advice: "run: postrider serve --fleet-query citus".to_owned(),
+                    is_warning: true,
+                    ..MoveFault::default()
+                },
                 // A newer program's functions know more.
                 _ => continue,
             });
@@ -56,7 +75,8 @@ impl Store {
             tracing::warn!(%error, "could not check the sequences; run: postrider doctor");
             Vec::new()
         });
-        for MoveFault { found, advice, stops_engines, .. } in faults {
+        let problems = faults.into_iter().filter(|fault| !fault.is_warning);
+        for MoveFault { found, advice, stops_engines, .. } in problems {
             if stops_engines {
                 return Err(Error::new(ErrorKind::Schema, found).with_hint(advice));
             }

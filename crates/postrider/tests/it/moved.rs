@@ -144,13 +144,3 @@ async fn tables_of_an_unknown_version_are_refused_with_a_way_out() {
     let refused = migrate::apply(&mut fixture.client, &Schema::default()).await.unwrap_err();
     assert!(refused.hint().unwrap().contains("drop schema"), "{refused:?}");
 }
-
-#[tokio::test(flavor = "multi_thread")]
-async fn the_doctor_warns_of_citus() {
-    let fixture = Fixture::new().await;
-    assert_eq!(findings(&fixture, "citus").await, []);
-    let pretend = "insert into pg_extension select 1, 'citus', extowner, extnamespace, false, '14'
-        from pg_extension where extname = 'plpgsql'";
-    fixture.sql(pretend).await;
-    assert_eq!(findings(&fixture, "citus").await[0].0, Level::Warning);
-}

@@ -5,5 +5,4 @@ select current_setting('server_version') as version,
   (select s.reset_val::boolean from pg_settings s where s.name = 'default_transaction_read_only') as read_only,
   clock_timestamp() as now, inet_server_port() as port,
   pg_notification_queue_usage() as notification_queue_usage,
-  current_user::text as role, pg_has_role('pg_read_all_stats', 'usage') as sees_all_sessions,
-  exists (select from pg_extension e where e.extname = 'citus') as has_citus
+  current_user::text as role, pg_has_role('pg_read_all_stats', 'usage') as sees_all_sessions

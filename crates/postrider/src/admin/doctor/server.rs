@@ -35,14 +35,6 @@ pub(super) fn server(info: &ServerInfo) -> Finding {
     Finding::ok("server", "accepts writes")
 }
 
-/// Warns that a commit across Citus's nodes need not include Postrider's tables.
-pub(super) fn citus(info: &ServerInfo) -> Option<Finding> {
-    let found = "Citus is not supported: with Postrider on the coordinator, a change to a \
-                 distributed table can commit without its event";
-    let advice = "record events only with changes to tables on this node; see docs/database.md";
-    info.has_citus.then(|| Finding::warning("citus", found, advice))
-}
-
 pub(super) fn clock(info: &ServerInfo, before: OffsetDateTime, after: OffsetDateTime) -> Finding {
     // The server read its clock between our two readings, so any time in that range is in sync.
     let skew = if info.now < before {

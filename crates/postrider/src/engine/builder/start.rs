@@ -15,7 +15,7 @@ use crate::engine::consume::Handler;
 use crate::engine::lifecycle::{self, Handle, Parts};
 use crate::engine::session::{Config, Declared};
 use crate::store::Store;
-use crate::{Error, ErrorKind, Recorder, admin, migrate};
+use crate::{Error, ErrorKind, Fleet, Recorder, admin, migrate};
 
 /// The warning for a database that is behind a pooler in transaction mode.
 const POOLED: &str = "connected through a pooler in transaction mode, so events are found by \
@@ -25,6 +25,9 @@ const POOLED: &str = "connected through a pooler in transaction mode, so events 
 /// How long startup waits for a server that has no free connections.
 const START_WAIT: Duration = Duration::from_secs(5 * 60);
 
+/// The longest poll interval on Citus, where writers send no notifications.
+const CITUS_POLL: Duration = Duration::from_millis(100);
+
 impl EngineBuilder {
     /// Validates the configuration, declares types and subscriptions, and starts the loops.
     ///
@@ -32,7 +35,10 @@ impl EngineBuilder {
     /// [`ErrorKind::Configuration`] for an unworkable setup, such as two handlers for one
     /// subscription or too small a pool; [`ErrorKind::Schema`] for a missing or incompatible
     /// schema; [`ErrorKind::Unreachable`] if the database does not respond.
-    pub async fn start(self) -> Result<Handle, Error> {
+    pub async fn start(mut self) -> Result<Handle, Error> {
+        if self.fleet.as_ref().is_some_and(Fleet::is_citus) && self.poll > CITUS_POLL {
+            self = self.poll_interval(CITUS_POLL);
+        }
         match self.fleet.clone() {
             Some(fleet) => Box::pin(self.start_fleet(fleet)).await,
             None => lifecycle::start(self.prepare(None).await?).await,
