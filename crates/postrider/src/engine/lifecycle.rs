@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinHandle;
+use tracing::{Instrument as _, Span};
 
 use super::claim::Handover;
 use super::lease::{Connectivity, Heartbeat, LEASE, rescue};
@@ -60,6 +61,8 @@ pub struct Handle {
 struct Stage {
     stop: watch::Sender<bool>,
     tasks: Vec<(&'static str, JoinHandle<()>)>,
+    /// Names a database of a fleet in the tasks' logs.
+    span: Option<Span>,
 }
 
 impl Stage {
@@ -67,7 +70,8 @@ impl Stage {
     where
         F: Future<Output = ()> + Send + 'static,
     {
-        self.tasks.push((name, tokio::spawn(task(self.stop.subscribe()))));
+        let span = self.span.clone().unwrap_or_else(Span::none);
+        self.tasks.push((name, tokio::spawn(task(self.stop.subscribe()).instrument(span))));
     }
 
     /// Tells the tasks to stop, and waits for them. Cancel-safe.
@@ -104,7 +108,10 @@ pub(super) async fn start(parts: Parts) -> Result<Handle, Error> {
         handover: Arc::clone(&handover),
     };
     let session = sessions.open().await?;
-    let [mut fan_outs, mut worker, mut rest] = <[Stage; 3]>::default();
+    let span = parts.store.listed().map(|_| Span::current());
+    let stage =
+        |()| Stage { stop: watch::Sender::default(), tasks: Vec::new(), span: span.clone() };
+    let [mut fan_outs, mut worker, mut rest] = [(); 3].map(stage);
     rest.spawn("rescue", |stop| rescue::run(store(), connectivity.clone(), signals.clone(), stop));
     rest.spawn("waits", |stop| waits::run(store(), signals.clone(), stop));
     if parts.maintains {

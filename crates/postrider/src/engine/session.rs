@@ -14,6 +14,7 @@ use postrider_core::{SinkType, Subscription};
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
+use tracing::Instrument as _;
 use uuid::Uuid;
 
 use super::claim::{Capacity, Handover, Holdings, Scheduler, Takers};
@@ -158,7 +159,7 @@ impl Sessions {
             status: status.clone(),
         };
         let settler = Settler::new(self.store.clone(), session.id, Arc::clone(&self.signals));
-        let settling = tokio::spawn(settler.run(to_settle));
+        let settling = tokio::spawn(settler.run(to_settle).in_current_span());
         let (signals, running) = (Arc::clone(&self.signals), watch::Sender::new(()));
         let supervision =
             Supervision { status: status.clone(), signals, finished, running, process_limit: None };
@@ -166,8 +167,10 @@ impl Sessions {
         self.handover.open(Arc::clone(&worker.holdings), worker.takers.clone());
         let Config { poll, drain_limit, .. } = self.config;
         let mut tasks = Tasks {
-            heartbeat: tokio::spawn(heartbeat.run()),
-            worker: tokio::spawn(worker.run(Arc::clone(&self.handover), poll, drain_limit)),
+            heartbeat: tokio::spawn(heartbeat.run().in_current_span()),
+            worker: tokio::spawn(
+                worker.run(Arc::clone(&self.handover), poll, drain_limit).in_current_span(),
+            ),
             status: &status,
             handover: &self.handover,
         };

@@ -127,8 +127,12 @@ impl<'a> Engines<'a> {
         if awake.has_worked() || visit.work_in.is_zero() {
             awake.busy_at = Instant::now();
         }
-        // Only an engine that has run for a whole lease may expire a session.
-        let turn = if visit.needs_rescue { timing.lease } else { timing.turn };
+        let turn = match (visit.needs_rescue, visit.work_in.is_zero()) {
+            // Only an engine that has run for a whole lease may expire a session.
+            (true, _) => timing.lease,
+            (false, true) => timing.turn,
+            (false, false) => timing.beat / 2,
+        };
         match self.budget.is_short() {
             true => awake.busy_at.elapsed() >= QUIET || awake.since.elapsed() >= turn,
             false => awake.busy_at.elapsed() >= fleet.sleep_after.max(QUIET),

@@ -1,4 +1,4 @@
-//! The loop that renews this process in the main database, with its reports, and learns of the rest.
+//! Renews this process in the main database, with its reports, and learns of the others.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -50,7 +50,7 @@ pub(super) struct Timing {
     pub(super) visit: Duration,
     /// How long the lease on a database lasts without a visit.
     pub(super) lease: Duration,
-    /// How long a busy database keeps its connections while others wait.
+    /// How long a database with a backlog keeps its connections while others wait.
     pub(super) turn: Duration,
 }
 
@@ -72,7 +72,7 @@ impl Service {
         let work = format!("{relays},{maintains},{}", work.join(","));
         // With the default lease, these are seconds.
         let [beat, process_lifetime, list, retry, visit, lease, turn] =
-            [2, 10, 5, 10, 20, 60, 10].map(|units| main.lease / 15 * units);
+            [2, 10, 5, 10, 20, 60, 5].map(|units| main.lease / 15 * units);
         let timing = Timing { beat, process_lifetime, list, retry, visit, lease, turn };
         let id = format!("{:016x}", fnv1a(work.as_bytes()));
         let (assignment, stop) = Default::default();

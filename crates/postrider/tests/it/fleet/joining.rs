@@ -29,7 +29,8 @@ async fn the_first_event_of_a_new_database_reaches_the_subscribers_of_programs_t
     let by_operators = "insert into postrider.queue (name, running_max) values ('slow', 3);
         insert into postrider.retention_rule values ('order.paid', '^order[.]paid$', '30 days');
         insert into postrider.applied (file, section, name, subscription_id)
-        select 'shop', 'subscriptions', name, id from postrider.subscription where name = 'billing'";
+        select 'shop', 'subscriptions', name, id from postrider.subscription
+        where name = 'billing'";
     stage.main.sql(by_operators).await;
 
     let engine = stage.engine().subscribe(mail(), async |_: Delivery| ()).start().await.unwrap();

@@ -94,6 +94,10 @@ async fn a_sleeping_database_raises_its_alerts_and_gets_its_partitions() {
     database.sql("select postrider.enqueue('report')").await;
     let days = "select count(*) from pg_inherits where inhparent = 'postrider.event'::regclass";
     let more_days = format!("select (({days}) > {})::int::bigint", database.count(days).await);
+    let of_dead_service = "insert into postrider.fleet_lease values ('other', md5('')::uuid);
+        insert into postrider.session (id, name, version, runs_relay, started_at, expires_at)
+        values (md5('')::uuid, 'dead', '', false, now() - interval '1 hour', now())";
+    database.sql(of_dead_service).await;
     let engine = stage.engine().start().await.unwrap();
     engine.advance_clock(Duration::from_secs(2 * 24 * 3600));
     let overview = stage.until(|fleet| fleet.databases.iter().any(|one| one.alerts > 0)).await;
@@ -101,6 +105,7 @@ async fn a_sleeping_database_raises_its_alerts_and_gets_its_partitions() {
     let concerns = stage.admin.attention().await.unwrap().items;
     assert!(concerns.iter().any(|concern| concern.found.starts_with("database d0 has")));
     database.wait_count(&more_days, 1).await;
-    assert_eq!(database.count("select count(*) from postrider.session").await, 1, "it never woke");
+    let sessions = "select coalesce(end_reason, 'live') from postrider.session order by 1";
+    assert_eq!(database.texts(sessions).await, ["live", "lost"], "it never woke");
     engine.shutdown().await;
 }
