@@ -9,6 +9,7 @@
 mod adopt;
 mod db;
 mod endurance;
+mod fleet;
 mod incoming;
 mod lanes;
 mod latency;
@@ -105,6 +106,9 @@ pub(crate) enum Kind {
     Incoming,
     /// The snapshot of a million rows (see --events): its memory, and the delay of a writer.
     Snapshot,
+    /// Three processes and 200 databases, always on two private servers: the cost of an idle
+    /// database, a takeover, the overview, and a drain over 20 databases against one.
+    Fleet,
 }
 
 /// Benchmark options.
@@ -126,7 +130,7 @@ pub struct Args {
     /// The kind of transaction that blocks vacuum in `held`.
     #[arg(long, value_enum, default_value_t = Holder::Reader)]
     holder: Holder,
-    /// How many jobs run at once in `drain` and `steps`.
+    /// How many jobs run at once in `drain`, `steps` and each process of `fleet`.
     #[arg(long, default_value_t = 2000, value_parser = clap::value_parser!(u16).range(1..=10_000))]
     concurrency: u16,
     /// The broker for `sink`: kafka, mqtt, nats, rabbitmq or redis.
@@ -140,6 +144,13 @@ pub struct Args {
     #[arg(long, value_name = "N", requires = "sink")]
     #[arg(value_parser = clap::value_parser!(i32).range(2..=i64::from(postrider::BATCH_MAX)))]
     batch: Option<i32>,
+    /// For `fleet`: the number of databases.
+    #[arg(long, value_name = "N", default_value_t = 200)]
+    #[arg(value_parser = clap::value_parser!(u16).range(2..=1000))]
+    databases: u16,
+    /// Run as one of the processes of `fleet`.
+    #[arg(long, hide = true)]
+    worker: bool,
 }
 
 /// The kind of transaction that blocks vacuum.
@@ -200,6 +211,18 @@ async fn run(
     };
     let mut signals = Signals::new().map_err(BenchError::from_display)?;
     let interrupted = || BenchError::new("interrupted");
+    if args.kind == Kind::Fleet {
+        let measure = async {
+            match url.filter(|_| args.worker) {
+                Some(url) => fleet::work(url, &settings).await,
+                None => fleet::fleet(args.databases.into(), &settings).await,
+            }
+        };
+        return tokio::select! {
+            report = Box::pin(measure) => report,
+            () = signals.any() => Err(interrupted()),
+        };
+    }
     let mut db = tokio::select! {
         db = BenchDb::open(url) => db?,
         () = signals.any() => return Err(interrupted()),
@@ -260,6 +283,7 @@ async fn measure(
         Kind::Webhook => webhook::webhook(db, settings).await,
         Kind::Incoming => Box::pin(incoming::incoming(db, settings)).await,
         Kind::Snapshot => Box::pin(snapshot::snapshot(db, settings)).await,
+        Kind::Fleet => unreachable!("it has servers of its own"),
         Kind::Watch => watch::watch(db, settings).await,
         Kind::Adopt => Box::pin(adopt::adopt(db, settings)).await,
         Kind::Steps => Box::pin(steps::steps(db, settings)).await,
