@@ -16,11 +16,12 @@ import {
 } from "./definitions.js";
 import { DAY, milliseconds } from "./duration.js";
 import { invalid } from "./errors.js";
+import { checkFleet, type Fleet, fleetOfEnvironment } from "./fleet.js";
 import type { Hook } from "./hooks.js";
 import { stringify } from "./json.js";
 import type { Delivery } from "./messages.js";
 import { checkSchema, checkStored, type StandardSchema, validated } from "./payloads.js";
-import type { Database } from "./program.js";
+import type { Target } from "./program.js";
 import { Recorder } from "./recorder.js";
 import type { Logger } from "./report.js";
 import type { RunningBatch, RunningBatchOf, RunningDelivery, RunningJob } from "./running.js";
@@ -34,6 +35,8 @@ export interface AppOptions {
   databaseUrl?: string | undefined;
   /** Defaults to POSTRIDER_SCHEMA, or else `postrider`. */
   schema?: string | undefined;
+  /** Defaults to the POSTRIDER_FLEET variables. */
+  fleet?: Fleet | undefined;
   /** Defaults to standard error. */
   logger?: Logger;
 }
@@ -74,9 +77,10 @@ interface Handled {
   backfill?: string | undefined;
 }
 
-/** What the test helpers need of an app. */
+/** What the test helpers need of an app. None of it reaches a fleet. */
 interface Inside {
-  database: Database;
+  database: Target;
+  declare(): Promise<void>;
   /** Runs the due jobs one at a time, within a further hook. */
   runDue(hook: Hook): Promise<void>;
 }
@@ -88,7 +92,8 @@ export let inside: (app: App) => Inside;
  * until `run`, `start`, `serve` or `declare`.
  */
 export class App {
-  readonly #database: Database;
+  readonly #database: Target;
+  readonly #fleet: Fleet | undefined;
   readonly #logger: Logger;
   readonly #recorder: Recorder;
   readonly #types = new Map<string, object>();
@@ -101,6 +106,7 @@ export class App {
   static {
     inside = (app) => ({
       database: app.#database,
+      declare: () => app.#store(app.#database, false),
       async runDue(hook) {
         const handled = [...app.#handled.values()];
         const more = { hooks: [hook, ...app.#hooks], logger: SILENT };
@@ -112,6 +118,8 @@ export class App {
   constructor(options: AppOptions = {}) {
     const schema = options.schema || process.env.POSTRIDER_SCHEMA || "postrider";
     this.#database = { url: options.databaseUrl, schema };
+    if (options.fleet !== undefined) checkFleet(options.fleet);
+    this.#fleet = options.fleet;
     this.#logger = options.logger ?? new Console(process.stderr);
     this.#recorder = new Recorder({ schema });
   }
@@ -224,8 +232,7 @@ export class App {
 
   /** Stores the declarations without running a worker, for example in a deployment. */
   async declare({ migrate = true }: { migrate?: boolean } = {}): Promise<void> {
-    const flags = ["--declare-only", ...(migrate ? ["--migrate"] : [])];
-    await (await this.#session(flags, [...this.#handled.values()], {})).ended;
+    await this.#store(this.#withFleet(), migrate);
   }
 
   /**
@@ -278,6 +285,15 @@ export class App {
     await Promise.allSettled(this.#workers.values());
   }
 
+  #withFleet(): Target {
+    return { ...this.#database, fleet: this.#fleet ?? fleetOfEnvironment() };
+  }
+
+  async #store(database: Target, migrate: boolean): Promise<void> {
+    const flags = ["--declare-only", ...(migrate ? ["--migrate"] : [])];
+    await (await this.#session(flags, [...this.#handled.values()], {}, { database })).ended;
+  }
+
   #add<T>(section: Map<string, T>, name: string, entry: T): void {
     if (this.#workers.size > 0) throw new Error("declare everything before the worker starts");
     if (typeof name !== "string") throw invalid("name", "must be a string");
@@ -306,7 +322,8 @@ export class App {
     };
     const handled = this.#handledIn(Object.keys(queues ?? {}));
     // The jobs of the other queues can be enqueued before their workers start.
-    if (handled.length < this.#handled.size) await this.declare({ migrate });
+    // Only in the main database, because another that is down must not stop the worker.
+    if (handled.length < this.#handled.size) await this.#store(this.#database, migrate);
     const wanted = {
       "--migrate": migrate,
       "--no-relay": !relay,
@@ -314,7 +331,10 @@ export class App {
       "--kill-stuck-parent": role.ownsProcess,
     };
     const flags = Object.entries(wanted).flatMap(([flag, isWanted]) => (isWanted ? [flag] : []));
-    const session = await this.#session(flags, handled, settings, { onReady: role.onReady });
+    const session = await this.#session(flags, handled, settings, {
+      onReady: role.onReady,
+      database: this.#withFleet(),
+    });
     if (stopped.aborted) session.stop();
     stopped.addEventListener("abort", () => session.stop());
     await session.ended.catch((error) => {
@@ -347,7 +367,8 @@ export class App {
       types: [...this.#types.values()],
       kinds: declaredIn("kinds"),
       subscriptions: declaredIn("subscriptions"),
-      // Only if needed, because an older program refuses the field.
+      // Only if needed, because an older program refuses these two.
+      fleet: more.database?.fleet && true,
       batch_handlers: batchHandlers.length > 0 ? batchHandlers : undefined,
       backfills: Object.fromEntries(handled.map((each) => [each.declared.name, each.backfill])),
       periodic: periodic.map((each) => each.declared),

@@ -1,6 +1,7 @@
 // The batches that batch handlers receive.
 
 import { invalid } from "./errors.js";
+import type { Database } from "./fleet.js";
 import { type Batch, type Delivery, type DeliveryFields, type Event, toEvent } from "./messages.js";
 import { refusedSteps } from "./steps.js";
 
@@ -37,6 +38,10 @@ class Member<T> implements Delivery<T> {
     this.replayId = fields.replay_id ?? null;
     this.signal = batch.signal;
     this.subscription = batch.subscription;
+  }
+
+  get database(): Database | undefined {
+    return this.#batch.database;
   }
 
   get batch(): Batch<T> {

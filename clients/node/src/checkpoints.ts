@@ -4,14 +4,21 @@
 // answered only after them, so it never runs twice at once, and no request follows the answer.
 
 import { rejectUnknown } from "./definitions.js";
-import { openTransaction, runInTransaction, type Transaction } from "./drivers.js";
+import { openTransaction, type Transaction } from "./drivers.js";
 import { milliseconds } from "./duration.js";
 import { invalid, PostriderError } from "./errors.js";
 import { parse } from "./json.js";
 import { type Event, type EventFields, toEvent } from "./messages.js";
 import { Discard, Suspended } from "./outcomes.js";
 import { validated } from "./payloads.js";
-import { checkedJson, checkedText, checkedTime, type Request, type Requests } from "./requests.js";
+import {
+  checkedJson,
+  checkedText,
+  checkedTime,
+  type LineId,
+  type Request,
+  type Requests,
+} from "./requests.js";
 import type { AwaitedType, StepOptions, WaitOptions } from "./steps.js";
 
 const NAME_BYTES_MAX = 255;
@@ -22,12 +29,11 @@ const UNSTORABLE = /^(PR003|22...|54001)$/;
 
 /** The call to which the steps belong. */
 interface Owner {
-  readonly id: number;
-  readonly token: string;
-  readonly schema: string;
+  readonly id: LineId;
   readonly interruption: Error | undefined;
   readonly hasEnded: boolean;
   readonly isInTransaction: boolean;
+  callHeld(tx: Transaction, call: string, input: object, opened?: string): Promise<unknown>;
 }
 
 /** A promise that tells when it is awaited. `await` calls `then` only in a subclass. */
@@ -176,15 +182,14 @@ export class Checkpoints {
 
   /** Returns a function that stores a result in the transaction that is open now. */
   async #saverIn(tx: Transaction, name: string): Promise<(result: string) => Promise<unknown>> {
-    const { id, token, schema } = this.#owner;
     const [transaction, began] = [await openTransaction(tx, "connection"), performance.now()];
-    const call = `(select true from ${schema}.save_step(
+    const call = `save_step(
       (input ->> 'id')::bigint, (input ->> 'token')::bigint, input ->> 'name',
-      (input ->> 'result')::jsonb, (input ->> 'duration')::interval))`;
+      (input ->> 'result')::jsonb, (input ->> 'duration')::interval)`;
     return (result) => {
       const duration = `${(performance.now() - began).toFixed(3)} milliseconds`;
-      const input = { id, token, name, result, duration };
-      return runInTransaction(tx, call, input, transaction).catch((error) => {
+      const input = { name, result, duration };
+      return this.#owner.callHeld(tx, call, input, transaction).catch((error) => {
         const isPermanent = error instanceof PostriderError && UNSTORABLE.test(error.code ?? "");
         throw isPermanent ? unstorable(name, error) : error;
       });

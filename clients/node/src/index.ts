@@ -23,6 +23,7 @@ export {
   UndeclaredKindError,
   UndeclaredTypeError,
 } from "./errors.js";
+export type { Database, Fleet } from "./fleet.js";
 export type { Hook } from "./hooks.js";
 export { type FirstTimeOptions, Inbox } from "./inbox.js";
 export { ExactNumber, parse, stringify } from "./json.js";

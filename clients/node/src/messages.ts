@@ -1,5 +1,6 @@
 // The events and jobs that handlers receive.
 
+import type { Database } from "./fleet.js";
 import { parse } from "./json.js";
 
 /** A recorded event. If its payload is not JSON, `data` is undefined and `body` has the bytes. */
@@ -24,6 +25,8 @@ interface Message {
   isLastAttempt?: boolean;
   /** Aborts when the handler must stop. It must then throw, because returning completes the job. */
   signal: AbortSignal;
+  /** The database that holds the job. Missing over HTTP. */
+  readonly database?: Database | undefined;
 }
 
 /** An attempt to deliver an event to a subscription. */
@@ -40,6 +43,8 @@ export interface Delivery<T = unknown> extends Message {
 /** The deliveries for one call of a batch handler. Returning completes all but the failed. */
 export interface Batch<T = unknown> {
   readonly subscription: string;
+  /** The database that holds all of its deliveries. Missing over HTTP. */
+  readonly database?: Database | undefined;
   /** Without those whose payload does not fit its definition. */
   readonly deliveries: readonly (Delivery<T> & { subscription: string })[];
   /** Aborts when the handler must stop. It must then throw. */

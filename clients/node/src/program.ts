@@ -5,12 +5,14 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import type { Readable, Writable } from "node:stream";
 import { EngineError } from "./errors.js";
+import { type Fleet, variablesOf } from "./fleet.js";
 
 export type Child = ChildProcessByStdio<Writable, Readable, null>;
 
-export interface Database {
+export interface Target {
   url: string | undefined;
   schema: string;
+  fleet?: Fleet | undefined;
 }
 
 /** Prefers the program of this project to one on the PATH. */
@@ -27,14 +29,19 @@ function findProgram(): string {
   return "postrider";
 }
 
-function variables(database: Database): NodeJS.ProcessEnv {
+function variables(database: Target): NodeJS.ProcessEnv {
   // The URL stays out of the arguments, which every user of the machine can read.
   const url = database.url ? { DATABASE_URL: database.url } : {};
-  return { ...process.env, POSTRIDER_SCHEMA: database.schema, ...url };
+  return {
+    ...process.env,
+    POSTRIDER_SCHEMA: database.schema,
+    ...url,
+    ...variablesOf(database.fleet),
+  };
 }
 
 /** Runs a command to its end, and throws what it says if it fails. */
-export function runProgram(database: Database, words: readonly string[]): Promise<void> {
+export function runProgram(database: Target, words: readonly string[]): Promise<void> {
   return new Promise((resolve, reject) => {
     execFile(findProgram(), words, { env: variables(database) }, (error, _, said) => {
       if (!error) resolve();
@@ -43,7 +50,7 @@ export function runProgram(database: Database, words: readonly string[]): Promis
   });
 }
 
-export function startProgram(database: Database, words: readonly string[]): Child {
+export function startProgram(database: Target, words: readonly string[]): Child {
   const env = variables(database);
   // In a session of its own, the engine gets no Ctrl-C before the worker has decided.
   return spawn(findProgram(), words, { env, detached: true, stdio: ["pipe", "pipe", "inherit"] });

@@ -8,6 +8,9 @@ import { stringify } from "./json.js";
 /** A line may have 16 MiB, which includes the other fields. */
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024 - 4096;
 
+/** What the engine calls a job: its id, or in a fleet `NAME:ID`. */
+export type LineId = number | string;
+
 export interface Request {
   type: "step" | "save" | "sleep" | "wait" | "progress";
   name?: string;
@@ -38,7 +41,7 @@ export class Requests {
     this.#send = send;
   }
 
-  ask(id: number, request: Request, outputJson?: string): Promise<Reply> {
+  ask(id: LineId, request: Request, outputJson?: string): Promise<Reply> {
     if (this.#ended) return Promise.reject(this.#ended);
     const call = ++this.#calls;
     const head = JSON.stringify({ ...request, id, call });

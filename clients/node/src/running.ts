@@ -3,6 +3,7 @@
 import { BatchOf } from "./batch.js";
 import { Checkpoints } from "./checkpoints.js";
 import { runInTransaction, type Transaction } from "./drivers.js";
+import { type Database, type DatabaseFields, onlyInDatabase, toDatabase } from "./fleet.js";
 import {
   type Batch,
   type Delivery,
@@ -12,7 +13,7 @@ import {
   toEvent,
 } from "./messages.js";
 import { Interrupted } from "./outcomes.js";
-import type { Requests } from "./requests.js";
+import type { LineId, Requests } from "./requests.js";
 import type { Steps } from "./steps.js";
 
 interface Completable {
@@ -26,15 +27,18 @@ interface Completable {
 }
 
 export interface RunningJob<T = unknown> extends Job<T>, Completable, Steps {
+  readonly database: Database;
   isLastAttempt: boolean;
 }
 
 export interface RunningDelivery<T = unknown> extends Delivery<T>, Completable, Steps {
+  readonly database: Database;
   isLastAttempt: boolean;
   subscription: string;
 }
 
 export interface RunningBatch<T = unknown> extends Batch<T> {
+  readonly database: Database;
   /**
    * Completes the deliveries that have not failed, in the transaction. Call this last, and commit
    * before the handler returns.
@@ -44,7 +48,10 @@ export interface RunningBatch<T = unknown> extends Batch<T> {
 }
 
 interface Line {
-  id: number;
+  id: LineId;
+  /** Only in a fleet, like `database`. */
+  job_id?: number;
+  database?: DatabaseFields;
   token: string;
   attempt: number;
   is_last_attempt: boolean;
@@ -63,20 +70,26 @@ export interface DeliveryLine extends Line {
   event: EventFields<unknown>;
 }
 
-export interface BatchLine extends Pick<Line, "id" | "token"> {
+export interface BatchLine extends Pick<Line, "id" | "job_id" | "database" | "token"> {
   type: "batch";
   subscription: string;
   deliveries: DeliveryLine[];
 }
 
+function jobIdOf(line: Line | BatchLine): number {
+  return line.job_id ?? (line.id as number);
+}
+
 /** One call of a handler, as the worker sees it. */
 export class Run {
-  readonly id: number;
+  readonly id: LineId;
   readonly name: string;
   readonly message: Job | Delivery;
   readonly batch: RunningBatchOf | undefined;
-  readonly token: string;
-  readonly schema: string;
+  readonly #line: Line | BatchLine;
+  readonly #schema: string;
+  readonly #mainUrl: string;
+  #database: Database | undefined;
   readonly #requests: Requests;
   /** Made on demand, because it costs more than the rest of a short job. */
   #controller: AbortController | undefined;
@@ -87,7 +100,12 @@ export class Run {
   hasEnded = false;
   isInTransaction = false;
 
-  constructor(line: JobLine | DeliveryLine | BatchLine, schema: string, requests: Requests) {
+  constructor(
+    line: JobLine | DeliveryLine | BatchLine,
+    schema: string,
+    mainUrl: string,
+    requests: Requests,
+  ) {
     this.id = line.id;
     this.name = line.type === "job" ? line.kind : line.subscription;
     if (line.type === "batch") {
@@ -96,9 +114,15 @@ export class Run {
     } else {
       this.message = line.type === "job" ? new JobOf(line, this) : new DeliveryOf(line, this);
     }
-    this.token = line.token;
-    this.schema = schema;
+    this.#line = line;
+    this.#schema = schema;
+    this.#mainUrl = mainUrl;
     this.#requests = requests;
+  }
+
+  get database(): Database {
+    this.#database ??= toDatabase(this.#line.database, this.#mainUrl);
+    return this.#database;
   }
 
   get controller(): AbortController {
@@ -118,18 +142,26 @@ export class Run {
 
   async complete(tx: Transaction, output: unknown): Promise<void> {
     if (this.checkpoints?.suspension) throw this.checkpoints.suspension;
-    const call = `${this.schema}.complete(
+    const call = `complete(
       (input ->> 'id')::bigint, (input ->> 'token')::bigint, input -> 'output')`;
-    const input = { id: this.id, token: this.token, output: output ?? undefined };
-    await runInTransaction(tx, `(select true from ${call})`, input);
+    await this.callHeld(tx, call, { output: output ?? undefined });
     this.isInTransaction = true;
   }
 
   async completeMany(tx: Transaction, ids: number[]): Promise<void> {
-    const call = `${this.schema}.complete_many(
+    const call = `complete_many(
       array(select jsonb_array_elements_text(input -> 'ids')::bigint), (input ->> 'token')::bigint)`;
-    await runInTransaction(tx, `(select true from ${call})`, { ids, token: this.token });
+    await this.callHeld(tx, call, { ids });
     this.isInTransaction = true;
+  }
+
+  /** Calls a SQL function in the job's database. Its input also has the job's `id` and `token`. */
+  callHeld(tx: Transaction, call: string, input: object, opened?: string): Promise<unknown> {
+    const { token, database } = this.#line;
+    const plain = `(select true from ${this.#schema}.${call})`;
+    const expression = database ? onlyInDatabase(this.#schema, plain) : plain;
+    const held = { id: jobIdOf(this.#line), token, database: database?.name };
+    return runInTransaction(tx, expression, { ...input, ...held }, opened);
   }
 
   toString(): string {
@@ -140,20 +172,26 @@ export class Run {
 
 export class RunningBatchOf extends BatchOf implements RunningBatch {
   readonly #run: Run;
-  readonly #ids: ReadonlyMap<Delivery | undefined, number>;
+  readonly #lines: ReadonlyMap<Delivery | undefined, Line>;
 
   constructor(line: BatchLine, run: Run) {
     super(line.subscription, line.deliveries, run.controller.signal);
     this.#run = run;
-    this.#ids = new Map(line.deliveries.map(({ id }, index) => [this.all[index], id]));
+    this.#lines = new Map(line.deliveries.map((each, index) => [this.all[index], each]));
   }
 
-  jobId(delivery: Delivery): number {
-    return this.#ids.get(delivery) as number;
+  get database(): Database {
+    return this.#run.database;
+  }
+
+  idOf(delivery: Delivery): LineId {
+    return (this.#lines.get(delivery) as Line).id;
   }
 
   readonly complete = async (tx: Transaction): Promise<void> => {
-    const ids = this.all.filter((each) => !this.failures.has(each)).map((each) => this.jobId(each));
+    const ids = this.all
+      .filter((each) => !this.failures.has(each))
+      .map((each) => jobIdOf(this.#lines.get(each) as Line));
     await this.#run.completeMany(tx, ids);
     this.isCompleted = true;
   };
@@ -168,6 +206,10 @@ class MessageOf {
     this.#run = run;
     this.attempt = line.attempt;
     this.isLastAttempt = line.is_last_attempt;
+  }
+
+  get database(): Database {
+    return this.#run.database;
   }
 
   get signal(): AbortSignal {
@@ -209,7 +251,7 @@ class JobOf extends MessageOf implements RunningJob {
 
   constructor(line: JobLine, run: Run) {
     super(line, run);
-    this.id = line.id;
+    this.id = jobIdOf(line);
     this.kind = line.kind;
     this.arguments = line.arguments;
     this.tenant = line.tenant;

@@ -8,9 +8,9 @@ import { EngineError } from "./errors.js";
 import { type Hook, within } from "./hooks.js";
 import { parse } from "./json.js";
 import { Interrupted, Snooze } from "./outcomes.js";
-import { type Child, type Database, exited, notStarted, startProgram } from "./program.js";
+import { type Child, exited, notStarted, startProgram, type Target } from "./program.js";
 import { cut, describe, type Failure, failure, type Logger, outputJson } from "./report.js";
-import { type Reply, Requests } from "./requests.js";
+import { type LineId, type Reply, Requests } from "./requests.js";
 import { type BatchLine, type DeliveryLine, type JobLine, Run } from "./running.js";
 import { waitForAll } from "./wait.js";
 
@@ -31,7 +31,7 @@ type Line =
   | DeliveryLine
   | BatchLine
   | Reply
-  | { type: "interrupt"; id: number; reason: string }
+  | { type: "interrupt"; id: LineId; reason: string }
   | { type: "ready" }
   | { type: "error"; message: string; hint: string | null };
 
@@ -39,7 +39,7 @@ export type Handler = (message: never) => unknown;
 
 /** What a session runs. */
 export interface Work {
-  database: Database;
+  database: Target;
   flags: readonly string[];
   start: string;
   handlers: ReadonlyMap<string, Handler>;
@@ -49,11 +49,12 @@ export interface Work {
 }
 
 export class Session {
-  readonly running = new Map<number, Run>();
+  readonly running = new Map<LineId, Run>();
   /** Settles when the engine has ended. */
   readonly ended: Promise<void>;
   readonly #work: Work;
   readonly #schema: string;
+  readonly #mainUrl: string;
   readonly #child: Child;
   readonly #requests = new Requests((line) => this.#send(line));
   #unsent = "";
@@ -64,6 +65,7 @@ export class Session {
   constructor(work: Work) {
     this.#work = work;
     this.#schema = quote(work.database.schema);
+    this.#mainUrl = work.database.url || process.env.DATABASE_URL || "";
     const child = startProgram(work.database, ["pipe", ...work.flags]);
     this.#child = child;
     this.ended = new Promise<void>((resolve, reject) => {
@@ -119,7 +121,7 @@ export class Session {
 
   #take(line: Line): void {
     if (line.type === "job" || line.type === "delivery" || line.type === "batch") {
-      void this.#run(new Run(line, this.#schema, this.#requests));
+      void this.#run(new Run(line, this.#schema, this.#mainUrl, this.#requests));
     } else if (line.type === "reply") {
       this.#requests.take(line);
     } else if (line.type === "interrupt") {
@@ -184,7 +186,7 @@ export class Session {
     if (!batch?.failures.size) return fields;
     const bytesMax = Math.floor(ERRORS_BYTES_MAX / batch.failures.size);
     const except = [...batch.failures].map(([delivery, thrown]) => {
-      const id = batch.jobId(delivery);
+      const id = batch.idOf(delivery);
       const answer = this.#unfinished(run, thrown, `job ${id} of ${run.name}`);
       return { ...answer, id, error: answer.error && cut(answer.error, bytesMax) };
     });

@@ -4,6 +4,7 @@
 
 import type { Socket } from "node:net";
 import { createInterface } from "node:readline";
+import { fleetVariables } from "./fleet.js";
 import { exited, notStarted, startProgram } from "./program.js";
 
 const schema = process.env.POSTRIDER_SCHEMA || "postrider";
@@ -14,5 +15,6 @@ process.env.DATABASE_URL = await new Promise<string>((resolve, reject) => {
   child.on("error", (error) => reject(notStarted(error)));
   child.on("close", (code, signal) => reject(exited(code, signal)));
 });
+for (const name of fleetVariables()) delete process.env[name];
 // The program drops the database when this process has gone, and with it the pipe.
 for (const handle of [child, child.stdin as Socket, child.stdout as Socket]) handle.unref();

@@ -34,7 +34,7 @@ export interface Run {
   error?: unknown;
 }
 
-/** Tests an app in a database that has the word `test` in its name. */
+/** Tests an app in a database that has the word `test` in its name, and never in its fleet. */
 export class Testing {
   readonly #app: App;
 
@@ -45,7 +45,7 @@ export class Testing {
   /** Deletes all events and jobs, and stores the app's declarations. Call it before each test. */
   async reset(): Promise<void> {
     await runProgram(inside(this.#app).database, ["testing", "clear"]);
-    await this.#app.declare({ migrate: false });
+    await inside(this.#app).declare();
   }
 
   /** Lets time pass for delays, sleeps, waits, backoffs, rates, unique keys and periodic jobs. */

@@ -9,7 +9,7 @@ import pg from "pg";
 import postgres from "postgres";
 import { ExactNumber, type Transaction } from "../src/index.js";
 import { connectPrisma } from "./prisma.js";
-import { connectionString, inbox, recorder, rows } from "./server.js";
+import { inbox, connectionString as mainUrl, recorder, rows } from "./server.js";
 
 interface Driver {
   pool: Transaction;
@@ -17,8 +17,8 @@ interface Driver {
   close(): Promise<void>;
 }
 
-export const DRIVERS: Record<string, () => Driver> = {
-  pg() {
+export const DRIVERS: Record<string, (url?: string) => Driver> = {
+  pg(connectionString = mainUrl) {
     const pool = new pg.Pool({ connectionString });
     const begin: Driver["begin"] = async (work) => {
       const client = await pool.connect();
@@ -32,28 +32,28 @@ export const DRIVERS: Record<string, () => Driver> = {
     };
     return { pool, begin, close: () => pool.end() };
   },
-  Prisma() {
+  Prisma(connectionString = mainUrl) {
     const pool = connectPrisma(connectionString);
     return { pool, begin: (work) => pool.$transaction(work), close: () => pool.$disconnect() };
   },
-  Drizzle() {
+  Drizzle(connectionString = mainUrl) {
     const pool = drizzle(connectionString);
     return { pool, begin: (work) => pool.transaction(work), close: () => pool.$client.end() };
   },
-  Knex() {
+  Knex(connectionString = mainUrl) {
     const pool = knex({ client: "pg", connection: { connectionString } });
     return { pool, begin: (work) => pool.transaction(work), close: () => pool.destroy() };
   },
-  "postgres.js"() {
+  "postgres.js"(connectionString = mainUrl) {
     const pool = postgres(connectionString, { transform: postgres.camel });
     return { pool, begin: (work) => pool.begin(work), close: () => pool.end() };
   },
-  Kysely() {
+  Kysely(connectionString = mainUrl) {
     const dialect = new PostgresDialect({ pool: new pg.Pool({ connectionString }) });
     const pool = new Kysely({ dialect, plugins: [new ParseJSONResultsPlugin()] });
     return { pool, begin: (work) => pool.transaction().execute(work), close: () => pool.destroy() };
   },
-  "an adapter"() {
+  "an adapter"(connectionString = mainUrl) {
     const sql = postgres(connectionString);
     const adapted = (tx: Pick<typeof sql, "unsafe">) => ({
       query: (text: string, values: string[]) => tx.unsafe(text, values),

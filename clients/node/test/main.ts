@@ -3,6 +3,7 @@
 import "./app.js";
 import "./batches.js";
 import "./drivers.js";
+import "./fleet.js";
 import "./order-process.js";
 import "./recorder.js";
 import "./steps.js";

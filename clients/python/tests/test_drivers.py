@@ -20,32 +20,32 @@ from sqlalchemy import NullPool, create_engine
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 from sqlalchemy.orm import Session
 
-Begin = Callable[[], AbstractAsyncContextManager[Any]]
+Begin = Callable[..., AbstractAsyncContextManager[Any]]
 
 
 @asynccontextmanager
-async def with_psycopg() -> AsyncIterator[Connection]:
-    with psycopg.connect(DATABASE_URL, row_factory=dict_row) as connection:
+async def with_psycopg(url: str = DATABASE_URL) -> AsyncIterator[Connection]:
+    with psycopg.connect(url, row_factory=dict_row) as connection:
         yield connection
 
 
 @asynccontextmanager
-async def with_psycopg2() -> AsyncIterator[Connection]:
-    connection = importlib.import_module("psycopg2").connect(DATABASE_URL)
+async def with_psycopg2(url: str = DATABASE_URL) -> AsyncIterator[Connection]:
+    connection = importlib.import_module("psycopg2").connect(url)
     with closing(connection), connection:
         yield connection
 
 
 @asynccontextmanager
-async def with_async_psycopg() -> AsyncIterator[AsyncConnection]:
-    async with await psycopg.AsyncConnection.connect(DATABASE_URL) as connection:
+async def with_async_psycopg(url: str = DATABASE_URL) -> AsyncIterator[AsyncConnection]:
+    async with await psycopg.AsyncConnection.connect(url) as connection:
         connection.cursor_factory = psycopg.AsyncRawCursor
         yield connection
 
 
 @asynccontextmanager
-async def with_asyncpg() -> AsyncIterator[AsyncConnection]:
-    async with asyncpg.create_pool(DATABASE_URL, min_size=1) as pool, pool.acquire() as connection:
+async def with_asyncpg(url: str = DATABASE_URL) -> AsyncIterator[AsyncConnection]:
+    async with asyncpg.create_pool(url, min_size=1) as pool, pool.acquire() as connection:
         await connection.set_type_codec(
             "jsonb", schema="pg_catalog", encoder=json.dumps, decoder=json.loads
         )
@@ -54,16 +54,20 @@ async def with_asyncpg() -> AsyncIterator[AsyncConnection]:
 
 
 @asynccontextmanager
-async def with_sqlalchemy(driver: str, *, is_orm: bool) -> AsyncIterator[Connection]:
-    connect = partial(importlib.import_module(driver).connect, DATABASE_URL)
+async def with_sqlalchemy(
+    driver: str, url: str = DATABASE_URL, *, is_orm: bool
+) -> AsyncIterator[Connection]:
+    connect = partial(importlib.import_module(driver).connect, url)
     engine = create_engine(f"postgresql+{driver}://", creator=connect, poolclass=NullPool)
     with Session(engine) as session, session.begin():
         yield session if is_orm else session.connection()
 
 
 @asynccontextmanager
-async def with_async_sqlalchemy(*, is_orm: bool) -> AsyncIterator[AsyncConnection]:
-    connect = partial(asyncpg.connect, DATABASE_URL)
+async def with_async_sqlalchemy(
+    url: str = DATABASE_URL, *, is_orm: bool
+) -> AsyncIterator[AsyncConnection]:
+    connect = partial(asyncpg.connect, url)
     engine = create_async_engine("postgresql+asyncpg://", async_creator=connect, poolclass=NullPool)
     async with AsyncSession(engine) as session, session.begin():
         yield session if is_orm else await session.connection()

@@ -17,6 +17,7 @@ from ._errors import (
     UndeclaredKindError,
     UndeclaredTypeError,
 )
+from ._fleet import Database, Fleet
 from ._inbox import AsyncInbox, Inbox
 from ._json import dumps, loads
 from ._messages import Batch, Delivery, Event, Job, parse_event
@@ -31,6 +32,7 @@ __all__ = [
     "AsyncRecorder",
     "BackpressureError",
     "Batch",
+    "Database",
     "Delivery",
     "Discard",
     "EngineError",
@@ -38,6 +40,7 @@ __all__ = [
     "Event",
     "EventOptions",
     "EventType",
+    "Fleet",
     "ForgottenError",
     "GroupStatus",
     "IdTakenError",

@@ -27,6 +27,7 @@ from ._definitions import (
 from ._drivers import quote
 from ._duration import DAY, Duration, seconds
 from ._errors import invalid
+from ._fleet import Fleet, fleet_of_environment
 from ._json import Encode, dumps, exact_float
 from ._messages import Batch, Delivery, Job
 from ._models import annotated_parser, parser, unchanged
@@ -61,8 +62,8 @@ class RunOptions(TypedDict, total=False):
 class App:
     """Declares job kinds, event types and subscriptions, and runs their handlers.
 
-    `database_url` defaults to DATABASE_URL, and `schema` to POSTRIDER_SCHEMA. Nothing connects
-    until `run`, `running`, `serve` or `declare`.
+    `database_url` defaults to DATABASE_URL, `schema` to POSTRIDER_SCHEMA, and `fleet` to the
+    POSTRIDER_FLEET variables. Nothing connects until `run`, `running`, `serve` or `declare`.
     """
 
     def __init__(
@@ -70,10 +71,13 @@ class App:
         database_url: str | None = None,
         *,
         schema: str | None = None,
+        fleet: Fleet | None = None,
         parse_float: Callable[[str], object] = exact_float,
         encode: Encode | None = None,
     ) -> None:
-        self.database_url = database_url
+        if not isinstance(fleet, Fleet | None):
+            raise invalid("fleet", 'must be like Fleet(file="fleet.txt")')
+        self.database_url, self.fleet = database_url, fleet
         self.schema = schema or os.environ.get("POSTRIDER_SCHEMA") or "postrider"
         quote(self.schema)
         self._parse_float, self._encode = parse_float, encode
@@ -224,7 +228,7 @@ class App:
 
     def declare(self, *, migrate: bool = True) -> None:
         """Stores the declarations without running a worker, for example in a deployment."""
-        self._program().declare(self._start_line(self._handlers), migrate=migrate)
+        self._store(self._program(), migrate=migrate)
 
     def run(self, **options: Unpack[RunOptions]) -> None:
         """Works until SIGTERM, Ctrl-C or `stop`. A second signal ends the process.
@@ -302,7 +306,10 @@ class App:
         self._handlers[declared["name"]] = handler
 
     def _program(self) -> Program:
-        return Program(self.schema, self.database_url)
+        return Program(self.schema, self.database_url, self.fleet or fleet_of_environment())
+
+    def _store(self, program: Program, *, migrate: bool) -> None:
+        program.declare(self._start_line(self._handlers), migrate=migrate)
 
     def _start_line(self, handlers: Mapping[str, Handler], **settings: object) -> str:
         backfills = {name: since for name, since in self._backfills.items() if name in handlers}
@@ -355,7 +362,9 @@ class App:
         try:
             if options.get("queues"):
                 # The jobs of the other queues can be enqueued before their workers start.
-                await asyncio.to_thread(self.declare, migrate=options.get("migrate", True))
+                # Only in the main database, because another that is down must not stop the worker.
+                main = self._program().without_fleet()
+                await asyncio.to_thread(self._store, main, migrate=options.get("migrate", True))
             await session.serve()
         finally:
             self._sessions.discard(session)

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from ._errors import InvalidError, invalid
+from ._fleet import MAIN
 from ._json import Encode, dumps
 from ._messages import Batch, Delivery, Job
 from ._outcomes import Discard, Interrupted, Retry, Unstorable
@@ -70,9 +71,10 @@ class Handler:
 
 
 def name_of(message: Job | Delivery) -> str:
+    where = "" if message.database.name == MAIN else f"{message.database.name}:"
     if isinstance(message, Job):
-        return f"job {message.id} of {message.kind}"
-    return f"event {message.event.id} of {message.subscription}"
+        return f"job {where}{message.id} of {message.kind}"
+    return f"event {where}{message.event.id} of {message.subscription}"
 
 
 class Call:

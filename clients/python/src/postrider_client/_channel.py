@@ -29,8 +29,8 @@ ENDED = "the job's handler has ended; finish all steps before it does"
 class Channel:
     """Any thread may use it. A request is the text of a JSON object, without `id` and `call`."""
 
-    def __init__(self, job_id: int, write: Callable[[str], None]) -> None:
-        self._job_id, self._write = job_id, write
+    def __init__(self, id_json: str, write: Callable[[str], None]) -> None:
+        self._id_json, self._write = id_json, write
         self._lock = threading.Lock()
         self._open: dict[int, Waiter] = {}
         self._closed_because: str | None = None
@@ -104,7 +104,7 @@ class Channel:
                 raise Interrupted(self._closed_because)
             call = next(CALLS)
             self._open[call] = waiter
-            self._write(f'{request[:-1]},"id":{self._job_id},"call":{call}}}')
+            self._write(f'{request[:-1]},"id":{self._id_json},"call":{call}}}')
 
 
 def is_on_event_loop() -> bool:

@@ -1,15 +1,27 @@
 """A handler's hold on its job, and the statements that prove it with the lease's token."""
 
+import json
 import threading
 from collections.abc import Callable
 from dataclasses import dataclass
 
 from ._channel import Channel
 from ._drivers import Call
+from ._fleet import MAIN
 from ._json import Encode
 from ._outcomes import Interrupted
 
 HELD = "(input ->> 'job')::bigint, (input ->> 'token')::bigint"
+# A job in another database of the fleet can have the same id and token.
+ONLY_IN_DATABASE = """case when case input ->> 'database'
+    when '{main}' then not exists (select from {schema}.fleet_join)
+        or exists (select from {schema}.fleet_process p where p.expires_at > now())
+    else exists (select from {schema}.fleet_join j where j.name = input ->> 'database') end
+then {expression}
+else (select true from {schema}.refuse('PR002', 'connection',
+    'connection: leads to another database than ' || (input ->> 'database')
+        || ', which has the job',
+    'Choose the connection by the `database` of the job, delivery or batch.')) end"""
 OPENING = threading.Lock()
 
 
@@ -20,7 +32,11 @@ class Lease:
     schema: str
     encode: Encode | None
     parse_float: Callable[[str], object]
+    id: int | str
+    """What the engine calls the job."""
     job_id: int
+    database: str | None
+    """The name of the job's database, in a fleet."""
     token: str
     write: Callable[[str], None]
     """Sends a line to the engine."""
@@ -29,10 +45,14 @@ class Lease:
     closed_because: str | None = None
 
     @property
+    def id_json(self) -> str:
+        return json.dumps(self.id) if self.database else str(self.id)
+
+    @property
     def channel(self) -> Channel:
         """Opens on first use, so that a job without steps does not pay for it."""
         with OPENING:
-            self.opened = self.opened or Channel(self.job_id, self.write)
+            self.opened = self.opened or Channel(self.id_json, self.write)
         # `close` does these in the opposite order, so at least one sees the other.
         if self.closed_because:
             raise Interrupted(self.closed_because)
@@ -45,20 +65,22 @@ class Lease:
             self.opened.close(reason)
 
     def completion(self, output: object) -> Call:
-        fields: dict[str, object] = {"job": self.job_id, "token": self.token}
-        if output is not None:
-            fields["output"] = output
-        expression = f"(select true from {self.schema}.complete({HELD}, input -> 'output'))"
-        return Call(expression, fields, encode=self.encode)
+        fields = {} if output is None else {"output": output}
+        return self._call(f"complete({HELD}, input -> 'output')", **fields)
 
     def completion_of(self, job_ids: list[int]) -> Call:
         ids = "array(select jsonb_array_elements_text(input -> 'jobs')::bigint)"
-        function = f"{self.schema}.complete_many({ids}, (input ->> 'token')::bigint)"
-        return Call(f"(select true from {function})", {"jobs": job_ids, "token": self.token})
+        return self._call(f"complete_many({ids}, (input ->> 'token')::bigint)", jobs=job_ids)
 
     def saving(self, name: str, result: str, duration: float) -> Call:
         """Stores a step. `result` is the text of its JSON."""
         step = "input ->> 'name', (input ->> 'result')::jsonb, (input ->> 'duration')::interval"
         fields = {"name": name, "result": result, "duration": f"{duration:f} seconds"}
-        expression = f"(select true from {self.schema}.save_step({HELD}, {step}))"
-        return Call(expression, {"job": self.job_id, "token": self.token, **fields})
+        return self._call(f"save_step({HELD}, {step})", **fields)
+
+    def _call(self, function: str, **fields: object) -> Call:
+        sql = f"(select true from {self.schema}.{function})"
+        if self.database:
+            sql = ONLY_IN_DATABASE.format(main=MAIN, schema=self.schema, expression=sql)
+            fields["database"] = self.database
+        return Call(sql, {"job": self.job_id, "token": self.token, **fields}, encode=self.encode)

@@ -18,6 +18,7 @@ from ._drivers import (
 )
 from ._duration import Duration
 from ._errors import invalid
+from ._fleet import Database
 from ._json import loads
 from ._lease import Lease
 from ._outcomes import Interrupted, Suspended
@@ -66,6 +67,8 @@ class Message:
     """Whether a failure would discard the job. Always false for a delivery over HTTP."""
     interrupted: threading.Event = field(default_factory=threading.Event, repr=False, compare=False)
     """Set when the handler must stop. It must then raise, because returning completes the job."""
+    database: Database = field(default=Database(), repr=False, compare=False)
+    """The database that holds the job. `complete` and steps need a connection to this one."""
     # Arguments, so that a copy from `dataclasses.replace` does not run its steps unstored.
     _lease: Lease | None = field(default=None, repr=False, compare=False)
     _is_pulled: bool = field(default=False, repr=False, compare=False)
@@ -297,6 +300,8 @@ class Batch(Generic[T]):
         self.deliveries: Sequence[Delivery[T]] = self._all
         """Without those whose payload does not fit its definition."""
         self.subscription = self._first.subscription
+        self.database = self._first.database
+        """The database that holds all of its deliveries."""
         self.interrupted = self._first.interrupted
         """Set when the handler must stop. It must then raise."""
         for delivery in self._all:
@@ -414,7 +419,7 @@ def to_job(fields: dict[str, Any]) -> Job:
     return Job(
         attempt=fields["attempt"],
         is_last_attempt=fields.get("is_last_attempt", False),
-        id=fields["id"],
+        id=fields.get("job_id", fields["id"]),
         kind=fields["kind"],
         arguments=fields["arguments"],
         tenant=fields["tenant"],

@@ -5,9 +5,10 @@ import os
 import shutil
 import subprocess
 import sysconfig
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from ._errors import EngineError
+from ._fleet import Fleet, fleet_variables
 
 
 def find_program() -> str:
@@ -32,11 +33,25 @@ def failure(code: int) -> EngineError:
 class Program:
     schema: str
     database_url: str | None = field(repr=False)
+    fleet: Fleet | None = None
+
+    def without_fleet(self) -> "Program":
+        return replace(self, fleet=None)
 
     def variables(self) -> dict[str, str]:
         # The URL stays out of the arguments, which every user of the machine can read.
         url = {"DATABASE_URL": self.database_url} if self.database_url else {}
-        return {**os.environ, "POSTRIDER_SCHEMA": self.schema, **url}
+        variables = {**os.environ, "POSTRIDER_SCHEMA": self.schema, **url}
+        if self.fleet:
+            self.fleet._apply(variables)
+        else:
+            for name in fleet_variables():
+                variables.pop(name, None)
+        return variables
+
+    def first_line(self, start: str) -> str:
+        """Asks for a fleet only if there is one, because an older program refuses the field."""
+        return f'{start[:-1]},"fleet":true}}' if self.fleet else start
 
     def start(self, *arguments: str) -> "subprocess.Popen[bytes]":
         # In a session of its own, the engine gets no Ctrl-C before the worker has decided.
@@ -59,7 +74,7 @@ class Program:
 
     def declare(self, start: str, *, migrate: bool) -> None:
         with self.start("pipe", "--declare-only", *(["--migrate"] if migrate else [])) as process:
-            output, _ = process.communicate(f"{start}\n".encode())
+            output, _ = process.communicate(f"{self.first_line(start)}\n".encode())
         if output:
             error = json.loads(output)
             raise EngineError(error["message"], hint=error["hint"])

@@ -9,6 +9,7 @@ import pytest
 
 from ._app import App
 from ._errors import EngineError
+from ._fleet import fleet_variables
 from .testing import Testing, temporary_database
 
 
@@ -31,7 +32,10 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
         url = cleanup.enter_context(temporary_database())
     except EngineError as error:
         raise pytest.UsageError(f"cannot create a database for the tests: {error}") from error
-    cleanup.enter_context(pytest.MonkeyPatch.context()).setitem(os.environ, "DATABASE_URL", url)
+    patch = cleanup.enter_context(pytest.MonkeyPatch.context())
+    patch.setitem(os.environ, "DATABASE_URL", url)
+    for name in fleet_variables():
+        patch.delenv(name)
 
 
 @pytest.fixture

@@ -21,6 +21,7 @@ from ._call import STOPS, Call, Handler, Hooks, log
 from ._channel import ENDED, Reply, Waiter, wake
 from ._drivers import quote
 from ._errors import EngineError
+from ._fleet import Database, to_database
 from ._json import Encode, loads
 from ._lease import Lease
 from ._messages import Batch, Delivery, Job, to_delivery, to_job
@@ -42,8 +43,8 @@ REASONS = {
     "shutdown": "the worker is stopping",
     "lease_lost": "its lease was lost",
 }
-JOB_ID = re.compile(rb'\{"type":"\w+","id":(\d+)')
-REPLY_IDS = re.compile(rb'\{"type":"reply","id":(\d+),"call":(\d+)')
+JOB_ID = re.compile(rb'\{"type":"\w+","id":(\d+|"[^"]+")')
+REPLY_IDS = re.compile(rb'\{"type":"reply","id":(\d+|"[^"]+"),"call":(\d+)')
 
 
 @dataclass(frozen=True)
@@ -65,7 +66,8 @@ class Session:
     def __init__(self, work: Work) -> None:
         self._work, self._schema = work, quote(work.program.schema)
         self._outbox: SimpleQueue[str | None] = SimpleQueue()
-        self._outbox.put(work.start)
+        self._outbox.put(work.program.first_line(work.start))
+        self._main = Database(url=work.program.variables().get("DATABASE_URL", ""))
         self._threads = Threads()
         self._tasks: set[asyncio.Task[None]] = set()
         self._replies: list[tuple[Waiter, Reply]] = []
@@ -74,7 +76,7 @@ class Session:
         self._ended, self._idle = asyncio.Event(), asyncio.Event()
         self.ready = asyncio.Event()
         self.was_stopped = False
-        self.running: dict[int, Call] = {}
+        self.running: dict[int | str, Call] = {}
 
     def stop(self) -> None:
         """Begins a graceful stop. Any thread or signal handler may call this."""
@@ -164,9 +166,10 @@ class Session:
             error = "the payload is nested too deeply for Python"
             if ids := REPLY_IDS.match(line):
                 failed = {"result": "failed", "error": error, "permanent": False}
-                return {"type": "reply", "id": int(ids[1]), "call": int(ids[2]), **failed}
-            for job in JOB_ID.findall(line, endpos=64):
-                self._outbox.put(json.dumps({"type": "failed", "id": int(job), "error": error}))
+                return {"type": "reply", "id": json.loads(ids[1]), "call": int(ids[2]), **failed}
+            if job := JOB_ID.match(line):
+                failed = {"type": "failed", "id": json.loads(job[1]), "error": error}
+                self._outbox.put(json.dumps(failed))
             return {"type": None}
 
     def _take(self, fields: dict[str, Any]) -> Call | None:
@@ -202,12 +205,15 @@ class Session:
         return Batch(self._leased(to_delivery(each), each) for each in fields["deliveries"])
 
     def _leased(self, message: M, fields: dict[str, Any]) -> M:
-        work = self._work
+        work, database = self._work, fields.get("database")
+        message.database = to_database(database, self._main) if database else self._main
         message._lease = Lease(
             self._schema,
             work.encode,
             work.parse_float,
             fields["id"],
+            fields.get("job_id", fields["id"]),
+            database and database["name"],
             fields["token"],
             self._outbox.put,
         )
@@ -231,16 +237,16 @@ class Session:
         if lease.opened and lease.opened.is_suspended:
             # Whatever the handler made of it. The engine chooses the delay.
             call.output, call.error = None, Suspended()
-            line = f'{{"type":"snoozed","id":{lease.job_id},"delay_ms":0}}'
+            line = f'{{"type":"snoozed","id":{lease.id_json},"delay_ms":0}}'
         elif call.error is None and call.output is None and not lease.is_used and not call.batch:
-            line = f'{{"type":"done","id":{lease.job_id}}}'
+            line = f'{{"type":"done","id":{lease.id_json}}}'
         else:
-            fields = {"id": lease.job_id, "in_transaction": lease.is_used}
+            fields = {"id": lease.id, "in_transaction": lease.is_used}
             line = self._outcome(call, fields)
         if self._work.on_end:
             self._work.on_end(call)
         # Before the answer, after which the engine may send the job again.
-        del self.running[lease.job_id]
+        del self.running[lease.id]
         self._outbox.put(line)
         if self._is_over and not self.running:
             self._on_loop(self._idle.set)
@@ -248,8 +254,7 @@ class Session:
     def _outcome(self, call: Call, fields: dict[str, Any]) -> str:
         if call.batch and (failures := call.batch.failures):
             fields["except"] = [
-                {"id": each._held().job_id, **unfinished(call, error, each)}
-                for each, error in failures
+                {"id": each._held().id, **unfinished(call, error, each)} for each, error in failures
             ]
             for entry in fields["except"]:
                 if "error" in entry:

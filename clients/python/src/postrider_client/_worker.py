@@ -24,6 +24,7 @@ from ._call import STOPS, Call, Handler, Hook, Hooks, log, log_by_default
 from ._definitions import check_batch
 from ._duration import DAY, HOUR, Duration, seconds
 from ._errors import RejectedError, invalid
+from ._fleet import database_behind
 from ._http import Api, UnavailableError, backoff
 from ._json import copied, exact_float, loads
 from ._messages import Batch, Delivery, Job, to_delivery, to_job
@@ -101,6 +102,7 @@ class Worker:
         url = url or os.environ.get("POSTRIDER_URL") or "http://127.0.0.1:8340"
         token = os.environ.get("POSTRIDER_TOKEN", "") if token is None else token
         self._api = Api(url, token.strip(), parse_float)
+        self._database = database_behind(url)
         self._stuck_after = seconds("stuck_after", stuck_after)
         self._presence = Presence(
             self._api, seconds("lease", lease, 1, 12 * HOUR), self._stuck_after
@@ -254,13 +256,13 @@ class Worker:
         given: Job | Delivery | Batch
         if source.collection == "kinds":
             given = to_job(pulled[0])
-            given._is_pulled = True
+            given._is_pulled, given.database = True, self._database
         else:
             # The handler may change the payloads of a batch, and then get each again.
             fresh = copied(pulled) if len(pulled) > 1 else pulled
             deliveries = [to_delivery({**each, "subscription": source.name}) for each in fresh]
             for delivery in deliveries:
-                delivery._is_pulled = True
+                delivery._is_pulled, delivery.database = True, self._database
             given = Batch(deliveries) if source.handler.takes_batch else deliveries[0]
         return Call(source.handler, given, self._hooks, asyncio.get_running_loop())
 

@@ -63,7 +63,7 @@ def temporary_database(
 
 
 class Testing:
-    """Tests an app in a database that has the word `test` in its name."""
+    """Tests an app in a database that has the word `test` in its name, and never in its fleet."""
 
     __test__ = False
 
@@ -72,13 +72,13 @@ class Testing:
 
     def reset(self) -> None:
         """Deletes all events and jobs, and stores the app's declarations."""
-        self.app._program().run("testing", "clear")
-        self.app.declare(migrate=False)
+        self._program().run("testing", "clear")
+        self.app._store(self._program(), migrate=False)
 
     def advance(self, time: Duration) -> None:
         """Lets time pass for delays, waits, backoffs, rates, unique keys and periodic jobs."""
         span = seconds("time", time, 0, 3650 * DAY)
-        self.app._program().run("testing", "advance", f"{round(span * 1000)}ms")
+        self._program().run("testing", "advance", f"{round(span * 1000)}ms")
 
     def run_due(self, *, raise_errors: bool = True) -> list[Run]:
         """Runs the due handlers in this process, and those that they cause, until none is left.
@@ -104,7 +104,8 @@ class Testing:
                 runs.append(Run(name, delivery, None, call.error if error is None else error))
 
         work = self.app._work({"concurrency": 1, "migrate": False}, owns_process=False)
-        await Session(replace(work, flags=[*work.flags, "--until-idle"], on_end=note)).serve()
+        flags = [*work.flags, "--until-idle"]
+        await Session(replace(work, program=self._program(), flags=flags, on_end=note)).serve()
         for run in runs if raise_errors else []:
             if run.error and not isinstance(run.error, Snooze | Suspended):
                 raise run.error
@@ -151,6 +152,9 @@ class Testing:
     ) -> list[EnqueuedJob[Any]]:
         """Like `enqueued`, on an asynchronous connection."""
         return self._jobs(await _drivers.run_async(connection, self._list("enqueued")), of)
+
+    def _program(self) -> Program:
+        return self.app._program().without_fleet()
 
     def _list(self, function: str) -> _drivers.Call:
         # As text, so that numbers are read as for a handler.

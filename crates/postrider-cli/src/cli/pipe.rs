@@ -125,7 +125,7 @@ fn builder(args: &Args, context: &Context) -> Result<EngineBuilder, Failure> {
         builder = postrider_sinks::all().into_iter().fold(builder, EngineBuilder::sink);
         builder = builder.webhooks(args.webhooks.webhooks()?);
     }
-    args.engine.with_session_mode(builder)
+    args.engine.with_session_mode(args.engine.with_fleet(builder, context))
 }
 
 /// Resolves when this process has got another parent.

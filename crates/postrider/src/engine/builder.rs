@@ -30,7 +30,7 @@ pub struct EngineBuilder {
     database: Database,
     /// A direct connection for `LISTEN` and session locks, when `database` is behind a pooler.
     sessions: Option<Database>,
-    fleet: Option<Fleet>,
+    pub(super) fleet: Option<Fleet>,
     schema: Schema,
     types: Vec<EventType>,
     subscriptions: Vec<(Subscription, Handler)>,

@@ -55,7 +55,8 @@ impl Pipe {
         Ok(Self { start, link, reading, writing })
     }
 
-    /// Adds the worker's declarations, handlers and limits to an engine.
+    /// Adds the worker's declarations, handlers and limits to an engine. Set its fleet before this.
+    /// The fleet is removed unless the worker asks for it, so that a test declares nothing there.
     #[must_use]
     pub fn configure(&self, builder: EngineBuilder) -> EngineBuilder {
         self.start.configure(builder, &self.link)
@@ -67,11 +68,19 @@ impl Pipe {
     /// Those of [`EngineBuilder::start`] and [`crate::Handle::run_until`];
     /// [`ErrorKind::Invalid`] if the worker breaks the protocol; [`ErrorKind::Stuck`] if one of its
     /// handlers ignores an interruption. End the worker's process in that case.
+    /// [`ErrorKind::Configuration`] if the engine has a fleet that the worker does not ask for.
     pub async fn run(
         mut self,
         builder: EngineBuilder,
         shutdown: impl Future<Output = ()> + Send,
     ) -> Result<(), Error> {
+        if builder.fleet.is_some() && !self.start.knows_fleets {
+            let message = "a fleet is configured, but the worker does not say that it serves one";
+            return Err(Error::new(ErrorKind::Configuration, message).with_hint(
+                "upgrade its package and give its `App` the option `fleet`; a worker of your own \
+                 sends `\"fleet\": true` in its first line",
+            ));
+        }
         let link = Arc::clone(&self.link);
         let mut stop = std::pin::pin!(async {
             tokio::select! {
@@ -94,7 +103,8 @@ impl Pipe {
     ///
     /// # Errors
     /// Those of [`EngineBuilder::run_due`] and [`Pipe::run`].
-    pub async fn run_due(mut self, builder: EngineBuilder) -> Result<(), Error> {
+    pub async fn run_due(mut self, mut builder: EngineBuilder) -> Result<(), Error> {
+        builder.fleet = None;
         let ended = tokio::select! {
             () = self.link.until_closed() => Ok(()),
             ended = Box::pin(self.configure(builder).run_due()) => ended.map(drop),

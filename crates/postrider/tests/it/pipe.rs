@@ -117,6 +117,8 @@ async fn after_a_lost_session_a_job_is_not_sent_again_before_its_answer() {
 async fn a_line_against_the_protocol_ends_the_engine() {
     for (line, problem) in [
         (json!({ "type": "done", "id": 99 }), "job 99 is not running"),
+        (json!({ "type": "done", "id": "acme:1" }), "job acme:1 is not running"),
+        (json!({ "type": "done", "id": "1" }), "`id` must be as in the job's line"),
         (json!({ "type": "done" }), "missing field `id`"),
         (json!({ "type": "failed", "id": 1, "permanant": true }), "unknown field `permanant`"),
     ] {

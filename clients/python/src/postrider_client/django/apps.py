@@ -7,7 +7,8 @@ from django.db.migrations.recorder import MigrationRecorder
 from django.db.models.signals import post_migrate
 from django.utils.module_loading import autodiscover_modules
 
-from ._app import DATABASE, app
+from ._aliases import MIGRATED
+from ._app import app
 
 BACKEND = f"{__package__}.tasks.PostriderBackend"
 
@@ -30,9 +31,9 @@ class PostriderConfig(AppConfig):
 
 def declare_all(using: str, **_: object) -> None:
     """Also upgrades the schema, so a new version of the package needs no new Django migration."""
-    if using != DATABASE:
+    if using not in MIGRATED:
         return
     applied = MigrationRecorder(connections[using]).applied_migrations()
     # Test runners can turn migrations off, and then create tables without them.
     if ("postrider", "0001_initial") in applied or not applied:
-        app.declare()
+        app._install(using)

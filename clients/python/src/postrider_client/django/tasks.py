@@ -17,7 +17,8 @@ from .._definitions import JobKind
 from .._messages import Job
 from .._outcomes import Discard, Snooze
 from .._report import describe
-from ._app import DATABASE, app
+from ._aliases import current_alias
+from ._app import app
 
 if TYPE_CHECKING or not find_spec("django.tasks"):
     from django_tasks import base, signals
@@ -113,7 +114,8 @@ class PostriderBackend(BaseTaskBackend):
             run_at = timezone.make_aware(run_at)
         invocation = Invocation(task.module_path, result.args, result.kwargs)
         priority = priority_of(task.priority)
-        job = kind.enqueue(connections[DATABASE], invocation, run_at=run_at, priority=priority)
+        connection = connections[current_alias()]
+        job = kind.enqueue(connection, invocation, run_at=run_at, priority=priority)
         object.__setattr__(result, "id", str(job.id))
         signals.task_enqueued.send(type(self), task_result=result)
         return result

@@ -6,6 +6,7 @@
 
 mod link;
 mod message;
+mod origin;
 mod requests;
 
 use std::sync::Arc;
@@ -17,6 +18,7 @@ pub(crate) use self::link::{Closed, Link, read_line};
 use self::link::{Refused, Sent};
 pub(crate) use self::message::ToWorker;
 use self::message::{Answer, Said};
+use self::origin::{Id, Origin};
 use super::checkpoints::Checkpoints;
 use super::consumer::{Attempt, Consumer, Input, Silence, Stop};
 use super::supervisor::STOP_GRACE;
@@ -35,18 +37,21 @@ pub(crate) struct Piped {
     /// How long handlers may go on when the worker stops.
     pub(crate) drain_limit: Duration,
     pub(crate) takes_batches: bool,
+    pub(crate) is_in_fleet: bool,
 }
 
 /// A worker's handler, with the store for its steps.
 struct Piping {
     handler: Piped,
     store: Arc<Store>,
+    /// `None` without a fleet.
+    origin: Option<Origin>,
 }
 
 impl Consumer for Piping {
     fn consume(self: Arc<Self>, jobs: Vec<Input>, attempt: Arc<Attempt>) -> BoxFuture<'static, ()> {
         Box::pin(async move {
-            let end = match self.handler.send(&jobs, &attempt).await {
+            let end = match self.send(&jobs, &attempt).await {
                 Some(sent) => self.await_answer(&jobs, sent, &attempt).await,
                 None => End::Stopped(None),
             };
@@ -65,15 +70,21 @@ impl Consumer for Piping {
 
 impl Piped {
     pub(super) fn consumer(self, store: Arc<Store>) -> Arc<dyn Consumer> {
-        Arc::new(Piping { handler: self, store })
+        let origin = self.is_in_fleet.then(|| Origin::of(store.listed().as_ref()));
+        Arc::new(Piping { handler: self, store, origin })
     }
+}
 
+impl Piping {
     /// Sends jobs, once the worker has ended any attempt at them from a session that was lost.
     async fn send(&self, jobs: &[Input], attempt: &Attempt) -> Option<Sent> {
-        let first = jobs.first()?;
-        let line = if self.takes_batches { ToWorker::batch(first, jobs) } else { first.into() };
+        let (first, origin) = (jobs.first()?, self.origin.as_ref());
+        let line = match self.takes_batches() {
+            true => ToWorker::batch(first, jobs, origin),
+            false => ToWorker::single(first, origin),
+        };
         loop {
-            match self.link.send_jobs(jobs, &line) {
+            match self.handler.link.send_jobs(jobs, origin, &line) {
                 Ok(sent) => return Some(sent),
                 Err(Refused::Gone) => return None,
                 Err(Refused::StillRunning(ended)) => tokio::select! {
@@ -83,13 +94,11 @@ impl Piped {
             }
         }
     }
-}
 
-impl Piping {
     async fn await_answer(&self, jobs: &[Input], sent: Sent, attempt: &Attempt) -> End {
-        let (Piped { link, stuck_after, drain_limit, takes_batches }, job) =
+        let (Piped { link, stuck_after, drain_limit, takes_batches, .. }, job) =
             (&self.handler, &jobs[0]);
-        let (id, name) = (job.lease.job_id, &*job.subscription);
+        let (id, name) = (Id::of(job, self.origin.as_ref()), &*job.subscription);
         let steps = Checkpoints::new(&self.store, (!takes_batches).then_some(job.lease));
         let mut sent = std::pin::pin!(requests::serve(sent, link, &steps));
         let ended = |answer, timeout| match steps.suspension() {
@@ -101,7 +110,7 @@ impl Piping {
             answer = &mut sent => return ended(answer, None),
             reason = attempt.stop_requested() => reason,
         };
-        link.send(&ToWorker::Interrupt { id, reason });
+        link.send(&ToWorker::Interrupt { id: id.clone(), reason });
         let timeout =
             (reason == Stop::Timeout).then(|| self.explain(&Silence::Timeout(job.policy.timeout)));
         if let Ok(answer) = tokio::time::timeout(*stuck_after, sent).await {
@@ -134,7 +143,8 @@ fn end(answer: Option<Answer>, timeout: Option<String>, jobs: &[Input], attempt:
         (0..jobs.len()).for_each(|index| attempt.note_settled(index));
     }
     for own in answer.except {
-        if let Some(index) = jobs.iter().position(|job| Some(job.lease.job_id) == own.id) {
+        let number = own.id.as_ref().map(|id| id.number);
+        if let Some(index) = jobs.iter().position(|job| Some(job.lease.job_id) == number) {
             attempt.set(index, end(Some(own), None, &[], attempt));
         }
     }

@@ -26,6 +26,7 @@ const PROTOCOL: u32 = 1;
 struct Line {
     r#type: IgnoredAny,
     protocol: IgnoredAny,
+    fleet: bool,
     name: Option<String>,
     concurrency: usize,
     queues: BTreeMap<String, usize>,
@@ -46,6 +47,7 @@ impl Default for Line {
         Self {
             r#type: IgnoredAny,
             protocol: IgnoredAny,
+            fleet: false,
             name: None,
             concurrency: 10,
             queues: BTreeMap::new(),
@@ -63,6 +65,8 @@ impl Default for Line {
 
 /// A valid first line.
 pub(super) struct Start {
+    /// Whether the worker can tell the databases of a fleet apart.
+    pub(super) knows_fleets: bool,
     name: Option<String>,
     /// The limit of each queue that has a handler.
     queues: BTreeMap<String, usize>,
@@ -99,6 +103,7 @@ impl Start {
         }
         queues.extend(line.queues);
         Ok(Self {
+            knows_fleets: line.fleet,
             name: line.name,
             queues,
             drain_limit: bounded(Duration::from_millis(line.grace_ms)),
@@ -112,10 +117,17 @@ impl Start {
 
     pub(super) fn configure(&self, mut builder: EngineBuilder, link: &Arc<Link>) -> EngineBuilder {
         let Self { drain_limit, stuck_after, .. } = *self;
+        builder.fleet = builder.fleet.filter(|_| self.knows_fleets);
+        let is_in_fleet = builder.fleet.is_some();
         for (subscription, since) in &self.handled {
             let takes_batches = self.batch_handlers.contains(&subscription.name);
-            let consumer =
-                Piped { link: Arc::clone(link), stuck_after, drain_limit, takes_batches };
+            let consumer = Piped {
+                link: Arc::clone(link),
+                stuck_after,
+                drain_limit,
+                takes_batches,
+                is_in_fleet,
+            };
             builder = builder.consume(subscription.clone(), Handler::Piped(consumer));
             builder = since.iter().copied().fold(builder, EngineBuilder::backfill);
         }

@@ -3,12 +3,13 @@
 from typing import Any
 
 from django.db import migrations
-from postrider_client.django._app import DATABASE, app
+from postrider_client.django._aliases import MIGRATED
+from postrider_client.django._app import app
 
 
 def install(_: object, editor: Any) -> None:
-    if editor.connection.alias == DATABASE:
-        app.declare()
+    if editor.connection.alias in MIGRATED:
+        app._install(editor.connection.alias)
 
 
 class Migration(migrations.Migration):

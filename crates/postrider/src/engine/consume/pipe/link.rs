@@ -12,6 +12,7 @@ use tokio::io::{
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use super::message::{Answer, Reply, Said, ToWorker};
+use super::origin::{Id, Origin};
 use crate::engine::consume::consumer::Input;
 
 /// The longest line from a worker. The first holds all of its declarations.
@@ -52,16 +53,16 @@ pub(crate) struct Link {
 struct State {
     unsent: Vec<u8>,
     /// By the id of their first job.
-    running: HashMap<i64, Running>,
+    running: HashMap<Id, Running>,
     /// That id, by the id of each job in a batch.
-    first_ids: HashMap<i64, i64>,
+    first_ids: HashMap<Id, Id>,
     is_gone: bool,
 }
 
 struct Running {
     lines: mpsc::Sender<Box<Answer>>,
     /// The jobs of a batch; empty for a single job.
-    batch: Vec<i64>,
+    batch: Vec<Id>,
     /// Later attempts at the job, which wake when this is dropped.
     waiting: Vec<oneshot::Sender<()>>,
 }
@@ -71,14 +72,19 @@ impl Link {
         self.queue(&mut self.state(), message);
     }
 
-    pub(super) fn send_jobs(&self, jobs: &[Input], line: &ToWorker<'_>) -> Result<Sent, Refused> {
+    pub(super) fn send_jobs(
+        &self,
+        jobs: &[Input],
+        origin: Option<&Origin>,
+        line: &ToWorker<'_>,
+    ) -> Result<Sent, Refused> {
         let mut state = self.state();
         if state.is_gone {
             return Err(Refused::Gone);
         }
-        let ids = || jobs.iter().map(|job| job.lease.job_id);
+        let ids = || jobs.iter().map(|job| Id::of(job, origin));
         for id in ids() {
-            let first = state.first_ids.get(&id).copied().unwrap_or(id);
+            let first = state.first_ids.get(&id).cloned().unwrap_or(id);
             if let Some(earlier) = state.running.get_mut(&first) {
                 let (waiter, ended) = oneshot::channel();
                 earlier.waiting.retain(|waiter| !waiter.is_closed());
@@ -86,9 +92,9 @@ impl Link {
                 return Err(Refused::StillRunning(ended));
             }
         }
-        let ((lines, sent), first) = (mpsc::channel(REQUESTS_MAX + 1), jobs[0].lease.job_id);
-        let batch: Vec<i64> = ids().filter(|_| matches!(line, ToWorker::Batch { .. })).collect();
-        state.first_ids.extend(batch.iter().map(|id| (*id, first)));
+        let ((lines, sent), first) = (mpsc::channel(REQUESTS_MAX + 1), Id::of(&jobs[0], origin));
+        let batch: Vec<Id> = ids().filter(|_| matches!(line, ToWorker::Batch { .. })).collect();
+        state.first_ids.extend(batch.iter().map(|id| (id.clone(), first.clone())));
         state.running.insert(first, Running { lines, batch, waiting: Vec::new() });
         self.queue(&mut state, line);
         Ok(sent)
@@ -171,9 +177,9 @@ impl Link {
             self.close(Closed::ByWorker);
             return Ok(());
         }
-        let id = answer.id.ok_or("missing field `id`")?;
+        let id = answer.id.clone().ok_or("missing field `id`")?;
         match (answer.said, answer.call) {
-            (Said::Done | Said::Failed | Said::Snoozed, None) => self.take_answer(id, answer),
+            (Said::Done | Said::Failed | Said::Snoozed, None) => self.take_answer(&id, answer),
             (Said::Done | Said::Failed | Said::Snoozed, _) => Err("unknown field `call`".into()),
             (_, None) => Err("missing field `call`".into()),
             (_, Some(call)) => {
@@ -183,7 +189,7 @@ impl Link {
         }
     }
 
-    fn take_request(&self, id: i64, call: u64, request: Answer) {
+    fn take_request(&self, id: Id, call: u64, request: Answer) {
         let mut state = self.state();
         // The last place is for the answer.
         let running = state.running.get(&id).filter(|running| running.lines.capacity() > 1);
@@ -194,16 +200,16 @@ impl Link {
         }
     }
 
-    fn take_answer(&self, id: i64, answer: Answer) -> Result<(), String> {
+    fn take_answer(&self, id: &Id, answer: Answer) -> Result<(), String> {
         let mut state = self.state();
         let is_exception = |own: &Answer| {
             matches!(own.said, Said::Failed | Said::Snoozed)
-                && own.id.and_then(|own| state.first_ids.get(&own)) == Some(&id)
+                && own.id.as_ref().and_then(|own| state.first_ids.get(own)) == Some(id)
         };
         if !answer.except.iter().all(is_exception) {
             return Err(format!("`except` can only fail or snooze deliveries of the batch {id}"));
         }
-        match state.running.remove(&id) {
+        match state.running.remove(id) {
             Some(running) => {
                 running.batch.iter().for_each(|job| _ = state.first_ids.remove(job));
                 // The attempt is over already if the engine gave up on it.

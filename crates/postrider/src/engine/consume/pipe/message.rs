@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
 
+use super::origin::{Id, Origin};
 use crate::engine::consume::consumer::{Input, Stop};
 use crate::store::Found;
 
@@ -17,7 +18,9 @@ pub(crate) enum ToWorker<'a> {
         version: &'static str,
     },
     Job {
-        id: i64,
+        id: Id,
+        #[serde(flatten)]
+        fleet: Option<InFleet<'a>>,
         /// As text, because not every parser keeps 64 bits.
         token: String,
         attempt: i32,
@@ -30,7 +33,9 @@ pub(crate) enum ToWorker<'a> {
         arguments: &'a RawValue,
     },
     Delivery {
-        id: i64,
+        id: Id,
+        #[serde(flatten)]
+        fleet: Option<InFleet<'a>>,
         token: String,
         attempt: i32,
         is_last_attempt: bool,
@@ -41,21 +46,30 @@ pub(crate) enum ToWorker<'a> {
     },
     Batch {
         /// The id of the first delivery.
-        id: i64,
+        id: Id,
+        #[serde(flatten)]
+        fleet: Option<InFleet<'a>>,
         token: String,
         subscription: &'a str,
         deliveries: Vec<Self>,
     },
     Interrupt {
-        id: i64,
+        id: Id,
         reason: Stop,
     },
     Reply {
-        id: i64,
+        id: Id,
         call: u64,
         #[serde(flatten)]
         reply: Reply,
     },
+}
+
+/// The fields that a job has only in a fleet.
+#[derive(Serialize)]
+pub(crate) struct InFleet<'a> {
+    job_id: i64,
+    database: &'a Origin,
 }
 
 /// The reply to a request for a step.
@@ -69,19 +83,20 @@ pub(crate) enum Reply {
 }
 
 impl<'a> ToWorker<'a> {
-    pub(super) fn batch(first: &'a Input, all: &'a [Input]) -> Self {
-        let (id, token) = (first.lease.job_id, first.lease.token.to_string());
-        let deliveries = all.iter().map(Self::from).collect();
-        Self::Batch { id, token, subscription: &first.subscription, deliveries }
+    pub(super) fn batch(first: &'a Input, all: &'a [Input], origin: Option<&'a Origin>) -> Self {
+        let (id, token) = (Id::of(first, origin), first.lease.token.to_string());
+        let fleet = origin.map(|database| InFleet { job_id: id.number, database });
+        let deliveries = all.iter().map(|job| Self::single(job, origin)).collect();
+        Self::Batch { id, fleet, token, subscription: &first.subscription, deliveries }
     }
-}
 
-impl<'a> From<&'a Input> for ToWorker<'a> {
-    fn from(job: &'a Input) -> Self {
-        let (id, token, attempt) = (job.lease.job_id, job.lease.token.to_string(), job.attempt);
+    pub(super) fn single(job: &'a Input, origin: Option<&'a Origin>) -> Self {
+        let (id, token, attempt) = (Id::of(job, origin), job.lease.token.to_string(), job.attempt);
+        let fleet = origin.map(|database| InFleet { job_id: id.number, database });
         match &job.found {
             Found::Enqueued(enqueued) => Self::Job {
                 id,
+                fleet,
                 token,
                 attempt,
                 is_last_attempt: job.is_last_attempt,
@@ -93,6 +108,7 @@ impl<'a> From<&'a Input> for ToWorker<'a> {
             },
             Found::Event(event) => Self::Delivery {
                 id,
+                fleet,
                 token,
                 attempt,
                 is_last_attempt: job.is_last_attempt,
@@ -111,7 +127,7 @@ impl<'a> From<&'a Input> for ToWorker<'a> {
 pub(crate) struct Answer {
     #[serde(rename = "type")]
     pub(super) said: Said,
-    pub(super) id: Option<i64>,
+    pub(super) id: Option<Id>,
     pub(super) output: Option<Box<RawValue>>,
     #[serde(default)]
     pub(super) error: String,

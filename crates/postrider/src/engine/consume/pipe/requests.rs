@@ -14,7 +14,7 @@ use crate::model::wait::Wait;
 pub(super) async fn serve(mut lines: Sent, link: &Link, steps: &Checkpoints) -> Option<Answer> {
     loop {
         let line = *lines.recv().await?;
-        let (Some(id), Some(call)) = (line.id, line.call) else { return Some(line) };
+        let (Some(id), Some(call)) = (line.id.clone(), line.call) else { return Some(line) };
         // Boxed, so that a job without steps does not allocate room for a statement.
         let reply = match Box::pin(perform(line, steps)).await {
             Ok(None) => Reply::Run,

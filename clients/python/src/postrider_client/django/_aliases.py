@@ -1,0 +1,51 @@
+"""The settings, and the alias in DATABASES of each database that holds jobs."""
+
+import contextlib
+from collections.abc import Callable, Iterator, Mapping
+from contextvars import ContextVar
+from typing import Any
+
+from django.conf import settings
+from django.core.exceptions import ImproperlyConfigured
+from django.db import DEFAULT_DB_ALIAS, connections
+
+from .._fleet import MAIN, Database
+
+SETTINGS: dict[str, Any] = getattr(settings, "POSTRIDER", {})
+if unknown := SETTINGS.keys() - {"DATABASE", "SCHEMA", "FLEET", "ALIASES"}:
+    raise ImproperlyConfigured(
+        f"POSTRIDER takes DATABASE, SCHEMA, FLEET and ALIASES, not {', '.join(unknown)}"
+    )
+DATABASE: str = SETTINGS.get("DATABASE", DEFAULT_DB_ALIAS)
+ALIASES: Mapping[str, str] | Callable[[Database], str] = SETTINGS.get("ALIASES", {})
+if not isinstance(ALIASES, Mapping) and not callable(ALIASES):
+    raise ImproperlyConfigured('POSTRIDER["ALIASES"] must be a dictionary or a function')
+# Where `manage.py migrate` installs the schema.
+MIGRATED = {DATABASE, *(ALIASES.values() if isinstance(ALIASES, Mapping) else ())}
+CURRENT = ContextVar("postrider_alias", default=DATABASE)
+
+
+def current_alias() -> str:
+    """Returns the alias of the running job's database, of `use_alias`, or of the main database."""
+    return CURRENT.get()
+
+
+@contextlib.contextmanager
+def use_alias(alias: str) -> Iterator[None]:
+    """Sets `current_alias`, in whose database Django's tasks are enqueued."""
+    before = CURRENT.set(alias)
+    try:
+        yield
+    finally:
+        CURRENT.reset(before)
+
+
+def alias_of(database: Database) -> str:
+    if database.name == MAIN:
+        return DATABASE
+    alias = ALIASES.get(database.name) if isinstance(ALIASES, Mapping) else ALIASES(database)
+    if alias is None or alias not in connections:
+        raise ImproperlyConfigured(
+            f'add the database {database.name} to POSTRIDER["ALIASES"], and its alias to DATABASES'
+        )
+    return alias
