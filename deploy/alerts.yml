@@ -38,6 +38,27 @@ groups:
         annotations:
           summary: "Engine component {{ $labels.part }} is failing on {{ $labels.instance }}."
           description: See the process's log for the cause.
+      - alert: PostriderDatabaseUnserved
+        expr: max by (database) (postrider_database_served) == 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "The database {{ $labels.database }} is not served."
+          description: The panel's Fleet page has the cause.
+      - alert: PostriderDatabaseAlerts
+        expr: max by (database) (postrider_database_alerts) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The database {{ $labels.database }} has {{ $value }} active alerts."
+          description: "See: postrider alerts list --in {{ $labels.database }}"
+      - alert: PostriderFleetList
+        expr: max(postrider_fleet_list_problems) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: The fleet's list is unreadable or has invalid entries.
+          description: The panel's Fleet page has the cause.
       - alert: PostriderAbsent
         expr: absent(postrider_processes) or max(postrider_processes) == 0
         for: 2m

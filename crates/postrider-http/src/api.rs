@@ -13,6 +13,7 @@ mod document;
 mod endpoints;
 mod erasures;
 mod events;
+mod fleet;
 mod groups;
 mod held_keys;
 mod jobs;
@@ -42,12 +43,13 @@ use utoipa::IntoParams;
 use utoipa::openapi::OpenApi;
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::{BasePath, Web};
+use crate::fleet::Scope;
+use crate::{BasePath, Web, mount};
 
 pub(crate) use document::text as document;
 
 /// The maximum number of rows scanned for a page whose filter has no index, to keep responses fast.
-const SCAN_MAX: i64 = 5_000;
+pub(crate) const SCAN_MAX: i64 = 5_000;
 
 /// Pagination for a list sorted by name.
 #[derive(Debug, Deserialize, IntoParams)]
@@ -72,6 +74,7 @@ pub(crate) fn routes() -> (Router<Web>, OpenApi) {
         endpoints::router(),
         erasures::router(),
         events::router(),
+        fleet::router(),
         groups::router(),
         jobs::router(),
         held_keys::router(),
@@ -98,7 +101,9 @@ pub(crate) fn routes() -> (Router<Web>, OpenApi) {
 pub(crate) fn router() -> Router<Web> {
     let text = document();
     let serve = get(async move |request: Extensions| {
-        ([(CONTENT_TYPE, "application/json")], document::with_server(text, &BasePath::of(&request)))
+        let database = mount::database_path(Scope::listed_in(&request).as_deref());
+        let base = format!("{}{database}", BasePath::of(&request));
+        ([(CONTENT_TYPE, "application/json")], document::with_server(text, &base))
     });
     routes().0.route("/v1/openapi.json", serve)
 }

@@ -5,6 +5,8 @@
 //! served; `As<Viewer>` is read-only; changes by operators and admins are audited; a waiting caller
 //! learns nothing that happened after its token was revoked.
 
+mod fleet;
+
 use std::marker::PhantomData;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
@@ -13,14 +15,14 @@ use axum::extract::{FromRequestParts, OriginalUri};
 use axum::http::StatusCode;
 use axum::http::header::{AUTHORIZATION, FORWARDED, HOST};
 use axum::http::request::Parts;
-use postrider::SinkKind;
-use postrider::Uuid;
 use postrider::admin::{Admin, Attention, Holder, RequestKey, Role, Sources, TOKEN_LOCAL, Via};
 use postrider::webhook::Endpoints;
+use postrider::{Fleet, SinkKind, Uuid};
 
 use super::delegate::Identity;
+use super::fleet::{Scope, is_shared};
 use super::hashing::Purpose;
-use super::{Idempotency, PortalLink, Problem, Visibility, Web, cookie};
+use super::{Idempotency, Problem, Visibility, Web, cookie};
 
 /// The caller's name until the first token is created.
 const LOCAL: &str = "local";
@@ -74,6 +76,9 @@ pub struct As<R: RequiredRole> {
     role: Role,
     credential: Credential,
     form_proof: String,
+    via: Via,
+    /// The database of a fleet that the request names.
+    scope: Option<Scope>,
     required: PhantomData<R>,
 }
 
@@ -127,7 +132,9 @@ impl<R: RequiredRole> As<R> {
     pub async fn attention(&self) -> Result<Attention, Problem> {
         let mut attention = self.admin.attention().await?;
         self.visibility().concerns(&self.admin, &mut attention.items).await?;
-        self.web.concern_count().set(Some(attention.items.len()));
+        self.web
+            .concern_count()
+            .set(self.database().unwrap_or(Fleet::MAIN), Some(attention.items.len()));
         Ok(attention)
     }
 
@@ -137,7 +144,7 @@ impl<R: RequiredRole> As<R> {
     /// # Errors
     /// Any database error.
     pub async fn concern_count(&self) -> Result<usize, Problem> {
-        match self.web.concern_count().get() {
+        match self.web.concern_count().get(self.database().unwrap_or(Fleet::MAIN)) {
             Some(count) => Ok(count),
             None => Ok(Box::pin(self.attention()).await?.items.len()),
         }
@@ -153,21 +160,6 @@ impl<R: RequiredRole> As<R> {
         self.admin.sources(self.web.webhooks())
     }
 
-    /// Creates a link to a tenant's portal, which shows unredacted payloads.
-    pub(crate) async fn portal_link(
-        &self,
-        tenant: &str,
-        lifetime: Duration,
-    ) -> Result<PortalLink, Problem> {
-        if !self.visibility().is_whole() {
-            let detail = "the portal shows unredacted payloads, which only admins may see";
-            return Err(Problem::forbidden(detail).hint("ask an admin for the link"));
-        }
-        let settings = self.web.settings();
-        let address = settings.portal.address.as_str();
-        PortalLink::new(&self.admin, self.web.keys(), address, tenant, lifetime).await
-    }
-
     /// Returns the request's idempotency key for `operation`, if it has one. Keys used by an
     /// earlier token with the same name do not count.
     pub(crate) async fn request_key(
@@ -175,6 +167,9 @@ impl<R: RequiredRole> As<R> {
         idempotency: &Idempotency,
         operation: &str,
     ) -> Result<Option<RequestKey>, Problem> {
+        if let Some(owner) = self.listed_key_owner() {
+            return Ok(idempotency.key(self.web.keys(), &owner, operation));
+        }
         let key = idempotency.key(self.web.keys(), &self.name, operation);
         if let (Some(key), Some(token_id)) = (&key, self.credential.token_id()) {
             self.web.admin().free_key(key, token_id).await?;
@@ -188,6 +183,9 @@ impl<R: RequiredRole> As<R> {
         idempotency: &Idempotency,
         events: usize,
     ) -> Result<Vec<Uuid>, Problem> {
+        if let Some(owner) = self.listed_key_owner() {
+            return Ok(idempotency.event_ids(self.web.keys(), &owner, events));
+        }
         let by_name = idempotency.event_ids(self.web.keys(), &self.name, events);
         let Some(token_id) = self.credential.token_id().filter(|_| !by_name.is_empty()) else {
             return Ok(by_name);
@@ -293,21 +291,26 @@ impl<R: RequiredRole> FromRequestParts<Web> for As<R> {
     async fn from_request_parts(parts: &mut Parts, web: &Web) -> Result<Self, Problem> {
         let caller = identify(parts, web).await?;
         check(&caller.name, caller.role, R::ROLE)?;
+        let scope = parts.extensions.get::<Scope>().filter(|_| !is_shared(path(parts))).cloned();
+        let admin = match &scope {
+            Some(scope) => scope.enter(web.admin()).await?,
+            None => web.admin().clone(),
+        };
         let admin = match R::ROLE {
-            Role::Viewer => web.admin().read_only(),
+            Role::Viewer => admin.read_only(),
             // Their actions are already recorded as events and jobs.
-            Role::Producer | Role::Consumer => web.admin().clone(),
+            Role::Producer | Role::Consumer => admin,
             _ => {
-                web.concern_count().set(None);
+                web.concern_count().set(scope.as_ref().map_or(Fleet::MAIN, Scope::name), None);
                 let has_token = caller.credential.token_id().is_some();
                 let name = caller.name.as_str();
-                web.admin().on_behalf_of(if has_token { actor(name) } else { name }, caller.via)
+                admin.on_behalf_of(if has_token { actor(name) } else { name }, caller.via)
             }
         };
         let form_proof = web.csrf_token(parts);
-        let Caller { name, role, credential, .. } = caller;
-        let web = web.clone();
-        Ok(Self { admin, web, name, role, credential, form_proof, required: PhantomData })
+        let Caller { name, role, credential, via } = caller;
+        let (web, required) = (web.clone(), PhantomData);
+        Ok(Self { admin, web, name, role, credential, form_proof, via, scope, required })
     }
 }
 
@@ -336,14 +339,17 @@ pub(super) fn actor(name: &str) -> &str {
     if name == LOCAL { TOKEN_LOCAL } else { name }
 }
 
+/// Returns the path of a request. A nested router sees only its own part.
+fn path(parts: &Parts) -> &str {
+    parts.extensions.get::<OriginalUri>().map_or(&parts.uri, |original| &original.0).path()
+}
+
 /// Authenticates a request.
 async fn identify(parts: &Parts, web: &Web) -> Result<Caller, Problem> {
     if let Some(Identity { name, role, via }) = parts.extensions.get().cloned() {
         return Ok(Caller { name, role, via, credential: Credential::Local });
     }
-    // A nested router sees only its own part of the path.
-    let uri = parts.extensions.get::<OriginalUri>().map_or(&parts.uri, |original| &original.0);
-    let is_api = uri.path().starts_with("/v1/") || uri.path() == "/metrics";
+    let is_api = path(parts).starts_with("/v1/") || path(parts) == "/metrics";
     let via = if is_api { Via::Api } else { Via::Panel };
     if let Some(header) = parts.headers.get(AUTHORIZATION) {
         let token = header.to_str().ok().and_then(|text| text.split_once(' '));

@@ -12,6 +12,7 @@ use axum::http::header::{AUTHORIZATION, COOKIE};
 use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
 use axum::{Router, middleware};
+use postrider::Fleet;
 use postrider::admin::{Admin, Role, Via};
 use postrider::webhook::Webhooks;
 use tokio::sync::watch;
@@ -19,8 +20,9 @@ use tower::ServiceExt as _;
 use tower_http::catch_panic::CatchPanicLayer;
 
 use super::caller::actor;
+use super::fleet::Scope;
 use super::hashing::{Purpose, hex};
-use super::{As, BasePath, Problem, Settings, Viewer, Web, api, limits};
+use super::{As, BasePath, Databases, Problem, Settings, Viewer, Web, api, limits};
 
 static ROUTES: LazyLock<Router<Web>> = LazyLock::new(|| {
     let routes = api::routes().0.layer(middleware::from_fn(limits::apply));
@@ -44,6 +46,8 @@ pub struct Delegate {
     identity: Identity,
     /// Distinguishes tokens that have had the same name.
     credential: String,
+    /// The database of a fleet that it calls, if one was named.
+    database: Option<String>,
 }
 
 impl Delegate {
@@ -54,6 +58,7 @@ impl Delegate {
     pub async fn of_request(web: &Web, parts: &mut Parts, protocol: &str) -> Result<Self, Problem> {
         // Browsers also send cookies with requests that other sites trigger.
         parts.headers.remove(COOKIE);
+        let database = parts.extensions.remove::<Scope>().map(|scope| scope.name().to_owned());
         let caller = As::<Viewer>::from_request_parts(parts, web).await?;
         let name = if caller.has_token() { actor(caller.name()) } else { caller.name() };
         let name = format!("{name} ({protocol})");
@@ -61,7 +66,7 @@ impl Delegate {
         let header = header.as_ref().and_then(|header| header.to_str().ok());
         let credential = hex(&web.token_hash(header.unwrap_or_default()));
         let identity = Identity { name, role: caller.role(), via: Via::Api };
-        Ok(Self { web: web.clone(), identity, credential })
+        Ok(Self { web: web.clone(), identity, credential, database })
     }
 
     /// Acts for a user of the command line, whose database connection is the credential. There is
@@ -81,7 +86,24 @@ impl Delegate {
         let base_path = BasePath::default();
         let web = Web::new(admin, webhooks, None, stopping, settings, base_path, None).await?;
         let identity = Identity { name: format!("{user} ({protocol})"), role, via: Via::Cli };
-        Ok(Self { web, identity, credential: String::new() })
+        Ok(Self { web, identity, credential: String::new(), database: None })
+    }
+
+    /// Lets a user of the command line reach the databases of a fleet.
+    #[must_use]
+    pub fn with_fleet(self, fleet: Option<Databases>) -> Self {
+        Self { web: self.web.with_fleet(fleet), ..self }
+    }
+
+    /// Returns the same caller for another database of the fleet. Its signatures hold only there.
+    #[must_use]
+    pub fn in_database(&self, name: &str) -> Self {
+        Self { database: Some(name.to_owned()), ..self.clone() }
+    }
+
+    /// Returns the database that it calls, if there is a fleet.
+    pub fn database(&self) -> Option<&str> {
+        self.web.fleet().map(|_| self.database.as_deref().unwrap_or(Fleet::MAIN))
     }
 
     /// Renders the OpenAPI document of the operations that can be called.
@@ -102,6 +124,11 @@ impl Delegate {
     /// Performs a request to a path under `/v1`.
     pub async fn call(&self, mut request: Request<Body>) -> Response {
         request.extensions_mut().insert(self.identity.clone());
+        // Kept until the response, because it holds the request's turn.
+        let scope = self.web.fleet().zip(self.database()).map(|(all, name)| Scope::new(all, name));
+        if let Some(scope) = &scope {
+            request.extensions_mut().insert(scope.clone());
+        }
         let routes: Router = ROUTES.clone().with_state(self.web.clone());
         routes.oneshot(request).await.into_response()
     }
@@ -118,7 +145,8 @@ impl Delegate {
     }
 
     fn scoped(&self, text: &str) -> String {
+        let database = self.database().map(|name| format!(" in {name:?}")).unwrap_or_default();
         // An idempotency key is hashed after a caller's name, which is never empty.
-        format!("\n{}\n{}\n{text}", self.identity.name, self.credential)
+        format!("\n{}\n{}{database}\n{text}", self.identity.name, self.credential)
     }
 }

@@ -10,7 +10,9 @@ use axum::http::header::{ACCEPT, CONTENT_LENGTH, CONTENT_TYPE};
 use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
+use postrider::Fleet;
 
+use super::fleet::Scope;
 use super::mount::{self, Area, Location};
 use super::{Pages, Portal, Problem, Web, portal_session};
 
@@ -40,6 +42,8 @@ pub(super) async fn render(
 ) -> Response {
     let (uri, wants_page) = (request.uri().clone(), wants_page(request.headers()));
     let headers = if wants_page { request.headers().clone() } else { HeaderMap::new() };
+    let listed = Scope::listed_in(request.extensions());
+    let listed = listed.as_deref();
     let mut response = next.run(request).await;
     if response.status() < StatusCode::BAD_REQUEST {
         return response;
@@ -61,12 +65,13 @@ pub(super) async fn render(
         }
     };
     if location.area == Area::Portal {
-        let base = portal_session::base_of(web.keys(), location.uri.path());
+        let base = portal_session::base_of(&web.keys().of_database(listed), location.uri.path());
         let settings = web.settings().portal.clone();
         problem = problem.for_tenant(PortalContext { settings, base });
     }
+    let problem = problem.in_database(web.fleet().map(|_| listed.unwrap_or(Fleet::MAIN)));
     let page = if wants_page { (pages.problem)(&problem) } else { problem.into_response() };
-    let (page, body) = mount::prefix_response(page, &location.base).await.into_parts();
+    let (page, body) = mount::prefix_response(page, &location.base, listed).await.into_parts();
     parts.headers.remove(CONTENT_LENGTH);
     parts.headers.extend(page.headers);
     parts.extensions.extend(page.extensions);

@@ -61,6 +61,12 @@ impl Keys {
         self.tagged(6, &format!("{label}\n{text}")).finalize().into_bytes().into()
     }
 
+    /// Derives the key of a listed database, whose signatures are valid in no other.
+    pub(super) fn of_database(&self, listed: Option<&str>) -> Self {
+        let derive = |name| Self(self.tagged(7, name).finalize().into_bytes().to_vec());
+        listed.map_or_else(|| self.clone(), derive)
+    }
+
     fn mac(&self, purpose: Purpose, text: &str) -> Hmac<Sha256> {
         let tag = match purpose {
             Purpose::Token => 1,

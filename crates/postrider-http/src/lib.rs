@@ -17,6 +17,7 @@ mod cookie;
 mod declared_schedule;
 mod delegate;
 mod error_page;
+mod fleet;
 mod hashing;
 mod health;
 mod idempotency;
@@ -50,6 +51,9 @@ pub use color::Color;
 pub use declared_schedule::{DeclaredSchedule, Tick};
 pub use delegate::Delegate;
 pub use error_page::PortalContext;
+pub use fleet::{
+    Databases, FleetFilter, FleetMatch, FleetMatches, FleetPage, FleetSearch, Unsearched, split_id,
+};
 pub use hashing::{Keys, Purpose, new_token};
 pub use input::{Path, Query};
 pub use limits::Framed;
@@ -102,12 +106,14 @@ fn router(web: &Web, pages: Pages, extra: Router<Web>) -> Router {
         .merge(incoming::router(web.admin(), web.webhooks()))
         .merge(extra)
         .method_not_allowed_fallback(method_not_allowed);
-    mount::router(routes, web)
+    let routes = mount::router(routes, web)
         .layer(middleware::from_fn(origin::check))
         .layer(middleware::from_fn(limits::apply))
         .layer(CatchPanicLayer::custom(limits::panicked))
         .layer(middleware::from_fn_with_state((web.clone(), pages), error_page::render))
-        .layer(middleware::from_fn(limits::set_headers))
+        .layer(middleware::from_fn(limits::set_headers));
+    let (Some(databases), web) = (web.fleet(), web.clone()) else { return routes };
+    fleet::route(routes, databases.clone(), move || mount::base_paths(&web))
 }
 
 /// Builds the router of a listener that has only the sources.

@@ -27,7 +27,7 @@ use tower::ServiceExt as _;
 
 use super::caller::Peer;
 use super::write_timeout::WriteTimeout;
-use super::{BasePath, Oidc, Pages, Settings, Web};
+use super::{BasePath, Databases, Oidc, Pages, Settings, Web, fleet};
 
 /// The log target, which log filters refer to.
 const LOG: &str = "postrider::http::listen";
@@ -152,6 +152,24 @@ impl Server {
     ///
     /// Fails if the key for hashing tokens cannot be read.
     pub async fn start_site(
+        site: Site,
+        listener: TcpListener,
+        admin: Admin,
+        webhooks: Webhooks,
+        observer: Observer,
+        settings: Settings,
+    ) -> Result<Self, postrider::Error> {
+        Self::start_with_fleet(None, site, listener, admin, webhooks, observer, settings).await
+    }
+
+    /// Starts a server that also has the databases of `fleet`, under `/db/NAME`. `admin` is for the
+    /// main database.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the key for hashing tokens cannot be read.
+    pub async fn start_with_fleet(
+        fleet: Option<Databases>,
         Site { base_path, oidc, pages, routes }: Site,
         listener: TcpListener,
         admin: Admin,
@@ -162,6 +180,7 @@ impl Server {
         let (stop, stopping) = watch::channel(false);
         let observer = Some(observer);
         let web = Web::new(admin, webhooks, observer, stopping, settings, base_path, oidc).await?;
+        let web = web.with_fleet(fleet);
         let router = super::router(&web, pages, routes);
         let (address, accepting) = Accepting::start(listener, router);
         Ok(Self { address, web, stop, accepting })
@@ -195,8 +214,22 @@ impl IncomingServer {
     /// Starts the server. `webhooks` provides the keys that decrypt the secrets of sources.
     #[must_use]
     pub fn start(listener: TcpListener, admin: &Admin, webhooks: &Webhooks) -> Self {
-        let (address, accepting) =
-            Accepting::start(listener, super::incoming_router(admin, webhooks));
+        Self::start_with_fleet(None, listener, admin, webhooks)
+    }
+
+    /// Starts a server that also has the sources of the databases of `fleet`, under `/db/NAME`.
+    #[must_use]
+    pub fn start_with_fleet(
+        fleet: Option<Databases>,
+        listener: TcpListener,
+        admin: &Admin,
+        webhooks: &Webhooks,
+    ) -> Self {
+        let mut router = super::incoming_router(admin, webhooks);
+        if let Some(databases) = fleet {
+            router = fleet::route(router, databases, Vec::new);
+        }
+        let (address, accepting) = Accepting::start(listener, router);
         Self { address, accepting }
     }
 

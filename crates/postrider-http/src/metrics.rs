@@ -2,7 +2,7 @@
 //!
 //! Returns 503 if the database is unreachable, which is itself worth alerting on. Invariants: every
 //! metric is documented in `docs/telemetry.md`; label values come from small sets: parts, causes,
-//! backlog limits, and at most [`SUBSCRIPTIONS_MAX`] subscriptions.
+//! backlog limits, and at most [`SUBSCRIPTIONS_MAX`] subscriptions and [`DATABASES_MAX`] databases.
 
 use std::fmt;
 use std::sync::atomic::AtomicU64;
@@ -12,7 +12,9 @@ use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse;
 use axum::routing::get;
-use postrider::admin::{Admin, BacklogLimit, BacklogState, ProcessState};
+use postrider::admin::{
+    Admin, BacklogLimit, BacklogState, DatabaseStatus, FleetOverview, ProcessState,
+};
 use postrider::{ATTEMPT_BUCKETS_MS, Counts, Part};
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::text::encode;
@@ -24,13 +26,16 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::{Registry, Unit};
 
-use super::{As, Problem, Viewer, Web};
+use super::{As, FleetPage, Problem, Viewer, Web};
 
 /// The OpenMetrics content type.
 const TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
 /// The maximum number of subscriptions with their own series, taken in name order.
 const SUBSCRIPTIONS_MAX: usize = 200;
+
+/// The maximum number of databases with their own series, taken from the worst.
+const DATABASES_MAX: usize = 1_000;
 
 /// A label and its value.
 type Label = [(&'static str, String); 1];
@@ -44,7 +49,12 @@ async fn metrics(caller: As<Viewer>, State(web): State<Web>) -> Result<impl Into
     let mut registry = Registry::with_prefix("postrider");
     let build = Info::new([("version", env!("CARGO_PKG_VERSION"))]);
     registry.register("build", "Build information", build);
-    process(&web, &mut registry);
+    if caller.listed().is_none() {
+        process(&web, &mut registry);
+        if web.fleet().is_some() {
+            fleet(&caller.admin().fleet_overview().await?, &mut registry);
+        }
+    }
     instance(caller.admin(), &mut registry).await?;
     backpressure(caller.admin().backlog_limits().await?, &mut registry);
     let mut text = String::new();
@@ -153,6 +163,31 @@ fn backpressure(limits: Vec<BacklogLimit>, registry: &mut Registry) {
     registry.register("backlog", "Undelivered events that count towards a limit", backlog);
     registry.register("backlog_max", "The backlog at which events are refused", max);
     registry.register("backlog_refusing", "1 if this limit refuses events", refusing);
+}
+
+/// Registers what the processes of a fleet report, which is the same in every process.
+fn fleet(overview: &FleetOverview, registry: &mut Registry) {
+    let states = Gauges::default();
+    for state in FleetPage::STATES {
+        let count = overview.databases.iter().filter(|one| one.state == state).count();
+        states.get_or_create(&[("state", state.as_str().to_owned())]).set(count as f64);
+    }
+    registry.register("fleet_databases", "Listed databases, by state", states);
+    let troubled = overview.processes.iter().filter(|process| process.list_problem.is_some());
+    let help = "Processes that cannot read the whole list of databases";
+    register(registry, "fleet_list_problems", help, troubled.count() as f64);
+    let mut each = |name: &str, help: &str, value: fn(&DatabaseStatus) -> f64| {
+        let gauges = Gauges::default();
+        for one in overview.databases.iter().take(DATABASES_MAX) {
+            gauges.get_or_create(&[("database", one.name.clone())]).set(value(one));
+        }
+        registry.register(format!("database_{name}"), help, gauges);
+    };
+    each("served", "1 if it is asleep or awake", |one| f64::from(one.state.is_served()));
+    each("events_owed", "Events awaiting fan-out, up to 10,000", |one| one.owed.at_least as f64);
+    each("jobs_due", "Due jobs, up to 10,000", |one| one.due.at_least as f64);
+    each("lag_seconds", "How long its oldest work has waited", |one| one.lag_ms as f64 / 1000.0);
+    each("alerts", "Active alerts", |one| one.alerts as f64);
 }
 
 fn register(registry: &mut Registry, name: &str, help: &str, value: f64) {

@@ -1,7 +1,7 @@
 //! Serves all routes under a [`BasePath`], whether or not the proxy strips it from requests.
 //!
 //! Handlers write links and redirects as if the server were at the root. This module adds the base
-//! path to every response, so a new page cannot forget it.
+//! path, and that of a fleet's database, to every response, so a new page cannot forget them.
 //!
 //! Invariants: a path that matches a route as it is always reaches that route. Only configured
 //! paths are stripped: a request header must not get a client past the path rules of a proxy.
@@ -16,6 +16,7 @@ use axum::response::{IntoResponse as _, Response};
 use tower::ServiceExt as _;
 
 use super::caller::Peer;
+use super::fleet::{Scope, is_shared};
 use super::{BasePath, Problem, Web};
 
 const PORTAL: &str = "/portal/";
@@ -35,6 +36,17 @@ impl Paths {
     fn of(web: &Web) -> Self {
         Self { base: web.base_path(), portal: web.settings().portal.address.base_path() }
     }
+}
+
+/// Returns the configured base paths.
+pub(super) fn base_paths(web: &Web) -> Vec<BasePath> {
+    let Paths { base, portal } = Paths::of(web);
+    vec![portal, base]
+}
+
+/// Returns the path under which a listed database has its routes.
+pub(super) fn database_path(listed: Option<&str>) -> String {
+    listed.map(|name| format!("/db/{name}")).unwrap_or_default()
 }
 
 /// A part of the server with its own error format.
@@ -95,13 +107,22 @@ async fn route_stripped(routes: Router, web: Web, mut request: Request) -> Respo
     let Some((base, uri)) = split(&Paths::of(&web), request.uri()) else {
         return not_found().into_response();
     };
-    *request.uri_mut() = uri;
-    // The other extensions describe the first, failed match.
-    if let Some(peer) = std::mem::take(request.extensions_mut()).remove::<Peer>() {
-        request.extensions_mut().insert(peer);
-    }
+    retarget(&mut request, uri);
     request.extensions_mut().insert(base);
     routes.oneshot(request).await.into_response()
+}
+
+/// Prepares a request to be routed again, to `uri`.
+pub(super) fn retarget(request: &mut Request, uri: Uri) {
+    *request.uri_mut() = uri;
+    // The other extensions describe the first, failed match.
+    let mut before = std::mem::take(request.extensions_mut());
+    if let Some(peer) = before.remove::<Peer>() {
+        request.extensions_mut().insert(peer);
+    }
+    if let Some(scope) = before.remove::<Scope>() {
+        request.extensions_mut().insert(scope);
+    }
 }
 
 /// Splits a URI into a configured base path and the rest. The portal's path opens only the portal.
@@ -142,23 +163,27 @@ async fn add_base_path(State(web): State<Web>, mut request: Request, next: Next)
     if !base.is_root() {
         request.extensions_mut().insert(base.clone());
     }
-    let uri = request.uri().clone();
-    let mut response = prefix_response(next.run(request).await, &base).await;
+    let (uri, listed) = (request.uri().clone(), Scope::listed_in(request.extensions()));
+    let mut response = prefix_response(next.run(request).await, &base, listed.as_deref()).await;
     if response.status() >= StatusCode::BAD_REQUEST {
         response.extensions_mut().insert(Location::new(base, uri));
     }
     response
 }
 
-/// Adds the base path to the redirect and the links of a response.
-pub(super) async fn prefix_response(response: Response, base: &BasePath) -> Response {
-    if base.is_root() {
+/// Adds the base path and the listed database to the redirect and the links of a response.
+pub(super) async fn prefix_response(
+    response: Response,
+    base: &BasePath,
+    listed: Option<&str>,
+) -> Response {
+    if base.is_root() && listed.is_none() {
         return response;
     }
     let (mut parts, body) = response.into_parts();
-    if let Some(path) = parts.headers.get(LOCATION).map(|location| location.as_bytes().to_vec())
-        && path.starts_with(b"/")
-        && let Ok(location) = [base.to_string().into_bytes(), path].concat().try_into()
+    if let Some(path) = parts.headers.get(LOCATION).map(|to| String::from_utf8_lossy(to.as_bytes()))
+        && path.starts_with('/')
+        && let Ok(location) = prefixed(&path, base, listed).try_into()
     {
         parts.headers.insert(LOCATION, location);
     }
@@ -171,13 +196,26 @@ pub(super) async fn prefix_response(response: Response, base: &BasePath) -> Resp
         return Problem::bug("a rendered page could not be read").into_response();
     };
     parts.headers.remove(CONTENT_LENGTH);
-    Response::from_parts(parts, Body::from(prefix_links(&String::from_utf8_lossy(&page), base)))
+    Response::from_parts(
+        parts,
+        Body::from(prefix_links(&String::from_utf8_lossy(&page), base, listed)),
+    )
+}
+
+/// Adds the prefix to a text that begins with a path.
+fn prefixed(text: &str, base: &BasePath, listed: Option<&str>) -> String {
+    format!("{base}{}{text}", database_path(listed.filter(|_| !is_shared(text))))
 }
 
 /// Templates escape every `"` in content, so `="/` can only be the start of an attribute value.
-fn prefix_links(page: &str, base: &BasePath) -> String {
+fn prefix_links(page: &str, base: &BasePath, listed: Option<&str>) -> String {
     URL_ATTRIBUTES.iter().fold(page.to_owned(), |page, name| {
-        page.replace(&format!(" {name}=\"/"), &format!(" {name}=\"{base}/"))
+        let attribute = format!(" {name}=\"");
+        let parts = page.split(&attribute).enumerate().map(|(index, part)| match part {
+            link if index > 0 && link.starts_with('/') => prefixed(link, base, listed),
+            other => other.to_owned(),
+        });
+        Vec::from_iter(parts).join(&attribute)
     })
 }
 
@@ -193,12 +231,16 @@ mod tests {
     fn links_get_the_base_path_and_content_stays_as_it_is() {
         let base = "/ops".parse().unwrap();
         assert_eq!(
-            prefix_links(r#"<a href="/"><form action="/jobs"><script src="/a.js">"#, &base),
+            prefix_links(r#"<a href="/"><form action="/jobs"><script src="/a.js">"#, &base, None),
             r#"<a href="/ops/"><form action="/ops/jobs"><script src="/ops/a.js">"#
         );
         let content = r##"<a href="#main"><a href="https://a.example/"> href=&quot;/a
             <input value="/jobs" title=" href=">/"##;
-        assert_eq!(prefix_links(content, &base), content);
+        assert_eq!(prefix_links(content, &base, Some("a")), content);
+        assert_eq!(
+            prefix_links(r#"<a href="/"><a href="/fleet"><a href="/db/b/">"#, &base, Some("a")),
+            r#"<a href="/ops/db/a/"><a href="/ops/fleet"><a href="/ops/db/b/">"#
+        );
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Signed portal links, and the tenant sessions that they grant.
 //!
 //! Returns 403 for an expired or altered link. Invariants: a session can access only its tenant's
-//! endpoints; every link expires.
+//! endpoints; every link expires, and is valid in one database.
 
 use std::time::Duration;
 
@@ -13,8 +13,9 @@ use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
+use super::fleet::Scope;
 use super::hashing::{Purpose, hex, unhex_text};
-use super::{Keys, Path, Problem, Web, check_tenant};
+use super::{Keys, Path, Problem, Web, check_tenant, mount};
 
 /// The minimum and maximum lifetime of a link.
 const LIFETIMES: (Duration, Duration) =
@@ -63,6 +64,20 @@ impl PortalLink {
         let url = format!("{}/portal/{token}/endpoints", address.trim_end_matches('/'));
         Ok(Self { url, expires_at })
     }
+
+    /// Creates a link to a `listed` database of a fleet, or else to the main database. `admin` is
+    /// for that database, and `keys` are always the main database's.
+    pub async fn in_database(
+        listed: Option<&str>,
+        admin: &Admin,
+        keys: &Keys,
+        address: &str,
+        tenant: &str,
+        lifetime: Duration,
+    ) -> Result<Self, Problem> {
+        let address = format!("{}{}", address.trim_end_matches('/'), mount::database_path(listed));
+        Self::new(admin, &keys.of_database(listed), &address, tenant, lifetime).await
+    }
 }
 
 /// Builds a link's token from its expiry, its tenant and a signature.
@@ -100,14 +115,20 @@ impl FromRequestParts<Web> for PortalSession {
         let reject = |detail: &str| {
             Problem::forbidden(detail).hint("ask whoever gave you the link for a new one")
         };
-        let (tenant, until) = verify(web.keys(), &token)
-            .ok_or_else(|| reject("this link is incomplete or invalid"))?;
-        let now = web.admin().now().await?;
+        let scope = parts.extensions.get::<Scope>();
+        let keys = web.keys().of_database(scope.and_then(Scope::listed));
+        let (tenant, until) =
+            verify(&keys, &token).ok_or_else(|| reject("this link is incomplete or invalid"))?;
+        let admin = match scope {
+            Some(scope) => scope.enter(web.admin()).await?,
+            None => web.admin().clone(),
+        };
+        let now = admin.now().await?;
         let until = OffsetDateTime::from_unix_timestamp(until).unwrap_or(now);
         if until <= now {
             return Err(reject("this link has expired"));
         }
-        let admin = web.admin().on_behalf_of(&format!("tenant {tenant}"), Via::Portal);
+        let admin = admin.on_behalf_of(&format!("tenant {tenant}"), Via::Portal);
         Ok(Self { tenant, token, until, now, admin, web: web.clone() })
     }
 }

@@ -51,6 +51,8 @@ pub(crate) struct ProblemBody {
     /// The page to which a failed sign-in would have led.
     #[serde(skip)]
     sign_in: Option<String>,
+    #[serde(skip)]
+    database: Option<String>,
 }
 
 impl Problem {
@@ -67,6 +69,7 @@ impl Problem {
             retry_after_s: None,
             portal: None,
             sign_in: None,
+            database: None,
         }))
     }
 
@@ -150,6 +153,16 @@ impl Problem {
     /// If a sign-in with the identity provider failed, returns the page that it would have led to.
     pub fn failed_sign_in(&self) -> Option<&str> {
         self.0.sign_in.as_deref()
+    }
+
+    pub(crate) fn in_database(mut self, database: Option<&str>) -> Self {
+        self.0.database = database.map(str::to_owned);
+        self
+    }
+
+    /// Returns the database of the failed page, if the server has a fleet.
+    pub fn database(&self) -> Option<&str> {
+        self.0.database.as_deref()
     }
 
     /// Returns the portal in which the problem occurred, if any.

@@ -19,8 +19,9 @@ use serde::Deserialize;
 use super::base_path::is_dot_segment;
 use super::caller::{actor, holder_of};
 use super::error_page::wants_page;
+use super::fleet::Scope;
 use super::hashing::{self, Purpose};
-use super::{PERSON_PREFIX, Problem, Query, Web, cookie};
+use super::{PERSON_PREFIX, Problem, Query, Web, cookie, mount};
 
 /// How long a session lasts: a working day.
 const LIFETIME: Duration = Duration::from_secs(12 * 3600);
@@ -143,9 +144,10 @@ pub(super) fn local_path(path: &str) -> String {
 pub(super) async fn redirect_to_sign_in(request: Request, next: Next) -> Response {
     let may_redirect = wants_page(request.headers()) && request.method().is_safe();
     let uri = request.uri().clone();
+    let database = mount::database_path(Scope::listed_in(request.extensions()).as_deref());
     let response = next.run(request).await;
     if may_redirect && response.status() == StatusCode::UNAUTHORIZED {
-        return redirect(&with_next(SIGN_IN, &uri.to_string()), &[]);
+        return redirect(&with_next(SIGN_IN, &format!("{database}{uri}")), &[]);
     }
     response
 }

@@ -4,7 +4,7 @@
 //! handle only from a role extractor, so this module does not export it.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Request};
@@ -19,7 +19,7 @@ use super::concern_count::ConcernCount;
 use super::hashing::{Keys, Purpose, secret};
 use super::settings::Settings;
 use super::throttle::Throttle;
-use super::{BasePath, Oidc};
+use super::{BasePath, Databases, Oidc};
 
 /// The state shared by all handlers. Cheap to clone.
 #[derive(Clone)]
@@ -40,6 +40,7 @@ struct Shared {
     settings: RwLock<Arc<Settings>>,
     base_path: RwLock<BasePath>,
     oidc: RwLock<Option<Oidc>>,
+    fleet: OnceLock<Databases>,
 }
 
 impl Web {
@@ -70,10 +71,23 @@ impl Web {
             settings: RwLock::new(Arc::new(settings)),
             base_path: RwLock::new(base_path),
             oidc: RwLock::new(oidc),
+            fleet: OnceLock::new(),
         })))
     }
 
-    /// Returns the unrestricted admin handle, for this crate's extractors only.
+    /// Adds a fleet, before the first request.
+    pub(super) fn with_fleet(self, fleet: Option<Databases>) -> Self {
+        if let Some(fleet) = fleet {
+            self.0.fleet.get_or_init(|| fleet);
+        }
+        self
+    }
+
+    pub(super) fn fleet(&self) -> Option<&Databases> {
+        self.0.fleet.get()
+    }
+
+    /// Returns the main database's unrestricted admin handle, for this crate's extractors only.
     pub(super) fn admin(&self) -> &Admin {
         &self.0.admin
     }

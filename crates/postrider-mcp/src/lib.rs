@@ -10,6 +10,7 @@
 mod api;
 mod approval;
 mod confirmation;
+mod database;
 mod operation;
 mod preview;
 mod server;

@@ -11,6 +11,7 @@ use rmcp::model::{self, JsonObject};
 use serde_json::{Value, json};
 
 use crate::api::{Call, Failure, encode};
+use crate::database;
 use crate::tools::{TOOLS, Tool};
 
 /// The argument that carries a confirmation.
@@ -84,11 +85,13 @@ impl Operation {
         Some(Self { tool, method, path: path.to_owned(), title, description, arguments, required })
     }
 
-    /// Describes the tool to a client.
-    pub(crate) fn describe(&self) -> model::Tool {
+    /// Describes the tool to a client, whose default in a fleet is `database`.
+    pub(crate) fn describe(&self, database: Option<&str>) -> model::Tool {
+        let mut arguments = self.arguments.clone();
+        arguments.extend(database.filter(|_| !self.tool.is_of_fleet()).map(database::argument));
         let mut schema = JsonObject::new();
         schema.insert("type".into(), "object".into());
-        schema.insert("properties".into(), self.arguments.clone().into());
+        schema.insert("properties".into(), arguments.into());
         schema.insert("required".into(), self.required.clone().into());
         schema.insert("additionalProperties".into(), false.into());
         model::Tool::new(self.tool.name, self.description.clone(), schema)
@@ -222,7 +225,7 @@ mod tests {
     #[test]
     fn a_description_refers_to_nothing_outside_the_tools() {
         for operation in &*OPERATIONS {
-            let text = serde_json::to_string(&operation.describe()).unwrap();
+            let text = serde_json::to_string(&operation.describe(Some("main"))).unwrap();
             assert!(!text.contains("$ref") && !text.contains("/v1/"), "{text}");
             assert!(
                 operation.arguments.values().all(|schema| schema["type"].is_string()),

@@ -97,6 +97,10 @@ impl Preview {
         };
         let log = Call::get(format!("/v1/audit?limit=1&{changes}"));
         let version = log.read(caller, &["items"]).await?["items"][0]["id"].as_i64().unwrap_or(0);
+        let effect = match caller.database() {
+            Some(name) => format!("In the database {name}: {effect}"),
+            None => effect,
+        };
         Ok(Plan { effect, count, version })
     }
 }

@@ -15,6 +15,7 @@ use rmcp::{ErrorData, RoleServer, ServerHandler};
 
 use crate::api::Failure;
 use crate::approval::{Approval, Channel, Decision};
+use crate::database;
 use crate::operation::{CONFIRMATION, LIMIT, OPERATIONS, Operation, integer};
 use crate::shorten::{members, shorten};
 use crate::tools::Effect;
@@ -38,6 +39,11 @@ Changes are audited. A destructive tool needs the user's agreement. If it return
 a `confirmation`, nothing has changed: show the preview, and use the confirmation only after the \
 user has agreed.";
 
+const FLEET_INSTRUCTIONS: &str = "
+
+This is a fleet of databases, each with its own events, jobs and ids. show_fleet lists them, the \
+worst first, and search_fleet finds where an event or job is. Pass `database` to the other tools.";
+
 /// The MCP server for one caller.
 pub(crate) struct Server {
     pub(crate) caller: Delegate,
@@ -48,9 +54,10 @@ pub(crate) struct Server {
 impl ServerHandler for Server {
     fn get_info(&self) -> ServerConfig {
         let about = Implementation::new("postrider", env!("CARGO_PKG_VERSION"));
+        let of_fleet = self.caller.database().map_or("", |_| FLEET_INSTRUCTIONS);
         ServerConfig::new(ServerCapabilities::builder().enable_tools().build())
             .with_server_info(about.with_title("Postrider"))
-            .with_instructions(INSTRUCTIONS)
+            .with_instructions([INSTRUCTIONS, of_fleet].concat())
     }
 
     async fn list_tools(
@@ -58,9 +65,10 @@ impl ServerHandler for Server {
         _: Option<PaginatedRequestParams>,
         _: RequestContext<RoleServer>,
     ) -> Result<ListToolsResult, ErrorData> {
-        let role = self.caller.role();
+        let (role, database) = (self.caller.role(), self.caller.database());
         let offered = OPERATIONS.iter().filter(|operation| role.includes(operation.tool.role()));
-        Ok(ListToolsResult::with_all_items(offered.map(Operation::describe).collect()))
+        let offered = offered.filter(|it| database.is_some() || !it.tool.is_of_fleet());
+        Ok(ListToolsResult::with_all_items(offered.map(|it| it.describe(database)).collect()))
     }
 
     async fn call_tool(
@@ -88,12 +96,16 @@ impl Server {
         request: CallToolRequestParams,
         context: &RequestContext<RoleServer>,
     ) -> Result<CallToolResponse, Failure> {
-        let (caller, tool) = (&self.caller, operation.tool);
+        let (tool, mut arguments) = (operation.tool, request.arguments.unwrap_or_default());
         self.check_role(operation)?;
-        let mut arguments = operation.check(request.arguments.unwrap_or_default())?;
+        let caller = &match self.caller.database() {
+            Some(_) if !tool.is_of_fleet() => database::choose(&self.caller, &mut arguments)?,
+            _ => self.caller.clone(),
+        };
+        let mut arguments = operation.check(arguments)?;
         let confirmation = arguments.remove(CONFIRMATION);
         let json = match tool.effect {
-            Effect::Reads => self.read(operation, arguments).await?,
+            Effect::Reads => Self::read(caller, operation, arguments).await?,
             Effect::Adds => operation.call(&arguments)?.send(caller).await?,
             Effect::Destroys(preview) => {
                 let mut call = operation.call(&arguments)?;
@@ -132,12 +144,12 @@ impl Server {
     /// Performs a read. A page that is too large is read again with fewer items, so that `next`
     /// skips none.
     async fn read(
-        &self,
+        caller: &Delegate,
         operation: &Operation,
         mut arguments: JsonObject,
     ) -> Result<String, Failure> {
         loop {
-            let json = operation.call(&arguments)?.send(&self.caller).await?;
+            let json = operation.call(&arguments)?.send(caller).await?;
             let is_page = || members(&json).is_some_and(|members| members.contains_key("next"));
             match arguments.get(LIMIT).and_then(integer) {
                 Some(limit @ 2..) if json.len() > RESULT_BYTES_MAX && is_page() => {

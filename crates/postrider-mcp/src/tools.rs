@@ -37,7 +37,9 @@ const fn tool(name: &'static str, operation: &'static str, effect: Effect) -> To
     Tool { name, operation, effect, is_idempotent: true, is_open_world: false }
 }
 
-pub(crate) static TOOLS: [Tool; 36] = [
+pub(crate) static TOOLS: [Tool; 38] = [
+    tool("show_fleet", "fleet_overview", Reads),
+    tool("search_fleet", "fleet_search", Reads),
     tool("show_overview", "overview_overview", Reads),
     tool("list_concerns", "overview_attention", Reads),
     tool("list_alerts", "alerts_list", Reads),
@@ -88,6 +90,11 @@ impl Tool {
     /// Returns the role from which the tool is offered.
     pub(crate) fn role(&self) -> Role {
         if matches!(self.effect, Reads) { Role::Viewer } else { Role::Operator }
+    }
+
+    /// Whether it concerns a whole fleet, and so is offered only with one.
+    pub(crate) fn is_of_fleet(&self) -> bool {
+        self.operation.starts_with("fleet_")
     }
 
     pub(crate) fn needs_confirmation(&self) -> bool {

@@ -63,7 +63,7 @@ document.addEventListener("change", ({ target }) => {
 });
 
 // On a phone, a long and unused filter form would push the list off the screen.
-for (const form of document.querySelectorAll("form.sift")) {
+for (const form of document.querySelectorAll("form.sift:not(.unfolded)")) {
   const inputs = [...form.querySelectorAll("label input")];
   if (inputs.length < 4 || inputs.some((input) => input.value)) continue;
   const unfold = document.createElement("button");

@@ -55,7 +55,8 @@ fn view(
                     " Running engines check every ten seconds." } }
             } @else {
                 (banners)
-                @if hidden > 0 { p .soft { (hidden) " more: " code { "postrider alerts list" } } }
+                @if hidden > 0 { p .soft { (hidden) " more: "
+                    code { "postrider alerts list" (frame.in_flag()) } } }
             }
         }
         section {

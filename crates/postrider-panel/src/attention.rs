@@ -33,7 +33,7 @@ pub(super) fn first_of_each_kind(
 }
 
 fn banner(frame: &Frame, concern: &Concern) -> Markup {
-    let (text, url) = details(concern);
+    let (text, url) = details(frame, concern);
     html! {
         li .mild[!concern.kind.is_urgent()] {
             strong { (display::truncate(&concern.found, 300)) }
@@ -54,7 +54,7 @@ fn banner(frame: &Frame, concern: &Concern) -> Markup {
 }
 
 /// Returns the text and the URL of the link to a concern's details.
-fn details(concern: &Concern) -> (&'static str, String) {
+fn details(frame: &Frame, concern: &Concern) -> (&'static str, String) {
     let jobs =
         |state: &str| address("/jobs", &[("state", state), ("subscription", &concern.about)]);
     match concern.kind {
@@ -88,6 +88,12 @@ fn details(concern: &Concern) -> (&'static str, String) {
         }
         ConcernKind::DisabledEndpoint | ConcernKind::FailingEndpoint => {
             ("View endpoint", format!("/endpoints/{}", concern.about))
+        }
+        ConcernKind::DatabaseAlerts if frame.database.is_some() => {
+            ("View alerts", format!("/db/{}/alerts", concern.detail("database")))
+        }
+        ConcernKind::UnservedDatabase | ConcernKind::DatabaseAlerts => {
+            ("View fleet", address("/fleet", &[("name", concern.detail("database"))]))
         }
         _ => ("View details", "/#vacuum".to_owned()),
     }

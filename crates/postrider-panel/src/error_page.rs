@@ -31,7 +31,7 @@ pub(super) fn render(problem: &Problem) -> Response {
         }
         _ => {
             let body = html! { div .paper .none { (message) (overview) } };
-            frame::anonymous(title(status), &body)
+            frame::anonymous(title(status), problem.database(), &body)
         }
     };
     (status, page).into_response()

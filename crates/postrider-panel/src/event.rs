@@ -50,7 +50,7 @@ fn view(frame: &Frame, trail: &EventTrail) -> Markup {
     html! {
         div .top {
             nav .crumb aria-label="Breadcrumb" { a href="/events" { "Events" } " / "
-                (found.seq) }
+                (frame.id(found.seq)) }
             h1 { (name) @if let Some(event) = &found.event {
                 " " span .soft { (display::truncate(&event.subject, 60)) } } }
             span #state data-live {
@@ -124,7 +124,7 @@ fn about(frame: &Frame, event: &Event, found: &EventDetail) -> Markup {
     let headers = serde_json::to_string(&event.headers).unwrap_or_default();
     facts([
         ("Id", html! { code { (event.id) } }),
-        ("Number", html! { (display::number(found.seq)) }),
+        ("Number", html! { (frame.seq(found.seq)) }),
         ("Subject", html! { a href=(same) { (event.subject) } }),
         ("Key", html! { @if event.key != event.subject { a href=(by_key) { (event.key) } } }),
         ("Tenant", html! { (event.tenant) }),

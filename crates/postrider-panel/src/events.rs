@@ -7,7 +7,7 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use maud::{Markup, html};
 use postrider::admin::{Count, EventFilter, EventRef, EventSearch, EventState, EventSummary, Page};
 use postrider::{Glob, Invalid};
-use postrider_http::{As, Problem, Viewer};
+use postrider_http::{As, Problem, Viewer, split_id};
 use serde::Deserialize;
 
 use super::display;
@@ -84,6 +84,10 @@ pub(super) async fn page(
     PageQuery(params): PageQuery<Params>,
 ) -> Result<Response, Problem> {
     if let Some(id) = non_empty(&params.id) {
+        if let (Some(_), (Some(name), id)) = (caller.database(), split_id(&id)) {
+            let event: EventRef = id.parse()?;
+            return Ok(Redirect::to(&format!("/db/{name}/events/{event}")).into_response());
+        }
         let event: EventRef = id.replace(',', "").parse()?;
         return Ok(Redirect::to(&format!("/events/{event}")).into_response());
     }
@@ -142,7 +146,7 @@ fn list(frame: &Frame, params: &Params, found: &Page<EventSummary>) -> Markup {
     for event in &found.items {
         table.row([
             html! { a href=(format!("/events/{}", event.seq)) { (event.event_type) }
-            span .sub { (display::number(event.seq)) } },
+            span .sub { (frame.seq(event.seq)) } },
             html! { span { (display::truncate(&event.subject, 80)) } },
             html! { span { (state(event.state.as_str()))
             @if let Some(error) = &event.last_error {

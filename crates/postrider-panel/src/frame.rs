@@ -4,6 +4,7 @@
 
 use axum::response::Html;
 use maud::{DOCTYPE, Markup, html};
+use postrider::Fleet;
 use postrider::admin::Role;
 use postrider::text::for_page;
 use postrider_http::{As, Problem, RequiredRole};
@@ -25,6 +26,7 @@ pub(super) enum Section {
     Sources,
     Alerts,
     Audit,
+    Fleet,
 }
 
 const SECTIONS: [(Section, &str, &str); 10] = [
@@ -50,6 +52,8 @@ pub(super) struct Frame {
     pub(super) may_act: bool,
     /// Whether the user has the admin role.
     pub(super) is_admin: bool,
+    /// The database that the page shows, if the server has a fleet.
+    pub(super) database: Option<String>,
     name: String,
     has_token: bool,
     alerts: usize,
@@ -65,6 +69,7 @@ impl Frame {
             csrf: caller.form_proof().to_owned(),
             may_act: caller.may(Role::Operator),
             is_admin: caller.may(Role::Admin),
+            database: caller.database().map(str::to_owned),
             name: caller.name().to_owned(),
             has_token: caller.has_token(),
             alerts: caller.concern_count().await?,
@@ -78,6 +83,25 @@ impl Frame {
         self
     }
 
+    /// Returns an id with its database, if that is a listed one.
+    pub(super) fn id(&self, id: i64) -> String {
+        self.listed().map_or_else(|| id.to_string(), |name| format!("{name}:{id}"))
+    }
+
+    /// Returns an event's number, which in a listed database is written as an id.
+    pub(super) fn seq(&self, seq: i64) -> String {
+        self.listed().map_or_else(|| super::display::number(seq), |_| self.id(seq))
+    }
+
+    /// Returns what a command needs at its end to work in this database.
+    pub(super) fn in_flag(&self) -> String {
+        self.listed().map(|name| format!(" --in {name}")).unwrap_or_default()
+    }
+
+    fn listed(&self) -> Option<&str> {
+        self.database.as_deref().filter(|name| *name != Fleet::MAIN)
+    }
+
     /// Renders a complete page.
     pub(super) fn page(&self, current: Section, title: &str, body: &Markup) -> Html<String> {
         let account = html! { @if self.has_token {
@@ -88,17 +112,24 @@ impl Frame {
             @if let Some(did) = self.did { p .said role="status" { (did) } }
             (body)
         };
-        layout(title, &navigation(Some(current), self.alerts), &account, &body)
+        let title = Vec::from_iter([title].into_iter().chain(self.listed())).join(" · ");
+        let navigation = navigation(Some(current), self.alerts, self.database.as_deref());
+        layout(&title, &navigation, &account, &body)
     }
 }
 
 /// Renders a page with navigation, for a request whose user is unknown.
-pub(super) fn anonymous(title: &str, body: &Markup) -> Html<String> {
-    layout(title, &navigation(None, 0), &html! {}, body)
+pub(super) fn anonymous(title: &str, database: Option<&str>, body: &Markup) -> Html<String> {
+    layout(title, &navigation(None, 0, database), &html! {}, body)
 }
 
-fn navigation(current: Option<Section>, alerts: usize) -> Markup {
+fn navigation(current: Option<Section>, alerts: usize, database: Option<&str>) -> Markup {
+    let is_fleet = current == Some(Section::Fleet);
     html! {
+        @if let Some(name) = database { nav .fleet aria-label="Fleet" {
+            ul { li { a href="/fleet" aria-current=[is_fleet.then_some("page")] { "Fleet" } } }
+            p #database { "Database " strong { (name) } }
+        } }
         nav aria-label="Main" { ul { @for (to, path, text) in SECTIONS { li {
             a href=(path) aria-current=[(Some(to) == current).then_some("page")] {
                 (text)

@@ -60,7 +60,7 @@ fn list(frame: &Frame, held: &[HeldKey], urls: &HashMap<i64, String>, shared: &[
             html! { span {
             (display::truncate(key.reason.as_deref().unwrap_or_default(), 200))
             @if let Some(id) = key.job_id {
-                span .sub { a href=(format!("/jobs/{id}")) { "Job " (id) } } } } },
+                span .sub { a href=(format!("/jobs/{id}")) { "Job " (frame.id(id)) } } } } },
             html! { (display::count(key.waiting)) },
             time(key.since, frame.now),
             until(frame, key),
@@ -75,7 +75,7 @@ fn list(frame: &Frame, held: &[HeldKey], urls: &HashMap<i64, String>, shared: &[
         (super::glossary::legend(&states))
         div .paper .rows { (table.render("Held keys, longest held first")) }
         @if more > 0 { p .soft { (display::many(i64::try_from(more).unwrap_or(0), "more", "more"))
-            ": " code { "postrider keys list" } } }
+            ": " code { "postrider keys list" (frame.in_flag()) } } }
     }
 }
 

@@ -63,7 +63,7 @@ fn view(
                 a href=(address("/jobs", &[("subscription", &of.subscription)])) {
                     (of.subscription) }
             }
-            h1 { (of.subscription) " " span .soft { "job\u{a0}" (of.id) } }
+            h1 { (of.subscription) " " span .soft { "job\u{a0}" (frame.id(of.id)) } }
             span #state data-live { (state(of.state.as_str())) " " span .soft {
                 (when(of, frame.now)) } }
             @if frame.may_act { (actions(frame, job, waiting)) }
@@ -92,7 +92,9 @@ fn wait(frame: &Frame, job: &JobDetail, waiting: &Waiting) -> Markup {
         WaitReason::Paused => {
             post(format!("{}/resume", subscriptions::path(&of.subscription)), "Resume")
         }
-        WaitReason::QueuePaused => html! { code { "postrider queues resume " (of.queue) } },
+        WaitReason::QueuePaused => {
+            html! { code { "postrider queues resume " (of.queue) (frame.in_flag()) } }
+        }
         WaitReason::HeldKey => html! { a .button href="/keys" { "View held keys" } },
         _ => html! {},
     };

@@ -217,7 +217,8 @@ fn row(frame: &Frame, job: &JobSummary, waiting: Option<&Waiting>) -> [Markup; 5
     [
         html! {
             @if frame.may_act { (selection::checkbox(job.id)) }
-            a href=(format!("/jobs/{}", job.id)) { (job.subscription) } span .sub { (job.id) }
+            a href=(format!("/jobs/{}", job.id)) { (job.subscription) }
+            span .sub { (frame.id(job.id)) }
         },
         state(job.state.as_str()),
         html! { span {

@@ -19,6 +19,7 @@ mod error_page;
 mod event;
 mod events;
 mod flash;
+mod fleet;
 mod form;
 mod frame;
 mod glossary;
@@ -65,6 +66,8 @@ fn router() -> Router<Web> {
         .route("/events/{event}/endpoints", get(event::page))
         .route("/events/{event}/requeue", post(event::requeue))
         .route("/events/{event}/skip", post(event::skip))
+        .route("/fleet", get(fleet::page))
+        .route("/fleet/search", get(fleet::search::page))
         .route("/groups", get(groups::page))
         .route("/groups/{id}", get(groups::one))
         .route("/jobs", get(jobs::page))

@@ -25,6 +25,7 @@ pub(super) async fn page(
     PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
     let all = caller.sources().list().await?;
+    let all = Vec::from_iter(all.into_iter().map(|source| caller.with_own_path(source)));
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let body = html! {
         div .top { h1 { "Sources" }
@@ -65,7 +66,7 @@ pub(super) async fn one(
     Path(name): Path<String>,
     PageQuery(did): PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
-    let source = caller.sources().get(&name).await?;
+    let source = caller.with_own_path(caller.sources().get(&name).await?);
     let frame = Frame::of(&caller).await?.with_flash(did.code());
     let details = facts([
         ("Path", html! { code { (source.path) } }),
@@ -125,7 +126,8 @@ pub(super) async fn confirm_delete(
     caller: As<Operator>,
     Path(name): Path<String>,
 ) -> Result<Html<String>, Problem> {
-    let (source, frame) = (caller.sources().get(&name).await?, Frame::of(&caller).await?);
+    let source = caller.with_own_path(caller.sources().get(&name).await?);
+    let frame = Frame::of(&caller).await?;
     let (title, action) = ("Delete this source?", path(&name) + "/delete");
     let body = html! {
         div .top { h1 { (title) } }

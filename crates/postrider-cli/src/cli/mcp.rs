@@ -12,7 +12,7 @@ use postrider_mcp::PROTOCOL;
 
 use super::context::{Context, user};
 use super::failure::Failure;
-use super::web::RedactionArgs;
+use super::web::{RedactionArgs, databases};
 use super::webhooks::WebhookArgs;
 
 const AFTER_HELP: &str = "\
@@ -45,10 +45,11 @@ pub(super) struct Args {
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let (keys, webhooks) = (args.webhooks.keys()?, args.webhooks.webhooks()?);
     let admin = Admin::connect(&context.database()?, &context.schema).await?;
+    let fleet = databases(context, keys.clone()).await?;
     let admin = admin.with_sinks(postrider_sinks::all()).with_master_keys(keys);
     let settings = Settings { redaction: args.redaction.rules(), ..Settings::default() };
     let caller = Delegate::of_user(&user(), args.role, PROTOCOL, admin, webhooks, settings).await?;
-    postrider_mcp::serve_stdio(caller).await.map_err(|problem| {
+    postrider_mcp::serve_stdio(caller.with_fleet(fleet)).await.map_err(|problem| {
         Failure::usage(problem).hint("let an MCP client start this command; see docs/mcp.md")
     })?;
     Ok(ExitCode::SUCCESS)

@@ -7,8 +7,10 @@
 
 use std::net::SocketAddr;
 use std::process::ExitCode;
+use std::time::Duration;
 
 use postrider::admin::Admin;
+use postrider::fields::parse_duration;
 use postrider::webhook::Webhooks;
 use postrider::{Database, Engine, EngineBuilder, Error, Handle, Schema};
 use postrider_http::{IncomingServer, Listen, Server, Site, Web};
@@ -22,7 +24,7 @@ use super::context::Context;
 use super::failure::Failure;
 use super::logs;
 use super::signals::Signals;
-use super::web::WebArgs;
+use super::web::{WebArgs, databases};
 use super::webhooks::WebhookArgs;
 use crate::database_url::DatabaseUrl;
 
@@ -38,7 +40,8 @@ Examples:
   postrider serve --listen 0.0.0.0:8340          after: postrider tokens create
   postrider serve --poll-only                    behind a pooler in transaction mode
   postrider serve --session-url postgres://…     with a direct connection that bypasses the pooler
-  postrider serve --also-database-url postgres://…   for a second database";
+  postrider serve --also-database-url postgres://…   for a second database
+  postrider serve --fleet fleet.txt              for many databases, operated as one";
 
 /// Arguments of `serve`.
 #[derive(Debug, clap::Args)]
@@ -81,6 +84,15 @@ pub(super) struct EngineArgs {
     /// local requests are accepted. [default: 127.0.0.1:8340, if it is free]
     #[arg(long, env = "POSTRIDER_LISTEN", hide_env_values = true, value_name = "ADDRESS")]
     pub(super) listen: Option<Listen>,
+    /// How many connections the engines of all processes together open to each server of a fleet.
+    #[arg(long, env = "POSTRIDER_FLEET_CONNECTIONS", hide_env_values = true)]
+    #[arg(value_name = "N", default_value_t = 60)]
+    #[arg(value_parser = clap::value_parser!(u16).range(1..))]
+    fleet_connections: u16,
+    /// How long an idle database of a fleet keeps its engine and its connections.
+    #[arg(long, env = "POSTRIDER_FLEET_SLEEP_AFTER", hide_env_values = true)]
+    #[arg(value_name = "SPAN", default_value = "30s", value_parser = parse_duration)]
+    fleet_sleep_after: Duration,
 }
 
 /// The log target. Users' log filters depend on this name.
@@ -171,6 +183,13 @@ impl EngineArgs {
     /// Returns the database with the configured pool size.
     pub(super) fn database(&self, context: &Context) -> Result<Database, Failure> {
         Ok(context.database()?.pool_size(usize::from(self.pool_size)))
+    }
+
+    /// Adds the context's fleet to the builder, if there is one.
+    pub(super) fn with_fleet(&self, builder: EngineBuilder, context: &Context) -> EngineBuilder {
+        let Some(fleet) = context.fleet() else { return builder };
+        let fleet = fleet.connections(usize::from(self.fleet_connections));
+        builder.fleet(fleet.sleep_after(self.fleet_sleep_after))
     }
 
     /// Applies `--poll-only` or `--session-url` to the builder.
@@ -275,6 +294,7 @@ async fn start_engine(
         builder = builder.migrate_on_start();
     }
     builder = postrider_sinks::all().into_iter().fold(builder, EngineBuilder::sink);
+    builder = args.with_fleet(builder, context);
     let engine = args.with_session_mode(builder)?.webhooks(webhooks.clone()).start().await?;
     tokio::spawn(warn_of_omitted_sinks(context.database()?, context.schema.clone()));
     Ok(engine)
@@ -317,12 +337,16 @@ pub(super) async fn start(
     let (others, database) = (Vec::new(), context.database()?.pool_size(HTTP_POOL_SIZE));
     let connect = || Admin::connect(&database, &context.schema);
     let incoming = match for_sources {
-        Some(listener) => Some(IncomingServer::start(listener, &connect().await?, &webhooks)),
+        Some(listener) => {
+            let fleet = databases(context, None).await?;
+            Some(IncomingServer::start_with_fleet(fleet, listener, &connect().await?, &webhooks))
+        }
         None => None,
     };
     let Some(listener) = listener else {
         return Ok(Serving { engine, others, http: None, incoming });
     };
+    let fleet = databases(context, keys.clone()).await?;
     let admin = connect().await?.with_sinks(postrider_sinks::all()).with_master_keys(keys);
     let (observer, settings) = (engine.observer(), web.settings(listener.local_addr()?));
     #[cfg(feature = "mcp")]
@@ -330,7 +354,8 @@ pub(super) async fn start(
     #[cfg(not(feature = "mcp"))]
     let routes = Default::default();
     let site = Site { base_path: web.base_path(), oidc, pages: context.pages, routes };
-    let http = Server::start_site(site, listener, admin, webhooks, observer, settings).await?;
+    let http = Server::start_with_fleet(fleet, site, listener, admin, webhooks, observer, settings)
+        .await?;
     Ok(Serving { engine, others, http: Some(http), incoming })
 }
 

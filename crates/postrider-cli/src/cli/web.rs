@@ -4,11 +4,13 @@
 
 use std::net::SocketAddr;
 
+use postrider::MasterKeys;
 use postrider::webhook::Webhooks;
 use postrider_http::{
-    BasePath, Color, Listen, Oidc, Origin, Portal, Redaction, Rule, Settings, WebAddress,
+    BasePath, Color, Databases, Listen, Oidc, Origin, Portal, Redaction, Rule, Settings, WebAddress,
 };
 
+use super::context::Context;
 use super::failure::Failure;
 use super::oidc::OidcArgs;
 
@@ -93,6 +95,16 @@ impl AddressArgs {
     fn base_path(&self) -> BasePath {
         self.base_path.clone().unwrap_or_default()
     }
+}
+
+/// Returns the listed databases of the context's fleet, if it has one.
+pub(super) async fn databases(
+    context: &Context,
+    keys: Option<MasterKeys>,
+) -> Result<Option<Databases>, Failure> {
+    let Some(fleet) = context.fleet() else { return Ok(None) };
+    let (main, schema) = (context.database()?, context.schema.clone());
+    Ok(Some(Databases::follow(fleet, main, schema, postrider_sinks::all(), keys).await?))
 }
 
 impl WebArgs {

@@ -9,7 +9,7 @@ use utoipa::openapi::path::Operation;
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme};
 use utoipa::openapi::{Content, OpenApi, PathItem, Ref, RefOr, ResponseBuilder};
 
-use crate::{BasePath, ProblemBody};
+use crate::ProblemBody;
 
 /// The released names of schemas that have since been renamed, for generated clients.
 const ALIASES: [(&str, &str); 4] = [
@@ -74,8 +74,8 @@ pub(crate) fn text() -> String {
 }
 
 /// Names the base path as the server of the document. Without `servers`, clients use the root.
-pub(super) fn with_server(text: String, base: &BasePath) -> String {
-    if base.is_root() {
+pub(super) fn with_server(text: String, base: &str) -> String {
+    if base.is_empty() {
         return text;
     }
     text.replacen('{', &format!("{{\n  \"servers\": [{{ \"url\": \"{base}\" }}],"), 1)

@@ -169,12 +169,34 @@ async fn record(
     let ids = caller.admin().record(&[event]).await?;
     let id = ids.first().copied().ok_or_else(|| Problem::bug("an event without an id"))?;
     let mut recorded = Recorded { id, fanned_out: None, handled: None };
-    if !timeout.is_zero() || handled_by.is_some() {
+    let waits = !timeout.is_zero() || handled_by.is_some();
+    if waits && caller.listed().is_some() {
+        let ended = caller.poll(timeout, || outcome(&caller, id, handled_by.as_deref())).await;
+        let timed_out = handled_by.is_none().then_some(false);
+        recorded.fanned_out = ended.map_or(timed_out, |_| Some(true));
+        recorded.handled = ended.flatten();
+    } else if waits {
         let ended = Box::pin(await_event(&web, id, handled_by.as_deref(), timeout));
         // A caller who lost access while waiting gets the event's id but not its outcome.
         (recorded.fanned_out, recorded.handled) = caller.wait(ended).await.unwrap_or_default();
     }
     Ok((StatusCode::CREATED, Json(recorded)))
+}
+
+/// Returns `None` until an event is fanned out and handled. Then returns the final state of the
+/// subscription's job, if it has one.
+async fn outcome(
+    caller: &As<Producer>,
+    id: Uuid,
+    handled_by: Option<&str>,
+) -> Result<Option<Option<JobState>>, Problem> {
+    let event = EventRef::Id(id);
+    let found = caller.admin().event(event).await?.ok_or_else(|| missing(event))?;
+    let job = found.jobs.iter().find(|job| Some(job.subscription.as_str()) == handled_by);
+    Ok(found.fanned_out_at.and(match job {
+        Some(job) => job.state.filter(|state| state.is_final()).map(Some),
+        None => Some(None),
+    }))
 }
 
 /// Waits for an event's outcome. Returns whether it was fanned out, if known, and the final state

@@ -73,7 +73,9 @@ async fn enqueue(
     let key = caller.request_key(&idempotency, "job").await?;
     let enqueued = caller.admin().enqueue_request(&job, key.as_ref()).await?;
     let mut response = EnqueueResponse { enqueued, ended: None };
-    if !timeout.is_zero() {
+    if caller.listed().is_some() && !timeout.is_zero() {
+        response.ended = caller.poll(timeout, || final_state(&caller, enqueued.job_id())).await;
+    } else if !timeout.is_zero() {
         let ending = Box::pin(web.observer().await_job(enqueued.job_id(), timeout));
         let ended = caller.wait(ending).await;
         // A caller who lost access while waiting gets the job's id but not its outcome.
@@ -82,6 +84,11 @@ async fn enqueue(
         }
     }
     Ok((StatusCode::CREATED, Json(response)))
+}
+
+async fn final_state(caller: &As<Producer>, id: i64) -> Result<Option<JobState>, Problem> {
+    let name = caller.admin().job(id).await?.ok_or_else(|| missing(id))?.summary.state.as_str();
+    Ok(JobState::ALL.into_iter().find(|state| state.is_final() && state.as_str() == name))
 }
 
 /// Enqueue up to 10,000 jobs

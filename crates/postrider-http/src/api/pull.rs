@@ -201,9 +201,19 @@ async fn long_poll<T, F: Future<Output = Result<Vec<T>, postrider::Error>>>(
     let (events_max, lease) = (body.events_max, lease(body.lease_ms)?);
     let until = Instant::now() + Duration::from_millis(body.wait_ms);
     loop {
-        let left = until.saturating_duration_since(Instant::now());
+        // In a listed database the wait is between the fetches, where it needs no connection.
+        let left = match caller.listed() {
+            Some(_) => Duration::ZERO,
+            None => until.saturating_duration_since(Instant::now()),
+        };
         let request = PullRequest { events_max, lease, wait: left.min(RECHECK_INTERVAL) };
         let pulled = fetch(request).await?;
+        if let Some(scope) = caller.listed().filter(|_| pulled.is_empty()) {
+            if scope.pause(until.into()).await? {
+                continue;
+            }
+            return caller.check_again().await.map(|()| pulled);
+        }
         if pulled.is_empty() && left > RECHECK_INTERVAL {
             caller.check_again().await?;
             continue;

@@ -12,6 +12,7 @@ use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::wait;
+use crate::fleet::Scope;
 use crate::{Administrator, As, Body, Operator, Path, Problem, Query, Viewer, Web};
 
 pub(super) fn router() -> OpenApiRouter<Web> {
@@ -115,6 +116,7 @@ async fn drain(
     Query(Wait { wait }): Query<Wait>,
 ) -> Result<Json<Left>, Problem> {
     let timeout = wait::timeout(wait)?;
+    let _kept = caller.listed().filter(|_| !timeout.is_zero()).map(Scope::keep_turn).transpose()?;
     let draining = caller.admin().drain(None, Some(&name), timeout);
     Ok(Json(caller.wait(Box::pin(draining)).await??))
 }

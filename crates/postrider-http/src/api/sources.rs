@@ -21,7 +21,8 @@ pub(super) fn router() -> OpenApiRouter<Web> {
     responses((status = 200, description = "All sources: up to 1,000.",
         body = Vec<WebhookSource>)))]
 async fn list(caller: As<Viewer>) -> Result<Json<Vec<WebhookSource>>, Problem> {
-    Ok(Json(caller.sources().list().await?))
+    let all = caller.sources().list().await?;
+    Ok(Json(all.into_iter().map(|source| caller.with_own_path(source)).collect()))
 }
 
 /// Create a source of incoming webhooks
@@ -33,7 +34,10 @@ async fn create(
     caller: As<Operator>,
     Body(new): Body<Given<WebhookSource>>,
 ) -> Result<(StatusCode, Json<WebhookSource>), Problem> {
-    Ok((StatusCode::CREATED, Json(caller.sources().create(&new.values, None).await?)))
+    Ok((
+        StatusCode::CREATED,
+        Json(caller.with_own_path(caller.sources().create(&new.values, None).await?)),
+    ))
 }
 
 /// Show a source, and why it has refused requests
@@ -43,7 +47,7 @@ async fn show(
     caller: As<Viewer>,
     Path(name): Path<String>,
 ) -> Result<Json<WebhookSource>, Problem> {
-    Ok(Json(caller.sources().get(&name).await?))
+    Ok(Json(caller.with_own_path(caller.sources().get(&name).await?)))
 }
 
 /// Update a source
@@ -57,7 +61,7 @@ async fn update(
     Path(name): Path<String>,
     Body(change): Body<Given<SourceUpdate>>,
 ) -> Result<Json<WebhookSource>, Problem> {
-    Ok(Json(caller.sources().update(&name, &change.values).await?))
+    Ok(Json(caller.with_own_path(caller.sources().update(&name, &change.values).await?)))
 }
 
 /// Delete a source

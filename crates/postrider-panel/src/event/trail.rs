@@ -64,7 +64,8 @@ fn table(frame: &Frame, recipients: &[&Recipient], caption: &str) -> Markup {
                     a href=(format!("/events/{seq}")) { "event " (seq) }
                 } }
             } },
-            html! { @if let Some(job) = &one.job { a href=(job_path(one, job.id)) { (job.id) } } },
+            html! { @if let Some(job) = &one.job {
+            a href=(job_path(one, job.id)) { (frame.id(job.id)) } } },
             html! { @if frame.may_act && !one.is_deleted { (action(frame, one)) } },
         ]);
     }

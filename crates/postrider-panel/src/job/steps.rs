@@ -69,7 +69,7 @@ pub(super) fn timeline(
             span .note { "a retry from a step repeats its work, and that of all later steps" } } }
         @if !hidden.is_empty() { p .soft {
             "The last " (STEPS_SHOWN) " of " (steps.len()) ". For all: "
-            code { "postrider jobs show " (job.id) }
+            code { "postrider jobs show " (frame.id(job.id)) }
         } }
         div .paper .rows { (table.render("Steps, oldest first")) }
     }

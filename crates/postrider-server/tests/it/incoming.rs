@@ -21,12 +21,12 @@ struct Stage {
     url: String,
 }
 
-fn signature(algorithm: hmac::Algorithm, secret: &str, content: &[u8]) -> String {
+pub(crate) fn signature(algorithm: hmac::Algorithm, secret: &str, content: &[u8]) -> String {
     let tag = hmac::sign(&hmac::Key::new(algorithm, secret.as_bytes()), content);
     tag.as_ref().iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-async fn outcome(request: reqwest::RequestBuilder) -> String {
+pub(crate) async fn outcome(request: reqwest::RequestBuilder) -> String {
     let Ok(response) = request.send().await else { return "no response".to_owned() };
     let outcome = response.headers()["postrider-outcome"].to_str().unwrap();
     format!("{} {outcome}", response.status().as_u16())

@@ -2,6 +2,7 @@
 
 mod access;
 mod confirmation;
+mod fleet;
 mod protocol;
 mod tools;
 

@@ -104,6 +104,8 @@ fn pairs() -> Vec<(&'static str, Method, &'static str, Value)> {
         ("/endpoints/1", "/v1/endpoints/1"),
         ("/events", "/v1/events"),
         ("/events/1", "/v1/events/1"),
+        ("/fleet", "/v1/fleet"),
+        ("/fleet/search", "/v1/fleet/search"),
         ("/groups", "/v1/groups"),
         ("/groups/1", "/v1/groups/1"),
         ("/jobs", "/v1/jobs"),

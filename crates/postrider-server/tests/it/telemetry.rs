@@ -152,6 +152,10 @@ async fn metrics_tell_what_was_done_and_each_is_documented() {
     ] {
         assert!(text.lines().any(|found| found.starts_with(line)), "{line} in:\n{text}");
     }
+    assert_documented(&text);
+}
+
+pub(crate) fn assert_documented(text: &str) {
     let documented = include_str!("../../../../docs/telemetry.md");
     let names = text.lines().filter_map(|line| line.strip_prefix("# TYPE "));
     for name in names.filter_map(|line| line.split(' ').next()) {

@@ -1,4 +1,4 @@
-//! Idempotency keys.
+//! What the HTTP server needs for its requests: idempotency keys, and closing connections.
 //!
 //! Only the hash of a key is stored. For compatibility the hash covers the token's name, but a
 //! stored result belongs to one token: a name has one token at a time, so any result older than the
@@ -9,6 +9,11 @@ use crate::model::request_key::RequestKey;
 use crate::{Error, Uuid};
 
 impl Admin {
+    /// Closes the connections that are not in use. The handle reconnects when it is next used.
+    pub fn close_idle_connections(&self) {
+        self.store.close_idle();
+    }
+
     /// Deletes the result that an earlier token with the same name stored under an idempotency key,
     /// so that the token `token_id` can use the key.
     ///

@@ -1,0 +1,91 @@
+//! What depends on the caller's database, when the server has a fleet.
+
+use std::time::Duration;
+
+use postrider::Fleet;
+use postrider::admin::WebhookSource;
+use tokio::time::Instant;
+
+use super::{As, RequiredRole, Viewer, actor};
+use crate::fleet::{Scope, no_fleet};
+use crate::{FleetMatches, FleetSearch, PortalLink, Problem, mount};
+
+impl<R: RequiredRole> As<R> {
+    /// Returns the name of the request's database, if the server has a fleet.
+    pub fn database(&self) -> Option<&str> {
+        self.web.fleet().map(|_| self.scope.as_ref().map_or(Fleet::MAIN, Scope::name))
+    }
+
+    /// Adds the request's database to the path of a source.
+    pub fn with_own_path(&self, mut source: WebhookSource) -> WebhookSource {
+        source.path.insert_str(0, &mount::database_path(self.listed().map(Scope::name)));
+        source
+    }
+
+    /// Returns the request's database, if it is a listed one.
+    pub(crate) fn listed(&self) -> Option<&Scope> {
+        self.scope.as_ref().filter(|scope| scope.listed().is_some())
+    }
+
+    /// Returns the owner of idempotency keys in a listed database. That database has no tokens, so
+    /// the owner itself must tell tokens of one name apart.
+    pub(super) fn listed_key_owner(&self) -> Option<String> {
+        let token_id = self.credential.token_id().unwrap_or(0);
+        Some(format!("{}\n{token_id} in {}", self.name, self.listed()?.name()))
+    }
+
+    /// Creates a link to a tenant's portal, which shows unredacted payloads. If the request names
+    /// no database of a fleet, the link leads to the tenant's.
+    pub(crate) async fn portal_link(
+        &self,
+        tenant: &str,
+        lifetime: Duration,
+    ) -> Result<PortalLink, Problem> {
+        if !self.visibility().is_whole() {
+            let detail = "the portal shows unredacted payloads, which only admins may see";
+            return Err(Problem::forbidden(detail).hint("ask an admin for the link"));
+        }
+        let settings = self.web.settings();
+        let address = settings.portal.address.as_str();
+        let (keys, main) = (self.web.keys(), self.web.admin());
+        let Some(fleet) = self.web.fleet() else {
+            return PortalLink::new(&self.admin, keys, address, tenant, lifetime).await;
+        };
+        let scope = match &self.scope {
+            Some(named) => named.clone(),
+            None => Scope::new(fleet, &fleet.of_tenant(main, tenant).await?),
+        };
+        let name = if self.has_token() { actor(&self.name) } else { &self.name };
+        let admin = scope.enter(main).await?.on_behalf_of(name, self.via);
+        PortalLink::in_database(scope.listed(), &admin, keys, address, tenant, lifetime).await
+    }
+
+    /// Repeats `check` in a listed database, whose engine may be in any process, until it returns
+    /// a value. A failure only ends the wait, since the request has already had its effect.
+    pub(crate) async fn poll<T, F: Future<Output = Result<Option<T>, Problem>>>(
+        &self,
+        timeout: Duration,
+        check: impl Fn() -> F,
+    ) -> Option<T> {
+        let (scope, until) = (self.listed()?, Instant::now() + timeout);
+        let polling = async move {
+            while scope.pause(until).await.ok()? {
+                if let Some(found) = check().await.ok()? {
+                    return Some(found);
+                }
+            }
+            None
+        };
+        self.wait(Box::pin(polling)).await.ok()?
+    }
+}
+
+impl As<Viewer> {
+    /// Searches the main database and all listed ones.
+    ///
+    /// # Errors
+    /// 400 for an invalid search, and 404 if the server has no fleet.
+    pub async fn search_fleet(&self, search: &FleetSearch) -> Result<FleetMatches, Problem> {
+        self.web.fleet().ok_or_else(no_fleet)?.search(self.web.admin(), search).await
+    }
+}

@@ -1,0 +1,224 @@
+//! The database that a request names, with `/db/NAME` or in an id.
+//!
+//! The name is taken out of the path before routing, so every route exists for every database.
+//! Invariant: a name needs no escaping in HTML, a header or a path.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use axum::Router;
+use axum::extract::Request;
+use axum::http::{Extensions, HeaderValue, StatusCode};
+use axum::response::IntoResponse as _;
+use postrider::Fleet;
+use postrider::admin::{Admin, EventRef, Incoming};
+use postrider::webhook::Webhooks;
+use tokio::sync::OwnedSemaphorePermit;
+use tokio::time::{Instant, sleep, timeout_at};
+use tower::ServiceExt as _;
+
+use super::{Databases, Turn, lock};
+use crate::{BasePath, Problem, mount};
+
+/// The routes that exist once, and always work on the main database.
+const SHARED: [&str; 9] =
+    ["assets", "db", "fleet", "health", "me", "people", "sign-in", "sign-out", "tokens"];
+/// The routes whose paths hold ids.
+const WITH_IDS: [&str; 6] = ["deliveries", "endpoints", "events", "groups", "jobs", "replays"];
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// The database of one request, and its turn there. The turn ends with the last clone.
+#[derive(Clone)]
+pub(crate) struct Scope {
+    databases: Databases,
+    name: String,
+    /// Another database that the path names too.
+    other: Option<String>,
+    turn: Arc<Mutex<Option<Turn>>>,
+}
+
+impl Scope {
+    pub(crate) fn new(databases: &Databases, name: &str) -> Self {
+        let (databases, name) = (databases.clone(), name.to_owned());
+        Self { databases, name, other: None, turn: Arc::default() }
+    }
+
+    /// Returns the listed database that a request names.
+    pub(crate) fn listed_in(request: &Extensions) -> Option<String> {
+        request.get::<Self>()?.listed().map(str::to_owned)
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Returns the name, unless it is the main database's.
+    pub(crate) fn listed(&self) -> Option<&str> {
+        Some(self.name()).filter(|name| *name != Fleet::MAIN)
+    }
+
+    /// Takes a turn, and returns the database's unrestricted handle.
+    pub(crate) async fn enter(&self, main: &Admin) -> Result<Admin, Problem> {
+        if let Some(other) = &self.other {
+            let detail = format!("path: names both `{}` and `{other}`", self.name);
+            return Err(Problem::invalid("path", detail).hint("name only one database"));
+        }
+        let Some(name) = self.listed() else { return Ok(main.clone()) };
+        lock(&self.turn).take();
+        let (admin, turn) = Box::pin(self.databases.enter(name)).await?;
+        *lock(&self.turn) = Some(turn);
+        Ok(admin)
+    }
+
+    /// Returns the database's receiver of webhooks, and a turn in which to use it.
+    pub(crate) async fn incoming(
+        &self,
+        webhooks: &Webhooks,
+    ) -> Result<(Arc<Incoming>, impl Send + use<>), Problem> {
+        let (admin, turn) = Box::pin(self.databases.enter(&self.name)).await?;
+        let incoming = turn.member.incoming.get_or_init(|| Incoming::new(&admin, webhooks).into());
+        Ok((Arc::clone(incoming), turn))
+    }
+
+    /// Gives up the turn until the next poll. Returns `false`, without a turn, if `until` comes
+    /// first.
+    pub(crate) async fn pause(&self, until: Instant) -> Result<bool, Problem> {
+        let member = lock(&self.turn).take().map(|turn| Arc::clone(&turn.member));
+        let Some(member) = member.filter(|_| Instant::now() < until) else { return Ok(false) };
+        let _waiter = self.databases.0.waiters.try_acquire().map_err(|_| too_many_waiters())?;
+        let next = async {
+            sleep(POLL_INTERVAL).await;
+            member.pace_poll().await;
+            Turn::take(&member).await
+        };
+        let Ok(turn) = timeout_at(until, next).await else { return Ok(false) };
+        *lock(&self.turn) = Some(turn?);
+        Ok(true)
+    }
+
+    /// Permits a wait that cannot give up its turn.
+    pub(crate) fn keep_turn(&self) -> Result<OwnedSemaphorePermit, Problem> {
+        let permits = Arc::clone(&self.databases.member(&self.name)?.server.long_turns);
+        permits.try_acquire_owned().map_err(|_| too_many_waiters())
+    }
+}
+
+fn too_many_waiters() -> Problem {
+    let detail = "too many requests are already waiting on the fleet's databases";
+    Problem::new(StatusCode::TOO_MANY_REQUESTS, "busy", detail)
+        .hint("do not wait, or spread the requests over more servers")
+        .retry_after(1)
+}
+
+/// Makes `routes` available for every database, at the root and under each of `bases`.
+pub(crate) fn route(
+    routes: Router,
+    databases: Databases,
+    bases: impl Fn() -> Vec<BasePath> + Clone + Send + Sync + 'static,
+) -> Router {
+    Router::new().fallback(move |mut request: Request| async move {
+        let (path, names) = locate(&bases(), request.uri().path());
+        let query = request.uri().query().map(|query| format!("?{query}")).unwrap_or_default();
+        let Ok(uri) = format!("{path}{query}").parse() else {
+            return mount::not_found().into_response();
+        };
+        mount::retarget(&mut request, uri);
+        let scope = names.first().map(|name| Scope {
+            other: names.iter().find(|other| *other != name).cloned(),
+            ..Scope::new(&databases, name)
+        });
+        if let Some(scope) = &scope {
+            request.extensions_mut().insert(scope.clone());
+        }
+        let mut response = routes.oneshot(request).await.into_response();
+        if let Ok(name) = HeaderValue::from_str(scope.as_ref().map_or(Fleet::MAIN, Scope::name)) {
+            response.headers_mut().insert("postrider-database", name);
+        }
+        response
+    })
+}
+
+/// Returns a path without the databases that it names, and their names.
+fn locate(bases: &[BasePath], path: &str) -> (String, Vec<String>) {
+    let under = bases.iter().filter_map(|base| Some((base.to_string(), base.strip(path)?)));
+    let mut readings = Vec::from_iter(under);
+    if readings.is_empty() || !path.starts_with("/db/") {
+        readings.push((String::new(), path.to_owned()));
+    }
+    let found = readings.iter().find_map(|(base, rest)| {
+        let (plain, names) = take_names(rest);
+        let path = format!("{base}{plain}");
+        (!names.is_empty()).then_some((path, if is_shared(&plain) { Vec::new() } else { names }))
+    });
+    found.unwrap_or_else(|| (path.to_owned(), Vec::new()))
+}
+
+fn take_names(path: &str) -> (String, Vec<String>) {
+    let named = path.strip_prefix("/db/").map(|rest| rest.split_once('/').unwrap_or((rest, "")));
+    let (mut path, mut names) = match named.filter(|(name, _)| is_name(name)) {
+        Some((name, rest)) => (format!("/{rest}"), vec![name.to_owned()]),
+        None => (path.to_owned(), Vec::new()),
+    };
+    if WITH_IDS.contains(&resource(&path)) {
+        let decoded = path.replace("%3A", ":").replace("%3a", ":");
+        let segments = decoded.split('/').map(|segment| {
+            let (name, id) = split_id(segment);
+            names.extend(name.map(str::to_owned));
+            id
+        });
+        path = Vec::from_iter(segments).join("/");
+    }
+    (path, names)
+}
+
+/// Splits `acme:42` into its database and its id. Any other text names no database.
+#[must_use]
+pub fn split_id(text: &str) -> (Option<&str>, &str) {
+    match text.split_once(':') {
+        Some((name, id)) if is_name(name) && id.parse::<EventRef>().is_ok() => (Some(name), id),
+        _ => (None, text),
+    }
+}
+
+fn is_name(text: &str) -> bool {
+    text.starts_with(|first: char| first.is_ascii_alphanumeric())
+        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte))
+        && text.len() < 64
+}
+
+/// Whether `text` begins with the path of a route that exists once for the whole fleet.
+pub(crate) fn is_shared(text: &str) -> bool {
+    SHARED.contains(&resource(text))
+}
+
+/// Returns the first segment of a path of the panel or the API.
+fn resource(text: &str) -> &str {
+    let rest = text.strip_prefix("/v1/").or(text.strip_prefix('/')).unwrap_or_default();
+    rest.split(['/', '?', '#', '"']).next().unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_are_taken_from_the_prefix_and_from_ids() {
+        let bases = ["/ops", "/db/bus"].map(|base| base.parse().unwrap());
+        for (path, expected) in [
+            ("/db/a", "/ a"),
+            ("/ops/db/a/v1/jobs", "/ops/v1/jobs a"),
+            ("/ops/v1/jobs/a%3A7/retry", "/ops/v1/jobs/7/retry a"),
+            ("/db/a/v1/endpoints/1/why/b:2", "/v1/endpoints/1/why/2 a,b"),
+            ("/db/a/v1/tokens/x", "/v1/tokens/x "),
+            ("/db/bus/jobs", "/db/bus/jobs "),
+            ("/db/bus/db/a/jobs", "/db/bus/jobs a"),
+            ("/v1/subscriptions/a:7", "/v1/subscriptions/a:7 "),
+            ("/v1/jobs/a:counts", "/v1/jobs/a:counts "),
+            ("/db/../jobs", "/db/../jobs "),
+            ("/db/a\"b/jobs", "/db/a\"b/jobs "),
+        ] {
+            let (plain, names) = locate(&bases, path);
+            assert_eq!(format!("{plain} {}", names.join(",")), expected);
+        }
+    }
+}

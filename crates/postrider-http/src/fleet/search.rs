@@ -1,0 +1,313 @@
+//! Searches all databases of a fleet: for events and jobs, and for a tenant's endpoints.
+//!
+//! Invariants: a search only reads; it names every database that did not answer; a match holds
+//! neither payload nor error, so there is nothing to redact.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+use std::time::Duration;
+
+use postrider::Fleet;
+use postrider::admin::{
+    Admin, EventFilter, EventRef, EventSearch, JobFilter, JobSearch, JobSummary,
+};
+use postrider::webhook::Webhooks;
+use postrider_http_client::{Client, Guard};
+use serde::{Deserialize, Serialize};
+use time::OffsetDateTime;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+use utoipa::{IntoParams, ToSchema};
+
+use super::overview::{given, limit};
+use super::{Databases, Scope, lock, split_id, unavailable};
+use crate::api::SCAN_MAX;
+use crate::{Problem, check_tenant};
+
+const TIME_MAX: Duration = Duration::from_secs(20);
+const DATABASE_TIME_MAX: Duration = Duration::from_secs(8);
+
+/// What to look for in all databases: an id, or any of subject, key and tenant.
+#[derive(Debug, Clone, Default, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct FleetSearch {
+    /// An event's id or seq, or a job's id. `NAME:ID` looks in that database only.
+    pub id: Option<String>,
+    /// The exact subject.
+    pub subject: Option<String>,
+    /// The exact key of an event or an enqueued job.
+    pub key: Option<String>,
+    /// The exact tenant.
+    pub tenant: Option<String>,
+    /// Search only the databases whose names begin with this.
+    pub prefix: Option<String>,
+    /// The maximum number of items.
+    #[param(minimum = 1, maximum = 1000, default = 50)]
+    pub limit: Option<i64>,
+}
+
+/// An event or a job in a database of a fleet.
+#[derive(Debug, Serialize, ToSchema)]
+#[non_exhaustive]
+pub struct FleetMatch {
+    /// Its database.
+    pub database: String,
+    /// `event` or `job`.
+    pub object: &'static str,
+    /// Its database with its seq or id, as in `acme:42`. Paths accept this as an id.
+    pub id: String,
+    /// The event's type, or the job's subscription or kind.
+    pub name: String,
+    /// The subject of the event, if there is one.
+    pub subject: Option<String>,
+    /// Its tenant.
+    pub tenant: String,
+    /// Its state.
+    pub state: &'static str,
+    /// When it was recorded or created.
+    #[serde(with = "time::serde::rfc3339")]
+    pub at: OffsetDateTime,
+}
+
+/// A database that could not be searched.
+#[derive(Debug, Serialize, ToSchema)]
+#[non_exhaustive]
+pub struct Unsearched {
+    /// Its name.
+    pub database: String,
+    /// What went wrong.
+    pub reason: String,
+}
+
+/// The result of a search across a fleet.
+#[derive(Debug, Default, Serialize, ToSchema)]
+#[non_exhaustive]
+pub struct FleetMatches {
+    /// The matches, newest first.
+    pub items: Vec<FleetMatch>,
+    /// The number of databases that answered.
+    pub searched: i64,
+    /// The databases that may have older matches, which their own lists of events and jobs show.
+    pub more_in: Vec<String>,
+    /// The databases that did not answer.
+    pub unsearched: Vec<Unsearched>,
+    /// What is wrong with the fleet's list, which may therefore lack databases.
+    pub list_problem: Option<String>,
+}
+
+impl Databases {
+    pub(crate) async fn search(
+        &self,
+        main: &Admin,
+        search: &FleetSearch,
+    ) -> Result<FleetMatches, Problem> {
+        let ((only, id), limit) = (search.check()?, limit(search.limit)?);
+        let mut names = only.map_or_else(|| self.names(), |name| vec![name.to_owned()]);
+        names.retain(|name| name.starts_with(given(&search.prefix).unwrap_or_default()));
+        let search = Arc::new(search.clone());
+        let mut answers = self.ask(main, names, move |name, admin| async move {
+            match id {
+                Some(id) => Ok((by_id(&name, &admin, id).await?, false)),
+                None => search.by_fields(&name, &admin, limit as i64).await,
+            }
+        });
+        let list_problem = lock(&self.0.list_problem).clone();
+        let mut all = FleetMatches { list_problem, ..FleetMatches::default() };
+        let mut more_in = std::collections::BTreeSet::new();
+        while let Some(answer) = answers.join_next().await {
+            match answer.map_err(|_| Problem::bug("a search panicked"))? {
+                (database, Ok((items, has_more))) => {
+                    all.searched += 1;
+                    all.items.extend(items);
+                    all.items.sort_by_key(|item| Reverse(item.at));
+                    let cut = all.items.split_off(limit.min(all.items.len()));
+                    more_in.extend(cut.into_iter().map(|item| item.database));
+                    more_in.extend(has_more.then_some(database));
+                }
+                (database, Err(problem)) => {
+                    let reason = problem.detail().to_owned();
+                    all.unsearched.push(Unsearched { database, reason });
+                }
+            }
+        }
+        all.more_in.extend(more_in);
+        all.unsearched.sort_by(|one, other| one.database.cmp(&other.database));
+        Ok(all)
+    }
+
+    /// Returns the listed database with the tenant's name, or else the only database in which the
+    /// tenant has endpoints.
+    ///
+    /// # Errors
+    /// 409 if no reachable database has such endpoints, or several do.
+    pub async fn of_tenant(&self, main: &Admin, tenant: &str) -> Result<String, Problem> {
+        check_tenant(tenant)?;
+        if self.member(tenant).is_ok() {
+            return Ok(tenant.to_owned());
+        }
+        let wanted = tenant.to_owned();
+        let webhooks = Webhooks::new(None, Client::new(Guard::default()));
+        let answers = self.ask(main, self.names(), move |_, admin| async move {
+            let endpoints = admin.endpoints(&webhooks).of_tenant(wanted);
+            Ok(!endpoints.list(None, 1).await?.items.is_empty())
+        });
+        let (mut found, mut silent) = (Vec::new(), Vec::new());
+        for (name, answer) in answers.join_all().await {
+            match answer {
+                Ok(has_endpoints) => found.extend(has_endpoints.then_some(name)),
+                Err(_) => silent.push(name),
+            }
+        }
+        let why = match found.len() {
+            1 => return Ok(found.remove(0)),
+            0 if silent.is_empty() => "none has its name or its endpoints".to_owned(),
+            0 => format!("it may be one that did not answer ({})", first_few(silent)),
+            _ => format!("it has endpoints in several ({})", first_few(found)),
+        };
+        Err(Problem::conflict(format!("the database of the tenant `{tenant}` is unclear: {why}"))
+            .hint("name the database: POST /db/NAME/v1/portal/links"))
+    }
+
+    fn names(&self) -> Vec<String> {
+        [Fleet::MAIN.to_owned()].into_iter().chain(lock(&self.0.members).keys().cloned()).collect()
+    }
+
+    /// Runs `question` in each of the databases, a few at a time.
+    fn ask<T: Send + 'static, F: Future<Output = Result<T, Problem>> + Send>(
+        &self,
+        main: &Admin,
+        names: Vec<String>,
+        question: impl FnOnce(String, Admin) -> F + Clone + Send + 'static,
+    ) -> JoinSet<(String, Result<T, Problem>)> {
+        let mut answers = JoinSet::new();
+        for name in names {
+            let (databases, main, question) = (self.clone(), main.clone(), question.clone());
+            answers.spawn(async move {
+                let (scope, member) = (Scope::new(&databases, &name), databases.member(&name));
+                let answer = async {
+                    let admin = scope.enter(&main).await?.read_only();
+                    Box::pin(question(name.clone(), admin)).await
+                };
+                let in_order = async {
+                    let _of_server = match &member {
+                        Ok(member) => Some(member.server.searches.acquire().await),
+                        Err(_) => None,
+                    };
+                    let _of_fleet = databases.0.searches.acquire().await;
+                    timeout(DATABASE_TIME_MAX, answer).await
+                };
+                let answer = match timeout(TIME_MAX, in_order).await {
+                    Ok(Ok(answer)) => answer,
+                    Ok(Err(_)) => Err(unavailable(&name, "did not answer in time")),
+                    Err(_) => Err(unavailable(&name, "was left when the search ran out of time")),
+                };
+                (name, answer)
+            });
+        }
+        answers
+    }
+}
+
+fn first_few(mut names: Vec<String>) -> String {
+    names.sort();
+    if names.len() > 5 {
+        names.splice(5.., ["…".to_owned()]);
+    }
+    names.join(", ")
+}
+
+impl FleetSearch {
+    /// Returns whether there is nothing to look for.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        given(&self.id).is_none() && self.fields().iter().all(Option::is_none)
+    }
+
+    fn fields(&self) -> [Option<String>; 3] {
+        [&self.subject, &self.key, &self.tenant].map(|text| given(text).map(str::to_owned))
+    }
+
+    /// Returns the database that the id names, and the id.
+    fn check(&self) -> Result<(Option<&str>, Option<EventRef>), Problem> {
+        let invalid = |problem: &str| Err(Problem::invalid("query", problem));
+        let fields = Vec::from_iter(self.fields().into_iter().flatten());
+        match (given(&self.id).map(split_id), fields.is_empty()) {
+            _ if fields.concat().contains('\0') => invalid("a search cannot contain NUL"),
+            (None, false) => Ok((None, None)),
+            (Some((database, id)), true) => match id.parse() {
+                Ok(id) => Ok((database, Some(id))),
+                Err(_) => Err(Problem::invalid("id", "id: expected a number, a UUID or NAME:ID")),
+            },
+            _ => invalid("search either by `id`, or by any of `subject`, `key` and `tenant`"),
+        }
+    }
+
+    /// Returns a database's newest matches, and whether it may have more.
+    async fn by_fields(
+        &self,
+        database: &str,
+        admin: &Admin,
+        limit: i64,
+    ) -> Result<(Vec<FleetMatch>, bool), Problem> {
+        let ([subject, key, tenant], look_max) = (self.fields(), Some(SCAN_MAX));
+        let of_jobs = JobFilter { tenant: tenant.clone(), limit, look_max, ..JobFilter::default() };
+        let by_text = JobSearch::default().subject(subject.clone().or(key.clone()));
+        let (has_subject, has_key) = (subject.is_some(), key.is_some());
+        let filter = EventFilter { subject, tenant, limit, look_max, ..EventFilter::default() };
+        let events = admin.search_events(&filter, &EventSearch::default().key(key)).await?;
+        // Most databases lack the subject, and so its deliveries, which cost more to look for.
+        if has_subject && events.items.is_empty() {
+            return Ok((Vec::new(), events.next.is_some()));
+        }
+        let mut jobs = admin.search_jobs(&of_jobs, &by_text).await?;
+        // That text matches both the subject of a delivery and the key of an enqueued job.
+        jobs.items.retain(|job| if job.event_seq.is_some() { !has_key } else { !has_subject });
+        let of_events = events.items.into_iter().map(|event| FleetMatch {
+            database: database.to_owned(),
+            object: "event",
+            id: format!("{database}:{}", event.seq),
+            name: event.event_type,
+            subject: Some(event.subject),
+            tenant: event.tenant,
+            state: event.state.as_str(),
+            at: event.occurred_at,
+        });
+        let items = of_events.chain(jobs.items.into_iter().map(|job| of_job(database, job)));
+        Ok((items.collect(), events.next.or(jobs.next).is_some()))
+    }
+}
+
+async fn by_id(database: &str, admin: &Admin, id: EventRef) -> Result<Vec<FleetMatch>, Problem> {
+    let mut items = Vec::new();
+    if let Some(found) = admin.event(id).await? {
+        items.extend(found.event.map(|event| FleetMatch {
+            database: database.to_owned(),
+            object: "event",
+            id: format!("{database}:{}", found.seq),
+            name: event.event_type,
+            subject: Some(event.subject),
+            tenant: event.tenant,
+            state: found.state.as_str(),
+            at: event.occurred_at,
+        }));
+    }
+    if let EventRef::Seq(number) = id {
+        items.extend(admin.job(number).await?.map(|job| of_job(database, job.summary)));
+    }
+    Ok(items)
+}
+
+fn of_job(database: &str, job: JobSummary) -> FleetMatch {
+    FleetMatch {
+        database: database.to_owned(),
+        object: "job",
+        id: format!("{database}:{}", job.id),
+        name: job.subscription,
+        subject: job.subject,
+        tenant: job.tenant,
+        state: job.state.as_str(),
+        at: job.created_at,
+    }
+}
