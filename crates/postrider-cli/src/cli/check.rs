@@ -17,6 +17,7 @@ use tokio_postgres::error::SqlState;
 
 use super::context::Context;
 use super::failure::{FAILED, Failure, UNREACHABLE};
+use super::fleet::{self, Outcome, Work};
 use super::signals::Signals;
 
 const AFTER_HELP: &str = "\
@@ -66,7 +67,17 @@ fn parse_wal_time(text: &str) -> Result<Duration, String> {
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    if args.wal.is_some() {
+        fleet::require_one("--wal", context)?;
+    }
+    if !args.history.is_empty() {
+        fleet::require_one("--history", context)?;
+    }
     validate(&args.history)?;
+    fleet::each(context, Work::Long, async |context: &Context| check(&args, context).await).await
+}
+
+async fn check(args: &Args, context: &Context) -> Result<Outcome<Report>, Failure> {
     // Explains a missing or incompatible schema as the other commands do.
     context.admin().await?;
     let client = context.database()?.connect().await?;
@@ -76,7 +87,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     }
     let mut report = Report::default();
     if args.wal.is_some() || !args.history.is_empty() {
-        report = check_histories(&args, &database).await?;
+        report = check_histories(args, &database).await?;
     }
     let scope = Scope { latest: args.latest, stuck_after: args.stuck_after };
     report.merge(database.inspect(&scope).await?);
@@ -88,9 +99,15 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         let gap = "what receivers got, rollbacks, repeats, rates and queue limits: needs --history";
         report.not_checked.push(gap.to_owned());
     }
-    context.output.print(&report, Report::to_string)?;
     let has_passed = report.is_clean() && report.failed_checks == 0;
-    Ok(if has_passed { ExitCode::SUCCESS } else { ExitCode::from(FAILED) })
+    let mut parts = Vec::from_iter(report.findings.iter().map(ToString::to_string));
+    parts.push(match (report.is_clean(), report.failed_checks) {
+        (true, 0) => "no violations".to_owned(),
+        (true, _) => "some checks could not run".to_owned(),
+        (false, _) => "violations found; for the totals: postrider check --in NAME".to_owned(),
+    });
+    parts.extend(report.not_checked.iter().map(|gap| format!("not checked: {gap}")));
+    Ok(Outcome::new(report, Report::to_string).in_fleet(parts).negative_if(!has_passed))
 }
 
 /// Rejects invalid histories before the wait for the WAL, and empty ones, which would pass.

@@ -104,6 +104,11 @@ impl Context {
         Some(fleet.clone())
     }
 
+    /// Whether the database belongs to a fleet.
+    pub(super) fn is_in_fleet(&self) -> bool {
+        !matches!(self.databases, Databases::Only)
+    }
+
     /// Returns the listed database that was chosen.
     pub(super) fn listed(&self) -> Option<&FleetDatabase> {
         let Databases::Listed(listed) = &self.databases else { return None };

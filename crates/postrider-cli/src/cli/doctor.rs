@@ -2,6 +2,9 @@
 //!
 //! Exits with code 1 if it finds a problem, and 3 if the database is unreachable.
 
+mod across;
+mod declarations;
+
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -14,6 +17,7 @@ use super::Cli;
 use super::config::{Config, Setting};
 use super::context::Context;
 use super::failure::{FAILED, Failure};
+use super::fleet;
 use super::output::{Output, safe};
 use super::web::WebArgs;
 
@@ -21,7 +25,8 @@ const AFTER_HELP: &str = "\
 Checks the server, the connection, the schema, the processes, the backlog, jobs,
 endpoints, table maintenance and the identity provider, and sends one
 notification to measure wake-up latency. Each finding is ok, a warning (needs
-attention) or a problem (something is broken; exit code 1).
+attention) or a problem (something is broken; exit code 1). With a fleet, it
+checks every database, and compares their declarations.
 
 Examples:
   postrider doctor
@@ -42,32 +47,54 @@ pub(super) struct Args {
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let limits = Limits { held: Duration::from_secs(args.held.into()) };
-    let mut report = admin::examine(&context.database()?, &context.schema, limits).await?;
-    if let Some(finding) = examine_sign_in(&context.config).await {
-        report.level = report.level.max(finding.level);
-        report.findings.push(finding);
-    }
     let settings = context.config.effective_settings(&Cli::command()).unwrap_or_else(|failure| {
         eprintln!("warning: `postrider serve` would not start: {}", safe(failure.message()));
         Vec::new()
     });
-    let is_set = |setting: &Setting| setting.value.as_ref().is_some_and(|value| !value.is_empty());
-    if settings.iter().any(|setting| setting.key == "redact" && is_set(setting)) {
-        report.findings.iter_mut().for_each(withhold_error);
+    let doctor = Doctor { limits, settings, is_for_fleet: context.fleet().is_some() };
+    if let Some(list) = fleet::list(context).await? {
+        return Box::pin(across::run(&doctor, list, context)).await;
     }
-    let diagnosis = Diagnosis { report: &report, settings };
+    let diagnosis = doctor.examine(context).await?;
+    let report = &diagnosis.report;
     let heading = match context.config.development.url() {
         Some(_) => "settings of commands beside `postrider up`",
         None => "settings of `postrider serve`",
     };
     context.output.print(&diagnosis, |diagnosis| {
         let settings: String = diagnosis.settings.iter().map(setting).collect();
-        format!("{}\n{heading}:\n{settings}", render(&report, context.output))
+        format!("{}\n{heading}:\n{settings}", render(report, context.output))
     })?;
     Ok(match report.level {
         Level::Ok | Level::Warning => ExitCode::SUCCESS,
         Level::Problem => ExitCode::from(FAILED),
     })
+}
+
+/// What the examinations of all databases share.
+struct Doctor {
+    limits: Limits,
+    settings: Vec<Setting>,
+    is_for_fleet: bool,
+}
+
+impl Doctor {
+    async fn examine(&self, context: &Context) -> Result<Diagnosis, Failure> {
+        let report = admin::examine(&context.database()?, &context.schema, self.limits).await?;
+        let mut diagnosis = Diagnosis { report, settings: Vec::new() };
+        // A fleet has its sign-in and its settings once.
+        if !self.is_for_fleet || context.listed().is_none() {
+            diagnosis.settings.clone_from(&self.settings);
+            if let Some(finding) = examine_sign_in(&context.config).await {
+                diagnosis.add(finding);
+            }
+        }
+        let is_set = |one: &Setting| one.value.as_ref().is_some_and(|value| !value.is_empty());
+        if self.settings.iter().any(|setting| setting.key == "redact" && is_set(setting)) {
+            diagnosis.report.findings.iter_mut().for_each(withhold_error);
+        }
+        Ok(diagnosis)
+    }
 }
 
 /// Removes the job's error from a finding. It may quote a payload, and reports get passed on.
@@ -97,10 +124,17 @@ async fn examine_sign_in(config: &Config) -> Option<Finding> {
 
 /// The findings, and the settings that `serve` would use.
 #[derive(Serialize)]
-struct Diagnosis<'a> {
+struct Diagnosis {
     #[serde(flatten)]
-    report: &'a Report,
+    report: Report,
     settings: Vec<Setting>,
+}
+
+impl Diagnosis {
+    fn add(&mut self, finding: Finding) {
+        self.report.level = self.report.level.max(finding.level);
+        self.report.findings.push(finding);
+    }
 }
 
 fn setting(setting: &Setting) -> String {

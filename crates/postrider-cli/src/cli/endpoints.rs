@@ -12,13 +12,13 @@ use std::time::Duration;
 
 use postrider::admin::{EventRef, Page};
 use postrider::fields::parse_duration;
-use postrider::webhook::{Endpoint, Endpoints};
+use postrider::webhook::{Endpoint, Endpoints, Webhooks};
 use serde_json::json;
 
 use super::context::Context;
 use super::events::print_outcome;
 use super::failure::Failure;
-use super::fleet;
+use super::fleet::{self, Outcome, Work};
 use super::output::{Output, Table, safe, short, time, time_or_none};
 use super::webhooks::WebhookArgs;
 
@@ -57,7 +57,7 @@ Example:
 const REWRAP_HELP: &str = "\
 Rotating the master key needs no downtime. First give every process both keys,
 old key first. Once all have them, put the new key first and run this command.
-Afterwards you can remove the old key.
+Afterwards you can remove the old key. With a fleet, it works on every database.
 
 Example:
   POSTRIDER_MASTER_KEY=\"$NEW,$OLD\" postrider endpoints rewrap";
@@ -162,6 +162,9 @@ struct WhyArgs {
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let webhooks = args.webhooks.webhooks()?;
+    if matches!(args.command, Command::Rewrap) {
+        return rewrap(&webhooks, context).await;
+    }
     let endpoints = context.admin().await?.endpoints(&webhooks);
     match args.command {
         Command::Create(args) => return settings::create(*args, &endpoints, context).await,
@@ -204,13 +207,24 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
             let why = endpoints.trail(args.endpoint.id, args.event).await?;
             return print_outcome(context, &why, Ok(super::events::trail::answer(&why.recipient)));
         }
-        Command::Rewrap => {
-            let wrapped = endpoints.rewrap().await?;
-            let result = json!({ "rewrapped": wrapped });
-            context.output.print(&result, |_| format!("re-encrypted {wrapped}"))?;
-        }
+        // Done above, because it needs no connection to the main database.
+        Command::Rewrap => {}
     }
     Ok(ExitCode::SUCCESS)
+}
+
+async fn rewrap(webhooks: &Webhooks, context: &Context) -> Result<ExitCode, Failure> {
+    let rewrap = async |context: &Context| {
+        let count = context.admin().await?.endpoints(webhooks).rewrap().await?;
+        let outcome =
+            Outcome::new(json!({ "rewrapped": count }), |_| format!("re-encrypted {count}"));
+        Ok(outcome.in_fleet(["all secrets are encrypted with the first key".to_owned()]))
+    };
+    let ended = fleet::each(context, Work::Long, rewrap).await;
+    if context.is_in_fleet() && (ended.is_err() || context.fleet().is_none()) {
+        eprintln!("warning: keep the old key until this command succeeds on the whole fleet");
+    }
+    ended
 }
 
 async fn list(args: ListArgs, endpoints: &Endpoints, context: &Context) -> Result<(), Failure> {
@@ -267,6 +281,6 @@ pub(super) fn render(endpoint: &Endpoint, output: Output) -> String {
 /// made, so a failure to check does not fail the command.
 pub(super) async fn warn_about_types(endpoint: &Endpoint, endpoints: &Endpoints) {
     if let Ok(Some(warning)) = endpoints.type_warning(endpoint).await {
-        eprintln!("warning: endpoint {}: {}", endpoint.id, safe(&warning));
+        fleet::note(&format!("warning: endpoint {}: {}", endpoint.id, safe(&warning)));
     }
 }

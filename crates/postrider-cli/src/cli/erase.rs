@@ -3,6 +3,7 @@
 //! Exits with code 2 for an empty selection, and with code 1 if the erasure is unfinished or the
 //! check finds something. An interrupted erasure is finished by running the same command again.
 
+use std::io::{self, IsTerminal as _};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -12,6 +13,7 @@ use postrider::fields::parse_duration;
 
 use super::context::Context;
 use super::failure::Failure;
+use super::fleet::{self, Outcome, Work};
 use super::output::counted;
 
 const AFTER_HELP: &str = "\
@@ -34,6 +36,7 @@ const PROGRESS_EVERY: Duration = Duration::from_millis(250);
 #[derive(Debug, clap::Args)]
 #[command(after_help = AFTER_HELP)]
 #[command(group = clap::ArgGroup::new("selection").required(true).multiple(true))]
+#[expect(clippy::struct_excessive_bools, reason = "these are independent flags")]
 pub(super) struct Args {
     /// Select events with this subject or key, and enqueued jobs with this key.
     #[arg(long, group = "selection")]
@@ -60,18 +63,56 @@ pub(super) struct Args {
     /// Like --dry-run, but exit with code 1 if anything is found, even a mention in other rows.
     #[arg(long, conflicts_with = "dry_run")]
     check: bool,
+    /// Erase in every database of a fleet without asking.
+    #[arg(long)]
+    yes: bool,
     /// How long to wait for a running job or a lock before giving up.
     #[arg(long, value_name = "SPAN", default_value = "1m", value_parser = parse_duration)]
     wait: Duration,
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let bar = ProgressBar::new_spinner();
-    let erased = work(&args, context, &bar).await;
+    let Some(list) = fleet::list(context).await? else {
+        return erase(&args, context, ProgressBar::new_spinner()).await?.print(context.output);
+    };
+    if !(args.dry_run || args.check || args.yes) {
+        confirm(&counted(list.databases.len() + 1, "database"))?;
+    }
+    let erase = async |context: &Context| erase(&args, context, ProgressBar::hidden()).await;
+    fleet::across(list, context, Work::Long, erase).await?.print(context.output)
+}
+
+/// Asks once for a whole fleet, where the same subject may mean different customers.
+fn confirm(databases: &str) -> Result<(), Failure> {
+    let mut answer = String::new();
+    if io::stdin().is_terminal() && io::stderr().is_terminal() {
+        eprint!("Erase this in the fleet's {databases}? It cannot be undone. [y/N] ");
+        // A failed read confirms nothing.
+        let _ = io::stdin().read_line(&mut answer);
+    }
+    if ["y", "yes"].contains(&answer.trim().to_lowercase().as_str()) {
+        return Ok(());
+    }
+    Err(Failure::usage(format!("erasing in the fleet's {databases} needs a confirmation"))
+        .hint("a subject may mean another customer in each database; look with --dry-run")
+        .hint("then pass --yes, or choose one database with --in NAME"))
+}
+
+async fn erase(
+    args: &Args,
+    context: &Context,
+    bar: ProgressBar,
+) -> Result<Outcome<Erased>, Failure> {
+    let erased = work(args, context, &bar).await;
     bar.finish_and_clear();
     let erased = erased?;
-    context.output.print(&erased, |erased| summary(&args, erased))?;
-    Ok(ExitCode::from(u8::from(args.check && !erased.is_clean())))
+    let (mut lines, is_negative) = (summary(args, &erased), args.check && !erased.is_clean());
+    let mut text = lines.join("\n");
+    if let Some(receipt) = erased.receipt {
+        text.push_str(&format!("\nreceipt: entry {receipt} of the audit log"));
+        lines.push("the receipt is in the audit log".to_owned());
+    }
+    Ok(Outcome::new(erased, |_| text).in_fleet(lines).negative_if(is_negative))
 }
 
 /// Runs batches until the work is done, or has waited too long.
@@ -107,9 +148,9 @@ async fn work(args: &Args, context: &Context, bar: &ProgressBar) -> Result<Erase
     }
 }
 
-fn summary(args: &Args, erased: &Erased) -> String {
+fn summary(args: &Args, erased: &Erased) -> Vec<String> {
     let found = describe(&erased.counts);
-    let mut text = match (erased.receipt, args.delete) {
+    let text = match (erased.receipt, args.delete) {
         _ if !erased.mentions.is_empty() => format!(
             "nothing is left to erase, but other rows still name the customer, such as:\n  {}\n\
              erase their subjects too, or edit them",
@@ -122,14 +163,11 @@ fn summary(args: &Args, erased: &Erased) -> String {
         (Some(_), false) => format!("cleared {found}"),
         (Some(_), true) => format!("deleted {found}"),
     };
-    if args.tenant.is_none() && !args.all_tenants {
-        text.push_str("\nsearched only events and jobs without a tenant; see --tenant");
-        text.push_str(" and --all-tenants");
+    let scope = "searched only events and jobs without a tenant; see --tenant and --all-tenants";
+    match args.tenant.is_none() && !args.all_tenants {
+        true => vec![text, scope.to_owned()],
+        false => vec![text],
     }
-    if let Some(receipt) = erased.receipt {
-        text.push_str(&format!("\nreceipt: entry {receipt} of the audit log"));
-    }
-    text
 }
 
 fn describe(counts: &ErasureCounts) -> String {

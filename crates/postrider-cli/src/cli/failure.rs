@@ -115,12 +115,28 @@ impl Failure {
         serde_json::json!({ "type": "error", "message": self.message, "hint": hint })
     }
 
+    pub(super) fn hints(&self) -> &[String] {
+        &self.hints
+    }
+
+    /// Returns the exit code as a number.
+    pub(super) fn number(&self) -> u8 {
+        self.code
+    }
+
     pub(super) fn exit_code(&self) -> ExitCode {
         ExitCode::from(self.code)
     }
 
     /// Prints the failure to standard error and returns its exit code.
     pub(super) fn report(&self) -> ExitCode {
+        // If standard error is closed, there is nowhere to report that.
+        let _ = io::stderr().write_all(self.text().as_bytes());
+        self.exit_code()
+    }
+
+    /// Returns the lines of the message and the hints.
+    pub(super) fn text(&self) -> String {
         let mut text = String::new();
         if !self.message.is_empty() {
             // A database URL may have been passed by mistake as any name or path.
@@ -134,9 +150,7 @@ impl Failure {
         for hint in &self.hints {
             text.push_str(&format!("hint: {hint}\n"));
         }
-        // If standard error is closed, there is nowhere to report that.
-        let _ = io::stderr().write_all(lines_for_terminal(&text).as_bytes());
-        self.exit_code()
+        lines_for_terminal(&text)
     }
 }
 

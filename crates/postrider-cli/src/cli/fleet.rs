@@ -1,5 +1,8 @@
 //! The commands on a fleet, and `postrider fleet status`.
 
+mod joining;
+mod report;
+mod runner;
 mod scope;
 
 use std::process::ExitCode;
@@ -7,6 +10,9 @@ use std::process::ExitCode;
 use postrider::admin::{DatabaseState, DatabaseStatus, FleetOverview, FleetProcess};
 use serde::Serialize;
 
+pub(super) use self::joining::Joining;
+pub(super) use self::report::{Outcome, Part};
+pub(super) use self::runner::{Work, across, each, list, note};
 pub(super) use self::scope::{Scope, id};
 use super::context::Context;
 use super::failure::Failure;
@@ -23,6 +29,17 @@ Examples:
 
 /// How many databases the table has without `--all`.
 const ROWS_MAX: usize = 20;
+
+/// Rejects an option that makes sense only for one database, if the command concerns a fleet.
+pub(super) fn require_one(option: &str, context: &Context) -> Result<(), Failure> {
+    let message = format!("{option} works on one database, not on a whole fleet");
+    match context.fleet() {
+        Some(_) => {
+            Err(Failure::usage(message).hint("choose one with --in NAME, such as --in main"))
+        }
+        None => Ok(()),
+    }
+}
 
 /// Subcommands of `fleet`.
 #[derive(Debug, clap::Subcommand)]

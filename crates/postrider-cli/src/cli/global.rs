@@ -73,6 +73,7 @@ impl Global {
     /// Returns the configured fleet.
     pub(super) fn fleet(&self) -> Option<Fleet> {
         match &self.fleet_query {
+            Some(query) if query.trim().eq_ignore_ascii_case("citus") => Some(Fleet::citus()),
             Some(query) => Some(Fleet::query(query)),
             None => self.fleet.as_ref().map(Fleet::file),
         }

@@ -6,13 +6,15 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
+use postrider::Schema;
 use postrider::fields::parse_duration;
 use postrider::migrate::{self, Plan, Status};
 use serde::Serialize;
 
 use super::context::Context;
-use super::failure::{FAILED, Failure};
-use super::output::{Table, safe, span};
+use super::failure::Failure;
+use super::fleet::{self, Joining, Outcome, Work};
+use super::output::{Table, counted, safe, span};
 
 const AFTER_HELP: &str = "\
 Examples:
@@ -25,7 +27,9 @@ Examples:
   postrider migrate --print --from current       print only the steps that the database lacks
 
 Writers are not blocked. If an open transaction uses a table that a migration
-needs, the command reports it and retries.";
+needs, the command reports it and retries.
+
+With a fleet, it migrates the main database and then all the others.";
 
 /// Arguments of `migrate`.
 #[derive(Debug, clap::Args)]
@@ -88,6 +92,7 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
             None => 0,
             Some(Start::Version(version)) => version,
             Some(Start::Current) => {
+                fleet::require_one("--from current", context)?;
                 let client = context.database()?.connect().await?;
                 migrate::plan(&client, schema).await?.from_version
             }
@@ -95,24 +100,44 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         context.output.print_sql(&migrate::print_from(schema, from)?)?;
         return Ok(ExitCode::SUCCESS);
     }
-    let mut client = context.database()?.connect().await?;
     if args.plan {
-        let plan = migrate::plan(&client, schema).await?;
-        context.output.print(&plan, |plan| describe_plan(plan, context))?;
-        return Ok(ExitCode::SUCCESS);
+        let plan = async |context: &Context| {
+            let plan = migrate::plan(&context.database()?.connect().await?, schema).await?;
+            Ok(Outcome::new(plan, |plan| describe_plan(plan, context)))
+        };
+        return fleet::each(context, Work::Brief, plan).await;
     }
     if args.status {
-        let status = migrate::status(&client, schema).await?;
-        return print_status(status, context);
+        let status = async |context: &Context| {
+            let status = migrate::status(&context.database()?.connect().await?, schema).await?;
+            Ok(describe_status(status, schema))
+        };
+        return fleet::each(context, Work::Brief, status).await;
     }
-    let on_progress = |line: &str| eprintln!("{}", safe(line));
-    let applied = migrate::apply_telling(&mut client, schema, args.wait, on_progress).await?;
-    let done = Migrated { schema: schema.name(), applied, version: migrate::version() };
-    context.output.print(&done, |done| match done.applied.as_slice() {
-        [] => format!("`{}` is up to date (version {})", done.schema, done.version),
-        migrations => format!("migrated `{}`: {}", done.schema, migrations.join(", ")),
-    })?;
-    Ok(ExitCode::SUCCESS)
+    let joining = Joining::default();
+    let apply = async |context: &Context| {
+        let applied = apply(args.wait, context).await?;
+        if let Some(warning) = joining.join(context).await? {
+            fleet::note(&warning);
+        }
+        let done = Migrated { schema: schema.name(), applied, version: migrate::version() };
+        Ok(Outcome::new(done, |done| match done.applied.as_slice() {
+            [] => format!("`{}` is up to date (version {})", done.schema, done.version),
+            migrations if context.is_in_fleet() => {
+                let steps = counted(migrations.len(), "step");
+                format!("migrated `{}` to version {} in {steps}", done.schema, done.version)
+            }
+            migrations => format!("migrated `{}`: {}", done.schema, migrations.join(", ")),
+        }))
+    };
+    fleet::each(context, Work::MainFirst, apply).await
+}
+
+async fn apply(wait: Duration, context: &Context) -> Result<Vec<String>, Failure> {
+    let mut client = context.database()?.connect().await?;
+    let name = context.listed().map(|listed| format!("{}: ", listed.name())).unwrap_or_default();
+    let on_progress = |line: &str| eprintln!("{name}{}", safe(line));
+    Ok(migrate::apply_telling(&mut client, &context.schema, wait, on_progress).await?)
 }
 
 fn describe_plan(plan: &Plan, context: &Context) -> String {
@@ -146,18 +171,18 @@ fn describe_plan(plan: &Plan, context: &Context) -> String {
     text
 }
 
-fn print_status(status: Status, context: &Context) -> Result<ExitCode, Failure> {
+fn describe_status(status: Status, schema: &Schema) -> Outcome<StatusReport<'_>> {
     let (word, version) = match status {
         Status::Missing => ("missing", None),
         Status::Behind { version } => ("behind", Some(version)),
         Status::Current => ("current", Some(migrate::version())),
         Status::Ahead { version } => ("ahead", Some(version)),
     };
-    let name = context.schema.name();
+    let name = schema.name();
     let program_version = migrate::version();
-    let command = context.schema.migrate_command();
+    let command = schema.migrate_command();
     let report = StatusReport { schema: name, status: word, version, program_version };
-    context.output.print(&report, |_| match status {
+    Outcome::new(report, |_| match status {
         Status::Missing => format!("Postrider is not installed in `{name}` (run: {command})"),
         Status::Behind { version } => format!(
             "`{name}` is behind: version {version}, this program has {program_version} \
@@ -168,9 +193,6 @@ fn print_status(status: Status, context: &Context) -> Result<ExitCode, Failure> 
             "`{name}` is ahead: version {version}, this program has {program_version} \
              (run the newer program)"
         ),
-    })?;
-    Ok(match status {
-        Status::Current => ExitCode::SUCCESS,
-        _ => ExitCode::from(FAILED),
     })
+    .negative_if(!matches!(status, Status::Current))
 }

@@ -35,12 +35,14 @@ impl Tone {
     /// Returns the tone for a state or verdict.
     pub(super) fn of_word(word: &str) -> Self {
         match word {
-            "completed" | "fanned_out" | "ok" | "active" | "received" | "slept" => Self::Good,
+            "completed" | "fanned_out" | "ok" | "active" | "received" | "slept" | "awake" => {
+                Self::Good
+            }
             "running" | "retryable" | "failing" | "owed" | "warning" | "retry" | "paused"
             | "retrying" | "in progress" => Self::Busy,
             "unhandled" | "unreachable" | "blocked" | "discarded" | "poisoned" | "problem"
-            | "lost" | "failed" => Self::Bad,
-            "cancelled" | "skipped" | "scheduled" | "deleted" => Self::Faint,
+            | "lost" | "failed" | "unserved" => Self::Bad,
+            "cancelled" | "skipped" | "scheduled" | "deleted" | "asleep" => Self::Faint,
             _ => Self::Plain,
         }
     }

@@ -135,7 +135,7 @@ async fn declare(flags: &Flags<Periodic>, context: &Context) -> Result<ExitCode,
 /// Warns about an expression that other schedulers read differently.
 pub(super) fn warn(periodic: &Periodic) {
     for warning in periodic.warnings() {
-        eprintln!("warning: {}: {warning}", periodic.name);
+        super::fleet::note(&format!("warning: {}: {warning}", periodic.name));
     }
 }
 

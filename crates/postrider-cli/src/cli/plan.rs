@@ -31,7 +31,8 @@ use self::file::File;
 use self::instance::Instance;
 use self::step::{Change, Step};
 use super::context::Context;
-use super::failure::{FAILED, Failure};
+use super::failure::Failure;
+use super::fleet::{self, Joining, Outcome, Work};
 use super::output::Output;
 use super::webhooks::WebhookArgs;
 
@@ -75,6 +76,7 @@ Examples:
 
 const APPLY_HELP: &str = "\
 Prints the changes like `plan`. A new endpoint's secret is printed only once.
+With a fleet, it changes the main database and then all the others.
 
 Examples:
   postrider apply postrider.toml
@@ -119,35 +121,80 @@ struct Report {
 }
 
 pub(super) async fn plan(args: PlanArgs, context: &Context) -> Result<ExitCode, Failure> {
-    let file = File::read(&args.file)?;
-    let instance = Instance::load(&file.name, context, &args.webhooks).await?;
-    let changes = file.plan(&instance).await?;
-    let differs = !changes.is_empty();
-    let report = Report { applied: false, deleted: false, changes, secrets: BTreeMap::new() };
-    context.output.print(&report, |report| render(report, context.output))?;
-    Ok(if args.check && differs { ExitCode::from(FAILED) } else { ExitCode::SUCCESS })
+    let (file, is_for_fleet) = (File::read(&args.file)?, context.fleet().is_some());
+    let plan = async |context: &Context| {
+        let instance = Instance::load(&file.name, context, &args.webhooks).await?;
+        let changes = changes(&file, &instance, is_for_fleet).await?;
+        let differs = !changes.is_empty();
+        let report = Report { applied: false, deleted: false, changes, secrets: BTreeMap::new() };
+        Ok(outcome(report, context.output).negative_if(args.check && differs))
+    };
+    fleet::each(context, Work::Brief, plan).await
+}
+
+async fn changes(
+    file: &File,
+    instance: &Instance,
+    is_for_fleet: bool,
+) -> Result<Vec<Step>, Failure> {
+    let changes = file.plan(instance).await?;
+    if is_for_fleet {
+        endpoints::require_secrets(file, &changes)?;
+    }
+    Ok(changes)
 }
 
 pub(super) async fn apply(args: ApplyArgs, context: &Context) -> Result<ExitCode, Failure> {
-    let file = File::read(&args.file)?;
-    let instance = Instance::load(&file.name, context, &args.webhooks).await?;
-    let changes = file.plan(&instance).await?;
+    let (file, is_for_fleet) = (File::read(&args.file)?, context.fleet().is_some());
+    let joining = Joining::default();
+    let apply = async |context: &Context| {
+        // The file may rely on declarations that the main database has from elsewhere.
+        let is_joining = joining.join(context).await?.is_some();
+        let instance = Instance::load(&file.name, context, &args.webhooks).await?;
+        let changes = changes(&file, &instance, is_for_fleet).await?;
+        check_allowed(&changes, &args, &instance).await?;
+        let mut secrets = BTreeMap::new();
+        let mut result = file.apply(&instance, &changes, &mut secrets).await;
+        if args.delete && result.is_ok() {
+            result = sections::delete(&changes, &instance).await;
+        }
+        if is_joining && result.is_ok() {
+            result = finish_joining(&file, &joining, &instance, context).await;
+        }
+        let report = Report { applied: result.is_ok(), deleted: args.delete, changes, secrets };
+        // Print generated secrets even after a failure, because they cannot be retrieved later.
+        if result.is_err() && !report.secrets.is_empty() && !is_for_fleet {
+            context.output.print(&report, |report| render(report, context.output).concat())?;
+        }
+        result.map(|()| outcome(report, context.output))
+    };
+    fleet::each(context, Work::MainFirst, apply).await
+}
+
+/// Fails before anything is changed if a master key or a privilege is missing.
+async fn check_allowed(
+    changes: &[Step],
+    args: &ApplyArgs,
+    instance: &Instance,
+) -> Result<(), Failure> {
     let has_secret = |step: &Step| [endpoints::SECTION, sources::SECTION].contains(&step.section);
     if changes.iter().any(|step| step.change == Change::Create && has_secret(step)) {
         args.webhooks.webhooks()?.check_keys()?;
     }
-    watches::check_allowed(&changes, args.delete, &instance).await?;
-    let mut secrets = BTreeMap::new();
-    let mut result = file.apply(&instance, &changes, &mut secrets).await;
-    if args.delete && result.is_ok() {
-        result = sections::delete(&changes, &instance).await;
+    watches::check_allowed(changes, args.delete, instance).await
+}
+
+async fn finish_joining(
+    file: &File,
+    joining: &Joining,
+    instance: &Instance,
+    context: &Context,
+) -> Result<(), Failure> {
+    watches::adopt(file, joining.main(context).await?, instance).await?;
+    if let Some(warning) = joining.join(context).await? {
+        fleet::note(&warning);
     }
-    let report = Report { applied: result.is_ok(), deleted: args.delete, changes, secrets };
-    // Print new secrets even after a failure, because they cannot be retrieved later.
-    if result.is_ok() || !report.secrets.is_empty() {
-        context.output.print(&report, |report| render(report, context.output))?;
-    }
-    result.map(|()| ExitCode::SUCCESS)
+    Ok(())
 }
 
 /// Applies only the `types` section of a file.
@@ -159,12 +206,17 @@ pub(super) async fn apply_types(path: &Path, context: &Context) -> Result<ExitCo
         types::apply(&types, &admin).await?;
     }
     let report = Report { applied: true, deleted: false, changes, secrets: BTreeMap::new() };
-    context.output.print(&report, |report| render(report, context.output))?;
-    Ok(ExitCode::SUCCESS)
+    outcome(report, context.output).print(context.output)
 }
 
-fn render(report: &Report, output: Output) -> String {
-    let mut text: String = report.changes.iter().map(|step| step.render(output)).collect();
+fn outcome(report: Report, output: Output) -> Outcome<Report> {
+    let parts = render(&report, output);
+    Outcome::new(report, |_| parts.concat()).in_fleet(parts)
+}
+
+/// Returns the text of each step, and then the conclusion.
+fn render(report: &Report, output: Output) -> Vec<String> {
+    let mut text = String::new();
     for (name, secret) in &report.secrets {
         text.push_str(&format!(
             "\nUse this to verify webhooks sent to {name}; it will not be shown again:"
@@ -188,5 +240,5 @@ fn render(report: &Report, output: Output) -> String {
     if keeps {
         text.push_str("items marked - are kept; to delete them: postrider apply FILE --delete\n");
     }
-    text
+    report.changes.iter().map(|step| step.render(output)).chain([text]).collect()
 }

@@ -11,6 +11,7 @@ use serde::Serialize;
 
 use super::context::Context;
 use super::failure::Failure;
+use super::fleet::{self, Outcome, Work};
 
 const AFTER_HELP: &str = "\
 Kinds:
@@ -76,16 +77,29 @@ struct Grants {
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let Args { kind, name: role, make: made } = args;
+    fleet::each(context, Work::Brief, async |context: &Context| grant(&args, context).await).await
+}
+
+async fn grant(args: &Args, context: &Context) -> Result<Outcome<Grants>, Failure> {
+    let (role, made) = (args.name.clone(), args.make);
     let (database, schema) = (context.database()?, &context.schema);
-    let statements = admin::database_role(&database, schema, kind.into(), &role, made).await?;
-    context.output.print(&Grants { role, made, statements }, |grants| match grants.made {
+    let attempt = || admin::database_role(&database, schema, args.kind.into(), &role, made);
+    let statements = match attempt().await {
+        // Roles belong to the server, so the run in another of its databases may have created it.
+        Err(error) if matches!(error.sqlstate(), Some("23505" | "42710")) => attempt().await?,
+        statements => statements?,
+    };
+    let in_fleet = match made {
+        true => vec![format!("granted privileges to `{role}`")],
+        false => vec![statements.join(";\n") + ";"],
+    };
+    let outcome = Outcome::new(Grants { role, made, statements }, |grants| match grants.made {
         true => format!(
             "granted privileges to `{}` ({} statements)",
             grants.role,
             grants.statements.len()
         ),
         false => grants.statements.iter().map(|statement| format!("{statement};\n")).collect(),
-    })?;
-    Ok(ExitCode::SUCCESS)
+    });
+    Ok(outcome.in_fleet(in_fleet))
 }

@@ -14,11 +14,14 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use postrider::admin::{Admin, Since, SubscriptionInfo};
-use postrider::{Engine, EngineBuilder, Glob, Kind, SinkKind, Source, Subscription};
+use postrider::{
+    Engine, EngineBuilder, Fleet, FleetDatabase, Glob, Kind, SinkKind, Source, Subscription,
+};
 use postrider_http::Listen;
 
 use super::context::{self, Context};
 use super::failure::Failure;
+use super::fleet;
 use super::serve::EngineArgs;
 use super::signals::Signals;
 use super::subscriptions::{parse_from, start_notice};
@@ -41,6 +44,9 @@ With --kind, the command gets an enqueued or periodic job instead: JSON with id,
 kind, arguments, attempt, tenant, key and tick_at, and POSTRIDER_JOB_ID,
 POSTRIDER_JOB_KIND and POSTRIDER_JOB_ATTEMPT. --subscription also takes a job
 kind; without --exec, each job is then printed and counts as done.
+
+With a fleet, it follows every database. The JSON names it as database, and
+--exec sets POSTRIDER_EVENT_DATABASE or POSTRIDER_JOB_DATABASE.
 
 Examples:
   postrider tail --subscription debug --type '**'
@@ -89,6 +95,9 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     if matches!(args.engine.listen, Some(Listen::At(_))) {
         eprintln!("warning: --listen has no effect on `tail`; `postrider serve` serves HTTP");
     }
+    if args.from.is_some() {
+        fleet::require_one("--from", context)?;
+    }
     // Not audited: the engine role cannot write the audit log, which even an audited read requires.
     let admin = Admin::connect(&context.database()?, &context.schema).await?;
     // clap guarantees exactly one of the two.
@@ -103,13 +112,14 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let mut builder = Engine::builder(args.engine.database(context)?)
         .schema(context.schema.clone())
         .queue(subscription.policy.queue.clone(), concurrency);
-    builder = args.engine.with_session_mode(builder)?;
+    builder = args.engine.with_session_mode(args.engine.with_fleet(builder, context))?;
+    let main = context.is_in_fleet().then_some(Fleet::MAIN);
     let printer = Arc::new(print::Printer::new());
     let database = context.config.development.url().cloned();
     let script = args.exec.map(|text| Arc::new(exec::Script { text, database }));
     builder = match subscription.source {
-        Source::Enqueue => handle_jobs(builder, subscription, script, Arc::clone(&printer))?,
-        _ => handle_events(builder, subscription, script, Arc::clone(&printer)),
+        Source::Enqueue => handle_jobs(builder, subscription, script, Arc::clone(&printer), main)?,
+        _ => handle_events(builder, subscription, script, Arc::clone(&printer), main),
     };
     let handle = builder.start().await?;
     eprintln!("following `{name}`; stop with Ctrl-C");
@@ -132,13 +142,16 @@ fn handle_events(
     subscription: Subscription,
     script: Option<Arc<exec::Script>>,
     printer: Arc<print::Printer>,
+    main: Option<&'static str>,
 ) -> EngineBuilder {
     builder.subscribe(subscription, move |delivery| {
         let (script, printer) = (script.clone(), Arc::clone(&printer));
         async move {
+            let listed = delivery.database();
+            let database = listed.as_ref().map(FleetDatabase::name).or(main);
             match script {
-                Some(script) => exec::for_event(&script, &delivery).await,
-                None => printer.print(&print::Line::of(&delivery)).await,
+                Some(script) => exec::for_event(&script, &delivery, database).await,
+                None => printer.print(&print::Line::of(&delivery, database)).await,
             }
         }
     })
@@ -150,6 +163,7 @@ fn handle_jobs(
     declared: Subscription,
     script: Option<Arc<exec::Script>>,
     printer: Arc<print::Printer>,
+    main: Option<&'static str>,
 ) -> Result<EngineBuilder, Failure> {
     let name = declared.name.as_str();
     if script.is_none() {
@@ -162,9 +176,11 @@ fn handle_jobs(
     Ok(builder.handle(kind.policy(declared.policy).version(declared.version), move |job| {
         let (script, printer) = (script.clone(), Arc::clone(&printer));
         async move {
+            let listed = job.database();
+            let database = listed.as_ref().map(FleetDatabase::name).or(main);
             match script {
-                Some(script) => exec::for_job(&script, &job).await,
-                None => printer.print(&print::JobLine::of(&job)).await,
+                Some(script) => exec::for_job(&script, &job, database).await,
+                None => printer.print(&print::JobLine::of(&job, database)).await,
             }
         }
     }))

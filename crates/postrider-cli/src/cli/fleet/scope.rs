@@ -9,7 +9,7 @@ use std::str::FromStr;
 use clap::ArgMatches;
 use clap::parser::ValueSource;
 use postrider::Fleet;
-use postrider::admin::EventRef;
+use postrider::admin::{Admin, EventRef};
 
 use crate::cli::context::Context;
 use crate::cli::failure::Failure;
@@ -62,7 +62,7 @@ impl Scope {
         let reach = match path.as_slice() {
             ["migrate" | "plan" | "apply" | "roles" | "erase" | "doctor" | "check"]
             | ["tail" | "pipe" | "mcp" | "torture-worker"]
-            | ["endpoints", "rewrap"] => Reach::All,
+            | ["endpoints", "rewrap" | "portal"] => Reach::All,
             ["serve" | "tokens" | "fleet" | "citus" | "tenants", ..] => Reach::Main,
             ["up" | "testing" | "demo" | "bench" | "torture", ..] => Reach::Apart,
             ["verify" | "listen" | "completions"] => Reach::Nothing,
@@ -144,7 +144,11 @@ impl Scope {
             return Ok(context.without_fleet());
         }
         if let Some(name) = listed {
-            return find(name, &fleet, context).await;
+            let chosen = find(name, &fleet, context).await?;
+            if ["tail", "pipe"].contains(&self.command.as_str()) {
+                Box::pin(join(&chosen)).await?;
+            }
+            return Ok(chosen);
         }
         if !self.names.is_empty() {
             return Ok(context.in_main());
@@ -167,6 +171,14 @@ async fn find(name: &str, fleet: &Fleet, context: &Context) -> Result<Context, F
         .hint(format!("it has {}", name_list(&names)));
     let skipped = list.problems.iter().take(3).map(|problem| format!("skipped: {problem}"));
     Err(skipped.fold(failure, Failure::hint))
+}
+
+/// An engine must not fan out events before the database has the fleet's subscriptions.
+async fn join(chosen: &Context) -> Result<(), Failure> {
+    // Not audited, because the engine role cannot write the audit log.
+    let main = Admin::connect(&chosen.in_main().database()?, &chosen.schema).await?;
+    Admin::connect(&chosen.database()?, &chosen.schema).await?.join_fleet(&main).await?;
+    Ok(())
 }
 
 pub(super) fn no_fleet() -> Failure {

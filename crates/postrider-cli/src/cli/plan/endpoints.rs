@@ -87,6 +87,18 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
     Ok(steps)
 }
 
+/// Rejects a new endpoint whose secret each database of a fleet would generate for itself.
+pub(super) fn require_secrets(file: &File, steps: &[Step]) -> Result<(), Failure> {
+    let lacks_secret = |step: &&Step| {
+        (step.section, step.change) == (SECTION, Change::Create)
+            && file.endpoints.get(&step.name).is_some_and(|entry| !entry.contains_key("secret"))
+    };
+    let Some(step) = steps.iter().find(lacks_secret) else { return Ok(()) };
+    Err(invalid_entry(SECTION, &step.name, "each database would sign with a different secret")
+        .hint("add secret = { env = \"NAME\" }, with the secret that the receiver knows")
+        .hint("to make a new one: echo \"whsec_$(openssl rand -base64 32)\""))
+}
+
 /// Creates and updates endpoints one by one, and adds generated secrets to `secrets`.
 pub(super) async fn apply(
     section: &Section<Entry>,

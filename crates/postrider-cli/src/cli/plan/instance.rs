@@ -19,6 +19,7 @@ pub(super) struct Instance {
     pub(super) sources: Sources,
     /// The name of the file.
     pub(super) file: String,
+    pub(super) is_main_of_fleet: bool,
     owned: Vec<Applied>,
 }
 
@@ -32,7 +33,8 @@ impl Instance {
         let webhooks = webhooks.webhooks()?;
         let (endpoints, sources) = (admin.endpoints(&webhooks), admin.sources(&webhooks));
         let owned = admin.applied(file).await?;
-        Ok(Self { admin, endpoints, sources, file: file.to_owned(), owned })
+        let is_main_of_fleet = context.is_in_fleet() && context.listed().is_none();
+        Ok(Self { admin, endpoints, sources, file: file.to_owned(), is_main_of_fleet, owned })
     }
 
     /// Returns the existing resources that the file created in a section.

@@ -11,6 +11,7 @@ use super::file::File;
 use super::instance::Instance;
 use super::step::{Change, Step};
 use crate::cli::failure::Failure;
+use crate::cli::fleet::note;
 use crate::cli::output::name_list;
 use crate::cli::subscriptions::{parse_from, start_notice};
 
@@ -132,11 +133,8 @@ pub(super) async fn apply(
         if step.change == Change::Create {
             instance.record_ownership(step, None).await?;
             if section == SECTION {
-                eprintln!(
-                    "note: `{}` is new: {}",
-                    step.name,
-                    start_notice(start(file, &step.name)?)
-                );
+                let notice = start_notice(start(file, &step.name)?);
+                note(&format!("note: `{}` is new: {notice}", step.name));
             }
         }
     }
@@ -155,7 +153,7 @@ async fn warn_of_withheld_types(
         let withheld: Vec<String> = withheld.cloned().collect();
         if !withheld.is_empty() && desired.iter().any(|own| own.name == *name) {
             let types = name_list(&withheld);
-            eprintln!("warning: `{name}` does not receive these internal types: {types}");
+            note(&format!("warning: `{name}` does not receive these internal types: {types}"));
         }
     }
     Ok(())

@@ -3,12 +3,13 @@
 //! An active watch that matches the file is left alone, so reapplying a file locks no tables.
 
 use postrider::ErrorKind;
-use postrider::admin::{Applied, Watch, WatchReport, WatchState};
+use postrider::admin::{Admin, Applied, Watch, WatchReport, WatchState};
 
 use super::file::File;
 use super::instance::Instance;
 use super::step::{Change, Step};
 use crate::cli::failure::Failure;
+use crate::cli::fleet::note;
 
 pub(super) const SECTION: &str = "watches";
 
@@ -52,6 +53,11 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
             Err(error)
                 if error.kind() == ErrorKind::UndeclaredType
                     && file.types.contains_key(&desired.event_type) => {}
+            // The main database of a fleet need not hold the application.
+            Err(error) if instance.is_main_of_fleet && is_missing_table(&error) => {
+                note(&format!("note: not watched in the main database: {error}"));
+                continue;
+            }
             Err(error) => {
                 return Err(Failure::from(error).prefixed(format!("{SECTION}.{}: ", desired.table)));
             }
@@ -61,6 +67,28 @@ pub(super) async fn plan(file: &File, instance: &Instance) -> Result<Vec<Step>, 
         steps.extend(Step::between(SECTION, &name, now.as_ref(), desired));
     }
     Ok(steps)
+}
+
+fn is_missing_table(error: &postrider::Error) -> bool {
+    // What the SQL function refuses about an existing table has a SQLSTATE.
+    error.field() == Some("table") && error.sqlstate().is_none()
+}
+
+/// Gives the file the existing watches that it created in `main`. Until then, a database in which
+/// they were made by hand could not join the fleet.
+pub(super) async fn adopt(file: &File, main: &Admin, instance: &Instance) -> Result<(), Failure> {
+    let (known, of_main) = (instance.admin.watch_reports().await?, main.applied(&file.name).await?);
+    for desired in &file.watches {
+        let name = name(&desired.table, &desired.event_type);
+        if of_main.iter().any(|owned| owned.section == SECTION && owned.name == name)
+            && let Some(found) = known.iter().find(|report| is_same_watch(desired, report))
+        {
+            let owned =
+                Applied { section: SECTION.to_owned(), name, id: Some(found.info.id.into()) };
+            instance.admin.note_applied(&file.name, &owned).await?;
+        }
+    }
+    Ok(())
 }
 
 /// Fails if a watch must change and this role may not do that, before anything else is changed.
@@ -87,16 +115,16 @@ pub(super) async fn apply(
 ) -> Result<(), Failure> {
     let known = instance.admin.watch_reports().await?;
     for (desired, _) in differing(section, &known) {
+        let name = name(&desired.table, &desired.event_type);
+        let Some(step) = steps.iter().find(|step| step.is_about(SECTION, &name)) else { continue };
         let found = known.iter().find(|report| is_same_watch(desired, report));
         // Otherwise the watch would stay on the old table, beside a second one.
         if found.is_some_and(WatchReport::is_replaced) {
             instance.admin.rewatch(&desired.table, None).await?;
         }
         let id = instance.admin.watch(desired).await?;
-        let name = name(&desired.table, &desired.event_type);
-        let step = steps.iter().find(|step| step.is_about(SECTION, &name));
         // Recreating a lost watch does not change its owner.
-        if let Some(step) = step.filter(|step| found.is_none() && step.change == Change::Create) {
+        if found.is_none() && step.change == Change::Create {
             instance.record_ownership(step, Some(id.into())).await?;
         }
     }

@@ -33,6 +33,9 @@ struct Line {
     _is_replay: Option<bool>,
     #[serde(rename = "replay_id")]
     _replay_id: Option<i64>,
+    // `tail` adds this in a fleet.
+    #[serde(rename = "database")]
+    _database: Option<String>,
 }
 
 /// An event wrapped with its state or receipt, as returned by `events show` or a pull.

@@ -43,7 +43,11 @@ struct Input {
 }
 
 /// Runs the command for one delivery.
-pub(super) async fn for_event(script: &Script, delivery: &Delivery) -> Outcome {
+pub(super) async fn for_event(
+    script: &Script,
+    delivery: &Delivery,
+    database: Option<&str>,
+) -> Outcome {
     let event = &delivery.event;
     let mut variables = vec![
         ("POSTRIDER_EVENT_ID", event.id.to_string()),
@@ -52,18 +56,24 @@ pub(super) async fn for_event(script: &Script, delivery: &Delivery) -> Outcome {
         ("POSTRIDER_EVENT_ATTEMPT", delivery.attempt.to_string()),
     ];
     variables.extend(delivery.replay_id().map(|id| ("POSTRIDER_EVENT_REPLAY_ID", id.to_string())));
-    let line = serde_json::to_vec(&Line::of(delivery));
+    variables.extend(database.map(|name| ("POSTRIDER_EVENT_DATABASE", name.to_owned())));
+    let line = serde_json::to_vec(&Line::of(delivery, database));
     run(script, Input { line, variables }).await
 }
 
 /// Runs the command for one enqueued job.
-pub(super) async fn for_job(script: &Script, job: &Job<Box<RawValue>>) -> Outcome {
-    let line = serde_json::to_vec(&JobLine::of(job));
-    let variables = vec![
+pub(super) async fn for_job(
+    script: &Script,
+    job: &Job<Box<RawValue>>,
+    database: Option<&str>,
+) -> Outcome {
+    let line = serde_json::to_vec(&JobLine::of(job, database));
+    let mut variables = vec![
         ("POSTRIDER_JOB_ID", job.id().to_string()),
         ("POSTRIDER_JOB_KIND", job.kind.to_string()),
         ("POSTRIDER_JOB_ATTEMPT", job.attempt.to_string()),
     ];
+    variables.extend(database.map(|name| ("POSTRIDER_JOB_DATABASE", name.to_owned())));
     run(script, Input { line, variables }).await
 }
 

@@ -18,7 +18,7 @@ use tokio::sync::Notify;
 /// How long to snooze an event that could not be printed. This process is shutting down by then.
 const SNOOZE: Duration = Duration::from_secs(1);
 
-/// An event as `tail` prints it. Only a replayed event has the extra fields.
+/// An event as `tail` prints it. The extra fields appear only in a replay or a fleet.
 #[derive(Serialize)]
 pub(super) struct Line<'a> {
     #[serde(flatten)]
@@ -27,14 +27,17 @@ pub(super) struct Line<'a> {
     is_replay: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     replay_id: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    database: Option<&'a str>,
 }
 
 impl<'a> Line<'a> {
-    pub(super) fn of(delivery: &'a Delivery) -> Self {
+    pub(super) fn of(delivery: &'a Delivery, database: Option<&'a str>) -> Self {
         Self {
             event: &delivery.event,
             is_replay: delivery.is_replay,
             replay_id: delivery.replay_id(),
+            database,
         }
     }
 }
@@ -50,10 +53,12 @@ pub(super) struct JobLine<'a> {
     key: Option<&'a str>,
     #[serde(with = "time::serde::rfc3339::option")]
     tick_at: Option<OffsetDateTime>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    database: Option<&'a str>,
 }
 
 impl<'a> JobLine<'a> {
-    pub(super) fn of(job: &'a Job<Box<RawValue>>) -> Self {
+    pub(super) fn of(job: &'a Job<Box<RawValue>>, database: Option<&'a str>) -> Self {
         Self {
             id: job.id(),
             kind: &job.kind,
@@ -62,6 +67,7 @@ impl<'a> JobLine<'a> {
             tenant: &job.tenant,
             key: job.key.as_deref(),
             tick_at: job.tick_at,
+            database,
         }
     }
 }

@@ -1,0 +1,76 @@
+//! The doctor of a fleet. Its text has only the findings that need attention.
+
+use std::process::ExitCode;
+
+use postrider::FleetList;
+use postrider::admin::{Finding, Level};
+use serde::Serialize;
+
+use super::declarations::{Declarations, warning};
+use super::{Diagnosis, Doctor, line};
+use crate::cli::context::Context;
+use crate::cli::failure::Failure;
+use crate::cli::fleet::{self, Outcome, Part, Work};
+use crate::cli::output::Output;
+
+/// The length of the longest name of a check.
+const CHECK_WIDTH: usize = 14;
+
+#[derive(Serialize)]
+struct Examined {
+    #[serde(flatten)]
+    diagnosis: Diagnosis,
+    #[serde(skip)]
+    declarations: Option<Declarations>,
+}
+
+pub(super) async fn run(
+    doctor: &Doctor,
+    list: FleetList,
+    context: &Context,
+) -> Result<ExitCode, Failure> {
+    let examine = async |context: &Context| {
+        let mut diagnosis = doctor.examine(context).await?;
+        let has_problem = diagnosis.report.level == Level::Problem;
+        let declarations = Declarations::read(context).await;
+        if !has_problem && let Err(failure) = &declarations {
+            let found = format!("not compared: {}", failure.message());
+            diagnosis.add(warning(found, "run this with the role and keys of `serve`".to_owned()));
+        }
+        let examined = Examined { diagnosis, declarations: declarations.ok() };
+        Ok(Outcome::new(examined, |_| String::new()).negative_if(has_problem))
+    };
+    let mut report = fleet::across(list, context, Work::Brief, examine).await?;
+    let results = report.entries.iter().map(|entry| entry.result.as_ref().ok());
+    let mut all = results.map(|outcome| outcome?.value.declarations.as_ref());
+    let mut expected = all.next().flatten().cloned();
+    if let Some(expected) = &mut expected {
+        all.flatten().for_each(|other| expected.add_watches_of(other));
+    }
+    for (index, entry) in report.entries.iter_mut().enumerate() {
+        let Ok(outcome) = &mut entry.result else { continue };
+        let Examined { diagnosis, declarations } = &mut outcome.value;
+        if index > 0
+            && let Some((own, expected)) = declarations.as_ref().zip(expected.as_ref())
+        {
+            own.compare(expected).into_iter().for_each(|finding| diagnosis.add(finding));
+        }
+        let found = diagnosis.report.findings.iter().filter(|one| one.level != Level::Ok);
+        outcome.parts = found.map(|finding| part(finding, context.output)).collect();
+        if outcome.parts.is_empty() {
+            outcome.parts.push("all checks passed".to_owned().into());
+        }
+    }
+    let ended = report.print(context.output);
+    if !context.output.json {
+        eprintln!("\nadd --in NAME to an advised command, or to this one to see all its checks");
+    }
+    ended
+}
+
+/// Findings that differ only in their counts and durations are shown once.
+fn part(finding: &Finding, output: Output) -> Part {
+    let text = line(finding, CHECK_WIDTH, output);
+    let is_figure = |word: &str| word.trim_start_matches('(').starts_with(char::is_numeric);
+    Part { key: text.split(' ').filter(|word| !is_figure(word)).collect(), text }
+}
