@@ -3,7 +3,8 @@
 -- $1 names, $2 whether owed events count, $3 clock shift in microseconds. Always one row.
 with own as materialized (
   select s.id, s.paused_at is null and q.paused_at is null as is_active, s.lane_by is not null as has_lanes,
-    now() + $3 * interval '1 microsecond' as now
+    -- Later than the snapshot, unlike now(), so a job that has just become due again is seen as due.
+    clock_timestamp() + $3 * interval '1 microsecond' as now
   from {schema}.subscription s left join {schema}.queue q on q.name = s.queue collate "C"
   where s.name = any($1) and s.deleted_at is null
 )
