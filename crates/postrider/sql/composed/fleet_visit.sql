@@ -36,6 +36,12 @@ held as materialized (
 ), renewed as (
   update "postrider".session s set expires_at = now() + $2 * interval '1 microsecond'
   from held h where s.id = h.id and s.ended_at is null and h.expires_at < now() + $2 * interval '1 microsecond' * 0.8
+), abandoned as (
+  -- The lease of a service that has died holds no jobs, so its end needs no engine.
+  update "postrider".session s set ended_at = now(), end_reason = 'lost'
+  where s.id in (
+    select o.id from held h, "postrider".fleet_lease l join "postrider".session o on o.id = l.session_id
+    where o.ended_at is null and o.expires_at < now() and h.expires_at > now() for no key update of o skip locked)
 ), active as materialized (
   select s.id, s.lane_by is not null and s.lanes_change_up_to is null as has_lanes,
     coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) = any($3)
@@ -56,7 +62,7 @@ held as materialized (
 ), rescue as materialized (
   select least(
     (select min(s.expires_at - (s.version <> 'pull')::integer * $6 * interval '1 microsecond')
-     from "postrider".session s where s.ended_at is null and s.id <> $1),
+     from "postrider".session s where s.ended_at is null and s.id not in (select l.session_id from "postrider".fleet_lease l)),
     (select now() from "postrider".lease l join "postrider".session s on s.id = l.session_id where s.ended_at is not null limit 1))
     + $7 * interval '1 microsecond' as at
 ), work(at) as (

@@ -11,13 +11,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use postrider_core::{SinkType, Subscription};
-use tokio::sync::{Semaphore, mpsc, watch};
+use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use tracing::Instrument as _;
 use uuid::Uuid;
 
-use super::claim::{Capacity, Handover, Holdings, Scheduler, Takers};
+use super::claim::{Capacity, Handover, Holdings, Permits, ProcessLimits, Scheduler, Takers};
 use super::consume::{Concurrent, Consumer, Sinks, Supervision};
 use super::lease::neighbours::Presence;
 use super::lease::{Connectivity, Heartbeat, Phase, SessionStatus};
@@ -60,8 +60,8 @@ pub(super) struct Config {
     pub(super) drain_limit: Duration,
     /// The ids of the declared subscriptions, if a session must not declare them again.
     pub(super) ids: Option<Vec<i32>>,
-    /// The limits that queues share with the other databases of a fleet, by queue name.
-    pub(super) process_limits: HashMap<String, Arc<Semaphore>>,
+    /// The limits that queues share with the other databases of a fleet.
+    pub(super) process_limits: ProcessLimits,
 }
 
 impl Config {
@@ -215,17 +215,20 @@ impl Sessions {
         let all = || session.registered.iter().zip(&config.declared);
         let (mut capacities, mut takers) = (HashMap::new(), Takers::new());
         for ((id, queue), own) in all() {
+            let limit = config.queues.get(queue).copied().unwrap_or(QUEUE_LIMIT_DEFAULT);
+            let process_limit = config.process_limits.of(queue, limit);
             let capacity = capacities.entry(queue).or_insert_with(|| {
                 // The pool check did not cover a queue named by another version of the code, so
                 // handlers that hold a connection run one at a time there.
                 let is_unchecked = all().any(|((_, of), own)| {
                     of == queue && own.holds_connection && own.subscription.policy.queue != *queue
                 });
-                let limit = config.queues.get(queue).copied().unwrap_or(QUEUE_LIMIT_DEFAULT);
-                Capacity::new(if is_unchecked { 1 } else { limit }, scheduler.queues().of(queue))
+                let permits =
+                    process_limit.as_ref().map(|of| Permits::new(of, &supervision.signals));
+                let limit = if is_unchecked { 1 } else { limit };
+                Capacity::with_permits(limit, scheduler.queues().of(queue), permits)
             });
             let (declared, consumer) = (&own.subscription, Arc::clone(&own.consumer));
-            let process_limit = config.process_limits.get(&declared.policy.queue).cloned();
             let supervision = Supervision { process_limit, ..supervision.clone() };
             let taker = Concurrent::new(declared, consumer, Arc::clone(capacity), supervision);
             takers.insert(*id, Arc::new(taker));

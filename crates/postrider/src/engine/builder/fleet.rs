@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use futures_util::StreamExt as _;
-use tokio::sync::Semaphore;
 
 use super::EngineBuilder;
+use crate::engine::claim::ProcessLimits;
 use crate::engine::fleet;
 use crate::engine::lifecycle::{self, Handle};
-use crate::engine::session::QUEUE_LIMIT_DEFAULT;
 use crate::{Database, Error, Fleet};
 
 /// How many databases get their declarations at once.
@@ -31,11 +30,7 @@ impl EngineBuilder {
         let (main, list) = (self.database.clone(), fleet.list(&self.database).await?);
         let (template, pool_size) = (self.copy_for(main.clone()), self.check_pool()?.0);
         let mut parts = self.prepare(None).await?;
-        let config = &mut parts.config;
-        for queue in config.declared.iter().map(|own| &own.subscription.policy.queue) {
-            let limit = config.queues.get(queue).copied().unwrap_or(QUEUE_LIMIT_DEFAULT);
-            config.process_limits.insert(queue.clone(), Arc::new(Semaphore::new(limit)));
-        }
+        parts.config.process_limits = ProcessLimits::of_fleet();
         let store = parts.store.clone();
         let prepare: fleet::Prepare = Box::new(move |database| {
             let (builder, main) = (template.copy_for(database.pool_size(pool_size)), store.clone());

@@ -3,7 +3,6 @@
 //! An unworkable configuration fails here, before any loop runs. A started engine has a current
 //! schema, stored declarations and a sufficiently large pool.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,6 +10,7 @@ use postrider_core::{SinkKind, Subscription};
 
 use super::EngineBuilder;
 use crate::connect::Pooling;
+use crate::engine::claim::ProcessLimits;
 use crate::engine::consume::Handler;
 use crate::engine::lifecycle::{self, Handle, Parts};
 use crate::engine::session::{Config, Declared};
@@ -109,7 +109,7 @@ impl EngineBuilder {
             poll: self.poll,
             drain_limit: self.drain_limit,
             ids: None,
-            process_limits: HashMap::new(),
+            process_limits: ProcessLimits::default(),
         };
         Ok(Parts {
             store,

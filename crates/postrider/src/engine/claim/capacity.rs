@@ -11,6 +11,9 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use tokio::sync::OwnedSemaphorePermit;
+
+use super::permits::Permits;
 use super::prefetch::Prefetch;
 
 /// No limit: more than a process ever runs.
@@ -156,6 +159,8 @@ pub(crate) struct Capacity {
     /// Whether the last claim found nothing that was due.
     is_drained: AtomicBool,
     prefetch: Mutex<Prefetch>,
+    /// `None` outside a fleet.
+    permits: Option<Arc<Permits>>,
 }
 
 /// Slots in use, which are released when this is dropped.
@@ -163,11 +168,30 @@ pub(crate) struct Capacity {
 pub(crate) struct Reserved {
     capacity: Arc<Capacity>,
     count: usize,
+    /// Whether the gathered permits are for these slots.
+    has_gathered: bool,
+    permit: Option<OwnedSemaphorePermit>,
 }
 
 impl Reserved {
     pub(crate) fn count(&self) -> usize {
         self.count
+    }
+
+    /// Takes the permit of this slot's first attempt.
+    pub(crate) fn take_permit(&mut self) -> Option<OwnedSemaphorePermit> {
+        self.permit.take().or_else(|| self.gathered()?.take())
+    }
+
+    /// Splits off the duty to return unused permits, so that further claims can use them.
+    pub(super) fn spare_permits(&mut self) -> Option<Self> {
+        self.gathered()?;
+        let capacity = Arc::clone(&self.capacity);
+        Some(Self { capacity, count: 0, has_gathered: true, permit: None })
+    }
+
+    fn gathered(&mut self) -> Option<&Permits> {
+        self.capacity.permits.as_deref().filter(|_| std::mem::take(&mut self.has_gathered))
     }
 
     /// Whether the queue has a global limit.
@@ -178,6 +202,7 @@ impl Reserved {
 
 impl Drop for Reserved {
     fn drop(&mut self) {
+        self.gathered().inspect(|permits| permits.give_back());
         self.capacity.own.release(self.count);
         self.capacity.queue.slots.release(self.count);
     }
@@ -185,24 +210,34 @@ impl Drop for Reserved {
 
 impl Capacity {
     pub(crate) fn new(limit: usize, queue: Arc<QueueSlots>) -> Arc<Self> {
+        Self::with_permits(limit, queue, None)
+    }
+
+    pub(crate) fn with_permits(
+        limit: usize,
+        queue: Arc<QueueSlots>,
+        permits: Option<Arc<Permits>>,
+    ) -> Arc<Self> {
         let (is_drained, prefetch) = Default::default();
-        Arc::new(Self { own: Slots::new(limit), queue, is_drained, prefetch })
+        Arc::new(Self { own: Slots::new(limit), queue, is_drained, prefetch, permits })
     }
 
     /// Takes up to `most` of the free slots.
     pub(crate) fn reserve(self: &Arc<Self>, most: usize) -> Reserved {
-        let most = most.min(self.queue.slots.free());
+        let wanted = most.min(self.free());
+        let most = self.permits.as_ref().map_or(wanted, |permits| permits.gather(wanted));
         let got = self.own.take_of(|free| free.min(most));
         let count = self.queue.slots.take_of(|free| free.min(got));
         self.own.release(got - count);
-        Reserved { capacity: Arc::clone(self), count }
+        Reserved { capacity: Arc::clone(self), count, has_gathered: most > 0, permit: None }
     }
 
     /// Takes the slot of a claimed job, in exchange for a reservation that is about to be dropped.
     pub(super) fn occupy(self: &Arc<Self>) -> Reserved {
         self.own.take_of(|_| 1);
         self.queue.slots.take_of(|_| 1);
-        Reserved { capacity: Arc::clone(self), count: 1 }
+        let permit = self.permits.as_deref().and_then(Permits::take);
+        Reserved { capacity: Arc::clone(self), count: 1, has_gathered: false, permit }
     }
 
     /// How deep the claims for these slots prefetch.

@@ -12,7 +12,7 @@ use std::time::Duration;
 use postrider_core::BATCH_MAX;
 use tokio::time::Instant;
 
-use super::capacity::{Capacity, Queues};
+use super::capacity::{Capacity, Queues, Reserved};
 use super::claimer::{Claim, claim};
 use super::holdings::Holdings;
 use super::prefetch::ClaimStats;
@@ -94,8 +94,10 @@ impl Scheduler {
         self.turns.retain(|kind, _| groups.contains_key(kind));
         let mut groups = Vec::from_iter(groups);
         groups.sort_by_key(|(kind, _)| self.turns.get(kind).map(|(at, _)| *at));
+        // If each claim passed its permits on, an engine's turn would end before its second group.
+        let mut spare = Vec::new();
         for (kind, group) in &groups {
-            again_in = again_in.min(self.claim(*kind, group, takers).await?);
+            again_in = again_in.min(self.claim(*kind, group, takers, &mut spare).await?);
         }
         Ok(again_in)
     }
@@ -106,6 +108,7 @@ impl Scheduler {
         kind: Kind,
         group: &Group,
         takers: &Takers,
+        spare: &mut Vec<Reserved>,
     ) -> Result<Duration, Error> {
         let capacity = &group.capacity;
         let mut most = match kind.room {
@@ -122,7 +125,8 @@ impl Scheduler {
             }
             most = (capacity.limit() / 2).clamp(SPLIT_MIN, CLAIM_MAX);
         }
-        let reserved = capacity.reserve(most);
+        let mut reserved = capacity.reserve(most);
+        spare.extend(reserved.spare_permits());
         let slots = reserved.count();
         if slots == 0 {
             // Older jobs may be waiting, and a handover must not overtake them.

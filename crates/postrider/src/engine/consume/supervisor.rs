@@ -11,13 +11,13 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use postrider_core::{OnFailure, Outcome};
-use tokio::sync::{Semaphore, SemaphorePermit, mpsc, watch};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, watch};
 use tokio::task::{JoinError, JoinHandle};
 use tracing::{Instrument as _, Span};
 
 use super::consumer::{Attempt, Consumer, Input, Silence, Stop};
 use super::trace;
-use crate::engine::claim::Reserved;
+use crate::engine::claim::{PERMIT_WAIT, Reserved};
 use crate::engine::lease::{Phase, SessionStatus, Status};
 use crate::engine::settle::{End, Ending, Finished, Then};
 use crate::engine::signals::Signals;
@@ -36,8 +36,7 @@ pub(crate) struct Supervision {
     pub(crate) finished: mpsc::UnboundedSender<Vec<Finished>>,
     /// Has a receiver for each job that is not on that way yet.
     pub(crate) running: watch::Sender<()>,
-    /// The limit on attempts that a queue shares with the other databases of a fleet. A slot would
-    /// not do: it stays taken while its database is down.
+    /// The limit on attempts that a queue shares with the other databases of a fleet.
     pub(crate) process_limit: Option<Arc<Semaphore>>,
 }
 
@@ -147,7 +146,7 @@ impl Supervisor {
     /// long that took.
     pub(super) async fn run(&self, jobs: &mut [Charge]) -> Duration {
         let _permit = match &self.session.process_limit {
-            Some(limit) => match Box::pin(self.wait_for(limit, jobs)).await {
+            Some(limit) => match Box::pin(permit_for(jobs, limit)).await {
                 None => return Duration::ZERO,
                 permit => permit,
             },
@@ -177,25 +176,6 @@ impl Supervisor {
             self.session.signals.counters.ended(end.outcome(), matches!(end, End::Duplicate), took);
         }
         took
-    }
-
-    /// Waits for a permit, unless the jobs must return unstarted.
-    async fn wait_for<'a>(
-        &self,
-        limit: &'a Semaphore,
-        jobs: &[Charge],
-    ) -> Option<SemaphorePermit<'a>> {
-        let Supervision { status, signals, .. } = &self.session;
-        let shutdown = async {
-            status.until(|status| status.phase != Phase::Working).await;
-            signals.until_not_retiring().await;
-        };
-        tokio::select! {
-            biased;
-            permit = limit.acquire() => permit.ok(),
-            () = status.until(|now| jobs.iter().all(|job| Self::holds_back(job, now))) => None,
-            () = shutdown => None,
-        }
     }
 
     async fn attempt(&self, jobs: &mut [&mut Charge], inputs: Vec<Input>, is_shared: bool) {
@@ -289,6 +269,17 @@ impl Supervisor {
             let _ = self.session.finished.send(jobs);
         }
     }
+}
+
+/// Returns the permit of an attempt. Jobs that follow others in their slot have to wait for one,
+/// and return unstarted if none comes.
+async fn permit_for(jobs: &mut [Charge], limit: &Arc<Semaphore>) -> Option<OwnedSemaphorePermit> {
+    if let Then::Release(Some(slot)) = &mut jobs.first_mut()?.then
+        && let Some(permit) = slot.take_permit()
+    {
+        return Some(permit);
+    }
+    tokio::time::timeout(PERMIT_WAIT, Arc::clone(limit).acquire_owned()).await.ok()?.ok()
 }
 
 /// Waits for a task to exit. One that blocks its thread beyond the grace period is abandoned.

@@ -1,8 +1,8 @@
 //! A process's share of the connections to one server.
 //!
 //! An engine reserves all the connections that it may hold before it starts, so none waits for
-//! another's. Requests are granted in their order. One is always granted when no engine is awake,
-//! so that neither a small budget nor the long jobs of retired engines stop a server.
+//! another's. Requests are granted in their order. When no engine is awake, one may exceed the
+//! share, so that neither a small budget nor a few long jobs of retired engines stop a server.
 
 use std::collections::VecDeque;
 
@@ -65,7 +65,8 @@ impl Reservation {
     /// Takes `connections` if it is this request's turn. Returns whether it has them.
     pub(super) fn try_take(&mut self, connections: usize) -> bool {
         self.budget.0.send_if_modified(|state| {
-            let fits = state.used + connections <= state.limit || state.awake == 0;
+            let fits = state.used + connections <= state.limit
+                || state.awake == 0 && state.used <= state.limit.max(connections);
             if !fits || state.waiting.front() != Some(&self.ticket) {
                 return false;
             }
@@ -106,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn requests_are_granted_in_order_within_the_limit_and_one_always() {
+    fn requests_are_granted_in_order_within_the_limit_or_for_the_only_engine() {
         let budget = Budget::default();
         budget.set_limit(18);
         let [mut first, mut second, mut third, mut small] = [(); 4].map(|()| budget.request());
@@ -121,5 +122,7 @@ mod tests {
         second.retire(3);
         third.retire(3);
         assert!(budget.request().try_take(8));
+        third.retire(6);
+        assert!(!budget.request().try_take(8), "retired engines must not pile up");
     }
 }

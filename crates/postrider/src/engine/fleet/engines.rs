@@ -3,7 +3,7 @@
 //! An engine retires when it has been idle for long, or when others wait for its connections and it
 //! is idle or has had its turn. Its running jobs finish undisturbed, on fewer connections.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use tokio::sync::{Notify, watch};
@@ -14,7 +14,7 @@ use super::budget::{Budget, Reservation};
 use super::service::Service;
 use crate::Error;
 use crate::engine::lifecycle::{self, Handle, Parts};
-use crate::engine::signals::Part;
+use crate::engine::signals::{Part, Signals};
 use crate::jitter::jittered;
 use crate::model::fleet::DatabaseState;
 use crate::store::fleet::Visit;
@@ -37,6 +37,10 @@ pub(super) struct Engines<'a> {
     retired: &'a mut JoinSet<()>,
     request: Option<Reservation>,
     awake: Option<Awake>,
+    /// The signals of the retired engines.
+    finishing: Vec<Weak<Signals>>,
+    /// The part that failed in the last engine. A new engine has yet to show that it works.
+    last_trouble: Option<Part>,
 }
 
 struct Awake {
@@ -66,7 +70,8 @@ impl<'a> Engines<'a> {
         parts: &'a Parts,
         retired: &'a mut JoinSet<()>,
     ) -> Self {
-        Self { service, budget, parts, retired, request: None, awake: None }
+        let (request, awake, finishing, last_trouble) = Default::default();
+        Self { service, budget, parts, retired, request, awake, finishing, last_trouble }
     }
 
     /// Whether the database has connections of its own.
@@ -76,27 +81,31 @@ impl<'a> Engines<'a> {
 
     /// Returns the database's state, and why its engine fails.
     pub(super) fn state(&self) -> (DatabaseState, Option<String>) {
-        let Some(Awake { engine, .. }) = &self.awake else {
-            return match (&self.request, self.retired.is_empty()) {
-                (Some(_), _) => (DatabaseState::Waiting, None),
-                (None, true) => (DatabaseState::Asleep, None),
-                (None, false) => (DatabaseState::Awake, None),
-            };
-        };
-        // The error may quote a payload, so it stays in the log.
-        match engine.health().troubles.iter().find(|trouble| trouble.part != Part::Listener) {
-            Some(trouble) => {
-                let (part, process) = (trouble.part, &self.parts.config.name);
-                let problem = format!("its engine fails at {part}; see the log of {process}");
-                (DatabaseState::Failing, Some(problem))
-            }
-            None => (DatabaseState::Awake, None),
+        let mut finishing = self.finishing.iter().filter_map(Weak::upgrade);
+        let cannot_settle = finishing.any(|of| of.health.snapshot().is_in_trouble(Part::Settles));
+        if let Some(part) = self.last_trouble.or(cannot_settle.then_some(Part::Settles)) {
+            // The error may quote a payload, so it stays in the log.
+            let process = &self.parts.config.name;
+            let problem = format!("its engine fails at {part}; see the log of {process}");
+            return (DatabaseState::Failing, Some(problem));
+        }
+        match (&self.request, self.has_connections()) {
+            (Some(_), _) => (DatabaseState::Waiting, None),
+            (None, true) => (DatabaseState::Awake, None),
+            (None, false) => (DatabaseState::Asleep, None),
         }
     }
 
     /// Starts or retires an engine, by what a visit has found.
     pub(super) async fn follow(&mut self, visit: &Visit) -> Result<(), Error> {
         let has_work = visit.work_in.is_zero();
+        self.last_trouble = match &self.awake {
+            Some(Awake { engine, .. }) => {
+                let mut parts = engine.health().troubles.into_iter().map(|trouble| trouble.part);
+                parts.find(|part| *part != Part::Listener)
+            }
+            None => self.last_trouble.filter(|_| has_work),
+        };
         if self.must_retire(visit) {
             self.retire().await;
         }
@@ -151,6 +160,8 @@ impl<'a> Engines<'a> {
         let Some(Awake { mut engine, mut reservation, .. }) = self.awake.take() else { return };
         let (service, kept) = (Arc::clone(self.service), self.service.pool_size - GIVEN_UP);
         engine.retire().await;
+        self.finishing.retain(|signals| signals.strong_count() > 0);
+        self.finishing.push(Arc::downgrade(&engine.signals));
         self.parts.store.resize(kept - 1);
         self.parts.store.close_idle();
         reservation.retire(kept);

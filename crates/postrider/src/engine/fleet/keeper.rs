@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
+use futures_util::future::OptionFuture;
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -228,8 +229,11 @@ impl Keeper {
         let silent = || self.listed.database().silent();
         // If the server is silent, its databases must not queue for minutes to find that out.
         let patience = self.service.timing.visit.max(ANSWER_WITHIN * 2);
-        let _permit =
-            timeout(patience, self.server.visits.acquire()).await.map_err(|_| silent())?;
+        let permits = async {
+            let of_failing = self.reporting.is_failing().then(|| self.server.failing.acquire());
+            (OptionFuture::from(of_failing).await, self.server.visits.acquire().await)
+        };
+        let _permits = timeout(patience, permits).await.map_err(|_| silent())?;
         let done = timeout(ANSWER_WITHIN, work).await.unwrap_or_else(|_| Err(silent()));
         store.close_idle();
         done

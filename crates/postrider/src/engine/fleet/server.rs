@@ -26,6 +26,9 @@ pub(super) struct Server {
     pub(super) budget: Budget,
     pub(super) visits: Semaphore,
     pub(super) taking: Semaphore,
+    pub(super) upkeep: Semaphore,
+    /// Keeps failing databases from taking all the visits.
+    pub(super) failing: Semaphore,
     /// The held databases, by their id on the server.
     held: Mutex<BTreeMap<u32, Held>>,
 }
@@ -39,7 +42,8 @@ struct Held {
 impl Server {
     pub(super) fn new() -> Self {
         let (budget, held) = Default::default();
-        Self { budget, visits: Semaphore::new(VISITS_MAX), taking: Semaphore::new(1), held }
+        let [visits, taking, upkeep, failing] = [VISITS_MAX, 1, 1, 1].map(Semaphore::new);
+        Self { budget, visits, taking, upkeep, failing, held }
     }
 
     /// Returns the hints for a database. They end when the value is dropped.

@@ -111,6 +111,10 @@ impl Reporting {
         self.lock().get_or_insert_with(|| (Report::default(), Instant::now()));
     }
 
+    pub(super) fn is_failing(&self) -> bool {
+        self.lock().as_ref().is_some_and(|(report, _)| report.state == DatabaseState::Failing)
+    }
+
     /// Leaves the report to another process.
     pub(super) fn clear(&self) {
         *self.lock() = None;

@@ -25,7 +25,7 @@ const CONNECTIONS: usize = 2;
 pub(super) struct Upkeep {
     /// Whether the database has had work or alerts since the last round.
     pub(super) is_eventful: watch::Sender<bool>,
-    /// Whether the last round failed.
+    /// Whether the last two rounds failed.
     pub(super) is_failing: watch::Sender<bool>,
 }
 
@@ -37,19 +37,25 @@ impl Upkeep {
         // Spread out, because a process takes all its databases at once.
         let every = service.timing.lease;
         let mut next = Instant::now() + every.mul_f64(1.0 + chance() / 2.0);
-        let (mut unchecked, mut unkept) = (0, HOUSEKEEPING_EVERY);
+        let (mut unchecked, mut unkept, mut failures) = (0, HOUSEKEEPING_EVERY, 0_u32);
         loop {
             sleep_until(next).await;
             next = Instant::now() + every;
             (unchecked, unkept) = (unchecked + 1, unkept + 1);
             let keeps_house = unkept >= HOUSEKEEPING_EVERY;
-            if !self.is_eventful.send_replace(false) && unchecked < CHECK_EVERY && !keeps_house {
+            let is_due = unchecked >= CHECK_EVERY || keeps_house || failures > 0;
+            if !self.is_eventful.send_replace(false) && !is_due {
                 continue;
             }
+            let _permit = server.upkeep.acquire().await;
             let mut reservation = server.budget.request();
             reservation.take(CONNECTIONS).await;
+            reservation.retire(CONNECTIONS);
             let done = Box::pin(round(of, service, keeps_house)).await;
-            self.is_failing.send_replace(done.as_ref().is_err_and(|error| !error.is_transient()));
+            // Visits report an outage, and notice its end sooner.
+            let has_failed = done.as_ref().is_err_and(|error| !error.is_server_outage());
+            failures = if has_failed { failures + 1 } else { 0 };
+            self.is_failing.send_replace(failures > 1);
             match done {
                 Ok(true) => (unchecked, unkept) = (0, 0),
                 Ok(false) => unchecked = 0,

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use postrider::admin::DatabaseState;
-use postrider::{Database, Delivery, Engine};
+use postrider::{Database, Delivery, Engine, Lanes, OnFailure, Subscription};
 use postrider_testkit::{Proxy, wait_until};
 use tokio::sync::Semaphore;
 
@@ -129,8 +129,12 @@ async fn the_limit_of_a_queue_holds_for_all_databases_together() {
     stage.until_asleep().await;
     for database in stage.listed.iter().chain([&stage.main]) {
         database.record_many("order.placed", "order:", 2).await;
-        database.wait_count(RUNNING, 2).await;
+        database.wait_fanned_out().await;
+        stage.listed[0].wait_count(RUNNING, 2).await;
     }
+    // A claim would rewrite the rows, count an attempt, and hide the backlog.
+    stage.until(|fleet| fleet.databases[0].lag_ms > 2_000).await;
+    assert_eq!(stage.listed[1].count(&format!("{RUNNING} or ctid > '(0,2)'")).await, 0);
     shared.0.close();
     for database in &stage.listed {
         database.wait_count(COMPLETED, 2).await;
@@ -165,5 +169,22 @@ async fn databases_take_turns_within_the_budget_and_a_long_job_goes_on_meanwhile
     slow.wait_count(COMPLETED, 1).await;
     assert_eq!(seen.subjects("mail"), ["long1", "short1"]);
     stage.until_state("d0", DatabaseState::Asleep).await;
+    engine.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_single_permit_reaches_every_kind_of_subscription_in_every_database() {
+    let (stage, seen) = (Stage::new(2).await, Seen::default());
+    let named = |name: &str| Subscription::new(name, ["order.*"]).unwrap();
+    let all = [mail(), named("a").lanes(Lanes::in_order(OnFailure::Block)), named("b").batch(5)];
+    let engine = stage.engine().queue("default", 1);
+    let engine = all.into_iter().fold(engine, |engine, one| engine.subscribe(one, seen.handler()));
+    let engine = engine.start().await.unwrap();
+    stage.until_asleep().await;
+    let record = "select postrider.record('order.placed', 'order:1') from generate_series(1, 20)";
+    for database in &stage.listed {
+        database.sql(record).await;
+    }
+    seen.wait_for(2 * 3 * 20).await;
     engine.shutdown().await;
 }
