@@ -105,7 +105,9 @@ async fn a_portal_link_leads_to_its_tenants_database_and_is_valid_only_there() {
 async fn a_source_records_in_its_database_and_its_listener_has_nothing_else() {
     let stage = Stage::new(&["--incoming-listen", "127.0.0.1:0"]).await;
     let served = &stage.served;
-    let source = json!({ "name": "a", "preset": "hmac", "secret": "one", "signature_header": "X-Signature" });
+    let source = json!({
+        "name": "a", "preset": "hmac", "secret": "one", "signature_header": "X-Signature",
+    });
     assert_eq!(stage.post("/db/acme/v1/sources", source).await["path"], "/db/acme/incoming/a");
     let ready: Value = served.running.wait_for("incoming_url").await.parse().unwrap();
     let listener = ready["incoming_url"].as_str().unwrap();
