@@ -7,6 +7,7 @@ mod adopt;
 mod alerts;
 mod backpressure;
 mod check;
+mod citus;
 mod completions;
 mod config;
 mod context;
@@ -48,6 +49,7 @@ mod signals;
 mod sources;
 mod subscriptions;
 mod tail;
+mod tenants;
 mod testing;
 mod tokens;
 #[cfg(feature = "torture")]
@@ -195,6 +197,12 @@ enum Command {
     /// Show the state of many databases that are served as one.
     #[command(subcommand)]
     Fleet(fleet::Command),
+    /// Install Postrider on a Citus cluster.
+    #[command(subcommand)]
+    Citus(citus::Command),
+    /// Move a tenant to another database of a fleet.
+    #[command(subcommand)]
+    Tenants(tenants::Command),
     /// Prepare a database for an application's tests, and let time pass in it.
     #[command(subcommand)]
     Testing(testing::Command),
@@ -390,6 +398,8 @@ async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, Failu
         Command::Doctor(args) => doctor::run(args, context).await,
         Command::Check(args) => Box::pin(check::run(args, context)).await,
         Command::Fleet(command) => Box::pin(fleet::run(command, context)).await,
+        Command::Citus(command) => Box::pin(citus::run(command, context)).await,
+        Command::Tenants(command) => Box::pin(tenants::run(command, context)).await,
         Command::Testing(command) => Box::pin(testing::run(command, context)).await,
         Command::Verify(args) => verify::run(args, context).await,
     }

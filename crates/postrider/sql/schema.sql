@@ -1019,3 +1019,26 @@ CREATE TABLE fleet_join (
   joined_at timestamptz NOT NULL DEFAULT now(),
   CONSTRAINT fleet_join_pkey PRIMARY KEY (name)
 );
+
+CREATE TABLE tenant_move (
+  id uuid NOT NULL,
+  tenant text,
+  tenant_hash bytea NOT NULL,
+  shard bigint,
+  source text NOT NULL,
+  target text NOT NULL,
+  is_target boolean NOT NULL,
+  started_at timestamptz NOT NULL DEFAULT clock_timestamp(),
+  switched_at timestamptz,
+  finished_at timestamptz,
+  CONSTRAINT tenant_move_pkey PRIMARY KEY (id)
+);
+CREATE UNIQUE INDEX one_move_at_a_time ON tenant_move ((true)) WHERE finished_at IS NULL;
+
+CREATE TABLE tenant_move_row (
+  kind text NOT NULL,
+  old_id bigint NOT NULL,
+  new_id bigint NOT NULL,
+  CONSTRAINT a_row_is_copied_once PRIMARY KEY (kind, old_id)
+);
+CREATE INDEX tenant_move_row_by_new_id ON tenant_move_row (new_id);

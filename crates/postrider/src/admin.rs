@@ -61,6 +61,8 @@ mod roles;
 #[cfg(feature = "webhook")]
 mod sources;
 pub(crate) mod subscriptions;
+#[cfg(feature = "webhook")]
+mod tenant_move;
 mod trail;
 mod types;
 mod waiting;
@@ -94,6 +96,9 @@ pub use reserved::reject as reject_reserved;
 pub use roles::{DatabaseRole, database_role};
 #[cfg(feature = "webhook")]
 pub use sources::Sources;
+#[cfg(feature = "webhook")]
+#[doc(hidden)]
+pub use tenant_move::{MoveRequest, MoveStage, TenantMove};
 #[cfg(feature = "webhook")]
 pub use trail::endpoint::EndpointTrail;
 pub use types::{Declaration, DeclaredType, TypeInfo};

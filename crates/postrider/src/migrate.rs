@@ -138,6 +138,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(52, "sources", "0052_sources"),
     migration!(53, "watch_snapshots", "0053_watch_snapshots"),
     migration!(54, "fleet", "0054_fleet"),
+    migration!(55, "tenant_moves", "0055_tenant_moves"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released
@@ -195,6 +196,8 @@ const FUNCTIONS: &[&str] = &[
     include_str!("../sql/functions/inbox.sql"),
     include_str!("../sql/functions/incoming.sql"),
     include_str!("../sql/functions/citus.sql"),
+    include_str!("../sql/functions/tenant_hold.sql"),
+    include_str!("../sql/functions/tenant_copy.sql"),
     include_str!("../sql/functions/moved.sql"),
     include_str!("../sql/functions/testing.sql"),
 ];
@@ -214,7 +217,7 @@ const FUNCTIONS_REVISION: i32 = 38;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x6a17_b43b_1878_9b5b;
+const FUNCTIONS_HASH: u64 = 0x69e8_9c75_def9_d05b;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

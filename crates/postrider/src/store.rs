@@ -74,6 +74,8 @@ pub(crate) mod source_settings;
 mod state_counts;
 mod subscription;
 mod subscription_secret;
+#[cfg(feature = "webhook")]
+pub(crate) mod tenant_move;
 pub(crate) mod trail;
 mod unreached;
 mod watch;

@@ -206,5 +206,10 @@ from (
   where $1 = 'owner'
   union all
   select 3, format('grant %s on %s to %I', n.privileges, n.object, $2::text) from of_role n
+  union all
+  -- Each node of a Citus cluster has its own Postrider, but a role is created on all of them.
+  select c.place, c.statement from pg_extension e, (values
+    (1.5, 'set citus.enable_ddl_propagation = off'), (4, 'reset citus.enable_ddl_propagation')) c(place, statement)
+  where e.extname = 'citus'
 ) s
 order by s.place, s.statement

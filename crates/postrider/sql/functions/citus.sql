@@ -19,22 +19,31 @@ begin
 end
 $$;
 
--- Returns the shard of a tenant, in one of the tables by which calls are routed. Null: it is empty, and
+-- Returns the shard of a tenant, in the oldest of the tables by which calls are routed. Null: it is empty, and
 -- the distribution column is no text. Errors are not caught, because Citus sends each savepoint to the nodes.
+-- `get_shard_id_for_distribution_column` would need the right to read that table.
 create or replace function {schema}.citus_shard(tenant text) returns bigint language plpgsql stable strict as $$
 declare
+  router oid := {schema}.citus_router();
+  type record;
+  hash integer;
   relation regclass := (
-    select p.logicalrelid from pg_dist_object o join pg_dist_partition p on p.colocationid = o.colocationid
-    where o.classid = 'pg_proc'::regclass and o.objid = (select {schema}.citus_router()) limit 1);
+    select s.logicalrelid from pg_dist_shard s join pg_dist_partition p using (logicalrelid)
+    where p.colocationid = (select o.colocationid from pg_dist_object o where o.classid = 'pg_proc'::regclass and o.objid = router)
+    order by s.shardid limit 1);
 begin
   if relation is null then
     raise object_not_in_prerequisite_state using message = 'the tables by which events were routed are gone',
       hint = 'Run `postrider citus install`.';
-  elsif tenant = '' and (select t.typcategory <> 'S' from pg_proc p join pg_type t on t.oid = p.proargtypes[0]
-      where p.oid = {schema}.citus_router()) then
+  end if;
+  select format_type(t.oid, -1) as name, t.typcategory = 'S' as is_text into type
+    from pg_proc p join pg_type t on t.oid = p.proargtypes[0] where p.oid = router;
+  if tenant = '' and not type.is_text then
     return null;
   end if;
-  return get_shard_id_for_distribution_column(relation, tenant);
+  execute format('select worker_hash($1::%s)', type.name) into hash using tenant;
+  return (select s.shardid from pg_dist_shard s where s.logicalrelid = relation
+    and case when s.logicalrelid = relation then hash between s.shardminvalue::integer and s.shardmaxvalue::integer end);
 end
 $$;
 
@@ -131,14 +140,15 @@ end
 $$;
 
 -- Returns the table by which to route: `wanted`, or one of those in use, or one of the only colocation group.
-create or replace function {schema}.citus_choose(wanted regclass) returns regclass language plpgsql as $$
+create or replace function {schema}.citus_choose(wanted text) returns regclass language plpgsql as $$
 declare
   in_use integer := (
     select o.colocationid from pg_dist_object o join pg_dist_partition p using (colocationid)
     where o.classid = 'pg_proc'::regclass and o.objid = {schema}.citus_router() limit 1);
   tables regclass[] := array(
     select distinct on (p.colocationid) p.logicalrelid from pg_dist_partition p
-    where p.partmethod = 'h' and coalesce(p.logicalrelid = wanted, true) and coalesce(p.colocationid = in_use, true));
+    where p.partmethod = 'h' and (wanted is null or p.logicalrelid = to_regclass(wanted))
+      and coalesce(p.colocationid = in_use, true));
 begin
   if tables = '{}' then
     perform {schema}.refuse('PR002', 'table', 'table: ' || coalesce(wanted || ' is not', 'none is')

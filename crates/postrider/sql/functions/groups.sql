@@ -103,7 +103,9 @@ begin
   update {schema}.job_group u set awaited_job_id = awaited where u.id = (select l.id from {schema}.job_group l
     where l.id = g.id and l.awaited_job_id is distinct from awaited for no key update skip locked);
   perform from {schema}.job_group l where l.id = g.id and l.finished_at is null and awaited = 0 for update skip locked;
-  if not found then
+  -- During its tenant's move, a group may have members in another database.
+  if not found or exists (select from {schema}.tenant_move m
+      where m.finished_at is null and {schema}.tenant_moves(g.tenant, m.tenant, m.shard)) then
     return;
   end if;
   totals := {schema}.count_group(g.id);

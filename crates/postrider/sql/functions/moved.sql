@@ -86,7 +86,8 @@ end
 $$;
 
 -- Returns what is wrong after a move or a load: a 'sequence' that is behind, a table without its one
--- 'row', or a table with the triggers of a 'watch' or an 'adoption' that is not stored. See also `citus_faults`.
+-- 'row', or a table with the triggers of a 'watch' or an 'adoption' that is not stored.
+-- Also returns the `citus_faults`, and the unfinished move of a 'tenant'.
 create or replace function {schema}.move_faults() returns table (fault text, name text)
   language sql security definer set search_path = pg_catalog, pg_temp set jit = off set lock_timeout = '1s' as $$
   select 'sequence', c.relname::text from {schema}.sequences_behind(2) s join pg_class c on c.oid = s.sequence
@@ -98,6 +99,9 @@ create or replace function {schema}.move_faults() returns table (fault text, nam
   select distinct u.kind, u.relation::text from {schema}.unlisted_triggers() u
   union all
   select * from {schema}.citus_faults()
+  union all
+  select case when m.started_at < now() - interval '1 hour' then 'tenant_late' else 'tenant' end,
+    format('%s from %s to %s', to_json(m.tenant), m.source, m.target) from {schema}.tenant_move m where m.finished_at is null
 $$;
 
 -- Advances the sequences that are behind, and discards checkpoints from another server. Returns one

@@ -70,8 +70,14 @@ pub async fn database_role(
             .with_field("name")
             .with_hint("run `postrider migrate` as that role, or choose another schema"));
     }
-    let statements = store.role_statements(kind.as_str(), name).await?;
-    if make {
+    let mut statements = store.role_statements(kind.as_str(), name).await?;
+    if make && statements.iter().any(|statement| statement.starts_with("set citus.")) {
+        // Any node of Citus creates a role on all of them, so two at once would deadlock.
+        static TURN: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+        let _turn = TURN.lock().await;
+        statements = store.role_statements(kind.as_str(), name).await?;
+        store.run_all(&statements).await?;
+    } else if make {
         store.run_all(&statements).await?;
     }
     Ok(statements)

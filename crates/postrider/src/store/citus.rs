@@ -52,7 +52,7 @@ impl Store {
 
     /// Lets the coordinator reach the shards of `table`. Returns the grants to repeat on each node.
     pub(crate) async fn distribute_calls(&self, table: Option<&str>) -> Result<String, Error> {
-        let call = "select {schema}.citus_distribute({schema}.citus_choose($1::regclass))::text";
+        let call = "select {schema}.citus_distribute({schema}.citus_choose($1))::text";
         self.text_of(call, &[table]).await?;
         Ok(self.text_of(GRANTS, &[None]).await?.unwrap_or_default())
     }

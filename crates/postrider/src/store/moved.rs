@@ -61,6 +61,13 @@ impl Store {
                     is_warning: true,
                     ..MoveFault::default()
                 },
+                "tenant" | "tenant_late" => MoveFault {
+                    check: "tenant move",
+                    found: format!("work is held for the unfinished move of {names}"),
+                    advice: "unless it is running, repeat `postrider tenants move`".to_owned(),
+                    is_warning: fault == "tenant",
+                    ..MoveFault::default()
+                },
                 // A newer program's functions know more.
                 _ => continue,
             });

@@ -130,6 +130,7 @@ mod schema_violations_endpoints;
 mod schema_violations_fleet;
 mod schema_violations_jobs;
 mod schema_violations_lanes;
+mod schema_violations_moves;
 mod schema_violations_replays;
 mod schema_violations_steps;
 mod search_path;

@@ -11,6 +11,7 @@ use crate::schema_violations_endpoints::OF_ENDPOINTS;
 use crate::schema_violations_fleet::OF_FLEETS;
 use crate::schema_violations_jobs::OF_JOBS;
 use crate::schema_violations_lanes::OF_LANES;
+use crate::schema_violations_moves::OF_MOVES;
 use crate::schema_violations_replays::OF_REPLAYS;
 use crate::schema_violations_steps::OF_STEPS;
 
@@ -83,6 +84,7 @@ fn violations() -> impl Iterator<Item = &'static (&'static str, &'static str, &'
         OF_ACCESS,
         OF_ADOPTIONS,
         OF_FLEETS,
+        OF_MOVES,
         OF_ALERTS,
         OF_ENDPOINTS,
         OF_JOBS,

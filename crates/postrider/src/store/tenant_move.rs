@@ -1,0 +1,140 @@
+//! Tables `tenant_move` and `tenant_move_row`; see `sql/functions/tenant_*.sql`.
+
+use std::sync::Arc;
+
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use tokio_postgres::types::Type;
+use tokio_postgres::{Client, Row};
+use zeroize::Zeroizing;
+
+use super::endpoint::{one, place_of};
+use super::endpoint_lane::EndpointLane;
+use super::event_type::stored_type;
+use super::{ConnectionPool, Param, PooledTransaction, Store};
+use crate::master_keys::{MASTER_KEY_HINT, Sealed};
+use crate::{Database, Error, ErrorKind, MasterKeys};
+
+/// The id of a row in the source, and in the target unless the row was gone.
+pub(crate) type Copied = (i64, Option<i64>);
+
+/// A session in the main database that keeps other commands from the same move. It also moves the
+/// shard, so that after a kill the lock lasts for as long as Citus continues.
+pub(crate) struct MoveLock(Client);
+
+impl MoveLock {
+    pub(crate) async fn try_take(&self, main: &Store, target: &str) -> Result<bool, Error> {
+        let key = main.schema.key(&format!("move to {target}"));
+        let params = [(&key as Param<'_>, Type::INT8)];
+        let taking = self.0.query_typed("select pg_try_advisory_lock($1)", &params);
+        let rows = main.source.database.in_time(async { Ok(taking.await?) }).await?;
+        Ok(one(&rows)?.try_get(0)?)
+    }
+
+    /// Has no time limit, because a large shard takes hours.
+    pub(crate) async fn move_shard(&self, shard: i64, to: &str, mode: &str) -> Result<(), Error> {
+        let params = [(&shard as Param<'_>, Type::INT8), (&to, Type::TEXT)];
+        let text = include_str!("../../sql/citus/move_shard.sql").replace("{mode}", mode);
+        self.0.query_typed(&text, &params).await?;
+        Ok(())
+    }
+}
+
+impl Store {
+    /// Returns a store for another database, with the same permissions and keys.
+    pub(crate) fn sibling(&self, database: &Database) -> Result<Self, Error> {
+        Ok(Self { source: Arc::new(ConnectionPool::new(database)?), ..self.clone() })
+    }
+
+    pub(crate) async fn move_lock(&self) -> Result<MoveLock, Error> {
+        let client = self.source.database.connect().await?;
+        client.batch_execute("set statement_timeout = 0; set idle_session_timeout = 0").await?;
+        Ok(MoveLock(client))
+    }
+
+    /// Calls the SQL function `tenant_STEP`.
+    pub(crate) async fn move_step<T: DeserializeOwned>(
+        &self,
+        step: &str,
+        plan: &Value,
+    ) -> Result<T, Error> {
+        parse(self.text_of(&call(step), &[Some(&plan.to_string())]).await?.as_deref())
+    }
+
+    /// Checks that the secrets of the moving endpoints can be decrypted, and used in `target`.
+    pub(crate) async fn check_moving_secrets(
+        &self,
+        target: &Self,
+        tenant: &str,
+        shard: Option<i64>,
+    ) -> Result<(), Error> {
+        let sealed = include_str!("../../sql/tenant_move/sealed.sql");
+        let shard = shard.map(|shard| shard.to_string());
+        let params = [Some(tenant), shard.as_deref()];
+        let rows = self.rows_of(&self.connection().await?, sealed, &params).await?;
+        rows.iter().try_for_each(|row| self.open_moving(row).map(drop))?;
+        if rows.is_empty() { Ok(()) } else { target.check_master_key(self.moving_keys()?).await }
+    }
+
+    /// Inserts the rows of an export.
+    pub(crate) async fn import(&self, export: &str) -> Result<Vec<Copied>, Error> {
+        let mut connection = self.connection().await?;
+        let transaction = connection.begin().await?;
+        // Keeps types from being declared, and days from being dropped.
+        self.query_on(&transaction, &self.statements.routing_share, &[&true]).await?;
+        let copied = self.rows_of(&transaction, &call("import"), &[Some(export)]).await?;
+        let unbound = include_str!("../../sql/tenant_move/unbound.sql");
+        for row in self.rows_of(&transaction, unbound, &[]).await? {
+            self.bind(&transaction, &row).await?;
+        }
+        transaction.commit().await?;
+        parse(one(&copied)?.try_get(0)?)
+    }
+
+    /// Seals a copied value for its new row, and gives a copied endpoint its types and its lane.
+    async fn bind(&self, transaction: &PooledTransaction<'_>, row: &Row) -> Result<(), Error> {
+        let (kind, id): (&str, i64) = (row.try_get("kind")?, row.try_get("new_id")?);
+        if let Some(plain) = self.open_moving(row)? {
+            let new = self.moving_keys()?.seal(&place_of(kind, row.try_get("tenant")?, id), &plain);
+            let old: &[u8] = row.try_get("sealed")?;
+            let params: &[Param<'_>] = &[&kind, &id, &old, &new.key_id, &new.bytes];
+            self.query_on(transaction, &self.statements.endpoint_rewrap, params).await?;
+        }
+        if kind == "secret" {
+            return Ok(());
+        }
+        let types = self.query_on(transaction, &self.statements.type_list, &[]).await?;
+        let types = types.iter().map(stored_type).collect::<Result<Vec<_>, _>>()?;
+        let globs: Vec<String> = row.try_get("globs")?;
+        self.put_endpoint_types(transaction, &globs, &Vec::from_iter(&types)).await?;
+        let locked = self.query_on(transaction, &self.statements.endpoint_lock, &[&id]).await?;
+        let lane = EndpointLane::of(one(&locked)?)?;
+        self.put_endpoint_lane(transaction, row.try_get("delivery_kind")?, &lane).await
+    }
+
+    /// Decrypts a value under its id in the source. A replaced secret may have lost its key.
+    fn open_moving(&self, row: &Row) -> Result<Option<Zeroizing<Vec<u8>>>, Error> {
+        let Some(bytes) = row.try_get("sealed")? else { return Ok(None) };
+        let place = place_of(row.try_get("kind")?, row.try_get("tenant")?, row.try_get("old_id")?);
+        let sealed = Sealed { key_id: row.try_get("key_id")?, bytes };
+        let plain = self.moving_keys()?.open(&place, &sealed);
+        if row.try_get("is_replaced")? { Ok(plain.ok()) } else { plain.map(Some) }
+    }
+
+    fn moving_keys(&self) -> Result<&MasterKeys, Error> {
+        self.keys.as_ref().ok_or_else(|| {
+            Error::new(ErrorKind::Configuration, "moving endpoints needs the master key")
+                .with_hint(MASTER_KEY_HINT)
+        })
+    }
+}
+
+fn call(step: &str) -> String {
+    format!("select {{schema}}.tenant_{step}($1::jsonb)::text")
+}
+
+fn parse<T: DeserializeOwned>(answer: Option<&str>) -> Result<T, Error> {
+    serde_json::from_str(answer.unwrap_or("null")).map_err(|error| {
+        Error::new(ErrorKind::Bug, "a step of a move gave an unexpected answer").with_source(error)
+    })
+}
