@@ -101,6 +101,9 @@ async fn the_layout_that_loses_events_is_refused_until_calls_are_routed() {
     cluster.run("citus install").await.code(0);
     cluster.run("doctor").await.code(0);
 
+    // As while a relay sleeps. A notification would keep the node from preparing its commit.
+    let relay = cluster.client(1).await;
+    relay.batch_execute("select pg_advisory_lock(bell) from postrider.wake_keys()").await.unwrap();
     let events = "select postrider.record_many(jsonb_agg(jsonb_build_object('type', 'a.b',
             'subject', 's', 'tenant', n::text, 'id', id))) = array_agg(id)
         from (select n, gen_random_uuid() as id from generate_series(1, 20) n) batch";
