@@ -2,6 +2,7 @@
 
 mod clients;
 mod erasure;
+mod fleet;
 mod import;
 mod kubernetes;
 mod languages;
