@@ -1041,4 +1041,4 @@ CREATE TABLE tenant_move_row (
   new_id bigint NOT NULL,
   CONSTRAINT a_row_is_copied_once PRIMARY KEY (kind, old_id)
 );
-CREATE INDEX tenant_move_row_by_new_id ON tenant_move_row (new_id);
+CREATE INDEX tenant_move_row_by_new_id ON tenant_move_row (kind, new_id);

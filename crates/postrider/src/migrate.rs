@@ -217,7 +217,7 @@ const FUNCTIONS_REVISION: i32 = 38;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x69e8_9c75_def9_d05b;
+const FUNCTIONS_HASH: u64 = 0x381e_ac89_2672_3028;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -102,15 +102,20 @@ async fn a_killed_move_is_reported_and_continues_without_doubling_anything() {
     sql(&pair.main, &format!("{RECORD}; {jobs}")).await;
     pair.ok(MOVE).await;
     end(pair.command("events requeue main:1")).await.code(1);
-    // A reader stops the last step in each database.
+    end(pair.command("events skip main:1")).await.code(1);
+    sql(&pair.main, "select postrider.limit_backlog('type', 'a.b', 1)").await;
+    assert_eq!(pair.main.count("select backlog from postrider.backlog_limit").await, 0);
+    // A lock stops the last step in each database.
     for (name, program) in [("main", &pair.main), ("new", &pair.new)] {
         let reader = program.db.client().await;
-        reader.batch_execute(&format!("begin; {JOBS}")).await.unwrap();
+        reader.batch_execute("begin; lock postrider.record_key in share mode").await.unwrap();
         let mut moving = Running::spawn(pair.command(&format!("{MOVE} --switched")));
         if name == "main" {
             moving.wait_for("jobs: 501 of 501").await;
-            let refused = program.client.batch_execute(RECORD).await.unwrap_err();
-            assert!(format!("{refused:?}").contains("has moved to the database new"));
+            for change in [RECORD, "select postrider.cancel_job(1, 'acme')"] {
+                let refused = program.client.batch_execute(change).await.unwrap_err();
+                assert!(format!("{refused:?}").contains("has moved to the database new"));
+            }
         } else {
             pair.main.wait_for_count("the source has ended its jobs", JOBS, 0).await;
         }
@@ -120,15 +125,24 @@ async fn a_killed_move_is_reported_and_continues_without_doubling_anything() {
         program.run(&["doctor"]).await.says("unfinished move of \"acme\" from main to new");
         pair.move_with("--cancel").await.code(1).complains("already switched");
     }
+    let backup = pair.new.db.client().await;
+    backup.batch_execute(&format!("begin; {JOBS}")).await.unwrap();
     pair.move_with("--run false").await.code(0).says("moved from main to new");
     pair.move_with("--run false").await.code(0).says("already in new");
     let same = format!("{JOBS} where due_at = '2100-01-01Z' and arguments = 'null'");
     assert_eq!(pair.new.count(&same).await, 501);
     for (program, owed) in [(&pair.main, 0), (&pair.new, 1)] {
         assert_eq!(program.count("select count(*) from postrider.owed").await, owed);
-        let triggers = "select count(*) from pg_trigger where tgname = 'tenant_hold'";
+        let triggers =
+            "select count(*) from pg_trigger where tgname ~ '^tenant_' and tgenabled <> 'D'";
         assert_eq!(program.count(triggers).await, 0);
     }
+    end(pair.command("jobs retry main:1")).await.code(1);
+    pair.ok("tenants move acme --to main").await;
+    sql(&pair.new, RECORD).await;
+    assert_eq!(pair.new.count("select count(*) from postrider.owed").await, 0, "held again");
+    sql(&pair.new, "select postrider.tenant_cancel(to_jsonb(postrider.tenant_moving()))").await;
+    assert_eq!(pair.new.count("select count(*) from postrider.owed").await, 2);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -105,13 +105,16 @@ begin
   with unfinished as (
     (select o.seq, o.occurred_at from {schema}.owed o order by o.seq desc limit 2000000)
     union
-    (select f.seq, f.occurred_at from {schema}.fanout_failure f order by f.seq desc limit 2000000)
+    -- Work that is held for its tenant's move cannot be done, and must not stop other tenants.
+    (select f.seq, f.occurred_at from {schema}.fanout_failure f
+     where f.is_behind or f.retry_at is distinct from 'infinity' order by f.seq desc limit 2000000)
     union
     -- Replays and redeliveries must not stop business writes.
     (select unnest(coalesce((j.batch).seqs, array[j.event_seq])),
        unnest(coalesce((j.batch).times, array[j.event_occurred_at])) from {schema}.job j
      where j.origin = 'fanout' and j.id > coalesce((excused ->> j.subscription_id::text)::bigint, 0)
        -- Nor must suspended jobs, which may be waiting for those writes.
+       and j.due_at < (select {schema}.tenant_horizon())
        and (j.due_at <= now()
          or (select true from {schema}.job_step s where s.job_id = j.id and s.finished_at is null limit 1) is null)
      order by j.id desc limit 2000000)

@@ -206,6 +206,7 @@ begin
   if m.id is distinct from (plan ->> 'id')::uuid then
     return null;
   end if;
+  perform set_config('postrider.moving', 'on', true);
   with gone as (
     delete from {schema}.job_group g where g.finished_at is null and {schema}.tenant_moves(g.tenant, m.tenant, m.shard)
     returning g.id)

@@ -1,7 +1,7 @@
 -- Holds a tenant's work in both databases of its move, and releases it; `admin/tenant_move.rs` has the steps.
 --
 -- A held event waits in `fanout_failure` for ever, and a held job is due a thousand years later. So no
--- engine needs to know of moves. Two triggers hold new work, and exist only during a move. They get the tenant
+-- engine needs to know of moves. Triggers hold new work, and run only during a move. They get the tenant
 -- as an argument, because a writer with an old snapshot would not see the move's row.
 
 create or replace function {schema}.tenant_delay() returns interval language sql immutable as $$
@@ -62,7 +62,12 @@ declare
   shard bigint := nullif(tg_argv[1], '');
   e {schema}.event;
 begin
-  if tg_table_name = 'job' then
+  if tg_name = 'tenant_seal' then
+    -- The job may have been copied, and the change would not follow it.
+    if tg_argv[2] = '' or not {schema}.tenant_job_moves(old, tg_argv[0], shard) then
+      return null;
+    end if;
+  elsif tg_table_name = 'job' then
     if not {schema}.tenant_job_moves(new, tg_argv[0], shard) then
       return new;
     elsif new.due_at < {schema}.tenant_horizon() then
@@ -75,7 +80,7 @@ begin
     end if;
     perform {schema}.tenant_hold_event(e);
   end if;
-  if tg_argv[2] <> '' and tg_op = 'INSERT' then
+  if tg_argv[2] <> '' and (tg_op = 'INSERT' or tg_name = 'tenant_seal') then
     raise serialization_failure using message = 'the tenant has moved to the database ' || tg_argv[2],
       hint = 'Repeat the transaction there.';
   end if;
@@ -93,16 +98,27 @@ declare
       execute function %s.tenant_hold(%L, %L, %L)',
     {schema_literal}, m.tenant, concat(m.shard), case when m.switched_at is null then '' else m.target end);
 begin
+  -- This blocks no writer, and waits long enough for autovacuum to give way.
+  perform set_config('lock_timeout', '3s', true);
+  lock table {schema}.owed, {schema}.job in share update exclusive mode;
+  perform set_config('lock_timeout', '100ms', true);
   for try in 1..10 loop
     begin
-      if m.id is null then
+      if m.id is null and try > 3 then
+        -- A reader, such as a backup, prevents dropping them.
+        alter table {schema}.owed disable trigger tenant_hold;
+        alter table {schema}.job disable trigger tenant_hold, disable trigger tenant_seal;
+      elsif m.id is null then
         lock table {schema}.owed, {schema}.job;
         drop trigger if exists tenant_hold on {schema}.owed;
         drop trigger if exists tenant_hold on {schema}.job;
+        drop trigger if exists tenant_seal on {schema}.job;
       else
         execute format('create or replace trigger tenant_hold after insert on %1$s.owed for each row when (%2$s;
           create or replace trigger tenant_hold before insert or update of due_at, state on %1$s.job
-          for each row when (new.state = ''pending'' and %2$s', {schema_literal}, action);
+          for each row when (new.state = ''pending'' and %2$s;
+          create or replace trigger tenant_seal after delete or update of arguments on %1$s.job
+          for each row when (old.state = ''pending'' and %2$s', {schema_literal}, action);
       end if;
       return;
     exception when lock_not_available or deadlock_detected then
@@ -239,6 +255,7 @@ begin
     where u.id = (plan ->> 'id')::uuid and u.finished_at is null returning * into m;
   if found then
     perform set_config('postrider.moving', 'on', true);
+    analyze {schema}.tenant_move_row;
     -- These events were fanned out in the source, and their jobs were cancelled before they were copied.
     perform {schema}.tenant_note_fanout(f.seq, f.occurred_at, null, null)
       from {schema}.tenant_held_events() f join {schema}.tenant_move_row r on r.kind = 'fanned' and r.new_id = f.seq;

@@ -21,4 +21,4 @@ create table {schema}.tenant_move_row (
   new_id bigint not null,
   constraint a_row_is_copied_once primary key (kind, old_id)
 );
-create index tenant_move_row_by_new_id on {schema}.tenant_move_row (new_id);
+create index tenant_move_row_by_new_id on {schema}.tenant_move_row (kind, new_id);

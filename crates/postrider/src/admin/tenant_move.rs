@@ -327,7 +327,7 @@ impl<'a> Side<'a> {
         while let Some(what) = obstacle().await? {
             if started.elapsed() >= self.request.patience {
                 let message = format!("{}: gave up waiting for {what}", self.name);
-                return Err(conflict(message, "repeat the command to continue, or add --cancel"));
+                return Err(conflict(message, "repeat the command to continue"));
             } else if what != told {
                 (self.request.progress)(&format!("{}: waiting for {what}", self.name));
                 told = what;

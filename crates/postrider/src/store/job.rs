@@ -135,6 +135,10 @@ impl Store {
             JobState::Discarded | JobState::Cancelled if job.subscription_deleted => {
                 Retried::SubscriptionDeleted
             }
+            JobState::Cancelled if job.last_error.is_some_and(|e| e.starts_with("moved to ")) => {
+                let message = format!("job {id} has moved with its tenant; its error says where");
+                return Err(Error::new(crate::ErrorKind::Conflict, message));
+            }
             JobState::Discarded | JobState::Cancelled => Retried::EventGone,
             // The job is in a batch, or another caller retried it since the first statement.
             JobState::Pending => Retried::WasDue,

@@ -3,7 +3,7 @@
 -- retention assumes that no unfinished job appears for an old event while it runs.
 -- $1 id, $2 clock shift in microseconds. Indexes: the primary keys of job_history and event.
 -- Returns the job's lane, which lanes_free may now unblock.
--- No row: the job is erased or in another state, its event is gone, or its subscription is deleted.
+-- No row: the job is erased, moved or in another state, its event is gone, or its subscription is deleted.
 with fact as materialized (
   select e.seq, e.key from {schema}.job_history h
   cross join {schema}.event_at(h.event_seq, h.event_occurred_at) e
@@ -13,6 +13,7 @@ with fact as materialized (
   using {schema}.subscription s
   where h.id = $1 and h.state in ('discarded', 'cancelled')
     and s.id = h.subscription_id and s.deleted_at is null and h.last_error is distinct from '[erased]'
+    and (h.state = 'cancelled' and h.last_error ~ '^moved to [^ ]+:[0-9]+$') is not true
     and (h.event_seq is null or exists (select from fact))
   returning h.*, s.lane_on_failure,
     least(h.attempt::bigint + greatest(h.extra_attempts - coalesce(h.attempts_before, 0),

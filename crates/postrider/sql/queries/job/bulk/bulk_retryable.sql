@@ -5,6 +5,7 @@
   join {schema}.subscription s on s.id = h.subscription_id and s.deleted_at is null
   where h.id = any(array(select id from picked)) and h.state in ('discarded', 'cancelled')
     and h.last_error is distinct from '[erased]'
+    and (h.state = 'cancelled' and h.last_error ~ '^moved to [^ ]+:[0-9]+$') is not true
     and (h.event_seq is null or exists (
       select from {schema}.event_at(h.event_seq, h.event_occurred_at) e))
 )
