@@ -16,6 +16,7 @@ use postrider::input;
 use serde::de::DeserializeOwned;
 use time::{OffsetDateTime, UtcOffset};
 
+use super::fleet::Scope;
 use super::{Problem, Web};
 
 /// The maximum body size, which stops one caller from exhausting memory. A schema's payload limit
@@ -47,8 +48,13 @@ pub(super) async fn read(request: Request) -> Result<Bytes, Problem> {
         let status = StatusCode::UNSUPPORTED_MEDIA_TYPE;
         return Err(Problem::new(status, "unsupported_media_type", detail));
     }
-    let body = to_bytes(request.into_body(), BODY_BYTES_MAX);
-    match tokio::time::timeout(BODY_TIME_MAX, body).await {
+    let scope = request.extensions().get::<Scope>().cloned();
+    let body = tokio::time::timeout(BODY_TIME_MAX, to_bytes(request.into_body(), BODY_BYTES_MAX));
+    let body = match scope {
+        Some(scope) => scope.aside(body).await?,
+        None => body.await,
+    };
+    match body {
         Ok(Ok(body)) => Ok(body),
         Ok(Err(_)) => {
             let detail = format!("the body is incomplete or longer than {BODY_BYTES_MAX} bytes");

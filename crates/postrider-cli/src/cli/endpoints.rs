@@ -220,6 +220,7 @@ async fn rewrap(webhooks: &Webhooks, context: &Context) -> Result<ExitCode, Fail
             Outcome::new(json!({ "rewrapped": count }), |_| format!("re-encrypted {count}"));
         Ok(outcome.in_fleet(["all secrets are encrypted with the first key".to_owned()]))
     };
+    fleet::require_whole(context).await?;
     let ended = fleet::each(context, Work::Long, rewrap).await;
     if context.is_in_fleet() && (ended.is_err() || context.fleet().is_none()) {
         eprintln!("warning: keep the old key until this command succeeds on the whole fleet");

@@ -72,6 +72,7 @@ pub(super) struct Args {
 }
 
 pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    fleet::require_whole(context).await?;
     let Some(list) = fleet::list(context).await? else {
         return erase(&args, context, ProgressBar::new_spinner()).await?.print(context.output);
     };

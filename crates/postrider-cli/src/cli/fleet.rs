@@ -7,7 +7,7 @@ mod scope;
 
 use std::process::ExitCode;
 
-use postrider::admin::{DatabaseState, DatabaseStatus, FleetOverview, FleetProcess};
+use postrider::admin::{Admin, DatabaseState, DatabaseStatus, FleetOverview, FleetProcess};
 use serde::Serialize;
 
 pub(super) use self::joining::Joining;
@@ -39,6 +39,28 @@ pub(super) fn require_one(option: &str, context: &Context) -> Result<(), Failure
         }
         None => Ok(()),
     }
+}
+
+/// Refuses to go on without databases that the fleet's processes serve. For commands whose success
+/// is taken to mean that nothing is left anywhere.
+pub(super) async fn require_whole(context: &Context) -> Result<(), Failure> {
+    if context.is_in_fleet() && context.fleet().is_none() {
+        return Ok(());
+    }
+    let main = context.database()?;
+    // The command itself reports a main database that fails.
+    let Ok(admin) = Admin::connect(&main, &context.schema).await else { return Ok(()) };
+    let served = admin.fleet_overview().await.unwrap_or_default().databases;
+    let mut omitted = Vec::from_iter(served.into_iter().map(|database| database.name));
+    if let Some(fleet) = context.fleet() {
+        let listed = fleet.list(&main).await?.databases;
+        omitted.retain(|name| listed.iter().all(|database| database.name() != name));
+    }
+    if omitted.is_empty() {
+        return Ok(());
+    }
+    Err(Failure::usage(format!("this would omit databases of the fleet: {}", name_list(&omitted)))
+        .hint("pass the fleet's list with --fleet or --fleet-query; --in NAME then chooses one"))
 }
 
 /// Subcommands of `fleet`.

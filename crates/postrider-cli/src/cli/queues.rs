@@ -106,6 +106,7 @@ pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode,
             print_change(&name, "resumed", context)
         }
         Command::Drain { name, subscription, timeout } => {
+            super::fleet::require_one("`queues drain`", context)?;
             let left = admin.drain(subscription.as_deref(), name.as_deref(), timeout).await?;
             context.output.print(&left, |left| match left.is_nothing() {
                 true => "nothing is left".to_owned(),

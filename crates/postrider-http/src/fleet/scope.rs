@@ -96,6 +96,17 @@ impl Scope {
         Ok(true)
     }
 
+    /// Waits for the client without a turn, so that a slow one holds up no other.
+    pub(crate) async fn aside<T>(&self, wait: impl Future<Output = T>) -> Result<T, Problem> {
+        let member = lock(&self.turn).take().map(|turn| Arc::clone(&turn.member));
+        let result = wait.await;
+        if let Some(member) = member {
+            let turn = Turn::take(&member).await?;
+            *lock(&self.turn) = Some(turn);
+        }
+        Ok(result)
+    }
+
     /// Permits a wait that cannot give up its turn.
     pub(crate) fn keep_turn(&self) -> Result<OwnedSemaphorePermit, Problem> {
         let permits = Arc::clone(&self.databases.member(&self.name)?.server.long_turns);
@@ -148,7 +159,9 @@ fn locate(bases: &[BasePath], path: &str) -> (String, Vec<String>) {
     let found = readings.iter().find_map(|(base, rest)| {
         let (plain, names) = take_names(rest);
         let path = format!("{base}{plain}");
-        (!names.is_empty()).then_some((path, if is_shared(&plain) { Vec::new() } else { names }))
+        // A probe is about the process, and must not seem to vouch for a listed database.
+        (!names.is_empty() && resource(&plain) != "health")
+            .then_some((path, if is_shared(&plain) { Vec::new() } else { names }))
     });
     found.unwrap_or_else(|| (path.to_owned(), Vec::new()))
 }
@@ -210,6 +223,7 @@ mod tests {
             ("/ops/v1/jobs/a%3A7/retry", "/ops/v1/jobs/7/retry a"),
             ("/db/a/v1/endpoints/1/why/b:2", "/v1/endpoints/1/why/2 a,b"),
             ("/db/a/v1/tokens/x", "/v1/tokens/x "),
+            ("/db/a/health/ready", "/db/a/health/ready "),
             ("/db/bus/jobs", "/db/bus/jobs "),
             ("/db/bus/db/a/jobs", "/db/bus/jobs a"),
             ("/v1/subscriptions/a:7", "/v1/subscriptions/a:7 "),

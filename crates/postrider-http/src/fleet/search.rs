@@ -137,22 +137,26 @@ impl Databases {
         Ok(all)
     }
 
-    /// Returns the listed database with the tenant's name, or else the only database in which the
-    /// tenant has endpoints.
+    /// Returns the database in which the tenant has endpoints. The one with the tenant's name goes
+    /// first, and is also chosen if there are none.
     ///
     /// # Errors
     /// 409 if no reachable database has such endpoints, or several do.
     pub async fn of_tenant(&self, main: &Admin, tenant: &str) -> Result<String, Problem> {
         check_tenant(tenant)?;
-        if self.member(tenant).is_ok() {
-            return Ok(tenant.to_owned());
-        }
         let wanted = tenant.to_owned();
         let webhooks = Webhooks::new(None, Client::new(Guard::default()));
-        let answers = self.ask(main, self.names(), move |_, admin| async move {
+        let has_endpoints = move |_: String, admin: Admin| async move {
             let endpoints = admin.endpoints(&webhooks).of_tenant(wanted);
             Ok(!endpoints.list(None, 1).await?.items.is_empty())
-        });
+        };
+        // The tenant may have moved away from the database that has its name.
+        let namesake = Vec::from_iter(self.member(tenant).ok().map(|_| tenant.to_owned()));
+        let answer = self.ask(main, namesake.clone(), has_endpoints.clone()).join_all().await;
+        if answer.iter().any(|(_, answer)| !matches!(answer, Ok(false))) {
+            return Ok(tenant.to_owned());
+        }
+        let answers = self.ask(main, self.names(), has_endpoints);
         let (mut found, mut silent) = (Vec::new(), Vec::new());
         for (name, answer) in answers.join_all().await {
             match answer {
@@ -162,6 +166,7 @@ impl Databases {
         }
         let why = match found.len() {
             1 => return Ok(found.remove(0)),
+            0 if !namesake.is_empty() => return Ok(tenant.to_owned()),
             0 if silent.is_empty() => "none has its name or its endpoints".to_owned(),
             0 => format!("it may be one that did not answer ({})", first_few(silent)),
             _ => format!("it has endpoints in several ({})", first_few(found)),

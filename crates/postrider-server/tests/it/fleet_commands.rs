@@ -266,3 +266,27 @@ async fn the_development_server_leaves_a_configured_fleet_alone() {
     std::fs::remove_dir_all(data).unwrap();
     assert_eq!(fleet.acme.count(JOINED).await, 0);
 }
+
+#[tokio::test]
+async fn commands_that_promise_that_nothing_is_left_omit_no_database() {
+    let fleet = Fleet::new().await;
+    let reported = r#"insert into postrider.fleet_process
+        values (gen_random_uuid(), '', '', now(), 0, null, '[{"name": "bolt"}]', '{}')"#;
+    fleet.main.client.batch_execute(reported).await.unwrap();
+    fleet.run("erase --subject a --check").await.code(0);
+    fleet.run("queues drain").await.code(2).complains("--in NAME");
+    fleet.main.run(&["erase", "--subject", "a", "--check"]).await.code(2).complains("fleet: bolt");
+    fleet.write("fleet.txt", "");
+    fleet.run("endpoints rewrap").await.code(2).complains("fleet: bolt");
+}
+
+#[tokio::test]
+async fn a_database_joins_only_with_the_sources_of_the_plan() {
+    let fleet = Fleet::new().await;
+    fleet.write("plan.toml", &format!("[sources.stripe]\npreset = 'stripe'\n{SECRET}"));
+    fleet.run("apply plan.toml --in main").await.code(0);
+    for (line, joined) in [("migrate", 0), ("apply plan.toml", 1)] {
+        fleet.run(line).await.code(0);
+        assert_eq!(fleet.acme.count(JOINED).await, joined);
+    }
+}

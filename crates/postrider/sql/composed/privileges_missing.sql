@@ -148,7 +148,7 @@ with listed(role, kind, name, privileges) as (values
   ('operator', 'table', 'adoption_row', 'select'),
   ('operator', 'table', 'applied', 'select, insert, update, delete'),
   ('operator', 'table', 'audit', 'select, insert'),
-  ('operator', 'table', 'fleet_join', 'insert'),
+  ('operator', 'table', 'fleet_join', 'insert, delete'),
   ('operator', 'table', 'retention_rule', 'insert, update, delete'),
   ('operator', 'table', 'source', 'insert, delete'),
   ('operator', 'table', 'web_session', 'select, insert, delete'),

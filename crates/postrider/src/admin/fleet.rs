@@ -27,8 +27,8 @@ impl Admin {
     /// or does not come from [`crate::Fleet::list`].
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Conflict`] if it also lacks endpoints or watches of a plan file. Apply
-    /// that file, and call this again.
+    /// [`crate::ErrorKind::Conflict`] if it also lacks endpoints, sources or watches of a plan
+    /// file. Apply that file, and call this again.
     pub async fn join_fleet(&self, main: &Self) -> Result<bool, Error> {
         self.store.join_fleet(&main.store).await
     }

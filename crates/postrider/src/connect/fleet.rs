@@ -177,7 +177,14 @@ impl Fleet {
             ErrorKind::Unreachable => ErrorKind::Unreachable,
             _ => ErrorKind::Configuration,
         };
-        let located = Error::new(kind, format!("{:?}{position}: {}", self.origin, error.chain()));
+        // The server quotes the text that it cannot read.
+        let (mut text, secrets) = (error.chain(), ["://", "password=", "password ="]);
+        if let Some(code) = error.sqlstate()
+            && secrets.iter().any(|sign| text.contains(sign))
+        {
+            text = format!("error {code}, whose text may hold a password; run it with psql");
+        }
+        let located = Error::new(kind, format!("{:?}{position}: {text}", self.origin));
         error.hint().into_iter().fold(located, Error::with_hint)
     }
 }

@@ -204,8 +204,7 @@ impl ConcernKind {
                 format!("{} poisoned: the fan-out keeps failing", events("events"))
             }
             Self::UnhandledJobs => {
-                let nobody = nobody(text("waits_for"));
-                format!("{about}: jobs have been due for {age}, but {nobody}")
+                format!("{about}: jobs have been due for {age}, but {}", nobody(text("waits_for")))
             }
             Self::HeldKeys => format!("{about}: a failed job has been holding its key for {age}"),
             Self::DiscardedJobs => {

@@ -133,7 +133,8 @@ impl Store {
         match self.acting("fleet.join", listed.name()).copy(main, listed.name()).await {
             Ok(None) => Ok(true),
             Ok(Some(file)) => {
-                let message = format!("it lacks endpoints or watches of the plan `{file}`");
+                let message =
+                    format!("it lacks endpoints, sources or watches of the plan `{file}`");
                 Err(Error::new(ErrorKind::Conflict, message)
                     .with_hint("run `postrider apply` with that file on the fleet"))
             }

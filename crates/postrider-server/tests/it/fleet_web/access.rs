@@ -94,11 +94,16 @@ async fn a_portal_link_leads_to_its_tenants_database_and_is_valid_only_there() {
     }
     let audited = "select count(*) from postrider.audit where action = 'portal.link'";
     assert_eq!(stage.bolt.count(audited).await, 2);
+    let mut moved = endpoint.clone();
     stage.post("/db/acme/v1/endpoints", endpoint).await;
     command(&["t"]).await.code(2).complains("acme, bolt").complains("--in NAME");
     let unknown = served.post("/v1/portal/links", "", &json!({ "tenant": "new" })).await;
     let (status, problem) = read_json(unknown).await;
     assert!(status == 409 && problem.to_string().contains("gone"), "{problem}");
+    moved["tenant"] = json!("acme");
+    stage.post("/db/bolt/v1/endpoints", moved).await;
+    let link = stage.post("/v1/portal/links", json!({ "tenant": "acme" })).await;
+    assert!(link["url"].as_str().unwrap().contains("/db/bolt/"), "{link}");
 }
 
 #[tokio::test]

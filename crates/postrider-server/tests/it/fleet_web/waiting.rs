@@ -45,3 +45,23 @@ async fn a_database_that_hangs_takes_two_connections_and_holds_up_no_other() {
     holder.batch_execute("commit").await.unwrap();
     stuck.join_all().await;
 }
+
+#[tokio::test]
+async fn slow_uploads_take_no_turns() {
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    let stage = Stage::new(&[]).await;
+    let (address, mut uploads) = (stage.served.url.trim_start_matches("http://"), Vec::new());
+    let head = format!(
+        "POST /db/acme/v1/events HTTP/1.1\r\nhost: {address}\r\ncontent-length: 9\r\n\
+         content-type: application/json\r\nexpect: 100-continue\r\n\r\n"
+    );
+    for _ in 0..4 {
+        let (mut upload, mut status) =
+            (tokio::net::TcpStream::connect(address).await.unwrap(), [0; 12]);
+        upload.write_all(head.as_bytes()).await.unwrap();
+        upload.read_exact(&mut status).await.unwrap();
+        assert_eq!(&status, b"HTTP/1.1 100");
+        uploads.push(upload);
+    }
+    stage.get("/db/acme/v1/jobs").await;
+}

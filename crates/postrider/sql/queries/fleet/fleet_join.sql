@@ -1,5 +1,5 @@
 -- Adds those of the declarations $1 that this database lacks. It has then joined under the name $2, unless it
--- lacks endpoints or watches of a plan file: those need their secrets and tables, so only `apply` makes them.
+-- lacks endpoints, sources or watches of a plan file: those need their secrets and tables, so only `apply` makes them.
 -- Pauses are not copied. The caller holds the routing lock. Always one row.
 with types as (
   insert into {schema}.event_type (type, description, exposure, version, schema, schema_check, broken, texts, rules)
@@ -38,9 +38,14 @@ with types as (
   where num_nonnulls(s.id, p.id) = 1
   on conflict do nothing
 ), unapplied as (
-  select min(a.file) as file from planned a
-  where num_nonnulls(a.endpoint_id, a.watch_id) > 0 and not exists (
-    select from {schema}.applied own where (own.file, own.section, own.name) = (a.file, a.section, a.name))
+  select least((
+    select min(a.file) from planned a
+    where num_nonnulls(a.endpoint_id, a.watch_id) > 0 and not exists (
+      select from {schema}.applied own where (own.file, own.section, own.name) = (a.file, a.section, a.name))), (
+    select min(s.value) from jsonb_each_text($1 -> 'sources') s
+    where not exists (select from {schema}.source own where own.name = s.key))) as file
+), renamed as (
+  delete from {schema}.fleet_join j where j.name <> $2
 ), joined as (
   insert into {schema}.fleet_join (name) select $2 from unapplied u where u.file is null on conflict do nothing
 )

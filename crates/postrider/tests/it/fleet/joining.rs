@@ -32,12 +32,14 @@ async fn the_first_event_of_a_new_database_reaches_the_subscribers_of_programs_t
         select 'shop', 'subscriptions', name, id from postrider.subscription
         where name = 'billing'";
     stage.main.sql(by_operators).await;
+    stage.listed[0].sql("insert into postrider.fleet_join values ('its-template')").await;
 
     let engine = stage.engine().subscribe(mail(), async |_: Delivery| ()).start().await.unwrap();
     let new = &stage.listed[0];
     new.wait_count("select count(*) from postrider.event_type where type = 'order.paid'", 1).await;
     new.record_many("order.paid", "order:", 1).await;
     new.wait_count(COMPLETED, 1).await;
+    assert_eq!(new.texts("select name from postrider.fleet_join").await, ["d0"]);
     assert_eq!(declarations(new).await, declarations(&stage.main).await);
     let overview = stage.until(|fleet| fleet.databases.iter().any(|one| one.lag_ms > 0)).await;
     assert_eq!(overview.databases[0].name, "d0");

@@ -48,6 +48,7 @@ async fn a_query_may_give_only_what_differs_from_the_main_database_and_cannot_wr
     assert_eq!(row.get::<_, &str>(0), other.name());
     for (query, expected) in [
         ("select 1 as name, 2 as database where false", "it returns `name`, `database`"),
+        ("select 1 as name, 'postgres://u:Geheim@h/d as url", "error 42601, whose text may hold"),
         ("select nextval('postrider.event_seq') as name, 1 as port", "read-only"),
         ("select n as name, n as dbname from generate_series(1, 9999) n", "more than 5000"),
     ] {

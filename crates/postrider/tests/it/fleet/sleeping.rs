@@ -77,11 +77,13 @@ async fn idle_databases_share_one_connection_and_an_insert_wakes_one_long_before
         where datname = any('{{{names}}}') and application_name like 'postrider%'"
     );
     stage.main.wait_count(&connections, 1).await;
-    let database = &stage.listed[2];
-    let record = "select postrider.record('order.placed', 'order:1')";
-    database.db.client().await.batch_execute(record).await.unwrap();
-    database.wait_count(COMPLETED, 1).await;
-    assert_eq!(engine.counts().completed, 1);
+    for database in &stage.listed {
+        // A connection reports its statistics when it closes.
+        let record = "select postrider.record('order.placed', 'order:1')";
+        database.db.client().await.batch_execute(record).await.unwrap();
+        database.wait_count(COMPLETED, 1).await;
+    }
+    assert_eq!(engine.counts().completed, 3);
     engine.shutdown().await;
 }
 
