@@ -31,11 +31,12 @@ const VALUES: [(&str, &str); 12] = [
     ("FILE", "/dev/null"),
 ];
 /// What commands need beyond their usage line, by their beginning.
-const MORE: [(&str, &str); 15] = [
+const MORE: [(&str, &str); 16] = [
     ("deliveries redeliver", "--endpoint 1 --since 1d"),
     ("endpoints create", "--type x"),
     ("endpoints portal", "x"),
     ("endpoints update", "--label x"),
+    ("fleet status", "--fleet /dev/null"),
     ("jobs bulk", "--all"),
     ("keys limit", "x --running-max 2"),
     ("keys pause", "x"),

@@ -87,7 +87,7 @@ async fn explains(client: &Client, but: &[&str]) -> String {
 
 /// Those of the HTTP server are run by no engine, and those of `apply` and of watched tables only
 /// by the owner.
-const OF_SERVER: [&str; 17] = [
+const OF_SERVER: [&str; 19] = [
     "access_",
     "adoption_",
     "applied_",
@@ -95,6 +95,8 @@ const OF_SERVER: [&str; 17] = [
     "backlog_limit_put",
     "erasure_mentions",
     "erasure_next",
+    "fleet_declarations",
+    "fleet_join",
     "group_close",
     "retention_delete",
     "retention_put",
