@@ -29,7 +29,7 @@ use crate::error::Report;
 use crate::{Error, ErrorKind};
 
 /// How long to wait for a pooled connection before reporting the pool as exhausted.
-const POOL_WAIT: Duration = Duration::from_secs(30);
+pub(crate) const POOL_WAIT: Duration = Duration::from_secs(30);
 /// How long to wait for a free connection slot on the server.
 const FULL_WAIT: Duration = Duration::from_secs(30);
 /// The delays between attempts to get a connection slot.

@@ -59,6 +59,7 @@ mod moved;
 mod owed;
 mod periodic;
 mod pipeline;
+mod pool_limit;
 mod privileges;
 mod pull;
 mod queue;
@@ -86,6 +87,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
 use deadpool_postgres::TimeoutType;
+use futures_util::future::OptionFuture;
 use time::{OffsetDateTime, UtcOffset};
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{GenericClient as _, Row};
@@ -118,6 +120,7 @@ pub(crate) use lease_batches::RecentEvents;
 pub(crate) use owed::{OwedRows, Snapshot};
 pub(crate) use periodic::{DuePeriodic, Fired};
 pub(crate) use pipeline::Call;
+use pool_limit::PoolLimit;
 pub(crate) use privileges::Lacking;
 use pull::PULL_VERSION;
 pub(crate) use pull::{Pullable, RetryState, WorkerLease};
@@ -239,9 +242,14 @@ impl Store {
         FleetDatabase::of(&self.source.database)
     }
 
-    /// Changes the size of the pool.
-    pub(crate) fn resize(&self, connections: usize) {
-        self.source.pool.resize(connections);
+    /// Limits the pool of a fleet's database. Returns the new limit, which is higher if more
+    /// connections are in use.
+    pub(crate) fn resize(&self, connections: usize) -> usize {
+        let ConnectionPool { pool, limit, .. } = &*self.source;
+        let size = limit.as_ref().map_or(pool.status().max_size, |limit| limit.set(connections));
+        let mut surplus = size..pool.status().size;
+        pool.retain(|_, _| surplus.next().is_none());
+        size
     }
 
     /// Closes connections that have been idle for `time`.
@@ -252,6 +260,8 @@ impl Store {
     /// Checks out a connection with the settings that the statements rely on.
     pub(crate) async fn connection(&self) -> Result<PooledConnection, Error> {
         let (source, mut queue) = (&self.source, self.source.database.queue());
+        let permit = OptionFuture::from(source.limit.as_ref().map(PoolLimit::acquire)).await;
+        let permit = permit.transpose().map_err(|error| self.checkout_error(error))?;
         let object = loop {
             let had = source.pool.get().await;
             if !matches!(&had, Err(error) if is_full(error)) || !queue.again().await {
@@ -262,7 +272,7 @@ impl Store {
         let is_shared = self.mode != StatementMode::Prepared;
         let connection = PooledConnection::new(
             Arc::clone(source),
-            object,
+            (object, permit),
             self.limit,
             self.guard.clone(),
             is_shared,

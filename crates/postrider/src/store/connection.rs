@@ -18,14 +18,16 @@ use std::time::Duration;
 
 use deadpool_postgres::Transaction;
 use futures_util::join;
+use tokio::sync::OwnedSemaphorePermit;
 use tokio_postgres::types::Type;
 use tokio_postgres::{CancelToken, Client, GenericClient, Statement};
 
 use super::COMMIT;
 use super::guard::Guard;
+use super::pool_limit::PoolLimit;
 use crate::connect::{self, Object, Pool, Settings};
 use crate::record::call_on;
-use crate::{Database, Error, ErrorKind, TransactionError};
+use crate::{Database, Error, ErrorKind, FleetDatabase, TransactionError};
 
 /// The SQLSTATE of a write on a read-only server.
 const READ_ONLY: &str = "25006";
@@ -37,6 +39,8 @@ const WHOLE: &str = "the connection is present until drop";
 pub(super) struct ConnectionPool {
     pub(super) database: Database,
     pub(super) pool: Pool,
+    /// `None` outside a fleet.
+    pub(super) limit: Option<PoolLimit>,
     /// The pool's generation, incremented whenever all connections are discarded.
     given_up: AtomicUsize,
 }
@@ -46,6 +50,7 @@ pub(crate) struct PooledConnection {
     /// `None` only during `drop`.
     object: Option<Object>,
     checkout: Checkout,
+    _permit: Option<OwnedSemaphorePermit>,
 }
 
 /// The state of a connection while it is checked out.
@@ -66,7 +71,7 @@ struct Checkout {
 impl PooledConnection {
     pub(super) fn new(
         source: Arc<ConnectionPool>,
-        object: Object,
+        (object, permit): (Object, Option<OwnedSemaphorePermit>),
         limit: Duration,
         guard: Guard,
         is_shared: bool,
@@ -74,7 +79,7 @@ impl PooledConnection {
         let (open, is_broken) = (AtomicUsize::new(0), AtomicBool::new(false));
         let given_up = source.given_up.load(Ordering::Relaxed);
         let checkout = Checkout { source, open, is_broken, given_up, limit, guard, is_shared };
-        Self { object: Some(object), checkout }
+        Self { object: Some(object), checkout, _permit: permit }
     }
 
     /// Configures a new connection, and discards it on failure.
@@ -92,7 +97,7 @@ impl PooledConnection {
     /// Begins a `READ COMMITTED` transaction regardless of the database's default, because a
     /// statement that follows a lock wait must see the holder's changes.
     pub(crate) async fn begin(&mut self) -> Result<PooledTransaction<'_>, Error> {
-        let Self { object, checkout } = self;
+        let Self { object, checkout, .. } = self;
         let object = object.as_mut().expect(WHOLE);
         let (token, shared) = (object.cancel_token(), checkout.shared());
         let says_writes = shared.is_some_and(Settings::is_read_only);
@@ -110,7 +115,7 @@ impl PooledConnection {
         &mut self,
         longest: Duration,
     ) -> Result<tokio_postgres::Transaction<'_>, Error> {
-        let Self { object, checkout } = self;
+        let Self { object, checkout, .. } = self;
         checkout.open.fetch_add(1, Ordering::Relaxed);
         let client: &mut Client = object.as_mut().expect(WHOLE);
         let mut builder = client.build_transaction();
@@ -218,7 +223,8 @@ impl Checkout {
 impl ConnectionPool {
     pub(super) fn new(database: &Database) -> Result<Self, Error> {
         let (pool, database) = (database.pool()?, database.clone());
-        Ok(Self { database, pool, given_up: AtomicUsize::new(0) })
+        let limit = FleetDatabase::of(&database).map(|_| PoolLimit::new(database.pool_size_max()));
+        Ok(Self { database, pool, limit, given_up: AtomicUsize::new(0) })
     }
 
     /// Discards idle connections now, and the others when they are returned.

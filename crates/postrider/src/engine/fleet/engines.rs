@@ -162,9 +162,8 @@ impl<'a> Engines<'a> {
         engine.retire().await;
         self.finishing.retain(|signals| signals.strong_count() > 0);
         self.finishing.push(Arc::downgrade(&engine.signals));
-        self.parts.store.resize(kept - 1);
-        self.parts.store.close_idle();
-        reservation.retire(kept);
+        // The heartbeat's connection is outside the shared pool.
+        reservation.retire(self.parts.store.resize(kept - 1) + 1);
         let store = self.parts.store.clone();
         self.retired.spawn(async move {
             engine.finish(service.stopping()).await;
