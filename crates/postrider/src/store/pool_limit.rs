@@ -51,17 +51,15 @@ mod tests {
         let list = fleet.list(&main).await.unwrap();
         let store = Store::new(list.databases[0].database(), &Schema::default()).unwrap();
         let open = || store.source.pool.status().size;
-        let most_open = async || {
-            let users = (0..12).map(async |_| store.connection().await.map(|_held| open()));
-            try_join_all(users).await.unwrap().into_iter().max().unwrap()
-        };
-        for size in [2, 5, 2, 5, 2] {
+        let hold = async |n| try_join_all((0..n).map(|_| store.connection())).await.unwrap();
+        for size in [2, 4, 2, 4] {
             assert_eq!(store.resize(size), size);
+            let held = hold(size).await;
+            // One more user waits for these, and opens no connection.
+            futures_util::join!(hold(1), async { drop(held) });
+            assert_eq!(open(), size);
         }
-        assert_eq!(most_open().await, 2);
-        store.resize(5);
-        assert_eq!(most_open().await, 5);
-        let _held = try_join_all((0..3).map(|_| store.connection())).await.unwrap();
+        let _held = hold(3).await;
         assert_eq!((store.resize(2), open()), (3, 3));
     }
 }
