@@ -40,22 +40,24 @@ async fn a_preview_counts_what_the_action_then_changes_and_changes_nothing() {
     let (fixture, admin) = filled().await;
     let of_tenant = JobSelection { tenant: Some("t1".into()), ..mail() };
     let of_error = JobSelection { error: Some("GATEWAY 3".into()), ..mail() };
+    let oldest = "select floor(extract(epoch from min(created_at)))::bigint from postrider.job";
+    let oldest = OffsetDateTime::from_unix_timestamp(fixture.count(oldest).await).unwrap();
     let of_age = JobSelection {
-        created_before: Some(OffsetDateTime::now_utc() - Duration::from_secs(2000)),
+        created_before: Some(oldest + Duration::from_secs(400)),
         states: vec![JobView::Retryable],
         ..mail()
     };
     let everything = "select md5(string_agg(j::text, ' ' order by id)) from postrider.job j";
     let before = fixture.texts(everything).await;
-    for (action, selection, least, most) in [
-        (BulkAction::Retry, &of_tenant, 2500, 2500),
-        (BulkAction::Cancel, &of_error, 500, 500),
-        (BulkAction::Cancel, &of_age, 400, 501),
-        (BulkAction::Purge, &mail(), 2500, 2500),
-        (BulkAction::Cancel, &JobSelection::default(), 2510, 2510),
+    for (action, selection, expected) in [
+        (BulkAction::Retry, &of_tenant, 2500),
+        (BulkAction::Cancel, &of_error, 500),
+        (BulkAction::Cancel, &of_age, 400),
+        (BulkAction::Purge, &mail(), 2500),
+        (BulkAction::Cancel, &JobSelection::default(), 2510),
     ] {
         let counted = admin.preview_jobs(action, selection, |_| {}).await.unwrap();
-        assert!((least..=most).contains(&counted), "{action:?} {selection:?}: {counted}");
+        assert_eq!(counted, expected, "{action:?} {selection:?}");
     }
     assert_eq!(fixture.texts(everything).await, before);
     let mut steps = Vec::new();

@@ -145,8 +145,9 @@ async fn a_receiver_that_is_gone_is_disabled_at_once_and_what_waits_is_discarded
     let stage = Stage::new().await;
     let (receiver, _) = changing(410).await;
     let created = stage.endpoint(&receiver).await;
-    let engine = stage.engine().await;
+    // A running relay fans out the first event alone, and the others could come too late to wait.
     stage.fixture.record_many("a.b", "x", 20).await;
+    let engine = stage.engine().await;
     stage.fixture.wait_finished().await;
     engine.shutdown().await;
     assert_eq!(receiver.seen().len(), 1);
