@@ -255,6 +255,7 @@ impl Handle {
         rescue::rescue(&self.store, &self.connectivity, true).await?;
         periodic::check(&self.store, &self.signals).await?;
         self.store.housekeeping().await?;
+        let _turn = self.signals.checking.lock().await;
         alerts::check(&self.store, true).await
     }
 

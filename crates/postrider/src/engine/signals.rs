@@ -7,7 +7,7 @@ mod wake;
 
 use std::sync::Arc;
 
-use tokio::sync::watch;
+use tokio::sync::{Mutex, watch};
 
 pub(super) use counts::Counters;
 pub use counts::{ATTEMPT_BUCKETS_MS, Counts};
@@ -21,6 +21,8 @@ pub(super) struct Signals {
     pub(super) counters: Arc<Counters>,
     /// Whether the engine stops while its process goes on, so that attempts may take their time.
     pub(super) is_retiring: watch::Sender<bool>,
+    /// Held during a check for alerts, so that an older finding never replaces a newer one.
+    pub(super) checking: Mutex<()>,
 }
 
 impl Signals {

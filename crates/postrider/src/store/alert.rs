@@ -67,7 +67,11 @@ impl Store {
 
     /// Raises or refreshes the alerts of these concerns, and clears alerts not seen for a minute.
     /// Returns the changes.
-    pub(crate) async fn note_alerts(&self, concerns: &[Concern]) -> Result<Vec<Transition>, Error> {
+    pub(crate) async fn note_alerts(
+        &self,
+        concerns: &[Concern],
+        clock_shift: i64,
+    ) -> Result<Vec<Transition>, Error> {
         // Of concerns that would share an alert, the first gets it.
         let mut seen = HashSet::new();
         let wrong: Vec<&Concern> = concerns
@@ -78,7 +82,7 @@ impl Store {
         let abouts: Vec<&str> = wrong.iter().map(|wrong| wrong.about.as_str()).collect();
         let details: Vec<Value> =
             wrong.iter().map(|wrong| Value::Object(wrong.details.clone())).collect();
-        let params: &[Param<'_>] = &[&causes, &abouts, &details, &self.clock.shift()];
+        let params: &[Param<'_>] = &[&causes, &abouts, &details, &clock_shift];
         let rows = self.query(&self.statements.alert_note, params).await?;
         rows.iter()
             .map(|row| {

@@ -206,3 +206,25 @@ async fn a_column_that_returns_with_a_type_of_its_own_runs_none_of_its_casts() {
     fixture.sql(returned).await;
     assert!(fixture.texts(LAST).await[0].ends_with(r#""new": {"state": "calm"}}"#));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_slow_check_does_not_renew_an_alert_that_maintain_would_clear() {
+    let fixture = watched().await;
+    fixture.sql("alter table orders disable trigger all").await;
+    let (admin, engine) = (fixture.admin().await, keeper(&fixture).await);
+    // The engine's own check reads this table after the watches.
+    let holder = fixture.database().connect().await.unwrap();
+    holder.batch_execute("begin; lock table postrider.source_outcome").await.unwrap();
+    let checks = "select count(*) from pg_stat_activity where datname = current_database()
+        and wait_event_type = 'Lock' and query like '%a.outcomes%'";
+    fixture.wait_count(checks, 1).await;
+
+    admin.rewatch("public.orders", None).await.unwrap();
+    engine.advance_clock(Duration::from_secs(61));
+    holder.batch_execute("commit").await.unwrap();
+    engine.maintain().await.unwrap();
+    let alerts = "select (cleared_at is not null)::text from postrider.alert
+        where about = 'public.orders'";
+    assert_eq!(fixture.texts(alerts).await, ["true"]);
+    engine.shutdown().await;
+}

@@ -26,6 +26,7 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
     while !*stop.borrow() {
         let turn = async {
             tokio::time::sleep(jittered(wait)).await;
+            let _turn = signals.checking.lock().await;
             let checked = check(&store, false).await;
             signals.health.note(Part::Alerts, &checked);
             if let Err(error) = checked {
@@ -42,13 +43,15 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
 
 /// Takes a sample. Evaluates the alerts if this process stored the sample or `always` is set.
 pub(crate) async fn check(store: &Store, always: bool) -> Result<(), Error> {
+    // What was found before a test moved the clock must not count as found after it.
+    let shift = store.clock.shift();
     let backlog = store.backlog().await?;
     let taken = store.take_sample(backlog.owed, backlog.oldest_age_ms).await?;
     if !taken && !always {
         return Ok(());
     }
     let concerns = attention::examine(store, &backlog).await?.items;
-    for turn in store.note_alerts(&concerns).await? {
+    for turn in store.note_alerts(&concerns, shift).await? {
         let (cause, about) = (turn.cause, turn.about);
         if turn.raised {
             tracing::warn!(cause, about, "an alert was raised; see: postrider alerts list");
