@@ -82,11 +82,11 @@ select (extract(epoch from greatest(least((select min(w.at) from work w), h.at +
     * 1000000)::bigint as work_in_us,
   (select r.at <= h.at from rescue r) is true as needs_rescue,
   o.events as owed,
-  (select count(*) from (
-    select from active s, generate_series(1, 4) p(priority), lateral (
+  (select least(coalesce(sum(coalesce(counted.batch_size, 1)), 0), $8 + 1) from (
+    select j.batch_size from active s, generate_series(1, 4) p(priority), lateral (
       select j.batch_size from "postrider".job j
       where j.subscription_id = s.id and j.priority = p.priority and j.due_at <= h.at and j.state = 'pending'
-      order by j.due_at limit $8 + 1) j, generate_series(1, coalesce(j.batch_size, 1))
+      order by j.due_at limit $8 + 1) j
     limit $8 + 1) counted) as due,
   (extract(epoch from h.at - least(h.at, o.at, (select min(j.at) from next_job j where isfinite(j.at)))) * 1000)::bigint as lag_ms,
   (select count(*) from "postrider".alert a where a.cleared_at is null) as alerts

@@ -62,6 +62,10 @@ impl State {
 }
 
 impl Reservation {
+    pub(super) fn is_granted(&self) -> bool {
+        self.is_awake
+    }
+
     /// Takes `connections` if it is this request's turn. Returns whether it has them.
     pub(super) fn try_take(&mut self, connections: usize) -> bool {
         self.budget.0.send_if_modified(|state| {

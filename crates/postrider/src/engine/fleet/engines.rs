@@ -6,6 +6,7 @@
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use futures_util::FutureExt as _;
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
@@ -76,7 +77,8 @@ impl<'a> Engines<'a> {
 
     /// Whether the database has connections of its own.
     pub(super) fn has_connections(&self) -> bool {
-        self.awake.is_some() || !self.retired.is_empty()
+        let is_granted = self.request.as_ref().is_some_and(Reservation::is_granted);
+        is_granted || self.awake.is_some() || !self.retired.is_empty()
     }
 
     /// Returns the database's state, and why its engine fails.
@@ -176,6 +178,14 @@ impl<'a> Engines<'a> {
     pub(super) async fn until_visit(&mut self, work_in: Duration, hints: &Notify) {
         let Service { timing, pool_size, .. } = &**self.service;
         let every = if self.has_connections() { timing.beat } else { timing.visit };
+        let is_awake = self.awake.is_some();
+        let tidying = async {
+            while self.retired.join_next().await.is_some() {}
+            if !is_awake {
+                self.parts.store.close_idle();
+            }
+            std::future::pending::<()>().await;
+        };
         let news = async {
             match (&mut self.awake, &mut self.request) {
                 (Some(awake), _) => loop {
@@ -196,9 +206,12 @@ impl<'a> Engines<'a> {
             }
         };
         tokio::select! {
+            biased;
+            () = tidying => {}
             () = news => {}
             () = sleep(jittered(every)) => {}
-            Some(_) = self.retired.join_next() => {}
         }
+        // The visit finds all that was hinted at so far.
+        hints.notified().now_or_never();
     }
 }

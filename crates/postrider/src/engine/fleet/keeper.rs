@@ -104,8 +104,8 @@ impl Keeper {
     /// Returns `None` if another process has the lease, and is to keep it.
     async fn take(&self) -> Result<Option<Box<Lease>>, Error> {
         let store = Store::new(self.listed.database(), &self.service.main.store.schema)?;
-        let store = store.unnamed_statements();
-        let is_held = match self.briefly(&store, store.is_held(&self.service.id)).await {
+        let asking = async { store.unnamed_statements().is_held(&self.service.id).await };
+        let is_held = match self.briefly(asking).await {
             Err(error) if error.is_transient() => return Err(error),
             // A missing schema is installed or explained below.
             is_held => is_held.unwrap_or(false),
@@ -163,7 +163,8 @@ impl Keeper {
             store.narrow_globs().await
         };
         // Otherwise the lease expires.
-        let _ = timeout(ANSWER_WITHIN * 2, self.briefly(store, leave)).await;
+        let _ = timeout(ANSWER_WITHIN * 2, self.briefly(leave)).await;
+        store.close_idle();
     }
 
     async fn serve(
@@ -217,13 +218,13 @@ impl Keeper {
     async fn visit(&self, lease: &Lease, has_connections: bool) -> Result<Option<Visit>, Error> {
         let (store, Service { timing, duties, main, .. }) = (&lease.parts.store, &*self.service);
         let visit = store.visit((lease.session, timing.lease), duties, main.lease / 3);
-        if has_connections { visit.await } else { self.briefly(store, visit).await }
+        if has_connections { visit.await } else { self.briefly(visit).await }
     }
 
-    /// Runs `work` on one of the connections that the server has set aside for visits.
+    /// Runs `work` on one of the connections that the server has set aside for visits. The caller
+    /// closes it, or hands it to an engine.
     async fn briefly<T>(
         &self,
-        store: &Store,
         work: impl Future<Output = Result<T, Error>> + Send,
     ) -> Result<T, Error> {
         let silent = || self.listed.database().silent();
@@ -234,9 +235,7 @@ impl Keeper {
             (OptionFuture::from(of_failing).await, self.server.visits.acquire().await)
         };
         let _permits = timeout(patience, permits).await.map_err(|_| silent())?;
-        let done = timeout(ANSWER_WITHIN, work).await.unwrap_or_else(|_| Err(silent()));
-        store.close_idle();
-        done
+        timeout(ANSWER_WITHIN, work).await.unwrap_or_else(|_| Err(silent()))
     }
 
     fn note(&self, engines: &Engines<'_>, upkeep: &Upkeep, load: Load) {
