@@ -110,17 +110,24 @@ async fn a_killed_move_is_reported_and_continues_without_doubling_anything() {
         let reader = program.db.client().await;
         reader.batch_execute("begin; lock postrider.record_key in share mode").await.unwrap();
         let mut moving = Running::spawn(pair.command(&format!("{MOVE} --switched")));
+        let blocked = "from pg_stat_activity
+            where datname = current_database() and wait_event = 'relation'";
+        program.wait_for_count("the step waits", &format!("select count(*) {blocked}"), 1).await;
         if name == "main" {
             moving.wait_for("jobs: 501 of 501").await;
+        }
+        moving.signal(Signal::SIGKILL);
+        moving.exit_code().await;
+        // Its statement would go on, and keep the jobs locked.
+        sql(program, &format!("select pg_terminate_backend(pid) {blocked}")).await;
+        if name == "main" {
             for change in [RECORD, "select postrider.cancel_job(1, 'acme')"] {
                 let refused = program.client.batch_execute(change).await.unwrap_err();
                 assert!(format!("{refused:?}").contains("has moved to the database new"));
             }
         } else {
-            pair.main.wait_for_count("the source has ended its jobs", JOBS, 0).await;
+            assert_eq!(pair.main.count(JOBS).await, 0, "the source has ended its jobs");
         }
-        moving.signal(Signal::SIGKILL);
-        moving.exit_code().await;
         reader.batch_execute("commit").await.unwrap();
         program.run(&["doctor"]).await.says("unfinished move of \"acme\" from main to new");
         pair.move_with("--cancel").await.code(1).complains("already switched");
