@@ -102,7 +102,14 @@ async fn python_passes(selected: &str) {
 #[tokio::test]
 #[ignore = "full tier: needs other languages"]
 async fn the_python_package_passes_its_tests() {
-    python_passes("not test_app.py and not test_frameworks.py and not test_testing.py").await;
+    python_passes("not (test_app.py or test_fleet.py or test_frameworks.py or test_testing.py)")
+        .await;
+}
+
+#[tokio::test]
+#[ignore = "full tier: needs other languages"]
+async fn python_fleets_pass_their_tests() {
+    python_passes("test_fleet.py").await;
 }
 
 #[tokio::test]
