@@ -164,6 +164,8 @@ async fn refusals_store_no_event_and_operators_see_why() {
     let head = "POST /incoming/a HTTP/1.1\r\nx-signature: a\r\ntransfer-encoding: chunked\r\n\r\n";
     stream.write_all(format!("{head}29\r\n{:41}\r\n", "").as_bytes()).await.unwrap();
     assert!(BufReader::new(stream).lines().next_line().await.unwrap().unwrap().contains("413"));
+    // Refusals that are moments apart may be stored in either order.
+    stage.wait_for_counts(2).await;
     assert_eq!(stage.send("one", "{}").await, "400 invalid");
     assert_eq!(stage.send("two", BODY).await, "401 wrong_signature");
     stage.wait_for_counts(4).await;
