@@ -23,7 +23,7 @@ from psycopg.sql import Identifier
 DATABASE_URL = os.environ["DATABASE_URL"]
 # Contains the placeholders of every driver.
 SCHEMA = f'Py %s :a $1 "{uuid4().hex[:8]}'
-PATIENCE = 180
+PATIENCE = 60
 
 
 def postrider(command: str) -> str:

@@ -8,7 +8,7 @@ from typing import Any
 
 import psycopg
 import pytest
-from conftest import DATABASE_URL, Project, until
+from conftest import DATABASE_URL, PATIENCE, Project, until
 from postrider_client import App, Batch, Discard, EngineError, Fleet, InvalidError, Job
 from postrider_client._fleet import url_at
 from postrider_client.testing import Testing, temporary_database
@@ -132,7 +132,7 @@ async def test_tests_leave_a_configured_fleet_alone(
     assert [run.output for run in await Testing(app).run_due_async()] == [DATABASE_URL]
 
 
-async def test_django_runs_each_job_under_its_alias(project: Project, fleet: Databases) -> None:
+def test_django_runs_each_job_under_its_alias(project: Project, fleet: Databases) -> None:
     databases = {
         alias: {key.upper().removeprefix("DB"): v for key, v in conninfo_to_dict(url).items()}
         | {"ENGINE": "django.db.backends.postgresql", "CONN_MAX_AGE": None}
@@ -176,9 +176,10 @@ async def test_django_runs_each_job_under_its_alias(project: Project, fleet: Dat
     fleet.rows("select enqueue('k'), enqueue('a')")
     project.start(*worker, "settings")
     expected = [[(job, "completed", alias) for job in (1, 2, 3)] for alias in databases]
-    assert await fleet.finished(3) == expected
+    assert asyncio.run(asyncio.wait_for(fleet.finished(3), PATIENCE)) == expected
     kept = "select 1 from pg_stat_activity where datname = current_database()"
-    await until(lambda: not any(fleet.rows(f"{kept} and application_name = 'shop'")[1:]))
+    closed = until(lambda: not any(fleet.rows(f"{kept} and application_name = 'shop'")[1:]))
+    asyncio.run(asyncio.wait_for(closed, PATIENCE))
 
 
 @pytest.mark.parametrize("host", ["db2", "::1", "/run/postgresql"])
