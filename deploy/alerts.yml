@@ -1,4 +1,4 @@
-# Prometheus alert rules for the metrics in docs/telemetry.md.
+# Prometheus alert rules for the metrics in docs/operating/telemetry.md.
 groups:
   - name: postrider
     rules:

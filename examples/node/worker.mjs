@@ -1,4 +1,4 @@
-// Runs the jobs of the kind `mail.receipt`. See ../../docs/workers.md.
+// Runs the jobs of the kind `mail.receipt`. See ../../docs/application/workers.md.
 
 import { Discard, Worker } from "postrider-client";
 

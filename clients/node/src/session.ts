@@ -1,7 +1,7 @@
 // One run of an app: starts the engine as a child process, and runs the jobs that it sends.
 //
 // The engine keeps the lease alive, also while a handler blocks the event loop.
-// `docs/worker-protocol.md` describes the lines.
+// `docs/reference/worker-protocol.md` describes the lines.
 
 import { quote } from "./drivers.js";
 import { EngineError } from "./errors.js";

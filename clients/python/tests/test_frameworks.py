@@ -10,7 +10,7 @@ import pytest
 from conftest import DATABASE_URL, PATIENCE, Project, finished, said
 from psycopg.conninfo import conninfo_to_dict
 
-MANUAL = Path(__file__).parents[3] / "docs/python-frameworks.md"
+MANUAL = Path(__file__).parents[3] / "docs/application/python-frameworks.md"
 STATES = "select state::text, count(*) from job_history group by 1"
 
 

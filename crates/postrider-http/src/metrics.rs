@@ -1,8 +1,9 @@
 //! `/metrics` in the text format of OpenMetrics, which Prometheus reads.
 //!
 //! Returns 503 if the database is unreachable, which is itself worth alerting on. Invariants: every
-//! metric is documented in `docs/telemetry.md`; label values come from small sets: parts, causes,
-//! backlog limits, and at most [`SUBSCRIPTIONS_MAX`] subscriptions and [`DATABASES_MAX`] databases.
+//! metric is documented in `docs/operating/telemetry.md`; label values come from small sets: parts,
+//! causes, backlog limits, and at most [`SUBSCRIPTIONS_MAX`] subscriptions and [`DATABASES_MAX`]
+//! databases.
 
 use std::fmt;
 use std::sync::atomic::AtomicU64;

@@ -246,7 +246,7 @@ mod tests {
 
     #[test]
     fn the_manual_lists_every_tool() {
-        let manual = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/mcp.md");
+        let manual = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/operating/mcp.md");
         let manual = std::fs::read_to_string(manual).unwrap();
         for tool in &TOOLS {
             assert!(manual.contains(&format!("`{}`", tool.name)), "{}", tool.name);

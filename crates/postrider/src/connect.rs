@@ -77,7 +77,7 @@ impl Database {
     /// `~/.pgpass` and `~/.postgresql`; with an empty string, all of them do.
     ///
     /// The default `sslmode`, `prefer`, does not check the server's certificate; `verify-full`
-    /// checks it and the host name. `docs/connecting.md` lists all parameters.
+    /// checks it and the host name. `docs/reference/connecting.md` lists all parameters.
     ///
     /// Given several hosts, the writable one is used, even after a failover: connections to a
     /// server that has become read-only are dropped.

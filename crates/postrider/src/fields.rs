@@ -2,8 +2,8 @@
 //! jobs. The options of a job are described in the same way, beside [`crate::JobRequest`].
 //!
 //! A [`Description`] is a table of [`Field`]s. Request bodies and their OpenAPI schemas, flags,
-//! plan sections, panel forms, `show` and `docs/reference.md` are all loops over it, and each of
-//! them produces or displays [`Values`].
+//! plan sections, panel forms, `show` and `docs/reference/fields.md` are all loops over it, and
+//! each of them produces or displays [`Values`].
 //!
 //! Invariant: a tenant can neither see nor set a field unless its row says so.
 

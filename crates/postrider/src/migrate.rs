@@ -213,11 +213,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 38;
+const FUNCTIONS_REVISION: i32 = 39;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x381e_ac89_2672_3028;
+const FUNCTIONS_HASH: u64 = 0x9b28_f6e1_41f6_1224;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

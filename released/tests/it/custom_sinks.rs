@@ -133,5 +133,5 @@ async fn only_the_program_with_a_custom_sink_delivers_its_jobs() {
 fn the_manual_shows_the_code_of_the_example() {
     let code = include_str!("../../../examples/custom-sink/src/file.rs");
     let after_imports = &code[code.find("/// ").unwrap()..];
-    assert!(include_str!("../../../docs/sinks.md").contains(after_imports));
+    assert!(include_str!("../../../docs/application/sinks.md").contains(after_imports));
 }

@@ -487,11 +487,11 @@ fn has_npm(name: &str) -> bool {
     Path::new(TOOLS).join("node_modules").join(name).is_dir()
 }
 
-/// Describes a Debian package that the snippets of `docs/languages.md` need.
+/// Describes a Debian package that the snippets of `docs/application/languages.md` need.
 const fn for_snippets(apt: &'static str, is_installed: fn() -> bool) -> Requirement {
     Requirement {
         name: apt,
-        purpose: "runs a snippet of `docs/languages.md`",
+        purpose: "runs a snippet of `docs/application/languages.md`",
         scope: Packages(&[SERVER]),
         is_installed,
         source: System { apt, brew: "" },

@@ -1,7 +1,7 @@
 """One run of an app: starts the engine as a child process, and runs the jobs that it sends.
 
 Two threads serve the pipes, so a blocked event loop holds up only the handlers that run on it.
-`docs/worker-protocol.md` describes the lines.
+`docs/reference/worker-protocol.md` describes the lines.
 """
 
 import asyncio

@@ -201,8 +201,9 @@ fn unknown(key: &str, known: &[Arg]) -> Failure {
         (strsim::jaro_winkler(name, &key.to_lowercase().replace('-', "_")) * 1000.0) as i64
     };
     let nearest = names.max_by_key(similarity).unwrap_or_default();
-    Failure::usage(format!("unknown setting `{key}`"))
-        .hint(format!("did you mean `{nearest}`? docs/configuration.md lists all settings"))
+    Failure::usage(format!("unknown setting `{key}`")).hint(format!(
+        "did you mean `{nearest}`? docs/operating/configuration.md lists all settings"
+    ))
 }
 
 /// Generates the example file, with every key and its description.
@@ -330,7 +331,7 @@ mod tests {
 
     #[test]
     fn the_reference_has_every_key() {
-        let path = "docs/configuration.md";
+        let path = "docs/operating/configuration.md";
         let existing =
             std::fs::read_to_string(format!("{}/../../{path}", env!("CARGO_MANIFEST_DIR")));
         let existing = existing.unwrap();

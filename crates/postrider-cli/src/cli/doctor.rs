@@ -116,7 +116,7 @@ async fn examine_sign_in(config: &Config) -> Option<Finding> {
             check: "sign-in",
             level: Level::Problem,
             found: format!("`postrider serve` would not start: {}", failure.message()),
-            advice: Some("correct the setting; see docs/sign-in.md".to_owned()),
+            advice: Some("correct the setting; see docs/operating/sign-in.md".to_owned()),
             numbers: BTreeMap::new(),
         }),
     }

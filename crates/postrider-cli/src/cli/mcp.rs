@@ -50,7 +50,8 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     let settings = Settings { redaction: args.redaction.rules(), ..Settings::default() };
     let caller = Delegate::of_user(&user(), args.role, PROTOCOL, admin, webhooks, settings).await?;
     postrider_mcp::serve_stdio(caller.with_fleet(fleet)).await.map_err(|problem| {
-        Failure::usage(problem).hint("let an MCP client start this command; see docs/mcp.md")
+        Failure::usage(problem)
+            .hint("let an MCP client start this command; see docs/operating/mcp.md")
     })?;
     Ok(ExitCode::SUCCESS)
 }

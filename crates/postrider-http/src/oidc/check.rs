@@ -22,7 +22,7 @@ impl Oidc {
             Failure::Unreachable(_) => {
                 "check oidc_issuer and the network; tokens and open sessions keep working"
             }
-            _ => "compare oidc_issuer and the client's settings with docs/sign-in.md",
+            _ => "compare oidc_issuer and the client's settings with docs/operating/sign-in.md",
         };
         finding(Level::Problem, failure.cause(), Some(advice))
     }

@@ -11,7 +11,7 @@ use self::cluster::Cluster;
 use crate::program::{PATIENCE, Program, Running, end};
 use crate::tenant_moves::load::{ENTRIES, Load};
 
-const PAGE: &str = include_str!("../../../../docs/citus.md");
+const PAGE: &str = include_str!("../../../../docs/operating/citus.md");
 const EVENTS: &str = "select count(*) from postrider.event";
 
 /// Returns all the page's code blocks in one language.

@@ -156,16 +156,19 @@ async fn metrics_tell_what_was_done_and_each_is_documented() {
 }
 
 pub(crate) fn assert_documented(text: &str) {
-    let documented = include_str!("../../../../docs/telemetry.md");
+    let documented = include_str!("../../../../docs/operating/telemetry.md");
     let names = text.lines().filter_map(|line| line.strip_prefix("# TYPE "));
     for name in names.filter_map(|line| line.split(' ').next()) {
-        assert!(documented.contains(&format!("`{name}")), "{name} is not in docs/telemetry.md");
+        assert!(
+            documented.contains(&format!("`{name}")),
+            "{name} is not in docs/operating/telemetry.md"
+        );
     }
 }
 
 #[test]
 fn dashboard_and_alert_rules_ask_for_metrics_that_exist() {
-    let documented = include_str!("../../../../docs/telemetry.md");
+    let documented = include_str!("../../../../docs/operating/telemetry.md");
     let dashboard = include_str!("../../../../deploy/grafana.json");
     let rules = include_str!("../../../../deploy/alerts.yml");
     serde_json::from_str::<Value>(dashboard).expect("the dashboard is JSON");

@@ -1,4 +1,4 @@
-//! Generates and checks the settings tables in `docs/sinks`.
+//! Generates and checks the settings tables in `docs/application/sinks`.
 
 use postrider_core::{Setting, SettingKind, SinkType};
 
@@ -23,7 +23,7 @@ fn table(sink: &SinkType) -> String {
 #[test]
 fn the_page_of_each_sink_has_all_its_settings_with_their_defaults() {
     for sink in postrider_sinks::all() {
-        let (pages, kind) = ("../../docs/sinks", sink.kind.as_str());
+        let (pages, kind) = ("../../docs/application/sinks", sink.kind.as_str());
         let path = format!("{}/{pages}/{kind}.md", env!("CARGO_MANIFEST_DIR"));
         let page = std::fs::read_to_string(&path).unwrap();
         let (before, rest) = page.split_once("| setting |").unwrap();

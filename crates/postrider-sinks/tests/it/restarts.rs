@@ -50,7 +50,7 @@ async fn redis_keeps_acknowledged_events_after_a_kill() {
 }
 
 /// Mosquitto saves its sessions on a graceful shutdown. A kill loses everything since the last
-/// save; see `docs/sinks/mqtt.md`.
+/// save; see `docs/application/sinks/mqtt.md`.
 #[tokio::test(flavor = "multi_thread")]
 async fn mosquitto_keeps_events_for_an_offline_subscriber_after_a_restart() {
     let mut server = Server::start(server::mosquitto).await;

@@ -196,10 +196,10 @@ begin
     return;
   elsif exists (select from pg_dist_partition p where p.logicalrelid = relation) then
     perform {schema}.refuse('PR002', 'table', format('table: %s is distributed by Citus', relation),
-      'Run `postrider citus install`, and call record in the transactions that write to it; see docs/citus.md.');
+      'Run `postrider citus install`, and call record in the transactions that write to it; see docs/operating/citus.md.');
   elsif is_watch and {schema}.citus_router() is not null then
     perform {schema}.refuse('PR002', 'table', format('table: %s cannot be watched, because Citus routes events', relation),
-      'Call record in the transactions that write to it; see docs/citus.md.');
+      'Call record in the transactions that write to it; see docs/operating/citus.md.');
   end if;
 end
 $$;

@@ -3,7 +3,7 @@
 -- The steps follow the data from owed events to finished jobs, so work that moves on meanwhile is
 -- caught by a later step. A payload is cleared only once its jobs have ended, and an event is deleted
 -- only after its jobs, which are found through it. Starting over therefore finds everything that an
--- interrupted erasure left. docs/erasure.md classifies every table.
+-- interrupted erasure left. docs/operating/erasure.md classifies every table.
 
 -- Returns the names of a selected tenant's deleted subscriptions, unless they are in use again.
 create or replace function {schema}.former_subscriptions(w jsonb) returns text[]

@@ -1,4 +1,4 @@
-//! Generates the tables of `docs/reference.md`.
+//! Generates the tables of `docs/reference/fields.md`.
 
 use postrider::JobRequest;
 use postrider::fields::{
@@ -30,7 +30,7 @@ fn row(field: &Field, has_portal: bool) -> String {
 
 #[test]
 fn the_reference_has_every_setting() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/fields.md");
     let stored = std::fs::read_to_string(path).unwrap();
     let mut text = stored.split_once(MARK).unwrap().0.to_owned() + MARK;
     for (title, description) in [

@@ -30,7 +30,7 @@ async fn customers() -> (Program, Shell) {
 #[tokio::test]
 #[ignore = "full tier: takes long"]
 async fn a_dump_has_no_trace_of_erased_customers_and_all_of_the_others() {
-    let [subject, tenant, check] = blocks(&page("docs/erasure.md"), "sh");
+    let [subject, tenant, check] = blocks(&page("docs/operating/erasure.md"), "sh");
     let (program, shell) = customers().await;
     shell.run(&tenant).await.code(2).complains("still has subscriptions: acme.export");
     shell.ok("postrider subscriptions delete acme.export").await;
@@ -103,10 +103,11 @@ async fn the_api_and_the_panel_erase_and_an_erased_webhook_is_not_sent_again() {
 
 #[test]
 fn the_page_accounts_for_every_table() {
-    let (schema, text) = (page("crates/postrider/sql/schema.sql"), page("docs/erasure.md"));
+    let (schema, text) =
+        (page("crates/postrider/sql/schema.sql"), page("docs/operating/erasure.md"));
     let tables = schema.split("CREATE TABLE ").skip(1).filter_map(|rest| rest.split(' ').next());
     let (listed, missing): (Vec<_>, Vec<_>) =
         tables.partition(|table| text.contains(&format!("`{table}`")));
     assert!(listed.contains(&"event"));
-    assert!(missing.is_empty(), "cover {missing:?} in docs/erasure.md");
+    assert!(missing.is_empty(), "cover {missing:?} in docs/operating/erasure.md");
 }

@@ -8,7 +8,7 @@ async fn a_csv_file_is_imported_in_order_or_not_at_all() {
     let program = Program::empty().await;
     let shell = Shell::on(&program.db.url());
     shell.ok("postrider migrate; postrider types declare order.placed").await;
-    let [import] = blocks(&page("docs/input.md"), "sh");
+    let [import] = blocks(&page("docs/reference/input.md"), "sh");
     let lines = (1..=2_500).map(|n| format!("order.placed,{n},\"{{\"\"n\"\": {n}}}\"\n"));
     let file = format!("type,subject,data\n{}", lines.collect::<String>());
     let path = shell.directory.join("events.csv");

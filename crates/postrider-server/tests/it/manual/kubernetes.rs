@@ -36,7 +36,7 @@ fn container(container: &Value, calls: &str) -> (Shell, String) {
     let mut shell = Shell::new();
     for variable in container["env"].as_array().unwrap() {
         let (name, secret) = (text(&variable["name"]), &variable["valueFrom"]["secretKeyRef"]);
-        assert!(page("docs/configuration.md").contains(&format!("`{name}`")), "{name}");
+        assert!(page("docs/operating/configuration.md").contains(&format!("`{name}`")), "{name}");
         let value = if secret.is_null() {
             // A free local port stands in for the pod's port.
             let address = format!("0.0.0.0:{}", container["ports"][0]["containerPort"]);
@@ -58,7 +58,7 @@ fn container(container: &Value, calls: &str) -> (Shell, String) {
 async fn the_pod_starts_with_least_privileges_and_outlives_its_database() {
     let pod = pod().await;
     let mut server = server_with_roles().await;
-    let [script] = blocks(&page("docs/kubernetes.md"), "sh");
+    let [script] = blocks(&page("docs/operating/kubernetes.md"), "sh");
     let operator = Shell::new()
         .with("OWNER_URL", &url_of(&server, "postrider_owner"))
         .with("SERVER_URL", &url_of(&server, "postrider_server"));

@@ -1,4 +1,5 @@
-//! The snippets of `docs/languages.md`, with Debian's packages of each language and its driver.
+//! The snippets of `docs/application/languages.md`, with Debian's packages of each language and its
+//! driver.
 
 use std::path::Path;
 
@@ -26,7 +27,7 @@ async fn each_snippet_commits_an_order_with_its_event_and_its_job() {
         eprintln!("not run: the drivers come from Debian's packages");
         return;
     }
-    let (program, text) = (Program::migrated().await, page("docs/languages.md"));
+    let (program, text) = (Program::migrated().await, page("docs/application/languages.md"));
     let url = reqwest::Url::parse(&program.db.url()).unwrap();
     let (host, port) = (url.host_str().unwrap(), url.port().unwrap_or(5432).to_string());
     let (user, password) = (url.username(), url.password().unwrap_or_default());

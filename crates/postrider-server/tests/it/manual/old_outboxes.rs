@@ -7,7 +7,7 @@ use crate::program::{Program, Running};
 
 #[tokio::test]
 async fn a_hand_written_outbox_moves_over_with_its_ids_and_order() {
-    let (program, text) = (Program::migrated().await, page("docs/migrating/outbox.md"));
+    let (program, text) = (Program::migrated().await, page("docs/start/migrating/outbox.md"));
     let ([table], [subscribe, adopt, consume, finish, undo]) =
         (blocks(&text, "sql"), blocks(&text, "sh"));
     let shell = Shell::on(&program.db.url());
@@ -53,7 +53,8 @@ async fn a_hand_written_outbox_moves_over_with_its_ids_and_order() {
 async fn debezium_s_table_reaches_its_topic_with_the_same_keys_ids_and_values() {
     use postrider_embedded::{BrokerKind, PrivateBroker};
 
-    let (served, text) = (crate::http::Served::start().await, page("docs/migrating/debezium.md"));
+    let (served, text) =
+        (crate::http::Served::start().await, page("docs/start/migrating/debezium.md"));
     let shell = super::old_queues::shell(&served);
     let ([table, position, drop_slot], [adopt, resume, finish]) =
         (blocks(&text, "sql"), blocks(&text, "sh"));

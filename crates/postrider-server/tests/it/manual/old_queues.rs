@@ -77,7 +77,7 @@ async fn follow(text: &str, files: &[(&str, String)], install: &str, old_worker:
 #[tokio::test]
 #[ignore = "full tier: needs other languages"]
 async fn jobs_move_over_from_pg_boss() {
-    let text = page("docs/migrating/pg-boss.md");
+    let text = page("docs/start/migrating/pg-boss.md");
     let [old, worker, new] = blocks(&text, "js");
     let files = [("old.mjs", old), ("worker.mjs", worker), ("new.mjs", new)];
     follow(&text, &files, INSTALL_NODE_CLIENT, "node old.mjs work").await;
@@ -86,7 +86,7 @@ async fn jobs_move_over_from_pg_boss() {
 #[tokio::test]
 #[ignore = "full tier: needs other languages"]
 async fn jobs_move_over_from_graphile_worker() {
-    let text = page("docs/migrating/graphile-worker.md");
+    let text = page("docs/start/migrating/graphile-worker.md");
     let [task, old, worker, new] = blocks(&text, "js");
     let files =
         [("tasks/receipt.mjs", task), ("old.mjs", old), ("worker.mjs", worker), ("new.mjs", new)];
@@ -96,7 +96,7 @@ async fn jobs_move_over_from_graphile_worker() {
 #[tokio::test]
 #[ignore = "full tier: needs other languages"]
 async fn jobs_move_over_from_procrastinate() {
-    let text = page("docs/migrating/procrastinate.md");
+    let text = page("docs/start/migrating/procrastinate.md");
     let [old, worker, new] = blocks(&text, "python");
     let files = [("old.py", old), ("worker.py", worker), ("new.py", new)];
     follow(&text, &files, "procrastinate --app old.app schema --apply", "python3 old.py work")
@@ -121,7 +121,7 @@ async fn the_commands_and_sql_for_river_oban_and_sidekiq_run() {
     shell.ok("echo cat > send-receipt; chmod +x send-receipt").await;
     // Each call is made twice, and the one that passes on a Sidekiq job enqueues only once.
     for (name, completed) in [("river", 2), ("oban", 4), ("sidekiq", 7)] {
-        let text = page(&format!("docs/migrating/{name}.md"));
+        let text = page(&format!("docs/start/migrating/{name}.md"));
         let [commands] = blocks(&text, "sh");
         let (declare, work) = commands.split_once('\n').unwrap();
         shell.ok(declare).await;

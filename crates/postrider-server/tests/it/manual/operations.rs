@@ -21,7 +21,7 @@ pub(super) async fn server_with_roles() -> PrivateServer {
         -c "create role admin login createrole password 'secret'" \
         -c 'create database shop owner admin'"#;
     Shell::on(&server.url()).ok(prepare).await;
-    let [create, _] = blocks(&page("docs/privileges.md"), "sh");
+    let [create, _] = blocks(&page("docs/operating/privileges.md"), "sh");
     let admin = Shell::on(&url_of(&server, "admin"));
     admin.ok(&create).await;
     let passwords = r#"
@@ -67,14 +67,14 @@ async fn each_role_can_do_its_work_and_no_more() {
     ] {
         psql(role, sql).await.code(1).complains("permission denied");
     }
-    let [_, combine] = blocks(&page("docs/privileges.md"), "sh");
+    let [_, combine] = blocks(&page("docs/operating/privileges.md"), "sh");
     shell("admin").ok(&combine).await;
     psql("shop_worker", record).await.code(0);
 
     // The scripts work with the roles that their pages name.
-    let [_, erase, _] = blocks(&page("docs/erasure.md"), "sh");
+    let [_, erase, _] = blocks(&page("docs/operating/erasure.md"), "sh");
     shell("postrider_server").ok(&erase).await.says("receipt: entry");
-    let [_, replay, _] = blocks(&page("docs/replay.md"), "sh");
+    let [_, replay, _] = blocks(&page("docs/operating/replay.md"), "sh");
     shell("postrider_server").ok(&replay).await.says("started replay");
 }
 
@@ -100,7 +100,7 @@ async fn a_restored_database_delivers_what_was_waiting_and_keeps_its_secrets() {
     source.running.exit_code().await;
     source.program.client.batch_execute("insert into orders values (2)").await.unwrap();
 
-    for script in blocks::<2>(&page("docs/backup.md"), "sh") {
+    for script in blocks::<2>(&page("docs/operating/backup.md"), "sh") {
         assert!(!shell.ok(&script).await.err.contains("ERROR"));
     }
     assert_eq!(target.count("select count(*) from postrider.event").await, 2);
@@ -117,7 +117,7 @@ async fn a_restored_database_delivers_what_was_waiting_and_keeps_its_secrets() {
 
 #[tokio::test]
 async fn the_retention_defaults_are_as_documented_and_can_be_changed() {
-    let (program, text) = (Program::migrated().await, page("docs/retention.md"));
+    let (program, text) = (Program::migrated().await, page("docs/operating/retention.md"));
     let defaults = "select key, extract(day from justify_hours(value::interval))::text
         from postrider.setting s, jsonb_each_text(to_jsonb(s)) where key ~ '_(retention|window)$'";
     for row in program.client.query(defaults, &[]).await.unwrap() {
@@ -141,7 +141,7 @@ async fn a_late_subscriber_gets_past_events_once_and_in_order() {
         from generate_series(1, 3) n";
     program.client.batch_execute(record).await.unwrap();
     program.wait_for_count("the fan-out", "select count(*) from postrider.fanout", 4).await;
-    let [subscribe, replay, _] = blocks(&page("docs/replay.md"), "sh");
+    let [subscribe, replay, _] = blocks(&page("docs/operating/replay.md"), "sh");
     shell.ok(&subscribe).await;
     let events = tail(&shell, "billing", "order:3").await;
     assert_eq!(events.iter().map(|event| &event["data"]).collect::<Vec<_>>(), [1, 2, 3]);
@@ -160,7 +160,7 @@ async fn a_late_subscriber_gets_past_events_once_and_in_order() {
 #[tokio::test]
 #[ignore = "full tier: takes long"]
 async fn the_troubleshooting_commands_run() {
-    let (served, text) = (Served::start().await, page("docs/troubleshooting.md"));
+    let (served, text) = (Served::start().await, page("docs/operating/troubleshooting.md"));
     let shell = Shell::on(&served.program.db.url()).with("RECEIVER", &receiver().await);
     let fill = r#"postrider types declare order.placed --external
         psql "$DATABASE_URL" -c "create function public.handle(jsonb) returns int return 1"
@@ -176,6 +176,6 @@ async fn the_troubleshooting_commands_run() {
     for script in in_tables.chain([first.as_str()]) {
         shell.ok(&script.replace("ENDPOINT", "1").replace("EVENT", "1").replace("JOB", "1")).await;
     }
-    let [_, _, redeliver] = blocks(&page("docs/replay.md"), "sh");
+    let [_, _, redeliver] = blocks(&page("docs/operating/replay.md"), "sh");
     shell.ok(&redeliver.replace("--endpoint 7", "--endpoint 1")).await;
 }

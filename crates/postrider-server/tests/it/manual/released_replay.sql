@@ -1,5 +1,5 @@
 -- Creates jobs for the past events that a subscription did not receive. A script for psql;
--- docs/replay.md describes its variables.
+-- docs/operating/replay.md describes its variables.
 \set ON_ERROR_STOP on
 \set QUIET on
 \if :{?schema} \else \set schema postrider \endif

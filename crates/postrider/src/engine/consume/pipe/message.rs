@@ -1,4 +1,4 @@
-//! The lines that follow a worker's first; `docs/worker-protocol.md` describes them.
+//! The lines that follow a worker's first; `docs/reference/worker-protocol.md` describes them.
 
 use postrider_core::Event;
 use serde::{Deserialize, Serialize};
