@@ -31,7 +31,14 @@ fn path(name: &str, text: &str) -> String {
     format!("/assets/{:016x}/{name}", hasher.finish())
 }
 
-const STYLE_TEXT: &str = include_str!("../assets/panel.css");
+const STYLE_TEXT: &str = concat!(
+    include_str!("../assets/panel.css"),
+    include_str!("../assets/charts.css"),
+    include_str!("../assets/lists.css"),
+    include_str!("../assets/overview.css"),
+    include_str!("../assets/portal.css"),
+    include_str!("../assets/workers.css"),
+);
 const SCRIPT_TEXT: &str = include_str!("../assets/panel.js");
 const ICON_TEXT: &str = include_str!("../assets/icon.svg");
 
