@@ -247,9 +247,21 @@ begin
 end
 $$;
 
--- Public API: enqueues a job of a declared kind. Returns its id and the result: `inserted`,
+-- Public API: enqueues a job in the caller's transaction. Returns its id and the result: `inserted`,
 -- `exists` (a matching unique job exists) or `replaced` (that job now has these arguments).
--- `batch_position` is only for `enqueue_many`.
+-- - `kind`: A declared job kind, which also determines the queue.
+-- - `arguments`: Any JSON, up to the payload limit.
+-- - `run_at`, `delay`: The earliest start, as a time or as a delay of up to a year.
+-- - `priority`: `high`, `normal`, `low` or `bulk`. By default it is the kind's.
+-- - `max_attempts`: From 1 to 1,000. By default it is the kind's, and it shifts when that changes.
+-- - `tenant`, `key`: The job's owner, and the entity that it concerns.
+-- - `unique_by`: The top-level arguments that make the job unique for its kind and tenant. `{*}`
+--   compares all, and `{}` none.
+-- - `unique_states`: The states in which an existing job counts.
+-- - `unique_for`: How long an existing job counts after it was enqueued.
+-- - `debounce`, `debounce_max`: With `unique_by`, a delay that each call restarts, and its limit from
+--   the first call.
+-- - `batch_position`: Omit it. It is only for `enqueue_many`.
 create or replace function {schema}.enqueue(
   kind text, arguments jsonb default '{}', run_at timestamptz default null,
   delay interval default null, priority text default null, max_attempts integer default null,

@@ -43,8 +43,9 @@ exception when data_exception then
 end
 $$;
 
--- Public API: enqueues an array of objects with the fields of `enqueue` and a `group`, in order; returns
--- a row for each, in the same order. All or none.
+-- Public API: enqueues an array of up to 10,000 jobs in order, all or none, and returns a row for each
+-- in the same order. Each is an object with the arguments of `enqueue`, and optionally the name of a
+-- `group` to join.
 create or replace function {schema}.enqueue_many(jobs jsonb)
   returns table (batch_place integer, job_id bigint, result text)
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$

@@ -43,7 +43,7 @@ begin
 end
 $$;
 
--- Public API: lets a group finish, with an event of this type, once its jobs have ended.
+-- Public API: closes a group. Once its jobs have ended, it finishes with an event of this type.
 create or replace function {schema}.close_group(name text, type text, tenant text default '') returns void
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -76,7 +76,8 @@ begin
 end
 $$;
 
--- Public API: a group's state (`open`, `closed` or `finished`) and counts. No row: there is no such group.
+-- Public API: returns a group's state (`open`, `closed` or `finished`) and counts its jobs. Returns no
+-- row if there is no such group.
 create or replace function {schema}.group_status(name text, tenant text default '')
   returns table (state text, total bigint, unfinished bigint, completed bigint, discarded bigint, cancelled bigint)
   language sql stable security definer set search_path = pg_catalog, pg_temp as $$

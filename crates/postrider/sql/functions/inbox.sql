@@ -34,9 +34,13 @@ begin
 end
 $$;
 
--- Public API: returns true if `consumer` has not applied the event yet. The mark is written in the
--- caller's transaction, so it commits if and only if the work does. Waits for any open transaction
--- that has marked the same event. Raises PR009 for an event older than the inbox retention.
+-- Public API: returns true if `consumer` has not applied the event yet. The inbox row is written in the
+-- caller's transaction, so it commits if and only if the work does. Waits for any open transaction that
+-- has asked about the same event.
+-- - `consumer`: A name that you choose. Consumers are independent of each other.
+-- - `event_id`: The event's `id`, or the header `webhook-id` or `ce-id`.
+-- - `occurred_at`: The event's time. It is required only if the id is not a UUIDv7.
+-- - `replay`: The id of a replay, so that each event is applied once more. Null for a live event.
 create or replace function {schema}.first_time(
   consumer text, event_id uuid, occurred_at timestamptz default null, replay text default null)
   returns boolean language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
@@ -69,7 +73,7 @@ begin
 end
 $$;
 
--- Overload of `first_time` for a text id, as found in a header. Ignores case, and rejects empty,
+-- Public API: the id can also be text, as found in a header. This form ignores case, and rejects empty,
 -- blank and malformed ids.
 create or replace function {schema}.first_time(
   consumer text, event_id text, occurred_at timestamptz default null, replay text default null)
@@ -86,10 +90,12 @@ begin
 end
 $$;
 
--- Deletes marks older than `inbox_retention`. Daily partitions are first truncated, which locks
--- nothing that consumers use, and then dropped, which waits up to 50 ms for consumers. Rows in the
--- default partition are deleted in batches of `rows_max`. Returns 'done', 'more' (call again now)
--- or 'busy' (retry later).
+-- Public API: deletes inbox rows older than `inbox_retention` at the time `at`. Engines do this, so
+-- call it only in a database without one. Returns `done`, `more` (call again now) or `busy` (retry
+-- later).
+--
+-- Daily partitions are first truncated, which locks nothing that consumers use, and then dropped, which
+-- waits up to 50 ms for consumers. Rows in the default partition are deleted in batches of `rows_max`.
 create or replace function {schema}.forget_inbox(at timestamptz, rows_max integer) returns text
   language plpgsql security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' set lock_timeout = '50ms' as $$

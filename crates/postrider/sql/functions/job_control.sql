@@ -1,6 +1,8 @@
 -- What an application can learn about its jobs and do to them, and what follows when one fails for good.
 
--- Public API: an enqueued job of this tenant, and of this kind if one is given. No row: there is no such job.
+-- Public API: returns the state of an enqueued job of this tenant, and of this kind if one is given, or
+-- no row if there is no such job. `progress` is the last value that its handler reported, and
+-- `waits_in` names the step in which it sleeps or waits.
 create or replace function {schema}.job_status(job_id bigint, tenant text default '', kind text default null)
   returns table (state text, attempt integer, progress jsonb, waits_in text, output jsonb, error text)
   language plpgsql stable security definer
@@ -48,7 +50,8 @@ begin
 end
 $$;
 
--- Public API: cancels a job that `job_status` finds, in the caller's transaction.
+-- Public API: cancels a job that `job_status` finds, in the caller's transaction. Returns `cancelled`,
+-- `asked_to_stop` for a running job, `already_finished` or `not_found`.
 create or replace function {schema}.cancel_job(job_id bigint, tenant text default '', kind text default null)
   returns text language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$

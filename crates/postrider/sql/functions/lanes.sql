@@ -31,9 +31,9 @@ begin
 end
 $$;
 
--- Locks a key until the transaction ends, and returns the key. For writers that do not already
--- serialise on a row: `record(..., key => lock_key('account:7'))` numbers the event after taking
--- the lock, so the key's events are in commit order. Lock multiple keys in a consistent order to
+-- Public API: locks a key until the transaction ends, and returns the key. Use it in writers that do
+-- not already serialise on a row: `record(..., key => lock_key('account:7'))` numbers the event after
+-- taking the lock, so the key's events are in commit order. Lock multiple keys in a consistent order to
 -- avoid deadlocks.
 create or replace function {schema}.lock_key(key text, tenant text default '') returns text
   language plpgsql set search_path = pg_catalog, pg_temp as $$

@@ -242,10 +242,12 @@ begin
 end
 $$;
 
--- Creates partitions of every partitioned table for today and the next `days_ahead` days, and
--- returns how many it created. Skips those that are locked or created concurrently. If the default
--- partition holds thousands of events, creates the other tables' partitions first and then moves
--- one batch of events per call. Call it until it returns 0.
+-- Public API: creates partitions of every partitioned table for the day of `at` and the next
+-- `days_ahead` days, and returns how many it created. Call it until it returns 0. Engines do this, so
+-- you need it only in a database without one.
+--
+-- It skips partitions that are locked or created concurrently. If the default partition holds thousands
+-- of events, it creates the other tables' partitions first and then moves one batch of events per call.
 create or replace function {schema}.make_partitions(at timestamptz, days_ahead integer)
   returns integer language plpgsql security definer
   set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$

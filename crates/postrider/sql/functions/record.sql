@@ -36,10 +36,20 @@ create or replace function {schema}.nearest_types(wanted text) returns text
     (select t.type from {schema}.event_type t where right(t.type, 6) = right(wanted, 6) limit 100)))
 $$;
 
--- Raises a Postrider error: PR001 undeclared type, PR002 invalid input, PR003 too large, PR004 id
--- taken, PR005 stale lease, PR006 broken invariant, PR007 undeclared kind, PR008 types that the
--- relay must declare first, PR009 older than the inbox retention, PR010 backlog at its limit. The
--- code is repeated as the constraint name, because Diesel exposes that but not the SQLSTATE.
+-- Raises a Postrider error. The code is repeated as the constraint name, because Diesel exposes that
+-- but not the SQLSTATE. The manual's list of codes is generated from this one.
+-- - PR001: The event type is not declared. The hint suggests similar names.
+-- - PR002: An argument is invalid, or a payload violates its type's enforced schema.
+-- - PR003: A payload or result is too large. As PostgreSQL prints it, it exceeds `data_bytes_max`, or
+--   exponents expand it to over thirty times its stored size. Also, a job has too many steps.
+-- - PR004: The event id was already recorded with different content.
+-- - PR005: The job's lease was lost, and another worker may have the job. Roll back.
+-- - PR006: An invariant is broken, for example because an event was deleted by hand.
+-- - PR007: The job kind is not declared, or the name belongs to a subscription to events.
+-- - PR008: The relay met types that it must declare first. It does so and tries again.
+-- - PR009: The event is older than the inbox retention, so it may have been applied already.
+-- - PR010: The backlog of the tenant or type is at its limit. Try again later.
+-- - PR090: The relay met a subscription that needs its general statement, and tries again with that.
 create or replace function {schema}.refuse(
   code text, field text, problem text, hint text default null, batch_position integer default null)
   returns void language plpgsql as $$
@@ -347,8 +357,18 @@ $$;
 drop function if exists {schema}.check_event(text, text, jsonb, text, text, jsonb, bytea, text, integer);
 drop function if exists {schema}.check_size(integer, integer);
 
--- Public API: records an event and returns its id. Pass JSON in `data`, or anything else in `body`
--- with a `content_type`. `batch_position` is only for `record_many` and watched tables.
+-- Public API: records an event in the caller's transaction, and returns its id.
+-- - `type`: A declared event type, such as `order.placed`.
+-- - `subject`: What the event is about, such as `order:42`.
+-- - `data`: A JSON payload. Numbers keep their precision.
+-- - `key`: The ordering key. By default it is the subject.
+-- - `tenant`: The owner of the event. Leave it empty if you have no tenants.
+-- - `headers`: An object of strings, up to 8 KiB. `content-type` and the prefixes `postrider-`,
+--   `webhook-` and `ce-` are reserved.
+-- - `id`: The event's id, by default a new UUIDv7. Repeating a call with the same id within
+--   `idempotency_window` records nothing.
+-- - `body`, `content_type`: A payload that is not JSON, and its media type.
+-- - `batch_position`: Omit it. It is only for `record_many` and watched tables.
 create or replace function {schema}.record(
   type text, subject text, data jsonb default '{}', key text default null, tenant text default '',
   headers jsonb default null, id uuid default null, body bytea default null,

@@ -113,8 +113,9 @@ exception when sqlstate 'PR002' or sqlstate 'PR003' then
 end
 $$;
 
--- Public API: records an array of objects with the fields of `record` (or `body` in hex and
--- `content_type` instead of `data`), in order; returns the ids in the same order. All or none.
+-- Public API: records an array of up to 10,000 events in order, all or none, and returns their ids in
+-- the same order. Each is an object with the arguments of `record`, and a `body` is written in hex. An
+-- error gives the position in the array, starting at 1.
 create or replace function {schema}.record_many(events jsonb) returns uuid[]
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 declare

@@ -48,6 +48,8 @@ create or replace function {schema}.refuse_stale(job_id bigint, token bigint) re
     'Its lease was lost; another worker has the job or has settled it. Roll back.')
 $$;
 
+-- Public API: completes a running job in the transaction that did its work, so that both commit or
+-- neither does. `token` is the lease token that came with the job, and `output` is kept as its result.
 create or replace function {schema}.complete(job_id bigint, token bigint, output jsonb default null)
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
@@ -67,6 +69,8 @@ begin
 end
 $$;
 
+-- Public API: completes up to 1,000 running jobs that share a lease token, in the transaction that did
+-- their work. It fails if any of them is no longer held.
 create or replace function {schema}.complete_many(job_ids bigint[], token bigint)
   returns void language plpgsql security definer
   set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$

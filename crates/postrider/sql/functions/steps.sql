@@ -58,7 +58,8 @@ begin
 end
 $$;
 
--- Public API: stores the result of a step in the caller's transaction.
+-- Public API: stores the result of a running job's step in the transaction that did the step's work.
+-- `token` is the lease token that came with the job, and `duration` is how long the step took.
 create or replace function {schema}.save_step(
   job_id bigint, token bigint, name text, output jsonb default null, duration interval default null)
   returns void language plpgsql security definer

@@ -1,12 +1,13 @@
 -- Helpers for the tests of applications. Those that change anything work only in a test database.
 
--- Returns all events that the caller sees, oldest first.
+-- Public API: returns a JSON array of all events that the caller sees, oldest first.
 create or replace function {schema}.recorded() returns jsonb
   language sql stable set search_path = pg_catalog, pg_temp as $$
   select coalesce(jsonb_agg({schema}.event_json(e) order by e.seq), '[]') from {schema}.event e
 $$;
 
--- Returns the application's jobs that the caller sees, finished or not, oldest first.
+-- Public API: returns a JSON array of the application's jobs that the caller sees, finished or not,
+-- oldest first.
 create or replace function {schema}.enqueued() returns jsonb
   language sql stable set search_path = pg_catalog, pg_temp as $$
   select coalesce(jsonb_agg(jsonb_build_object(
@@ -22,7 +23,8 @@ create or replace function {schema}.enqueued() returns jsonb
   where s.source = 'enqueue' and not {schema}.is_own(s.name)
 $$;
 
--- Refuses a database unless a word of its name is `test`, or the test kit has made it.
+-- Public API: fails unless this is a test database: one with the word `test` in its name, such as
+-- `shop_test`, or one that the test kit has made.
 create or replace function {schema}.require_test_database() returns void
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 begin
@@ -33,8 +35,8 @@ begin
 end
 $$;
 
--- Lets time pass for waiting work, by moving its times back. Later delays thus count from now, which
--- a clock that runs ahead could not offer.
+-- Public API: lets time pass for waiting work, by moving its times back. Later delays thus count from
+-- now, which a clock that runs ahead could not offer. Works only in a test database.
 create or replace function {schema}.advance_time(span interval) returns void
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 begin
@@ -58,8 +60,8 @@ begin
 end
 $$;
 
--- Deletes all events and jobs, and what remembers them. Declarations stay, except for periodic jobs,
--- whose next tick is part of the work.
+-- Public API: deletes all events and jobs, and what remembers them. Declarations stay, except for
+-- periodic jobs, whose next tick is part of the work. Works only in a test database.
 create or replace function {schema}.clear_work() returns void
   language plpgsql set search_path = pg_catalog, pg_temp as $$
 declare

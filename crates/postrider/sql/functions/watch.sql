@@ -293,10 +293,14 @@ begin
 end
 $$;
 
--- Records each change to a table as an event of `type`, and returns the watch id. Subject, key and
--- tenant are templates over the columns. A second call for the same table and type replaces the
--- first. With `named_only`, only updates that name a watched column are examined: other updates
--- cost nothing, but changes made by BEFORE triggers are missed.
+-- Public API: records each change to a table as an event, and returns the watch's id. A second call for
+-- the same table and type replaces the first.
+-- - `relation`, `type`: The table, and a declared event type.
+-- - `subject`, `key`, `tenant`: Templates over the columns, such as `order:{id}`.
+-- - `columns`: The columns whose changes cause an event, besides the primary key. By default, all.
+-- - `include`: The values that the event carries: `none`, `new`, `old` or `both`.
+-- - `named_only`: Examine only updates that name a watched column. Other updates then cost nothing, but
+--   changes made by BEFORE triggers are missed.
 create or replace function {schema}.watch(
   relation regclass, type text, subject text, columns text[] default null, include text default 'none',
   key text default null, tenant text default '', named_only boolean default false) returns integer
@@ -347,8 +351,8 @@ begin
 end
 $$;
 
--- Deletes a table's watch for a type, even if the table was dropped or replaced, and returns
--- whether it existed. The table name is resolved with the caller's search_path.
+-- Public API: deletes a table's watch for a type, even if the table was dropped or replaced, and
+-- returns whether it existed. The table name is resolved with the caller's search_path.
 create or replace function {schema}.unwatch(relation text, type text) returns boolean
   language sql as $$
   select coalesce({schema}.watch_end(coalesce({schema}.watch_find(to_regclass($1), $1, $2), (
@@ -420,8 +424,8 @@ begin
 end
 $$;
 
--- Recreates a table's watch triggers. While they are off, runs `change`: a statement that they
--- would block, such as changing a watched column's type. Returns the number of watches.
+-- Public API: recreates a table's watch triggers. While they are off, runs `change`: a statement that
+-- they would block, such as changing a watched column's type. Returns the number of watches.
 create or replace function {schema}.rewatch(relation text, change text default null) returns integer
   language plpgsql set lock_timeout = '50ms' as $$
 declare

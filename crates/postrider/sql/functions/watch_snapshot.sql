@@ -224,8 +224,9 @@ begin
 end
 $$;
 
--- Starts or continues a watch's snapshot by one piece. Commit after each call. `waits_for` is 'lock' or
--- 'backlog' if nothing could be recorded.
+-- Public API: starts or continues a watch's snapshot of the existing rows by one piece. Commit after
+-- each call, and repeat until `finished_at` is set. `waits_for` is `lock` or `backlog` if nothing could
+-- be recorded.
 create or replace function {schema}.snapshot_piece(relation regclass, type text,
   out rows bigint, out estimated_rows bigint, out finished_at timestamptz, out waits_for text)
   language plpgsql set search_path = pg_catalog, pg_temp set row_security = off set lock_timeout = '50ms'
