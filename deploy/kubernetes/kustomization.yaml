@@ -1,4 +1,4 @@
-# See docs/operating/kubernetes.md.
+# See docs/operating/deploying.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -58,7 +58,7 @@ fn container(container: &Value, calls: &str) -> (Shell, String) {
 async fn the_pod_starts_with_least_privileges_and_outlives_its_database() {
     let pod = pod().await;
     let mut server = server_with_roles().await;
-    let [script] = blocks(&page("docs/operating/kubernetes.md"), "sh");
+    let [script] = blocks(&page("docs/operating/deploying.md"), "sh");
     let operator = Shell::new()
         .with("OWNER_URL", &url_of(&server, "postrider_owner"))
         .with("SERVER_URL", &url_of(&server, "postrider_server"));

@@ -21,7 +21,7 @@ pub(super) async fn server_with_roles() -> PrivateServer {
         -c "create role admin login createrole password 'secret'" \
         -c 'create database shop owner admin'"#;
     Shell::on(&server.url()).ok(prepare).await;
-    let [create, _] = blocks(&page("docs/operating/privileges.md"), "sh");
+    let [create, _] = blocks(&page("docs/operating/database.md"), "sh");
     let admin = Shell::on(&url_of(&server, "admin"));
     admin.ok(&create).await;
     let passwords = r#"
@@ -67,7 +67,7 @@ async fn each_role_can_do_its_work_and_no_more() {
     ] {
         psql(role, sql).await.code(1).complains("permission denied");
     }
-    let [_, combine] = blocks(&page("docs/operating/privileges.md"), "sh");
+    let [_, combine] = blocks(&page("docs/operating/database.md"), "sh");
     shell("admin").ok(&combine).await;
     psql("shop_worker", record).await.code(0);
 
