@@ -131,7 +131,8 @@ async fn only_the_program_with_a_custom_sink_delivers_its_jobs() {
 
 #[test]
 fn the_manual_shows_the_code_of_the_example() {
-    let code = include_str!("../../../examples/custom-sink/src/file.rs");
-    let after_imports = &code[code.find("/// ").unwrap()..];
-    assert!(include_str!("../../../docs/application/sinks.md").contains(after_imports));
+    let code = include_str!("../../../examples/custom-sink/src/main.rs");
+    let setup = code.split("\n\n").find(|part| part.contains("sink_type()")).unwrap();
+    let setup = setup.lines().map(str::trim).collect::<Vec<_>>().join("\n");
+    assert!(include_str!("../../../docs/application/sinks.md").contains(&setup));
 }

@@ -78,7 +78,8 @@ async fn follow(text: &str, files: &[(&str, String)], install: &str, old_worker:
 #[ignore = "full tier: needs other languages"]
 async fn jobs_move_over_from_pg_boss() {
     let text = page("docs/start/migrating/pg-boss.md");
-    let [old, worker, new] = blocks(&text, "js");
+    let old = include_str!("old_queues/pg_boss.mjs").to_owned();
+    let [worker, new] = blocks(&text, "js");
     let files = [("old.mjs", old), ("worker.mjs", worker), ("new.mjs", new)];
     follow(&text, &files, INSTALL_NODE_CLIENT, "node old.mjs work").await;
 }
@@ -87,7 +88,10 @@ async fn jobs_move_over_from_pg_boss() {
 #[ignore = "full tier: needs other languages"]
 async fn jobs_move_over_from_graphile_worker() {
     let text = page("docs/start/migrating/graphile-worker.md");
-    let [task, old, worker, new] = blocks(&text, "js");
+    let task = include_str!("old_queues/graphile_task.mjs").to_owned();
+    let old = include_str!("old_queues/graphile_producer.mjs").to_owned();
+    let [worker] = blocks(&text, "js");
+    let [_, new] = blocks(&page("docs/start/migrating/pg-boss.md"), "js");
     let files =
         [("tasks/receipt.mjs", task), ("old.mjs", old), ("worker.mjs", worker), ("new.mjs", new)];
     follow(&text, &files, INSTALL_NODE_CLIENT, "graphile-worker").await;
@@ -97,7 +101,8 @@ async fn jobs_move_over_from_graphile_worker() {
 #[ignore = "full tier: needs other languages"]
 async fn jobs_move_over_from_procrastinate() {
     let text = page("docs/start/migrating/procrastinate.md");
-    let [old, worker, new] = blocks(&text, "python");
+    let old = include_str!("old_queues/procrastinate_app.py").to_owned();
+    let [worker, new] = blocks(&text, "python");
     let files = [("old.py", old), ("worker.py", worker), ("new.py", new)];
     follow(&text, &files, "procrastinate --app old.app schema --apply", "python3 old.py work")
         .await;
