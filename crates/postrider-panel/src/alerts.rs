@@ -15,9 +15,6 @@ use super::parts::{Table, time};
 use super::query::PageQuery;
 use super::{FlashQuery, attention, flash};
 
-/// The number of concerns of each kind shown, which keeps the page small.
-const SHOWN_PER_KIND: usize = 20;
-
 pub(super) async fn page(
     caller: As<Viewer>,
     PageQuery(did): PageQuery<FlashQuery>,
@@ -37,7 +34,6 @@ fn view(
     limits: &AlertLimits,
     may_set: bool,
 ) -> Markup {
-    let (banners, hidden) = attention::first_of_each_kind(frame, concerns, SHOWN_PER_KIND);
     let resolved = alerts.iter().filter(|alert| !concerns.iter().any(|one| one.has_raised(alert)));
     let mut table = Table::new(&["Alert", "Raised", "Cleared"]);
     for alert in resolved.take(100) {
@@ -53,11 +49,8 @@ fn view(
             @if concerns.is_empty() {
                 div .calm { span { strong { "No active alerts." }
                     " Running engines check every ten seconds." } }
-            } @else {
-                (banners)
-                @if hidden > 0 { p .soft { (hidden) " more: "
-                    code { "postrider alerts list" (frame.in_flag()) } } }
             }
+            (attention::list(frame, concerns))
         }
         section {
             div .head { h2 { "Cleared" } span .note { "in the last month" } }

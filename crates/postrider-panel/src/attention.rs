@@ -1,60 +1,127 @@
-//! Banners for the things that need attention, shared by the overview, alerts and lists.
+//! The list of problems, grouped by cause, shared by the overview, alerts and other pages.
 //!
-//! Invariant: every banner gives the cause, and links to the page where it can be resolved.
+//! Invariant: every problem gives its cause, and links to the page where it can be resolved.
 
 use maud::{Markup, html};
-use postrider::admin::{Concern, ConcernKind};
+use postrider::admin::{Concern, ConcernKind, Count};
 
 use super::display;
 use super::frame::Frame;
 use super::parts::{ButtonStyle, address, button, prose, time};
 
-/// The number of concerns of each kind in a summary, so that one kind cannot hide the others.
+/// The number of concerns of each kind in a summary, and on the alerts page. Keeps pages small.
 const SUMMARY_PER_KIND: usize = 4;
+const LISTED_PER_KIND: usize = 20;
+/// A summary with more concerns than this shows only their causes, until one is opened.
+const UNFOLDED_MAX: usize = 3;
+/// The number of concerns of one kind at which the search for them stops.
+const FOUND_PER_KIND: usize = 100;
 
-/// Renders the first few concerns of each kind, and a link to the rest.
+/// Renders a line for each cause, which opens to its first few concerns.
 pub(super) fn summary(frame: &Frame, concerns: &[Concern]) -> Markup {
-    let (banners, hidden) = first_of_each_kind(frame, concerns, SUMMARY_PER_KIND);
-    html! { (banners) @if hidden > 0 { p { a href="/alerts" { "View " (hidden) " more" } } } }
+    let rest = html! { a href="/alerts" { "see all alerts" } };
+    causes(frame, concerns, SUMMARY_PER_KIND, concerns.len() <= UNFOLDED_MAX, &rest)
 }
 
-/// Renders up to `max` concerns of each kind, and counts the rest. They must be sorted by kind.
-pub(super) fn first_of_each_kind(
-    frame: &Frame,
-    concerns: &[Concern],
-    max: usize,
-) -> (Markup, usize) {
-    let kinds = concerns.chunk_by(|one, next| one.kind == next.kind);
-    let shown: Vec<&Concern> = kinds.flat_map(|same| same.iter().take(max)).collect();
-    let banners = html! { @if !shown.is_empty() {
-        ul .alerts { @for concern in &shown { (banner(frame, concern)) } }
-    } };
-    (banners, concerns.len() - shown.len())
+/// Renders each cause with its concerns.
+pub(super) fn list(frame: &Frame, concerns: &[Concern]) -> Markup {
+    let rest = html! { code { "postrider alerts list" (frame.in_flag()) } };
+    causes(frame, concerns, LISTED_PER_KIND, true, &rest)
 }
 
-fn banner(frame: &Frame, concern: &Concern) -> Markup {
-    let (text, url) = details(frame, concern);
-    html! {
-        li .mild[!concern.kind.is_urgent()] {
-            strong { (display::truncate(&concern.found, 300)) }
-            span .since { @if let Some(at) = concern.raised_at {
-                "alert raised " (time(at, frame.now)) } }
-            p {
-                @if let Some(error) = &concern.error {
-                    code { (display::truncate(error, 200)) } br;
-                }
-                (prose(&display::sentence(concern.advice)))
-            }
-            div .acts {
-                @if frame.may_act { (action(frame, concern)) }
-                a .button href=(url) { (text) span .unseen { " " (concern.about) } }
-            }
-        }
+/// Splits concerns, which come sorted by kind, into those of each kind.
+pub(super) fn by_cause(concerns: &[Concern]) -> impl Iterator<Item = &[Concern]> {
+    concerns.chunk_by(|one, next| one.kind == next.kind)
+}
+
+/// Counts concerns, as a lower bound if there may be more of some kind.
+pub(super) fn count(concerns: &[Concern]) -> Count {
+    Count {
+        at_least: i64::try_from(concerns.len()).unwrap_or(i64::MAX),
+        exact: by_cause(concerns).all(|same| same.len() < FOUND_PER_KIND),
     }
 }
 
+fn causes(frame: &Frame, all: &[Concern], max: usize, is_open: bool, rest: &Markup) -> Markup {
+    html! { @if !all.is_empty() { div .paper .problems { @for same in by_cause(all) {
+        @let (kind, total) = (same[0].kind, display::count(count(same)));
+        details id=(format!("{kind:?}")) .mild[!kind.is_urgent()] open[is_open] {
+            summary {
+                strong { (title(kind)) }
+                @if same.len() > 1 { span .count { (total) } }
+                span .names { (names(same)) }
+            }
+            p { (prose(&display::sentence(same[0].advice))) }
+            ul { @for concern in same.iter().take(max) { (row(frame, concern)) } }
+            @if same.len() > max { p { (max) " of " (total) " shown: " (rest) } }
+        }
+    } } } }
+}
+
+/// Names what the first few concerns are about.
+fn names(same: &[Concern]) -> String {
+    let name = |concern: &Concern| match concern.kind {
+        ConcernKind::DisabledEndpoint | ConcernKind::FailingEndpoint => {
+            let known = [concern.detail("label"), concern.detail("tenant")];
+            let known = known.into_iter().find(|text| !text.is_empty());
+            known.map_or_else(|| format!("endpoint {}", concern.about), str::to_owned)
+        }
+        _ if concern.about.is_empty() => concern.found.clone(),
+        _ => concern.about.clone(),
+    };
+    let first: Vec<_> = same.iter().take(3).map(name).collect();
+    let more = if same.len() > first.len() { ", …" } else { "" };
+    display::truncate(&(first.join(", ") + more), 80)
+}
+
+/// Names a cause.
+pub(super) fn title(kind: ConcernKind) -> &'static str {
+    match kind {
+        ConcernKind::RefusedEvents => "Events are refused",
+        ConcernKind::OldBacklog => "Events wait too long",
+        ConcernKind::Backlog => "Events pile up",
+        ConcernKind::NotificationQueue => "Notifications pile up",
+        ConcernKind::PoisonedEvents => "Events are poisoned",
+        ConcernKind::StalledAdoption => "Outbox tables are stalled",
+        ConcernKind::UnhandledJobs => "Jobs have no worker",
+        ConcernKind::HeldKeys => "Failed jobs hold up others",
+        ConcernKind::DiscardedJobs => "Jobs were discarded",
+        ConcernKind::DisabledEndpoint => "Endpoints are disabled",
+        ConcernKind::UnreachableSink => "Sinks are unreachable",
+        ConcernKind::FailingEndpoint => "Endpoints are failing",
+        ConcernKind::FailingJobs => "Jobs keep failing",
+        ConcernKind::UnmeasuredBacklog => "Limits are not enforced",
+        ConcernKind::UnfinishedErasure => "Erasures are unfinished",
+        ConcernKind::HeldSnapshot => "Vacuum is blocked",
+        ConcernKind::PinnedEvents => "Old events are kept",
+        ConcernKind::BrokenWatch => "Watches miss changes",
+        ConcernKind::StalledWaits => "Waits are stalled",
+        ConcernKind::FailingSource => "Sources refuse webhooks",
+        ConcernKind::UnfinishedSnapshot => "Snapshots stand still",
+        ConcernKind::UnservedDatabase => "Databases are not served",
+        ConcernKind::DatabaseAlerts => "Databases have alerts",
+        _ => "Other problems",
+    }
+}
+
+fn row(frame: &Frame, concern: &Concern) -> Markup {
+    let (text, url) = details(frame, concern);
+    html! { li {
+        div {
+            (display::truncate(&concern.found, 300))
+            @if let Some(at) = concern.raised_at {
+                " " span .since { "alert raised " (time(at, frame.now)) } }
+            @if let Some(error) = &concern.error { code { (display::truncate(error, 200)) } }
+        }
+        div .acts {
+            @if frame.may_act { (action(frame, concern)) }
+            a .button href=(url) { (text) span .unseen { " " (concern.about) } }
+        }
+    } }
+}
+
 /// Returns the text and the URL of the link to a concern's details.
-fn details(frame: &Frame, concern: &Concern) -> (&'static str, String) {
+pub(super) fn details(frame: &Frame, concern: &Concern) -> (&'static str, String) {
     let jobs =
         |state: &str| address("/jobs", &[("state", state), ("subscription", &concern.about)]);
     match concern.kind {

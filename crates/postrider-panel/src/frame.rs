@@ -2,6 +2,8 @@
 //!
 //! Invariants: pages load only our own scripts and styles; every page passes through [`finish`].
 
+mod navigation;
+
 use axum::response::Html;
 use maud::{DOCTYPE, Markup, html};
 use postrider::Fleet;
@@ -10,37 +12,10 @@ use postrider::text::for_page;
 use postrider_http::{As, Problem, RequiredRole};
 use time::OffsetDateTime;
 
+pub(super) use self::navigation::Section;
+use self::navigation::navigation;
 use super::assets;
 use super::parts::{ButtonStyle, button};
-
-/// A section of the panel's navigation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Section {
-    Overview,
-    Events,
-    Jobs,
-    Periodic,
-    Keys,
-    Subscriptions,
-    Endpoints,
-    Sources,
-    Alerts,
-    Audit,
-    Fleet,
-}
-
-const SECTIONS: [(Section, &str, &str); 10] = [
-    (Section::Overview, "/", "Overview"),
-    (Section::Events, "/events", "Events"),
-    (Section::Jobs, "/jobs", "Jobs"),
-    (Section::Periodic, "/periodic", "Periodic jobs"),
-    (Section::Subscriptions, "/subscriptions", "Subscriptions"),
-    (Section::Endpoints, "/endpoints", "Endpoints"),
-    (Section::Sources, "/sources", "Sources"),
-    (Section::Keys, "/keys", "Held keys"),
-    (Section::Alerts, "/alerts", "Alerts"),
-    (Section::Audit, "/audit", "Audit log"),
-];
 
 /// The data that every page needs.
 pub(super) struct Frame {
@@ -109,6 +84,7 @@ impl Frame {
             (button(&self.csrf, "/sign-out", "Sign out", ButtonStyle::Plain, ""))
         } };
         let body = html! {
+            @if let Some(name) = self.listed() { p .database { "Database " strong { (name) } } }
             @if let Some(did) = self.did { p .said role="status" { (did) } }
             (body)
         };
@@ -123,26 +99,6 @@ pub(super) fn anonymous(title: &str, database: Option<&str>, body: &Markup) -> H
     layout(title, &navigation(None, 0, database), &html! {}, body)
 }
 
-fn navigation(current: Option<Section>, alerts: usize, database: Option<&str>) -> Markup {
-    let is_fleet = current == Some(Section::Fleet);
-    html! {
-        @if let Some(name) = database { nav .fleet aria-label="Fleet" {
-            ul { li { a href="/fleet" aria-current=[is_fleet.then_some("page")] { "Fleet" } } }
-            p #database { "Database " strong { (name) } }
-        } }
-        nav aria-label="Main" { ul { @for (to, path, text) in SECTIONS { li {
-            a href=(path) aria-current=[(Some(to) == current).then_some("page")] {
-                (text)
-                @if to == Section::Alerts {
-                    span #concerns .flag hidden[alerts == 0] {
-                        @if alerts > 0 { (alerts) span .unseen { " active" } }
-                    }
-                }
-            }
-        } } } }
-    }
-}
-
 fn layout(title: &str, navigation: &Markup, account: &Markup, body: &Markup) -> Html<String> {
     finish(html! {
         (head(title))
@@ -151,13 +107,21 @@ fn layout(title: &str, navigation: &Markup, account: &Markup, body: &Markup) -> 
             div .frame {
                 header .side {
                     (brand())
-                    (navigation)
-                    div .who {
-                        div #live hidden {
-                            span .state role="status" {}
-                            button type="button" { "Pause updates" }
+                    form role="search" action="/search" {
+                        input #search type="search" name="q" placeholder="Id, subject or key"
+                            aria-label="Search for an id, subject or key" autocomplete="off";
+                    }
+                    // A popover needs no script. Wide screens show it all the time.
+                    button .menu type="button" popovertarget="menu" { "Menu" }
+                    div #menu popover {
+                        (navigation)
+                        div .who {
+                            div #live hidden {
+                                span .state role="status" {}
+                                button type="button" { "Pause updates" }
+                            }
+                            (account)
                         }
-                        (account)
                     }
                 }
                 main #main tabindex="-1" { (body) }
@@ -183,21 +147,15 @@ pub(super) fn standalone(title: &str, body: &Markup) -> Html<String> {
 }
 
 fn head(title: &str) -> Markup {
-    head_of(title, "Postrider", None)
-}
-
-/// Renders the document head with a site name and an optional extra stylesheet.
-pub(super) fn head_of(title: &str, name: &str, style: Option<&str>) -> Markup {
     html! {
         (DOCTYPE)
         html lang="en" {
             head {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
-                title { (title) " · " (name) }
+                title { (title) " · Postrider" }
                 link rel="icon" href=(assets::ICON.path()) type="image/svg+xml";
                 link rel="stylesheet" href=(assets::STYLE.path());
-                @if let Some(style) = style { link rel="stylesheet" href=(style); }
             }
         }
     }

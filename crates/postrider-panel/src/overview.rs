@@ -1,67 +1,33 @@
-//! The overview page: what needs attention, then backlog and throughput.
+//! The overview page: whether everything is arriving, where it is not, and rates over time.
 //!
 //! Invariant: every count is capped, so the page costs the same with millions of jobs.
+
+mod flow;
+mod map;
+mod summary;
 
 use std::time::Duration;
 
 use axum::response::Html;
 use maud::{Markup, html};
-use postrider::admin::{
-    Attention, Overview, Process, ProcessState, Rate, SubscriptionInfo, VacuumHolder,
-};
+use postrider::admin::{Rate, VacuumHolder};
 use postrider_http::{As, Problem, Viewer};
 use serde::Deserialize;
 
-use super::chart::{Chart, Line};
+use self::summary::Summary;
+use super::chart::{Chart, Line, Span};
 use super::frame::{Frame, Section};
-use super::parts::{Table, address, empty_state, state};
+use super::parts::{Table, empty_state};
 use super::query::PageQuery;
-use super::{attention, display, subscriptions};
+use super::{attention, display};
 
 /// Transactions that block vacuum for less time are normal activity, like this page's queries.
 const HELD_MS_MIN: i64 = 1_000;
-
-/// How far back the charts go.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "snake_case")]
-enum Span {
-    #[default]
-    Hour,
-    Day,
-    Week,
-}
-
-impl Span {
-    const ALL: [(Self, &'static str, &'static str); 3] = [
-        (Self::Hour, "/", "Hour"),
-        (Self::Day, "/?span=day", "Day"),
-        (Self::Week, "/?span=week", "Week"),
-    ];
-
-    /// Returns the span and a step that yields about 120 points.
-    fn times(self) -> (Duration, Duration) {
-        let minutes = |minutes: u64| Duration::from_secs(minutes * 60);
-        match self {
-            Self::Hour => (minutes(60), Duration::from_secs(30)),
-            Self::Day => (minutes(24 * 60), minutes(15)),
-            Self::Week => (minutes(7 * 24 * 60), minutes(90)),
-        }
-    }
-}
 
 /// The page's query parameters.
 #[derive(Debug, Deserialize)]
 pub(super) struct Params {
     #[serde(default)]
-    span: Span,
-}
-
-/// The data that the page displays.
-struct PageData {
-    overview: Overview,
-    attention: Attention,
-    subscriptions: Vec<SubscriptionInfo>,
-    rates: Vec<Rate>,
     span: Span,
 }
 
@@ -71,64 +37,49 @@ pub(super) async fn page(
 ) -> Result<Html<String>, Problem> {
     let admin = caller.admin();
     let (span, step) = params.span.times();
+    // The cheap statements take turns, so that the page needs few connections.
     let figures = async {
-        tokio::try_join!(
-            admin.overview(),
-            admin.subscriptions_at_a_glance(),
-            admin.rates(span, step)
-        )
-        .map_err(Problem::from)
+        let recent = admin.rates(Duration::from_secs(70), Duration::from_secs(10)).await?;
+        let rates = (recent, admin.rates(span, step).await?, admin.throughput().await?);
+        Ok((admin.overview().await?, admin.queues().await?, admin.job_totals().await?, rates))
     };
-    let ((overview, subscriptions, rates), attention) =
-        tokio::try_join!(figures, caller.attention())?;
+    let subscriptions = async { Ok(admin.subscriptions().await?) };
+    let (figures, subscriptions, attention) =
+        tokio::try_join!(Box::pin(figures), subscriptions, caller.attention())?;
+    let (overview, queues, totals, (recent, rates, throughput)) = figures;
     let frame = Frame::of(&caller).await?;
-    let data = PageData { overview, attention, subscriptions, rates, span: params.span };
-    Ok(frame.page(Section::Overview, "Overview", &view(&frame, &data)))
+    let summary = Summary {
+        overview: &overview,
+        attention: &attention,
+        subscriptions: &subscriptions,
+        flows: &flow::flows(&subscriptions, &queues, &throughput, &attention),
+        totals: &totals,
+        recent: &recent,
+    };
+    Ok(frame.page(Section::Overview, "Overview", &view(&frame, &summary, &rates, params.span)))
 }
 
-fn view(frame: &Frame, data: &PageData) -> Markup {
-    let PageData { overview, attention, subscriptions, rates, span } = data;
-    html! {
-        div .top { h1 { "Overview" } }
-        section #needs data-live aria-label="Needs attention" {
-            (needs(frame, overview, attention)) }
-        @if subscriptions.is_empty() && rates.iter().all(|rate| rate.recorded_per_s == Some(0.0)) {
-            section { (getting_started()) }
+fn view(frame: &Frame, summary: &Summary<'_>, rates: &[Rate], span: Span) -> Markup {
+    let Summary { attention, flows, overview, .. } = summary;
+    html! { div .overview {
+        h1 .unseen { "Overview" }
+        (summary.render())
+        div .situation {
+            section #needs data-live { @if !attention.items.is_empty() {
+                div .head { h2 { "Problems" } span .note { "by cause" } }
+                (attention::summary(frame, &attention.items))
+            } }
+            section #map data-live { @if flows.is_empty() { (getting_started()) } @else {
+                div .head { h2 { "Where work goes" } }
+                (map::render(frame, flows, attention))
+            } }
         }
-        section #numbers data-live aria-label="Summary" { (tiles(overview, subscriptions)) }
         section {
-            div .head {
-                h2 { "Over time" }
-                span .note { @for (index, (to, path, name)) in Span::ALL.into_iter().enumerate() {
-                    @if index > 0 { " · " }
-                    @if to == *span { strong { (name) } } @else { a href=(path) { (name) } }
-                } }
-            }
+            div .head { h2 { "Over time" } (span.links("/")) }
             div #charts data-live { (charts(rates)) }
         }
-        div .two {
-            section #behind data-live { (behind(subscriptions, attention)) }
-            section #vacuum data-live { (vacuum(&overview.holders)) }
-        }
-        section #processes data-live { (processes(&overview.processes)) }
-    }
-}
-
-fn needs(frame: &Frame, overview: &Overview, attention: &Attention) -> Markup {
-    let is_alive = overview.processes.iter().any(|process| process.state == ProcessState::Alive);
-    html! {
-        @if !is_alive {
-            ul .alerts { li {
-                strong { "No engine is running, so events are not being delivered" }
-                span {}
-                p { "Start one: " code { "postrider serve" } }
-            } }
-        } @else if attention.items.is_empty() {
-            div .calm { span { strong { "Nothing needs attention." }
-                " Failing jobs, failing endpoints and alerts appear here." } }
-        }
-        (attention::summary(frame, &attention.items))
-    }
+        section #vacuum data-live { (vacuum(&overview.holders)) }
+    } }
 }
 
 /// Renders getting-started instructions for an unused instance.
@@ -144,38 +95,6 @@ fn getting_started() -> Markup {
     )
 }
 
-fn tiles(overview: &Overview, subscriptions: &[SubscriptionInfo]) -> Markup {
-    let oldest = subscriptions.iter().filter_map(|info| info.lag.oldest_age_ms).max();
-    let tile = |name: &str, path: &str, number: String, note: String| {
-        html! { div .paper {
-            dt { (name) }
-            dd { span .big { a href=(path) { (number) } } div .small { (note) } }
-        } }
-    };
-    let age = |ms: Option<i64>| ms.map(|ms| format!("oldest waiting for {}", display::span(ms)));
-    html! {
-        dl .tiles {
-            (tile("Owed events", "/events?state=owed", display::count(overview.owed),
-                age(overview.owed_age_ms).unwrap_or_else(|| "none awaiting fan-out".into())))
-            (tile("Waiting jobs", "/jobs?state=pending", waiting(subscriptions),
-                age(oldest).unwrap_or_else(|| "none due".into())))
-            (tile("Failing fan-outs", "/events?state=failing", display::count(overview.failing),
-                "retried automatically".into()))
-            (tile("Poisoned events", "/events?state=poisoned", display::count(overview.poisoned),
-                "need a manual requeue or skip".into()))
-        }
-        (super::glossary::legend(&["owed", "poisoned"]))
-    }
-}
-
-/// Formats the total number of waiting jobs.
-fn waiting(all: &[SubscriptionInfo]) -> String {
-    let each = all.iter().map(|info| &info.lag);
-    let jobs = each.clone().map(|lag| lag.waiting_about.unwrap_or(lag.waiting.at_least)).sum();
-    let is_exact = each.clone().all(|lag| lag.waiting.exact);
-    if is_exact { display::number(jobs) } else { format!("about {}", display::number(jobs)) }
-}
-
 fn charts(rates: &[Rate]) -> Markup {
     if rates.is_empty() {
         let text = "Running engines take a sample every ten seconds; the charts begin with the \
@@ -188,7 +107,7 @@ fn charts(rates: &[Rate]) -> Markup {
         values: rates.iter().map(value).collect(),
     };
     // A float is precise enough for a chart.
-    let owed = line("owed", |rate| Some(rate.owed as f64));
+    let owed = line("events", |rate| Some(rate.owed as f64));
     let unfinished = line("jobs", |rate| Some(rate.unfinished as f64));
     let chart = |title, unit, lines| Chart { title, unit, times: &times, lines }.render();
     html! {
@@ -198,36 +117,9 @@ fn charts(rates: &[Rate]) -> Markup {
             (chart("Jobs per second", " per second", vec![
                 line("completed", |rate| rate.completed_per_s),
                 line("failed attempts", |rate| rate.failed_per_s)]))
-            (chart("Owed events", "", vec![owed]))
+            (chart("Events waiting for fan-out", "", vec![owed]))
             (chart("Unfinished jobs, estimated", "", vec![unfinished]))
         }
-    }
-}
-
-/// Renders the five subscriptions with the longest wait.
-fn behind(all: &[SubscriptionInfo], attention: &Attention) -> Markup {
-    let mut late: Vec<_> = all
-        .iter()
-        .filter(|info| info.lag.waiting.at_least > 0 || info.paused_at.is_some())
-        .collect();
-    late.sort_by_key(|info| std::cmp::Reverse(info.lag.oldest_age_ms));
-    let mut table = Table::new(&["Name", "Waiting", "Oldest", "State"]);
-    for info in late.iter().take(5) {
-        let name = &info.declared.name;
-        table.row([
-            html! { a href=(subscriptions::path(name)) { (name) } },
-            html! { a href=(address("/jobs", &[("subscription", name)])) {
-            (display::waiting(&info.lag)) } },
-            html! { (info.lag.oldest_age_ms.map(display::span).unwrap_or_default()) },
-            state(attention.state(info)),
-        ]);
-    }
-    html! {
-        div .head { h2 { "Furthest behind" } span .note { a href="/subscriptions" {
-            "All subscriptions" } } }
-        @if table.is_empty() { div .paper .pad .soft {
-            "All subscriptions are caught up." } }
-        @else { div .paper .rows { (table.render("The subscriptions that are furthest behind")) } }
     }
 }
 
@@ -243,28 +135,8 @@ fn vacuum(holders: &[VacuumHolder]) -> Markup {
             html! { (display::number(holder.transactions)) },
         ]);
     }
-    html! {
+    html! { @if !table.is_empty() {
         div .head { h2 { "Vacuum blockers" } span .note { "oldest first" } }
-        @if table.is_empty() { div .paper .pad .soft {
-            "Nothing is blocking vacuum." } }
-        @else { div .paper .rows { (table.render("Vacuum blockers, oldest first")) } }
-    }
-}
-
-fn processes(processes: &[Process]) -> Markup {
-    let mut table = Table::new(&["Process", "State", "Relay", "Version"]);
-    for process in processes.iter().take(50) {
-        table.row([
-            html! { (process.name) },
-            html! { span { (state(process.state.as_str()))
-            @if let Some(ms) = process.over_ms { span .soft { " for " (display::span(ms)) } } } },
-            html! { (if process.runs_relay { "yes" } else { "no" }) },
-            html! { (process.version) },
-        ]);
-    }
-    html! {
-        div .head { h2 { "Processes" } span .note { "alive, or lost within the last hour" } }
-        @if table.is_empty() { div .paper .pad .soft { "No engine is running." } }
-        @else { div .paper .rows { (table.render("Processes that run an engine")) } }
-    }
+        div .paper .rows { (table.render("Vacuum blockers, oldest first")) }
+    } }
 }

@@ -38,7 +38,7 @@ async fn shows(browser: &Browser, css: &str, words: &str) {
     assert!(text.to_lowercase().contains(&words.to_lowercase()), "{css} lacks `{words}`: {text}");
 }
 
-async fn sidebar_counts_the_banners(browser: &Browser) {
+async fn sidebar_counts_the_problems(browser: &Browser) {
     let script = "return parseInt(concerns.textContent) - needs.querySelectorAll('li').length";
     assert_eq!(browser.run(script).await, 0);
 }
@@ -66,7 +66,7 @@ async fn discarded_jobs_are_found_from_the_overview_and_retried_by_selection_or_
     for words in [UNHANDLED, "mail: 6 jobs were discarded", "bounced from"] {
         shows(&browser, "#needs", words).await;
     }
-    sidebar_counts_the_banners(&browser).await;
+    sidebar_counts_the_problems(&browser).await;
     browser.follow("View errors mail").await;
     shows(&browser, "#states", "Completed 1 Discarded 6").await;
     shows(&browser, "#errors tbody tr", "at last mail 4").await;
@@ -93,9 +93,9 @@ async fn discarded_jobs_are_found_from_the_overview_and_retried_by_selection_or_
     assert_eq!(served.program.count(DISCARDED).await, 0);
     browser.open("/").await;
     assert!(!browser.text("#needs").await.contains("discarded"));
-    sidebar_counts_the_banners(&browser).await;
+    sidebar_counts_the_problems(&browser).await;
     browser.run("concerns.textContent = 'old'; return refresh()").await;
-    sidebar_counts_the_banners(&browser).await;
+    sidebar_counts_the_problems(&browser).await;
     browser.close().await;
 }
 
@@ -124,7 +124,7 @@ async fn a_failing_endpoint_is_tried_from_the_overview_and_brought_back_by_a_tes
     browser.open("/").await;
     shows(&browser, "#needs", "the receiver returned 500").await;
     // The failure is too recent for an alert.
-    sidebar_counts_the_banners(&browser).await;
+    sidebar_counts_the_problems(&browser).await;
     browser.press("Try now 1").await;
     served.program.wait_for_count("one delivery is tried", attempts, 6).await;
     assert_eq!(browser.barriers("/endpoints/1").await, [""; 0]);
@@ -209,5 +209,5 @@ async fn a_search_of_events_by_error_says_when_it_skips_older_failures() {
     let all = program.ok(&["events", "list", "--error", "rare", "--json"]).await;
     assert_eq!(all.json()["items"][0]["seq"], 1);
     let page = served.get("/events", "").await.text().await.unwrap();
-    assert!(page.contains(">1,000+<"), "the count of poisoned events is capped: {page}");
+    assert!(page.contains(">10,000+<"), "the count of poisoned events is capped: {page}");
 }
