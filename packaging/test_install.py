@@ -32,7 +32,7 @@ SINKS: Tests = {
 }
 SOURCES: Tests = {
     "git": test_sources.git,
-    "readme": test_sources.readme,
+    "tutorial": test_sources.tutorial,
     "crates": test_sources.crates,
     "verify": test_sources.verify,
 }

@@ -4,11 +4,10 @@ import json
 import os
 import re
 import shutil
-import subprocess
 from pathlib import Path
 
 from project import DIST, LICENSE_FILES, MANIFEST, PACKAGE, ROOT, VERSION, require, run
-from sandbox import TIMEOUT, Sandbox, packaged
+from sandbox import Sandbox, packaged
 
 TARGET = ROOT / "target/install-test"
 
@@ -45,30 +44,23 @@ def git(box: Sandbox) -> None:
     box.demo()
 
 
-def readme_block(language: str, containing: str) -> str:
-    text = (ROOT / "README.md").read_text()
-    blocks: list[str] = re.findall(rf"(?ms)^```{language}[^\n]*\n(.*?)^```", text)
-    blocks = [block for block in blocks if containing in block]
-    require(blocks, f"README.md has no {language} block that contains {containing}")
-    return blocks[0]
+def tutorial_blocks(language: str) -> list[str]:
+    text = (ROOT / "docs/start/tutorial.md").read_text()
+    blocks: list[str] = re.findall(rf"(?ms)^```{language}\n(.*?)^```", text)
+    require(blocks, f"the tutorial has no {language} block")
+    return blocks
 
 
-def readme(box: Sandbox) -> None:
-    run("tar", "-xzf", packaged("*.tar.gz"), "--strip-components=1", cwd=box.bin)
-    dependencies = readme_block("toml", "postrider = { path")
-    dependencies = re.sub(r'path = "[^"]+"', f'git = "{clone()}"', dependencies)
-    manifest = '[workspace]\n[package]\nname = "service"\nedition = "2024"\n'
-    (box.home / "Cargo.toml").write_text(manifest + dependencies)
+def tutorial(box: Sandbox) -> None:
+    """Builds the tutorial's Rust shop as a project of its own, which the full tests do not."""
+    [manifest] = tutorial_blocks("toml")
+    manifest = re.sub(r'path = "[^"]+"', f'git = "{clone()}"', manifest)
+    (box.home / "Cargo.toml").write_text(f"[workspace]\n{manifest}")
     shutil.copy(ROOT / "Cargo.lock", box.home)
     (box.home / "src").mkdir()
-    (box.home / "src/main.rs").write_text(readme_block("rust", "fn main"))
+    (box.home / "src/main.rs").write_text("\n".join(tutorial_blocks("rust")))
     cargo("build", cwd=box.home)
-    with box.up("postrider") as url:
-        output = subprocess.check_output(
-            [TARGET / "debug/service"], env={"DATABASE_URL": url}, text=True, timeout=TIMEOUT
-        )
-    _, expected = readme_block("console", "receipt for").split("\n", 1)
-    require(output == expected, f"the output differs from the README's:\n{output}")
+    cargo("test", cwd=box.home)
 
 
 def crates(box: Sandbox) -> None:

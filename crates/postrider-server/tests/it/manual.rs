@@ -9,8 +9,8 @@ mod languages;
 mod old_outboxes;
 mod old_queues;
 mod operations;
-mod quickstart;
 mod readme;
+mod tutorial;
 
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
@@ -65,6 +65,14 @@ impl Shell {
             .with("DATABASE_URL", url)
             .with("POSTRIDER_MASTER_KEY", MASTER_KEY)
             .with("POSTRIDER_WEBHOOK_ALLOW", "127.0.0.1")
+    }
+
+    /// Inherits the package managers' settings, but none of Postrider's.
+    fn inheriting(mut self) -> Self {
+        let ours = ["POSTRIDER_", "PG", "DATABASE_URL"];
+        let is_ours = |name: &str| ours.iter().any(|start| name.starts_with(start));
+        self.variables.splice(..0, std::env::vars().filter(|(name, _)| !is_ours(name)));
+        self.with("npm_config_audit", "false").with("npm_config_update_notifier", "false")
     }
 
     fn with(mut self, name: &str, value: &str) -> Self {

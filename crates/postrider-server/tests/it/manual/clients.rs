@@ -8,12 +8,8 @@ use crate::program::{Program, Running};
 
 const PYTHON: &str = r#""$ROOT/target/ci-tools/bin/python3" -B"#;
 
-/// Creates a shell that inherits the package managers' settings, but none of Postrider's.
 fn developer_shell(program: &Program) -> Shell {
-    let mut shell = Shell::on(&program.db.url()).with("ROOT", ROOT);
-    let is_ours = |name: &str| name.starts_with("POSTRIDER_") || name.starts_with("PG");
-    shell.variables.splice(..0, std::env::vars().filter(|(name, _)| !is_ours(name)));
-    shell.with("npm_config_audit", "false").with("npm_config_update_notifier", "false")
+    Shell::on(&program.db.url()).inheriting().with("ROOT", ROOT)
 }
 
 async fn passes(suite: &str) {
