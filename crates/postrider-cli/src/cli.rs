@@ -40,6 +40,8 @@ mod pipe;
 mod plan;
 mod queues;
 mod record;
+#[cfg(test)]
+mod reference;
 mod replay;
 mod replays;
 mod retention;

@@ -1,8 +1,8 @@
 //! The HTTP API: one file for each resource.
 //!
 //! Errors are problem+json. Invariants: a route cannot be added without documentation; each
-//! operation names its required role, in the code and in the OpenAPI document; a test compares the
-//! checked-in document with the code.
+//! operation names its required role in its signature; tests compare the checked-in OpenAPI
+//! document and the manual with the code.
 
 mod alerts;
 mod audit;
@@ -24,6 +24,8 @@ mod periodic;
 mod portal;
 mod pull;
 mod queues;
+#[cfg(test)]
+mod reference;
 mod replays;
 mod retention;
 mod schemas;

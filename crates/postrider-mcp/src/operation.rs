@@ -3,6 +3,9 @@
 //!
 //! Only what is needed to build the request is checked here. The API validates the values.
 
+#[cfg(test)]
+mod reference;
+
 use std::sync::LazyLock;
 
 use axum::http::Method;
@@ -242,14 +245,5 @@ mod tests {
         assert_eq!(escaped.unwrap(), "/v1/endpoints?limit=20&tenant=a%26limit%3D1000");
         assert!(target("show_job", json!({ "id": "counts" })).unwrap_err().contains("an integer"));
         assert!(target("show_event", json!({ "event": "" })).unwrap_err().contains("empty"));
-    }
-
-    #[test]
-    fn the_manual_lists_every_tool() {
-        let manual = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/operating/mcp.md");
-        let manual = std::fs::read_to_string(manual).unwrap();
-        for tool in &TOOLS {
-            assert!(manual.contains(&format!("`{}`", tool.name)), "{}", tool.name);
-        }
     }
 }

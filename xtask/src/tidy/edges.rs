@@ -90,7 +90,8 @@ fn is_allowed(name: &str, on: &str, for_tests: bool) -> bool {
     };
     // The core has no database, so its tests need none.
     let kit = for_tests && name != "postrider-core" && FOR_TESTS.contains(&on);
-    allowed.contains(&on) || kit || (for_tests && on == "postrider-fuzz")
+    let helper = for_tests && ["postrider-fuzz", "postrider-generated"].contains(&on);
+    allowed.contains(&on) || kit || helper
 }
 
 #[cfg(test)]

@@ -142,7 +142,7 @@ fn is_secret(key: &str) -> bool {
 }
 
 /// Returns the arguments that can be set in the file.
-fn keys(command: &Command) -> Vec<Arg> {
+pub(super) fn keys(command: &Command) -> Vec<Arg> {
     let server = command.find_subcommand(SERVER);
     let all = command.get_arguments().chain(server.into_iter().flat_map(Command::get_arguments));
     all.filter(|arg| arg.get_env().is_some() && arg.get_id() != "config").cloned().collect()
@@ -201,9 +201,8 @@ fn unknown(key: &str, known: &[Arg]) -> Failure {
         (strsim::jaro_winkler(name, &key.to_lowercase().replace('-', "_")) * 1000.0) as i64
     };
     let nearest = names.max_by_key(similarity).unwrap_or_default();
-    Failure::usage(format!("unknown setting `{key}`")).hint(format!(
-        "did you mean `{nearest}`? docs/operating/configuration.md lists all settings"
-    ))
+    Failure::usage(format!("unknown setting `{key}`"))
+        .hint(format!("did you mean `{nearest}`? docs/reference/settings.md lists all settings"))
 }
 
 /// Generates the example file, with every key and its description.
@@ -228,21 +227,6 @@ fn example(command: &Command) -> String {
             None => "\"\"".to_owned(),
         };
         text.push_str(&format!("# {} = {value}\n", arg.get_id()));
-    }
-    text
-}
-
-/// Generates the reference table.
-#[cfg(test)]
-fn reference(command: &Command) -> String {
-    let mut text = String::from("| key | variable | flag | description |\n|---|---|---|---|\n");
-    for arg in keys(command) {
-        let (key, help) =
-            (arg.get_id(), arg.get_help().map(ToString::to_string).unwrap_or_default());
-        let variable = arg.get_env().map(|name| name.to_string_lossy()).unwrap_or_default();
-        let flag = arg.get_long().unwrap_or_default();
-        let help = help.replace('\n', " ").replace('|', "\\|");
-        text.push_str(&format!("| `{key}` | `{variable}` | `--{flag}` | {help} |\n"));
     }
     text
 }
@@ -306,38 +290,14 @@ mod tests {
         assert_eq!((pool.value.as_deref(), pool.source), (Some("12"), "file"));
     }
 
-    /// Compares a checked-in file with the generated text, or rewrites it on request.
-    fn compare(path: &str, generated: &str) {
-        let path = format!("{}/../../{path}", env!("CARGO_MANIFEST_DIR"));
-        let existing = std::fs::read_to_string(&path).unwrap_or_default();
-        if existing == generated {
-            return;
-        }
-        if std::env::var_os("POSTRIDER_WRITE_GENERATED").is_some() {
-            return std::fs::write(&path, generated).unwrap();
-        }
-        panic!("{path} differs from the code: run this test with POSTRIDER_WRITE_GENERATED=1");
-    }
-
     #[test]
     fn the_example_has_every_key_and_parses_when_uncommented() {
         let example = example(&Cli::command());
-        compare("deploy/postrider.example.toml", &example);
+        postrider_generated::assert_current("deploy/postrider.example.toml", &example);
         let lines = example.lines().filter_map(|line| line.strip_prefix("# "));
         let set: Vec<&str> = lines.filter(|line| line.contains(" = ")).collect();
         let read = parse(&set.join("\n"), &Cli::command()).unwrap();
         assert_eq!(read.len(), keys(&Cli::command()).len());
-    }
-
-    #[test]
-    fn the_reference_has_every_key() {
-        let path = "docs/operating/configuration.md";
-        let existing =
-            std::fs::read_to_string(format!("{}/../../{path}", env!("CARGO_MANIFEST_DIR")));
-        let existing = existing.unwrap();
-        let (before, rest) = existing.split_once("| key |").unwrap();
-        let (_, after) = rest.split_once("\n\n").unwrap();
-        compare(path, &format!("{before}{}\n{after}", reference(&Cli::command())));
     }
 
     #[test]

@@ -2,9 +2,6 @@
 //!
 //! An invalid value exits with code 2, and is not quoted if it may be secret.
 
-#[cfg(test)]
-mod reference;
-
 use std::marker::PhantomData;
 
 use clap::builder::PossibleValuesParser;

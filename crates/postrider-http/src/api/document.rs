@@ -134,21 +134,6 @@ mod tests {
 
     #[test]
     fn the_checked_in_document_matches_the_code() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/openapi.json");
-        let (generated, stored) = (text(), std::fs::read_to_string(path).unwrap_or_default());
-        if generated != stored && std::env::var_os("POSTRIDER_WRITE_GENERATED").is_some() {
-            std::fs::write(path, generated).unwrap();
-            return;
-        }
-        let index = generated
-            .lines()
-            .zip(stored.lines())
-            .position(|(generated, stored)| generated != stored);
-        assert!(
-            generated == stored,
-            "openapi.json differs from the code, first in line {:?}: run this test with \
-             POSTRIDER_WRITE_GENERATED=1 and look at the difference",
-            index.map(|line| line + 1)
-        );
+        postrider_generated::assert_current("crates/postrider-http/openapi.json", &text());
     }
 }

@@ -1,39 +1,33 @@
-//! Generates and checks the settings tables in `docs/application/sinks`.
+//! Generates `docs/reference/sink-settings.md`. These tests are built only with every sink.
 
-use postrider_core::{Setting, SettingKind, SinkType};
+use postrider_core::{Setting, SettingKind};
+use postrider_generated::{Page, code, codes, sentence};
 
-/// Renders a sink's settings table.
-fn table(sink: &SinkType) -> String {
-    let row = |setting: &Setting| {
-        let default = match setting.default {
-            Some(default) => format!("`{default}`"),
-            None if setting.required => "required".to_owned(),
-            None => "none".to_owned(),
-        };
-        let choice = match setting.kind {
-            SettingKind::Choice(words) => format!(" One of `{}`.", words.join("`, `")),
-            _ => String::new(),
-        };
-        format!("| `{}` | {default} | {}{choice} |\n", setting.name, setting.help)
+fn row(setting: &Setting) -> [String; 3] {
+    let default = match setting.default {
+        _ if setting.required => "required".to_owned(),
+        None | Some("") => "none".to_owned(),
+        Some(default) => code(default),
     };
-    let rows: String = sink.settings.iter().map(row).collect();
-    format!("| setting | default | |\n|---|---|---|\n{rows}")
+    let values = match setting.kind {
+        SettingKind::Choice(words) => format!(" One of {}.", codes(words)),
+        _ => String::new(),
+    };
+    [code(setting.name), default, sentence(setting.help) + &values]
 }
 
 #[test]
-fn the_page_of_each_sink_has_all_its_settings_with_their_defaults() {
+fn the_reference_has_the_settings_of_every_sink() {
+    let mut page = Page::new("Sink settings", "the settings in crates/postrider-sinks");
+    page.add(
+        "A subscription chooses its [sink](../application/sinks.md) with `--sink KIND`, and each \
+         of these settings with `--set NAME=VALUE`.",
+    );
     for sink in postrider_sinks::all() {
-        let (pages, kind) = ("../../docs/application/sinks", sink.kind.as_str());
-        let path = format!("{}/{pages}/{kind}.md", env!("CARGO_MANIFEST_DIR"));
-        let page = std::fs::read_to_string(&path).unwrap();
-        let (before, rest) = page.split_once("| setting |").unwrap();
-        let (_, after) = rest.split_once("\n\n").unwrap();
-        let generated = format!("{before}{}\n{after}", table(&sink));
-        if generated != page && std::env::var_os("POSTRIDER_WRITE_GENERATED").is_some() {
-            std::fs::write(&path, generated).unwrap();
-        } else {
-            let advice = "run this test with POSTRIDER_WRITE_GENERATED=1";
-            assert_eq!(generated, page, "{path} differs from the code: {advice}");
-        }
+        let (kind, summary) = (sink.kind.as_str(), sentence(sink.summary));
+        page.add(format!("## {kind}"));
+        page.add(format!("{summary} See [the guide](../application/sinks/{kind}.md)."));
+        page.table(["Setting", "Default", "Meaning"], sink.settings.iter().map(row));
     }
+    page.assert_current("docs/reference/sink-settings.md");
 }

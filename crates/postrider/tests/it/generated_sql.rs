@@ -17,17 +17,8 @@ fn sql_path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("sql").join(name)
 }
 
-/// Compares a file with `expected`, or writes it when asked to.
 fn assert_file(name: &str, expected: &str) {
-    if std::env::var_os("POSTRIDER_WRITE_GENERATED").is_some() {
-        std::fs::write(sql_path(name), expected).unwrap();
-    }
-    let found = std::fs::read_to_string(sql_path(name)).unwrap_or_default();
-    let first = expected.lines().zip(found.lines()).find(|(expected, found)| expected != found);
-    assert!(
-        found == expected,
-        "sql/{name} is out of date, first at {first:?}: run with POSTRIDER_WRITE_GENERATED=1"
-    );
+    postrider_generated::assert_current(&format!("crates/postrider/sql/{name}"), expected);
 }
 
 fn files_below(directory: &Path) -> BTreeSet<PathBuf> {

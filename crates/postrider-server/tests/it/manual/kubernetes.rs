@@ -36,7 +36,7 @@ fn container(container: &Value, calls: &str) -> (Shell, String) {
     let mut shell = Shell::new();
     for variable in container["env"].as_array().unwrap() {
         let (name, secret) = (text(&variable["name"]), &variable["valueFrom"]["secretKeyRef"]);
-        assert!(page("docs/operating/configuration.md").contains(&format!("`{name}`")), "{name}");
+        assert!(page("docs/reference/settings.md").contains(&format!("`{name}`")), "{name}");
         let value = if secret.is_null() {
             // A free local port stands in for the pod's port.
             let address = format!("0.0.0.0:{}", container["ports"][0]["containerPort"]);
