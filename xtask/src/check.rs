@@ -4,7 +4,7 @@
 
 use crate::process::{Failed, announce, cargo, run as run_command, run_quietly};
 use crate::setup::{self, Purpose};
-use crate::{build, clients, compare, deploy, documentation, features, package, tidy};
+use crate::{build, clients, compare, deploy, documentation, features, package, site, tidy};
 use anyhow::ensure;
 use std::collections::BTreeSet;
 use std::process::Stdio;
@@ -25,6 +25,7 @@ pub(crate) async fn run() -> anyhow::Result<()> {
     check(&mut failures, run_command(cargo(["fmt", "--all", "--check"]))).await?;
     check(&mut failures, tidy::run()).await?;
     check(&mut failures, deploy::run()).await?;
+    check(&mut failures, site::run(&[])).await?;
     check(&mut failures, package::lint()).await?;
     check(&mut failures, clients::lint()).await?;
     check(&mut failures, compare::lint()).await?;

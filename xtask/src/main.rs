@@ -8,6 +8,7 @@ mod deploy;
 mod documentation;
 mod features;
 mod image;
+mod markdown;
 mod memory;
 mod mutants;
 mod package;
@@ -16,6 +17,7 @@ mod quick;
 mod released;
 mod services;
 mod setup;
+mod site;
 mod test;
 mod tidy;
 
@@ -34,7 +36,9 @@ Tasks:
   test --full          all tests: also browsers, brokers, other languages, old programs, torture
                        and long runs. Installs their tools; `--anyway` continues if that fails
   setup                install the tools that tests and checks need
-  tidy                 check the project rules that no other tool covers
+  tidy                 check links, and the project rules that no other tool covers
+  site [--serve]       build the manual as a site in target/site/html, or serve it while you edit;
+                       HOST:PORT may follow
   quick                formatting, tidy, lints and unit tests; under a minute after a small change
   check                all lints and checks; .ci/run adds both tiers of tests
   released             prepare the released programs and sources for the compatibility tests
@@ -72,6 +76,7 @@ async fn main() -> ExitCode {
         ("test", rest) => test::run(rest).await,
         ("setup", []) => setup::run(Purpose::Everything, false).await,
         ("tidy", []) => tidy::run().await,
+        ("site", rest) => site::run(rest).await,
         ("quick", []) => quick::run().await,
         ("check", []) => check::run().await,
         ("released", []) => released::prepare().await,

@@ -13,10 +13,46 @@ use anyhow::bail;
 use postrider_embedded::{FindError, find_binaries};
 pub(crate) use projects::NODE_CLIENT;
 pub(crate) use requirements::PYTHON;
-use requirements::{
-    FOR_COMPARISON, FOR_INSTALL_TESTS, FOR_PACKAGING, FOR_QUICK, REQUIREMENTS, Requirement, Scope,
-    Source,
-};
+use requirements::{REQUIREMENTS, Requirement, Scope, Source};
+
+/// The requirements of other scopes that `cargo xtask package` shares.
+const FOR_PACKAGING: [&str; 5] =
+    ["Python with venv", "Node.js with npm", "Python client tools", "Node client tools", "make"];
+/// The requirements of `cargo xtask test-install`.
+const FOR_INSTALL_TESTS: [&str; 10] = [
+    "PostgreSQL",
+    "Python with venv",
+    "pip",
+    "Node.js with npm",
+    "Git",
+    "OpenSSL",
+    "tansu",
+    "confluent-kafka",
+    "moto",
+    "Flask-CORS",
+];
+/// The requirements of `cargo xtask quick`, which builds all features.
+const FOR_QUICK: [&str; 10] = [
+    "PostgreSQL",
+    "Python with venv",
+    "cargo-nextest",
+    "make",
+    "C++",
+    "pkg-config",
+    "OpenSSL headers",
+    "Git",
+    "rustfmt",
+    "Clippy",
+];
+/// The requirements of `cargo xtask compare`, each after the need that its driver reports.
+const FOR_COMPARISON: [(&str, &str); 4] = [
+    ("python", "Python with venv"),
+    ("node", "Python with venv"),
+    ("node", "Node.js with npm"),
+    ("node-client", "Node client tools"),
+];
+/// The requirements of `cargo xtask site`.
+const FOR_SITE: [&str; 2] = ["Python with venv", "Zensical"];
 
 /// What a run is going to do.
 #[derive(Debug, Clone, Copy)]
@@ -29,6 +65,8 @@ pub(crate) enum Purpose<'a> {
     Quick,
     /// All tests and all checks.
     Everything,
+    /// Building the manual's site.
+    Site,
     /// Building the packages.
     Packaging,
     /// Installing and running the packages.
@@ -42,6 +80,7 @@ impl Purpose<'_> {
         match (self, &need.scope) {
             (Self::BasicTier, _) => need.name == "PostgreSQL",
             (Self::Quick, _) => FOR_QUICK.contains(&need.name),
+            (Self::Site, _) => FOR_SITE.contains(&need.name),
             (Self::Packaging, Scope::Packaging) => true,
             (Self::Packaging, _) => FOR_PACKAGING.contains(&need.name),
             (Self::InstallTests, _) => FOR_INSTALL_TESTS.contains(&need.name),
@@ -134,6 +173,7 @@ mod tests {
         assert!(!needed(Purpose::Packaging, "PostgreSQL"));
         assert!(FOR_PACKAGING.iter().all(|name| needed(Purpose::Packaging, name)));
         assert!(FOR_INSTALL_TESTS.iter().all(|name| needed(Purpose::InstallTests, name)));
+        assert!(FOR_SITE.iter().all(|name| needed(Purpose::Site, name)));
         assert!(FOR_QUICK.iter().all(|name| needed(Purpose::Quick, name)));
     }
 

@@ -8,6 +8,7 @@ mod circles;
 mod edges;
 mod layers;
 mod lexer;
+mod links;
 mod rust;
 mod sql;
 mod text;
@@ -56,11 +57,12 @@ impl File {
 /// When there is a problem; each is printed as `FILE:LINE: MESSAGE`.
 pub(crate) async fn run() -> anyhow::Result<()> {
     announce("tidy");
-    let files = files().await?;
+    let (files, paths) = files().await?;
     let mut problems: Vec<Problem> = files.iter().flat_map(check).collect();
     problems.extend(edges::check(&metadata().await?));
     problems.extend(layers::check(&files));
     problems.extend(circles::check(&files));
+    problems.extend(links::check(&files, &paths));
     problems.sort_by(|a, b| (&a.path, a.line).cmp(&(&b.path, b.line)));
     for Problem { path, line, message } in &problems {
         eprintln!("{path}:{line}: {message}");
@@ -84,23 +86,25 @@ fn check(file: &File) -> Vec<Problem> {
     problems
 }
 
-/// Reads all text files that git does not ignore.
-async fn files() -> anyhow::Result<Vec<File>> {
+/// Reads all text files that git does not ignore. Also returns their paths with those of the other
+/// files.
+async fn files() -> anyhow::Result<(Vec<File>, Vec<String>)> {
     let root = output(Command::new("git").args(["rev-parse", "--show-toplevel"])).await?;
     let root = Path::new(root.trim());
     let mut list = Command::new("git");
     list.args(["ls-files", "--cached", "--others", "--exclude-standard", "-z"]).current_dir(root);
-    let mut files = Vec::new();
+    let (mut files, mut paths) = (Vec::new(), Vec::new());
     for path in output(&mut list).await?.split_terminator('\0') {
         let full = root.join(path);
         // A tracked file may have been deleted, and a link may lead to a directory.
+        paths.extend(full.exists().then(|| path.to_owned()));
         if full.is_file()
             && let Ok(text) = String::from_utf8(std::fs::read(&full)?)
         {
             files.push(File { path: path.to_owned(), text });
         }
     }
-    Ok(files)
+    Ok((files, paths))
 }
 
 /// Returns the names of the packages that have a library.

@@ -64,43 +64,6 @@ const RELEASED: &str = "postrider-released";
 /// Succeeds from Node 20.19 and 22.12, which the client package needs. Debian 12 has Node 18.
 const NODE_IS_SUPPORTED: &str = "process.exit(process.features.require_module ? 0 : 1)";
 
-/// The requirements of other scopes that `cargo xtask package` shares.
-pub(super) const FOR_PACKAGING: [&str; 5] =
-    ["Python with venv", "Node.js with npm", "Python client tools", "Node client tools", "make"];
-/// The requirements of `cargo xtask test-install`.
-pub(super) const FOR_INSTALL_TESTS: [&str; 10] = [
-    "PostgreSQL",
-    "Python with venv",
-    "pip",
-    "Node.js with npm",
-    "Git",
-    "OpenSSL",
-    "tansu",
-    "confluent-kafka",
-    "moto",
-    "Flask-CORS",
-];
-/// The requirements of `cargo xtask quick`, which builds all features.
-pub(super) const FOR_QUICK: [&str; 10] = [
-    "PostgreSQL",
-    "Python with venv",
-    "cargo-nextest",
-    "make",
-    "C++",
-    "pkg-config",
-    "OpenSSL headers",
-    "Git",
-    "rustfmt",
-    "Clippy",
-];
-/// The requirements of `cargo xtask compare`, each after the need that its driver reports.
-pub(super) const FOR_COMPARISON: [(&str, &str); 4] = [
-    ("python", "Python with venv"),
-    ("node", "Python with venv"),
-    ("node", "Node.js with npm"),
-    ("node-client", "Node client tools"),
-];
-
 /// All requirements. Order matters: PyPI packages need `python3`, and npm packages need `npm`.
 pub(super) const REQUIREMENTS: &[Requirement] = &[
     Requirement {
@@ -405,6 +368,13 @@ pub(super) const REQUIREMENTS: &[Requirement] = &[
         scope: Checks,
         is_installed: || runs(PYTHON, &["-c", "import yaml"]),
         source: PyPi { package: "PyYAML==6.0.5", programs: &[] },
+    },
+    Requirement {
+        name: "Zensical",
+        purpose: "builds the manual's site; needs Python 3.11",
+        scope: Checks,
+        is_installed: || Path::new(TOOLS).join("bin/zensical").is_file(),
+        source: PyPi { package: "zensical==0.1.6", programs: &[] },
     },
     Requirement {
         name: "Ruff",
