@@ -253,6 +253,9 @@ CREATE TABLE session (
   worker_id uuid,
   client text,
   knows_batches boolean,
+  host text,
+  sinks text[],
+  is_piped boolean,
   CONSTRAINT session_pkey PRIMARY KEY (id),
   CONSTRAINT an_end_has_a_reason CHECK ((ended_at IS NULL) = (end_reason IS NULL)),
   CONSTRAINT end_reason_is_known CHECK (end_reason = ANY (ARRAY['stopped'::text, 'lost'::text]))
@@ -1042,3 +1045,19 @@ CREATE TABLE tenant_move_row (
   CONSTRAINT a_row_is_copied_once PRIMARY KEY (kind, old_id)
 );
 CREATE INDEX tenant_move_row_by_new_id ON tenant_move_row (kind, new_id);
+
+CREATE TABLE subscription_sample (
+  at timestamptz NOT NULL,
+  subscription_id integer NOT NULL,
+  minutes smallint NOT NULL DEFAULT 1,
+  is_partial boolean NOT NULL DEFAULT false,
+  completed bigint NOT NULL DEFAULT 0,
+  failed bigint NOT NULL DEFAULT 0,
+  discarded bigint NOT NULL DEFAULT 0,
+  timed bigint NOT NULL DEFAULT 0,
+  total_us bigint NOT NULL DEFAULT 0,
+  longest_us bigint NOT NULL DEFAULT 0,
+  lag_ms bigint NOT NULL DEFAULT 0,
+  CONSTRAINT subscription_sample_pkey PRIMARY KEY (subscription_id, at, minutes)
+) WITH (fillfactor=70);
+CREATE INDEX subscription_sample_age ON subscription_sample (minutes, at);

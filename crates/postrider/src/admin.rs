@@ -58,6 +58,7 @@ mod requests;
 pub(crate) mod reserved;
 mod retention;
 mod roles;
+mod search;
 #[cfg(feature = "webhook")]
 mod sources;
 pub(crate) mod subscriptions;
@@ -68,6 +69,7 @@ mod types;
 mod waiting;
 pub(crate) mod waiting_pulls;
 mod watches;
+mod workers;
 
 use std::fmt;
 use std::sync::Arc;
@@ -87,8 +89,8 @@ pub use held_keys::{Held, HeldKey, KeyRef, KeyReleased, Release};
 pub use incoming::Incoming;
 pub use kinds::KindDeclared;
 pub use overview::{Overview, Process, ProcessState, VacuumHolder};
-pub use queues::{Left, QueueInfo};
-pub use rates::Rate;
+pub use queues::{Left, QueueInfo, QueueStatus};
+pub use rates::{Rate, SubscriptionRate, Throughput};
 #[cfg(feature = "webhook")]
 pub use recovery::{Recovered, Recovering, Recovery, Resent};
 #[doc(hidden)]
@@ -102,6 +104,7 @@ pub use tenant_move::{MoveRequest, MoveStage, TenantMove};
 #[cfg(feature = "webhook")]
 pub use trail::endpoint::EndpointTrail;
 pub use types::{Declaration, DeclaredType, TypeInfo};
+pub use workers::{WorkerInfo, WorkerTransport};
 
 #[doc(hidden)]
 pub use crate::engine::ReceiptStatus as Told;
@@ -135,7 +138,8 @@ pub use crate::model::group::{GroupFilter, GroupName};
 pub use crate::model::job::{
     Cancelled, JobAttempt, JobDetail, JobFilter, JobSummary, JobView, Retried,
 };
-pub use crate::model::job_search::{ErrorGroup, ErrorGroups, JobSearch, StateCount};
+pub use crate::model::job_search::{ErrorGroup, ErrorGroups, JobSearch, JobTotals, StateCount};
+pub use crate::model::names::{Names, TypeSummary};
 pub use crate::model::page::{PAGE_MAX, Page, PageAfter};
 pub use crate::model::periodic::{PeriodicDeclared, PeriodicInfo, PeriodicRun};
 pub use crate::model::replay::{
@@ -145,6 +149,7 @@ pub use crate::model::request_key::RequestKey;
 #[doc(hidden)]
 pub use crate::model::retention::format_bytes;
 pub use crate::model::retention::{Retention, RetentionRule, RetentionSet};
+pub use crate::model::session::{RunningJob, Workload};
 #[doc(hidden)]
 pub use crate::model::source::SourceUpdate;
 pub use crate::model::source::{SourceOutcome, WebhookSource};

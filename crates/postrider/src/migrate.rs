@@ -139,6 +139,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(53, "watch_snapshots", "0053_watch_snapshots"),
     migration!(54, "fleet", "0054_fleet"),
     migration!(55, "tenant_moves", "0055_tenant_moves"),
+    migration!(56, "subscription_samples", "0056_subscription_samples"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released
@@ -217,7 +218,7 @@ const FUNCTIONS_REVISION: i32 = 39;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0x9b28_f6e1_41f6_1224;
+const FUNCTIONS_HASH: u64 = 0xb832_5d8d_2c8f_c1b0;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]

@@ -140,6 +140,7 @@ statements! {
     type_external: ["event_type/type_external"] (TEXT, TEXT, TEXT, INT8);
     type_list: ["event_type/type_list"] ();
     type_page: ["event_type/type_page"] (TEXT, INT8);
+    type_summaries: ["event_type/type_summaries"] (INT8);
 
     notify: ["fanout/notify"] (TEXT);
     fanned_out: ["fanout/fanned_out"] (UUID_ARRAY);
@@ -205,9 +206,11 @@ statements! {
         (INT8, INT8, INT8, INT8, TEXT, TEXT, TEXT, TIMESTAMPTZ, TEXT_ARRAY, TIMESTAMPTZ);
     claim_jobs: ["job/claim_jobs"] (UUID, INT4_ARRAY, INT8, INT8, TIMESTAMPTZ_ARRAY);
     claims_return: ["job/claims_return"] (UUID, INT8_ARRAY, INT8);
+    job_arguments: ["job/job_arguments"] (INT8_ARRAY, INT4);
     job_attempts: ["job/job_attempts"] (INT8, INT8);
     job_cancel: ["job/job_cancel"] (INT8, TEXT, INT8);
-    job_counts: ["job/job_counts"] (INT8, TEXT, TEXT, INT8, INT8);
+    job_counts: ["lease/lease_running", "job/job_countable", "job/job_counts"]
+        (INT8, INT8, TEXT, TEXT, TEXT_ARRAY);
     job_errors: ["job/job_list", "job/job_errors"]
         (INT8, INT8, TEXT_ARRAY, TEXT, BOOL, TEXT, TEXT, TEXT, INT8, INT8, TEXT, TEXT, TEXT, TEXT);
     job_end: ["job/job_end"] (INT8);
@@ -326,6 +329,7 @@ statements! {
     queue_leave: ["queue/queue_leave"] (UUID, TEXT_ARRAY);
     queue_list: ["queue/queue_list"] ();
     queue_put: ["queue/queue_put"] (TEXT, BOOL, INT4, BOOL);
+    queue_running: ["lease/lease_running", "queue/queue_running"] (INT8);
     queues_known: ["queue/queues_known"] (TEXT_ARRAY);
     queues_lock: ["queue/queues_lock"] (TEXT_ARRAY);
     queues_share: ["queue/queues_share"] (UUID, TEXT_ARRAY, INT4_ARRAY, INT8, TEXT);
@@ -344,6 +348,7 @@ statements! {
     request_key_find: ["request_key/request_key_find"] (BYTEA, BYTEA);
     request_key_forget: ["request_key/request_key_forget"] (INT8, INT8);
     request_key_keep: ["request_key/request_key_keep"] (BYTEA, INT8, TEXT);
+    request_key_results: ["request_key/request_key_results"] (UUID_ARRAY, BYTEA_ARRAY);
     request_key_take: ["request_key/request_key_take"] (BYTEA, BYTEA, INT8);
     token_event_ids: ["request_key/token_event_ids"] (UUID_ARRAY, UUID_ARRAY, INT4);
     token_key_free: ["request_key/token_key_free"] (BYTEA, INT4);
@@ -364,6 +369,14 @@ statements! {
     sample_list: ["sample/sample_list"] (TIMESTAMPTZ, INT8);
     sample_take: ["sample/sample_take"] (INT8, INT8, INT8, INT8);
     sample_thin: ["sample/sample_thin"] (INT8);
+    subscription_sample_add: ["sample/subscription_sample_add"]
+        (INT4_ARRAY, INT8_ARRAY, INT8_ARRAY, INT8_ARRAY, INT8_ARRAY, INT8_ARRAY, INT8_ARRAY,
+         INT8_ARRAY);
+    subscription_sample_forget: ["sample/subscription_sample_forget"] (INT8, INT8);
+    subscription_sample_list: ["sample/subscription_sample_list"] (TEXT, INT8, INT8, INT8, INT8);
+    subscription_sample_recent: ["sample/subscription_sample_recent"] (INT8, INT8);
+    subscription_sample_take: ["sample/subscription_sample_take"] (INT8, BOOL);
+    subscription_sample_thin: ["sample/subscription_sample_thin"] (INT8, INT8);
 
     fleet_beat: ["fleet/fleet_beat"] (UUID, TEXT, TEXT, INT8, INT8, TEXT, JSONB, TEXT_ARRAY);
     fleet_declarations: ["fleet/fleet_declarations"] ();
@@ -382,9 +395,11 @@ statements! {
     session_close: ["session/session_close"] (UUID);
     session_forget: ["session/session_forget"] ();
     session_live: ["session/session_live"] (UUID);
-    session_open: ["session/session_open"] (UUID, TEXT, TEXT, BOOL, INT8, TEXT_ARRAY);
+    session_open: ["session/session_open"]
+        (UUID, TEXT, TEXT, BOOL, INT8, TEXT_ARRAY, TEXT, TEXT_ARRAY, BOOL);
     session_others: ["session/session_others"] (UUID, INT8);
     session_renew: ["session/session_renew"] (UUID, INT8);
+    session_work: ["lease/lease_running", "session/session_work"] (INT8, UUID_ARRAY, INT4, INT4);
     silent_end: ["session/silent_end"] (UUID_ARRAY);
     engine_downtime: ["session/engine_downtime"] (TIMESTAMPTZ_ARRAY);
 
@@ -392,13 +407,15 @@ statements! {
     filter_problem: ["subscription/filter_problem"] (TEXT, TEXT);
     filter_same: ["subscription/filter_same"] (TEXT, TEXT);
     function_find: ["subscription/function_find"] (TEXT);
+    names_find: ["subscription/names_find"] (TEXT, INT8);
     subscription_delete: ["subscription/subscription_delete"] (TEXT);
     subscription_globs: ["subscription/subscription_globs"] (INT4, TEXT_ARRAY);
     subscription_idle: ["subscription/subscription_idle"] (TEXT_ARRAY, BOOL, INT8);
     subscription_insert: ["subscription/subscription_insert"]
         (TEXT, TEXT_ARRAY, TEXT, TEXT, TEXT, BOOL, TEXT, INT4, JSONB, INT8, INT2, INT4, TEXT, INT4,
          TEXT, INT4, INT8, JSONB, TEXT, INT4, TEXT);
-    subscription_lag: ["subscription/subscription_lag"] (INT8, INT8, INT4_ARRAY);
+    subscription_lag: ["lease/lease_running", "job/job_countable", "subscription/subscription_lag"]
+        (INT8, INT8, INT4_ARRAY, INT8);
     subscription_lanes_left: ["subscription/subscription_lanes_left"] (INT4, INT8, INT8);
     subscription_list: ["subscription/subscription_list"] ();
     subscription_pause: ["subscription/subscription_pause"] (TEXT, BOOL);

@@ -75,6 +75,7 @@ pub(crate) mod source_settings;
 mod state_counts;
 mod subscription;
 mod subscription_secret;
+mod tally;
 #[cfg(feature = "webhook")]
 pub(crate) mod tenant_move;
 pub(crate) mod trail;
@@ -126,6 +127,7 @@ use pull::PULL_VERSION;
 pub(crate) use pull::{Pullable, RetryState, WorkerLease};
 pub(crate) use session::Renewed;
 pub(crate) use subscription::StoredSubscription;
+pub(crate) use tally::CountedAttempt;
 
 use crate::connect::{Mark, Object, PoolError, TOO_MANY_CONNECTIONS};
 use crate::sql::{Statement, Statements};
@@ -186,6 +188,7 @@ pub(crate) struct Store {
     guard: Guard,
     /// The keys that encrypt secrets in sink settings.
     keys: Option<MasterKeys>,
+    tally: Arc<tally::Tally>,
 }
 
 const BEGIN: &str = include_str!("../sql/session/begin.sql");
@@ -206,6 +209,7 @@ impl Store {
             limit: database.answer_limit_set(),
             guard: Guard::Free,
             keys: None,
+            tally: Arc::default(),
         })
     }
 

@@ -66,6 +66,7 @@ with listed(role, kind, name, privileges) as (values
   ('engine', 'table', 'source', 'select, update'),
   ('engine', 'table', 'source_outcome', 'select, insert, update'),
   ('engine', 'table', 'subscription', 'select, insert, update'),
+  ('engine', 'table', 'subscription_sample', 'select, insert, update, delete'),
   ('engine', 'table', 'unique_key', 'select, update, delete'),
   ('engine', 'table', 'job_step', 'select, update, delete'),
   ('engine', 'table', 'job_group', 'select, delete'),

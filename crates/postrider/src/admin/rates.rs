@@ -9,9 +9,11 @@ use serde::Serialize;
 use time::OffsetDateTime;
 
 use super::Admin;
+use super::subscriptions::not_found;
 use crate::Error;
 use crate::model::duration::bounded;
 use crate::model::sample::Sample;
+pub use crate::model::sample::{SubscriptionRate, Throughput};
 
 /// The throughput between two samples, and the backlog at the end of that interval.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]
@@ -71,6 +73,41 @@ impl Admin {
     pub async fn rates(&self, span: Duration, step: Duration) -> Result<Vec<Rate>, Error> {
         let since = self.store.now().await? - bounded(span);
         Ok(rates(&self.store.samples(since, step.max(Duration::from_secs(1))).await?))
+    }
+
+    /// Returns what a subscription or job kind did in the last `span`, at most a week, ending with
+    /// the current interval. An interval is a minute for a span of up to an hour, 15 minutes for up
+    /// to a day, and otherwise 90 minutes. Attempts appear up to five seconds after their end.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::NotFound`], [`crate::ErrorKind::Database`] or
+    /// [`crate::ErrorKind::Unreachable`].
+    pub async fn subscription_rates(
+        &self,
+        name: &str,
+        span: Duration,
+    ) -> Result<Vec<SubscriptionRate>, Error> {
+        let minutes = span.as_secs().div_ceil(60).clamp(1, 7 * 24 * 60);
+        // The lengths that `subscription_sample_thin` leaves.
+        let step = match minutes {
+            ..=60 => 1,
+            61..=1440 => 15,
+            _ => 90,
+        };
+        // The database rejects a text with a zero byte.
+        let stored = postrider_core::text::storable(name);
+        let (steps, step) = (minutes.div_ceil(step).cast_signed(), Duration::from_mins(step));
+        let rates = self.store.subscription_rates(&stored, steps, step).await?;
+        if rates.is_empty() { Err(not_found(name)) } else { Ok(rates) }
+    }
+
+    /// Returns the rates of the last two to three minutes, ordered by name. Subscriptions and job
+    /// kinds without a completed or failed attempt in that time are left out.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn throughput(&self) -> Result<Vec<Throughput>, Error> {
+        self.store.throughput().await
     }
 }
 

@@ -254,6 +254,7 @@ impl Handle {
     pub async fn maintain(&self) -> Result<(), Error> {
         rescue::rescue(&self.store, &self.connectivity, true).await?;
         periodic::check(&self.store, &self.signals).await?;
+        self.store.write_tally().await;
         self.store.housekeeping().await?;
         let _turn = self.signals.checking.lock().await;
         alerts::check(&self.store, true).await

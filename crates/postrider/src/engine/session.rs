@@ -25,6 +25,7 @@ use super::settle::Settler;
 use super::signals::{Part, Signals};
 use super::worker::Worker;
 use crate::Error;
+use crate::model::session::NewSession;
 use crate::store::Store;
 
 /// The wait between attempts to open a new session.
@@ -52,6 +53,9 @@ pub(super) struct Config {
     /// Limits by queue name.
     pub(super) queues: HashMap<String, usize>,
     pub(super) name: String,
+    pub(super) host: String,
+    /// Whether handlers run in another process.
+    pub(super) is_piped: bool,
     pub(super) master_key_ids: Vec<String>,
     pub(super) runs_relay: bool,
     /// How often to scan for due jobs without being notified.
@@ -65,6 +69,17 @@ pub(super) struct Config {
 }
 
 impl Config {
+    pub(super) fn new_session(&self) -> NewSession<'_> {
+        NewSession {
+            name: &self.name,
+            host: &self.host,
+            runs_relay: self.runs_relay,
+            is_piped: self.is_piped,
+            sinks: self.sinks.iter().map(|sink| sink.kind.as_str()).collect(),
+            master_key_ids: &self.master_key_ids,
+        }
+    }
+
     /// Registers the declared subscriptions under a session, and returns their ids.
     pub(super) async fn register(&self, store: &Store, session: Uuid) -> Result<Vec<i32>, Error> {
         let own = Vec::from_iter(self.declared.iter().map(|own| own.subscription.clone()));
@@ -105,10 +120,9 @@ pub(super) struct Session {
 impl Sessions {
     /// Opens a session and registers the declared subscriptions under it.
     pub(super) async fn open(&self) -> Result<Session, Error> {
-        let Config { declared, name, runs_relay, master_key_ids, .. } = &self.config;
         let (id, opened_at) = (self.store.mark().session_id(), Instant::now());
         let (presence, lease) = (Presence::of(id), self.connectivity.lease());
-        let renewal = self.store.open_session(id, name, *runs_relay, lease, master_key_ids).await?;
+        let renewal = self.store.open_session(id, &self.config.new_session(), lease).await?;
         self.connectivity.renewed(renewal);
         let ids = self.config.register(&self.store, id).await?;
         let stored = self.store.subscriptions().await?;
@@ -117,7 +131,7 @@ impl Sessions {
             let stored = stored.iter().find(|stored| stored.id == id);
             (id, stored.map_or(own, |stored| &stored.declared).policy.queue.clone())
         };
-        let own = declared.iter().map(|own| &own.subscription);
+        let own = self.config.declared.iter().map(|own| &own.subscription);
         let registered = ids.into_iter().zip(own).map(register).collect();
         Ok(Session { id, opened_at, _presence: presence, registered })
     }
@@ -139,6 +153,9 @@ impl Sessions {
             };
         }
         let closed = self.store.close_session(session.id).await;
+        if closed.is_ok() {
+            self.store.write_tally().await;
+        }
         // Drop the globs that only this session still needed.
         let narrowed = if closed.is_ok() { self.store.narrow_globs().await } else { closed };
         if let Err(error) = narrowed {

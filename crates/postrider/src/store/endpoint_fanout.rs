@@ -8,6 +8,7 @@ use tokio_postgres::Row;
 use super::endpoint::one;
 use super::{Call, Param, Store};
 use crate::Error;
+use crate::model::attempt::AttemptOutcome;
 use crate::model::scan_bounds::Since;
 
 /// The result of one expansion pass.
@@ -22,9 +23,10 @@ pub(crate) struct Expanded {
 }
 
 impl Expanded {
-    /// Reads the result of [`Store::expansion`].
-    pub(crate) fn of(rows: &[Row]) -> Result<Self, Error> {
+    /// Reads the result of [`Store::expansion`], and counts its completed jobs.
+    pub(crate) fn of(store: &Store, rows: &[Row]) -> Result<Self, Error> {
         let row = one(rows)?;
+        store.count_untimed(row.try_get("completed")?, AttemptOutcome::Completed);
         let priority: Option<i16> = row.try_get("head_priority")?;
         Ok(Self {
             head: priority.zip(row.try_get("head_due_at")?),

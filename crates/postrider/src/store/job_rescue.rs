@@ -6,6 +6,7 @@ use uuid::Uuid;
 
 use super::{Param, Store, micros};
 use crate::Error;
+use crate::model::attempt::AttemptOutcome;
 
 impl Store {
     /// Makes the session's jobs pending again unless their token is in `known`, the list of
@@ -33,6 +34,8 @@ impl Store {
         let (mut leases, mut jobs) = (0, 0);
         loop {
             let row = self.only_row(&self.statements.rescue_jobs, params).await?;
+            self.count_untimed(row.try_get("retried")?, AttemptOutcome::Retry);
+            self.count_untimed(row.try_get("discarded")?, AttemptOutcome::Discarded);
             let tokens: Vec<i64> = row.try_get("tokens")?;
             self.let_go(&tokens).await?;
             (leases, jobs) = (tokens.len().max(leases), jobs + row.try_get::<_, i64>("rescued")?);

@@ -55,6 +55,8 @@ impl Store {
             ("steps", &this.statements.step_forget),
             ("awaited events", &this.statements.listed_event_forget),
             ("groups", &this.statements.group_forget),
+            ("merged samples", &this.statements.subscription_sample_thin),
+            ("expired samples", &this.statements.subscription_sample_forget),
         ] {
             let deleted = this.delete_in_batches(statement).await;
             steps.push((step, deleted.map(|is_all| is_done &= is_all)));

@@ -56,6 +56,9 @@ pub(crate) struct WorkerLease {
 /// The information needed to settle a pulled job that failed.
 #[derive(Debug)]
 pub(crate) struct RetryState {
+    pub(crate) subscription_id: i32,
+    /// The time since the job was pulled.
+    pub(crate) held_for: Option<Duration>,
     pub(crate) budget: AttemptBudget,
     pub(crate) policy: ClaimPolicy,
     /// The job's lane, if any.
@@ -171,11 +174,16 @@ impl Store {
                 let lane: Option<i64> = row.try_get("lane_id")?;
                 let lane = lane.map(|_| in_lane(row)).transpose()?;
                 let lease = JobLease { job_id: row.try_get("id")?, token: row.try_get("token")? };
-                let is_cancelled = row.try_get("is_cancelled")?;
-                let has_timed_out = row.try_get("has_timed_out")?;
-                let is_batched = row.try_get("is_batched")?;
-                let left =
-                    RetryState { budget, policy, lane, is_cancelled, has_timed_out, is_batched };
+                let left = RetryState {
+                    subscription_id: row.try_get("subscription_id")?,
+                    held_for: Duration::try_from_secs_f64(row.try_get("held_s")?).ok(),
+                    budget,
+                    policy,
+                    lane,
+                    is_cancelled: row.try_get("is_cancelled")?,
+                    has_timed_out: row.try_get("has_timed_out")?,
+                    is_batched: row.try_get("is_batched")?,
+                };
                 Ok(((row.try_get("session_id")?, lease), left))
             })
             .collect()

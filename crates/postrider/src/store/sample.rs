@@ -1,13 +1,17 @@
-//! Table `sample`: totals over time. Only one process takes each sample.
+//! Tables `sample` and `subscription_sample`: figures over time. One process takes each sample.
 
 use std::time::Duration;
 
 use time::OffsetDateTime;
 
+use super::tally::WRITE_AFTER;
 use super::{Param, Store, micros};
 use crate::Error;
 use crate::model::count::{COUNT_MAX, Count};
-use crate::model::sample::Sample;
+use crate::model::sample::{Sample, SubscriptionRate, Throughput};
+
+/// The shortest time over which a rate is computed, because counts arrive seconds late.
+const RATE_SECONDS_MIN: f64 = 20.0;
 
 impl Store {
     /// Stores the current ten-second sample. Returns `false` if another process already has.
@@ -43,6 +47,60 @@ impl Store {
                     owed: row.try_get("owed")?,
                     owed_age_ms: row.try_get("owed_age_ms")?,
                     unfinished: row.try_get("unfinished")?,
+                })
+            })
+            .collect()
+    }
+
+    /// Stores the lag of the subscriptions, once a minute unless `always` is set.
+    pub(crate) async fn sample_subscriptions(&self, always: bool) -> Result<(), Error> {
+        let params: &[Param<'_>] = &[&self.clock.shift(), &always];
+        self.query(&self.statements.subscription_sample_take, params).await?;
+        Ok(())
+    }
+
+    /// A subscription's last `steps`, in order, or none if it does not exist.
+    pub(crate) async fn subscription_rates(
+        &self,
+        name: &str,
+        steps: i64,
+        step: Duration,
+    ) -> Result<Vec<SubscriptionRate>, Error> {
+        let params: &[Param<'_>] =
+            &[&name, &steps, &micros(step), &self.clock.shift(), &micros(WRITE_AFTER / 2)];
+        let rows = self.query(&self.statements.subscription_sample_list, params).await?;
+        rows.iter()
+            .map(|row| {
+                let seconds: f64 = row.try_get("seconds")?;
+                let per_s = |count: Option<i64>| {
+                    (seconds >= RATE_SECONDS_MIN).then_some(count? as f64 / seconds)
+                };
+                let (completed, failed) = (row.try_get("completed")?, row.try_get("failed")?);
+                Ok(SubscriptionRate {
+                    at: row.try_get("at")?,
+                    completed,
+                    failed,
+                    discarded: row.try_get("discarded")?,
+                    completed_per_s: per_s(completed),
+                    failed_per_s: per_s(failed),
+                    mean_ms: row.try_get("mean_ms")?,
+                    longest_ms: row.try_get("longest_ms")?,
+                    lag_ms: row.try_get("lag_ms")?,
+                })
+            })
+            .collect()
+    }
+
+    /// The current rates of the subscriptions that are not idle, by name.
+    pub(crate) async fn throughput(&self) -> Result<Vec<Throughput>, Error> {
+        let params: &[Param<'_>] = &[&self.clock.shift(), &micros(WRITE_AFTER / 2)];
+        let rows = self.query(&self.statements.subscription_sample_recent, params).await?;
+        rows.iter()
+            .map(|row| {
+                Ok(Throughput {
+                    subscription: row.try_get("name")?,
+                    completed_per_s: row.try_get("completed_per_s")?,
+                    failed_per_s: row.try_get("failed_per_s")?,
                 })
             })
             .collect()

@@ -9,6 +9,9 @@ use crate::gate::Gate;
 use crate::leases::{STATES, steal};
 use crate::support::{Seen, eager};
 
+const COUNTED: &str = "select format('%s completed, %s failed', coalesce(sum(completed), 0),
+    coalesce(sum(failed), 0)) from postrider.subscription_sample";
+
 #[tokio::test(flavor = "multi_thread")]
 async fn completing_a_job_that_was_taken_away_raises_at_every_isolation_level_and_cannot_commit() {
     for level in ["read committed", "repeatable read", "serializable"] {
@@ -59,6 +62,7 @@ async fn completing_a_job_that_was_taken_away_raises_at_every_isolation_level_an
         };
         assert_eq!((kind, rows), (expected, 0), "{level}");
         assert_eq!(fixture.texts(STATES).await, ["running 2"], "{level}");
+        assert_eq!(fixture.texts(COUNTED).await, ["0 completed, 0 failed"], "{level}");
     }
 }
 
@@ -105,5 +109,6 @@ async fn effect_and_settle_are_one_in_the_handlers_own_transaction_at_every_isol
         let log = "select outcome || ': ' || error from postrider.job_attempt";
         let expected = "retry: the handler's transaction did not commit";
         assert_eq!(fixture.texts(log).await, [expected], "{level}");
+        assert_eq!(fixture.texts(COUNTED).await, ["1 completed, 1 failed"], "{level}");
     }
 }

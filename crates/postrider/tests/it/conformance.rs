@@ -135,6 +135,7 @@ async fn backoff(consumer: Setup) {
     stage.next().await.reply(Reply::Fail);
     stage.wait_attempts(&["retry", "discarded"]).await;
     assert_eq!(stage.job(job).await, "discarded after 2");
+    stage.wait_counted().await;
 }
 
 /// An attempt that outlasts the declared timeout is stopped, and counts as a failure.
@@ -254,6 +255,10 @@ async fn lost_lease(consumer: Setup) {
     second.reply(Reply::Done);
     stage.fixture.wait_finished().await;
     assert!(stage.job(job).await.starts_with("completed"));
+    // Another job of a batch may be stopped just as it commits, and is then not counted.
+    if !stage.is_batched {
+        stage.wait_counted().await;
+    }
 }
 
 /// A job that finishes during a shutdown counts as done.

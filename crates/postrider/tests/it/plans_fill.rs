@@ -56,6 +56,9 @@ pub const FILL: &str = "
     insert into postrider.job_step (job_id, name, tenant, started_at, finished_at, check_at)
       select n, 'a', '', now(), now(), now() + n * interval '1 second'
       from generate_series(1, 20000) n;
+    insert into postrider.subscription_sample
+      select now() - n * m * interval '1 minute', s, m
+      from unnest('{90,15,1}'::int[]) m, generate_series(1, 60) n, generate_series(0, 99) s;
     insert into postrider.listed_event select n, now() - n * interval '1 second', n
       from generate_series(1, 20000) n;
     insert into postrider.job_group (tenant, name) select '', n from generate_series(1, 1000) n;

@@ -39,6 +39,11 @@ pub(crate) const OF_ALERTS: &[(&str, &str, &str)] = &[
     ),
     ("sample", "sample_pkey", "insert into postrider.sample select * from postrider.sample"),
     (
+        "subscription_sample",
+        "subscription_sample_pkey",
+        "insert into postrider.subscription_sample values ('epoch', 1), ('epoch', 1)",
+    ),
+    (
         "backlog_limit",
         "backlog_limit_pkey",
         "insert into postrider.backlog_limit values ('type', 'a', 1), ('type', 'a', 2)",

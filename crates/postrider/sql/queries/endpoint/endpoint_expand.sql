@@ -5,7 +5,7 @@
 -- Indexes: job_next from $4, which skips the entries of finished jobs; an_endpoint_has_a_glob_once,
 -- one range per matching glob; endpoint_pkey.
 -- Always one row: the events scanned, the deliveries created, whether an event has more endpoints,
--- and the first event's priority and due time.
+-- the first event's priority and due time, and the subscription of each completed job.
 with moment as materialized (
   select now() + $3 * interval '1 microsecond' as at
 ), stage as materialized (
@@ -105,6 +105,7 @@ with moment as materialized (
   from gone g
 )
 select (select count(*) from taken) as events, (select count(*) from jobs) as deliveries,
-  exists (select from cut) as has_more, h.priority as head_priority, h.due_at as head_due_at
+  exists (select from cut) as has_more, h.priority as head_priority, h.due_at as head_due_at,
+  array(select g.subscription_id from gone g) as completed
 from moment left join (
   select t.priority, t.due_at from taken t order by t.priority, t.due_at limit 1) h on true

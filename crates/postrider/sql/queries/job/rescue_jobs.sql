@@ -10,7 +10,8 @@
 --
 -- $1 maximum leases, $2 clock shift in microseconds, $3 maximum time since a session ended, in
 -- microseconds, because an old snapshot keeps the dead lease entries of past sessions in the index.
--- Indexes: lease_of_session, job_pkey. Always one row: the tokens examined and the job count.
+-- Indexes: lease_of_session, job_pkey. Always one row: the tokens examined, the job count, and the
+-- subscription of each failed attempt.
 with dead as materialized (
   select l.token, l.job_ids, l.session_id, s.name
   from {schema}.session s join {schema}.lease l on l.session_id = s.id
@@ -27,7 +28,7 @@ with dead as materialized (
     from {schema}.job j where j.id = h.id and j.lease_token = d.token
     limit 1 for no key update skip locked) j
 ), judged as materialized (
-  select h.id, h.session_id, h.attempt, h.started_at,
+  select h.id, h.session_id, h.attempt, h.started_at, h.subscription_id,
     case when h.cancel_requested_at is not null then 'cancelled'
          when s.lane_on_failure = 'block' or b.is_behind or p.is_spared then null
          when h.attempt >= s.max_attempts::bigint + h.extra_attempts then 'discarded' end as final_state,
@@ -80,4 +81,6 @@ with dead as materialized (
 )
 select array(select token from dead) as tokens,
   (select count(*) from judged) as rescued, exists (select from held where batch_size is not null) as has_split,
-  (select count(*) from judged where final_state is not null) as ended
+  (select count(*) from judged where final_state is not null) as ended,
+  array(select subscription_id from judged where final_state is null and not is_behind) as retried,
+  array(select subscription_id from judged where final_state = 'discarded') as discarded

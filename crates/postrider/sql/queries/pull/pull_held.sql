@@ -3,7 +3,8 @@
 -- $1 job ids, $2 tokens, $3 sessions, $4 the `version` of pull sessions.
 -- Indexes: the primary keys of job, lease and session; job_batches. A missing job is stale or held elsewhere.
 select m.id, l.token, l.session_id, j.attempt, j.extra_attempts, j.attempts_before, j.lane_id,
-  s.lane_on_failure, s.max_attempts, s.backoff, s.timeout_ms,
+  s.lane_on_failure, s.max_attempts, s.backoff, s.timeout_ms, j.subscription_id,
+  date_part('epoch', now() - j.started_at) as held_s,
   j.cancel_requested_at is not null as is_cancelled, j.batch_size is not null as is_batched,
   s.batch_max is not null and (select cardinality(n.running) > 1 from {schema}.lane n where n.id = j.lane_id) is true as is_crowded,
   s.source = 'enqueue' and now() > p.started_at + s.timeout_ms * interval '1 millisecond' as has_timed_out

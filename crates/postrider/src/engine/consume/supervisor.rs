@@ -171,6 +171,7 @@ impl Supervisor {
         }
         let took = began.elapsed();
         for job in jobs {
+            job.ending.took = Some(took);
             let (end, span) = (&job.ending.end, std::mem::replace(&mut job.span, Span::none()));
             span.record("outcome", end.outcome().trace_name());
             self.session.signals.counters.ended(end.outcome(), matches!(end, End::Duplicate), took);

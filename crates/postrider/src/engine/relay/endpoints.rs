@@ -119,7 +119,7 @@ impl Expander {
             Some(offer) => offer.claim_after(self.store.expansion(FEW, from)).await?,
             None => (self.store.call(&self.store.expansion(size, from)).await?, false),
         };
-        let expanded = Expanded::of(&rows)?;
+        let expanded = Expanded::of(&self.store, &rows)?;
         let head = expanded.head.map(|(priority, due_at)| (priority, due_at - scan_bounds::SLACK));
         self.bounds.record_scan(from, sent_at.elapsed(), head);
         if has_more || expanded.deliveries > 0 {

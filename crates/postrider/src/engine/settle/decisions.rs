@@ -2,7 +2,7 @@
 //!
 //! Each job stays in exactly one group until it is written.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::value::RawValue;
 
@@ -10,7 +10,7 @@ use super::end::Ending;
 use super::rule::{self, Next, Outage, not_stored};
 use crate::jitter::chance;
 use crate::model::attempt::AttemptOutcome;
-use crate::store::{BatchRow, Ended, PendingAgain, micros};
+use crate::store::{BatchRow, CountedAttempt, Ended, PendingAgain, micros};
 use crate::{Error, JobLease};
 
 /// Outcomes grouped by the statement that writes them.
@@ -29,6 +29,10 @@ pub(crate) struct Decisions {
     pub(super) frees_lanes: bool,
     /// The tokens of leases that this batch empties.
     pub(super) over: Vec<i64>,
+    /// The attempts to count once their outcomes are written, each with its job.
+    attempts: Vec<(i64, CountedAttempt)>,
+    /// The jobs that their consumer's transaction had completed already.
+    pub(super) committed: Vec<i64>,
     /// The jobs whose lease was lost.
     pub(crate) stale: Vec<i64>,
     /// The jobs whose outcome the database rejects even without the consumer's data.
@@ -49,7 +53,15 @@ impl Decisions {
         self.in_batches |= ending.terms.is_batched;
         // A random number costs a system call.
         let has_no_delay = ending.end.outcome() == AttemptOutcome::Completed && !may_be_settled;
-        match rule::next(ending, outage, if has_no_delay { 0.0 } else { chance() }) {
+        let next = rule::next(ending, outage, if has_no_delay { 0.0 } else { chance() });
+        let outcome = match next {
+            Next::Completed(_) => AttemptOutcome::Completed,
+            Next::Pending { outcome, .. } => outcome,
+            Next::Discarded { .. } => AttemptOutcome::Discarded,
+        };
+        let (subscription_id, took) = (ending.terms.subscription_id, ending.took);
+        self.attempts.push((lease.job_id, CountedAttempt { subscription_id, outcome, took }));
+        match next {
             Next::Completed(output) => match ending.batch.filter(|_| output.is_none()) {
                 Some(batch) => self.by_batch.entry(batch).or_default().push(lease),
                 None => self.completed.push((lease, output)),
@@ -68,16 +80,30 @@ impl Decisions {
                 self.pending.push(job);
             }
             Next::Discarded { error, parks_lane } => {
-                let (outcome, parks) = (AttemptOutcome::Discarded, lane.filter(|_| parks_lane));
-                let error = Some(error);
+                let (error, parks) = (Some(error), lane.filter(|_| parks_lane));
                 self.ended.push(Ended { lease, outcome, error, may_be_settled, report, parks });
             }
         }
     }
 
+    /// Takes the attempts whose outcomes the database has accepted. Call it when none is unwritten.
+    pub(super) fn take_settled(&mut self) -> impl Iterator<Item = CountedAttempt> {
+        let refused = self.refused.iter().map(|(job, _)| job);
+        let unsettled: BTreeSet<i64> = self.stale.iter().chain(refused).copied().collect();
+        let committed: BTreeSet<i64> = self.committed.drain(..).collect();
+        self.attempts.drain(..).filter_map(move |(job, mut attempt)| {
+            // A stopped job may be gone because it was rescued.
+            if committed.contains(&job) && attempt.outcome != AttemptOutcome::Released {
+                attempt.outcome = AttemptOutcome::Completed;
+            }
+            (!unsettled.contains(&job)).then_some(attempt)
+        })
+    }
+
     /// Takes back the decisions that are not written yet, and returns their jobs.
     pub(super) fn undecide(&mut self) -> Vec<i64> {
-        let jobs = self.jobs().collect();
+        let jobs: Vec<i64> = self.jobs().collect();
+        self.attempts.retain(|(job, _)| !jobs.contains(job));
         (self.completed, self.by_batch, self.pending, self.ended) = Default::default();
         jobs
     }

@@ -64,6 +64,7 @@ impl End {
 /// What held for a job when it was claimed.
 #[derive(Debug, Clone)]
 pub(crate) struct Terms {
+    pub(crate) subscription_id: i32,
     pub(crate) budget: AttemptBudget,
     pub(crate) policy: Arc<ClaimPolicy>,
     pub(crate) lane: Option<InLane>,
@@ -77,6 +78,8 @@ pub(crate) struct Ending {
     pub(crate) lease: JobLease,
     pub(crate) terms: Terms,
     pub(crate) end: End,
+    /// How long the consumer had the job, if it got it.
+    pub(crate) took: Option<Duration>,
     /// Whether the consumer settled the job in its own transaction. If that transaction committed,
     /// the job is gone.
     pub(crate) may_be_settled: bool,
@@ -88,12 +91,13 @@ pub(crate) struct Ending {
 
 impl Ending {
     pub(crate) fn new(lease: JobLease, terms: Terms, end: End) -> Self {
-        Self { lease, terms, end, may_be_settled: false, report: None, batch: None }
+        Self { lease, terms, end, took: None, may_be_settled: false, report: None, batch: None }
     }
 
     /// The ending of a job that this process has claimed.
     pub(crate) fn of(job: &Claimed, end: End) -> Self {
         let terms = Terms {
+            subscription_id: job.subscription_id,
             budget: job.budget,
             policy: Arc::clone(&job.policy),
             lane: job.lane,

@@ -123,6 +123,7 @@ mod tests {
     fn after(end: End, attempt: i32, order: Option<OnFailure>, outage: Outage) -> String {
         let backoff = Backoff::list([DAY, DAY * 2, DAY * 3]).expect("valid");
         let terms = Terms {
+            subscription_id: 1,
             budget: AttemptBudget { step: attempt, left: 3 - attempt },
             policy: Arc::new(ClaimPolicy { max_attempts: 3, backoff, timeout: DAY }),
             lane: order.map(|order| InLane { id: 1, on_failure: Some(order), is_crowded: false }),

@@ -24,6 +24,7 @@ pub(crate) async fn write(
         Err(error) if is_refusal(&error) => write_singly(store, session, batch).await?,
         written => written?,
     }
+    store.count_attempts(batch.take_settled());
     if batch.frees_lanes {
         store.free_lanes(&batch.lanes).await?;
         batch.frees_lanes = false;
@@ -67,13 +68,15 @@ async fn write_together(store: &Store, session: Uuid, batch: &mut Decisions) -> 
         let settled = store.settle_pending(session, &batch.pending, at).await?;
         let expected = batch.pending.iter().filter(|job| !job.may_be_settled);
         batch.stale.extend(warn_stale(&settled, expected.map(|job| &job.lease)));
-        batch.pending.clear();
+        let own = batch.pending.drain(..).filter(|job| job.may_be_settled);
+        batch.committed.extend(own.map(|job| job.lease.job_id).filter(|id| !settled.contains(id)));
     }
     if !batch.ended.is_empty() {
         let settled = store.settle_ended(session, &batch.ended, at).await?;
         let expected = batch.ended.iter().filter(|job| !job.may_be_settled);
         batch.stale.extend(warn_stale(&settled, expected.map(|job| &job.lease)));
-        batch.ended.clear();
+        let own = batch.ended.drain(..).filter(|job| job.may_be_settled);
+        batch.committed.extend(own.map(|job| job.lease.job_id).filter(|id| !settled.contains(id)));
     }
     Ok(())
 }
@@ -90,8 +93,9 @@ async fn write_singly(store: &Store, session: Uuid, batch: &mut Decisions) -> Re
             tracing::warn!(job, error = %refusal, "cannot store the handler's result");
             let mut noted = single.noted(refusal);
             written = write_together(store, session, &mut noted).await;
-            single.stale = noted.stale;
+            (single.stale, single.committed) = (noted.stale, noted.committed);
         }
+        batch.committed.append(&mut single.committed);
         match written {
             Ok(()) => batch.stale.append(&mut single.stale),
             Err(error) if is_refusal(&error) => {

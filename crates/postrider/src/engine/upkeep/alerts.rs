@@ -63,5 +63,5 @@ pub(crate) async fn check(store: &Store, always: bool) -> Result<(), Error> {
     if store.enqueue_alerts(crate::webhook::alerts::ALERT).await? > 0 {
         store.notify("due").await?;
     }
-    Ok(())
+    store.sample_subscriptions(always).await
 }

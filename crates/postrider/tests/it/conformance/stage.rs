@@ -172,6 +172,29 @@ impl Stage {
         self.fixture.count(&format!("select {hours} from postrider.job where id = {id}")).await
     }
 
+    /// Waits until the samples of each subscription agree with its history and its attempts.
+    pub(super) async fn wait_counted(&self) {
+        let differences = "select concat_ws(' ', s.name, counted, logged)
+            from postrider.subscription s, lateral (
+              select coalesce(sum(completed), 0), coalesce(sum(failed), 0),
+                coalesce(sum(discarded), 0), coalesce(sum(total_us), 0) > 0
+              from postrider.subscription_sample where subscription_id = s.id) counted, lateral (
+              select count(distinct j.id) filter (where j.state = 'completed'),
+                count(*) filter (where a.outcome in ('retry', 'lost', 'discarded')),
+                count(*) filter (where a.outcome = 'discarded'),
+                count(*) > 0 and s.name <> 'webhook.fanout'
+              from each_job j left join postrider.job_attempt a on a.job_id = j.id
+              where j.name = s.name) logged
+            where counted::text <> logged::text";
+        self.fixture.wait_finished().await;
+        self.engine().maintain().await.unwrap();
+        wait_until("the attempts are counted", PATIENCE, async || {
+            let found = self.fixture.texts(differences).await;
+            found.is_empty().then_some(()).ok_or(format!("{found:?}"))
+        })
+        .await;
+    }
+
     /// Waits until the log of attempts has these outcomes.
     pub(super) async fn wait_attempts(&self, expected: &[&str]) {
         let sql = "select outcome from postrider.job_attempt

@@ -154,12 +154,13 @@ impl Admin {
             let end = end(positions[&hold], &job);
             may_free_others |= job.lane.is_some() || matches!(end, End::Unstarted);
             let terms = Terms {
+                subscription_id: job.subscription_id,
                 budget: job.budget,
                 policy: Arc::new(job.policy),
                 lane: job.lane,
                 is_batched: job.is_batched,
             };
-            let ending = Ending::new(lease, terms, end);
+            let ending = Ending { took: job.held_for, ..Ending::new(lease, terms, end) };
             batches.entry(session).or_default().add(&ending, Outage::default());
             accepted.insert(hold);
         }

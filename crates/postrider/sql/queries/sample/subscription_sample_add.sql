@@ -1,0 +1,13 @@
+-- Adds a process's counts to the minutes in which their attempts ended. Rows are locked in key order.
+-- $1 subscriptions, $2 microseconds from now, with the clock shift; $3 to $8 the columns from `completed` on.
+-- Index: subscription_sample_pkey. No result.
+insert into {schema}.subscription_sample as s
+  (subscription_id, at, completed, failed, discarded, timed, total_us, longest_us)
+select c.id, date_bin('1 minute', now() + c.from_now * interval '1 microsecond', 'epoch'),
+  sum(c.completed), sum(c.failed), sum(c.discarded), sum(c.timed), sum(c.total_us), max(c.longest_us)
+from unnest($1, $2, $3, $4, $5, $6, $7, $8) c(id, from_now, completed, failed, discarded, timed, total_us, longest_us)
+group by 1, 2 order by 1, 2
+on conflict (subscription_id, at, minutes) do update
+set completed = s.completed + excluded.completed, failed = s.failed + excluded.failed,
+  discarded = s.discarded + excluded.discarded, timed = s.timed + excluded.timed,
+  total_us = s.total_us + excluded.total_us, longest_us = greatest(s.longest_us, excluded.longest_us)

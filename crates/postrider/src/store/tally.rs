@@ -1,0 +1,134 @@
+//! Counts settled attempts in memory, and adds them to `subscription_sample` five seconds later.
+//!
+//! Counting in the settles would make all workers of a subscription wait for one row, and reading
+//! the history would need another index on it. The first count starts the timer, so an idle
+//! process writes nothing, and one that only answers pulls needs no engine.
+//!
+//! No attempt is counted twice. A process that is killed, or whose write fails, loses the counts
+//! of those seconds, which a chart can bear.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use tokio::sync::oneshot;
+
+use super::{Param, Store, micros};
+use crate::model::attempt::AttemptOutcome;
+
+/// How long counts stay in memory.
+pub(super) const WRITE_AFTER: Duration = Duration::from_secs(5);
+
+/// The precision with which attempts are assigned to their minute, in microseconds.
+const PRECISION_US: i64 = 1_000_000;
+
+/// An attempt whose outcome is stored.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct CountedAttempt {
+    pub(crate) subscription_id: i32,
+    pub(crate) outcome: AttemptOutcome,
+    pub(crate) took: Option<Duration>,
+}
+
+/// The counted columns of `subscription_sample`.
+#[derive(Default)]
+struct Sums {
+    completed: i64,
+    failed: i64,
+    discarded: i64,
+    timed: i64,
+    total_us: i64,
+    longest_us: i64,
+}
+
+impl Sums {
+    fn add(&mut self, attempt: CountedAttempt) {
+        match attempt.outcome {
+            AttemptOutcome::Completed => self.completed += 1,
+            AttemptOutcome::Retry | AttemptOutcome::Unreached | AttemptOutcome::Discarded => {
+                self.failed += 1;
+            }
+            AttemptOutcome::Snoozed | AttemptOutcome::Released | AttemptOutcome::Unstarted => {
+                return;
+            }
+        }
+        self.discarded += i64::from(attempt.outcome == AttemptOutcome::Discarded);
+        if let Some(took) = attempt.took.map(micros) {
+            self.timed += 1;
+            self.total_us = self.total_us.saturating_add(took);
+            self.longest_us = self.longest_us.max(took);
+        }
+    }
+}
+
+/// The counts since the last write.
+struct Unwritten {
+    since: Instant,
+    /// By subscription, and by microseconds after `since` with the clock shift.
+    sums: BTreeMap<(i32, i64), Sums>,
+    /// Ends the timer when dropped, because the timer keeps the pool open.
+    _timer: oneshot::Sender<()>,
+}
+
+/// The counts of a store and its clones.
+#[derive(Default)]
+pub(super) struct Tally {
+    unwritten: Mutex<Option<Unwritten>>,
+    writing: tokio::sync::Mutex<()>,
+}
+
+impl Store {
+    /// Counts attempts that have just ended.
+    pub(crate) fn count_attempts(&self, attempts: impl Iterator<Item = CountedAttempt>) {
+        let mut attempts = attempts.peekable();
+        if attempts.peek().is_none() {
+            return;
+        }
+        let mut unwritten = self.tally.unwritten.lock().unwrap_or_else(PoisonError::into_inner);
+        let Unwritten { since, sums, .. } = unwritten.get_or_insert_with(|| self.begin_tally());
+        let at = micros(since.elapsed()) / PRECISION_US * PRECISION_US + self.clock.shift();
+        for attempt in attempts {
+            sums.entry((attempt.subscription_id, at)).or_default().add(attempt);
+        }
+    }
+
+    /// Counts an attempt without a duration for each of `subscriptions`.
+    pub(super) fn count_untimed(&self, subscriptions: Vec<i32>, outcome: AttemptOutcome) {
+        let attempt = |subscription_id| CountedAttempt { subscription_id, outcome, took: None };
+        self.count_attempts(subscriptions.into_iter().map(attempt));
+    }
+
+    fn begin_tally(&self) -> Unwritten {
+        let (store, (timer, written)) = (self.unaudited(), oneshot::channel());
+        tokio::spawn(async move {
+            if tokio::time::timeout(WRITE_AFTER, written).await.is_err() {
+                store.write_tally().await;
+            }
+        });
+        Unwritten { since: Instant::now(), sums: BTreeMap::new(), _timer: timer }
+    }
+
+    /// Writes the counts now, after any write that is under way.
+    pub(crate) async fn write_tally(&self) {
+        let _turn = self.tally.writing.lock().await;
+        let taken = self.tally.unwritten.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let Some(Unwritten { since, sums, .. }) = taken else { return };
+        let now = micros(since.elapsed());
+        let (ids, times): (Vec<i32>, Vec<i64>) =
+            sums.keys().map(|(id, at)| (*id, at - now)).unzip();
+        let column = |of: fn(&Sums) -> i64| Vec::from_iter(sums.values().map(of));
+        let params: &[Param<'_>] = &[
+            &ids,
+            &times,
+            &column(|sums| sums.completed),
+            &column(|sums| sums.failed),
+            &column(|sums| sums.discarded),
+            &column(|sums| sums.timed),
+            &column(|sums| sums.total_us),
+            &column(|sums| sums.longest_us),
+        ];
+        if let Err(error) = self.query(&self.statements.subscription_sample_add, params).await {
+            tracing::debug!(%error, "the counts of the last attempts could not be stored");
+        }
+    }
+}
