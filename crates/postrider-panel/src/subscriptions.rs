@@ -1,15 +1,20 @@
-//! The pages for subscriptions and job kinds: backlog, settings, pause and resume.
+//! The pages for subscriptions and job kinds: backlog, charts, errors, settings, pause and resume.
 //!
 //! Returns 404 for an unknown name. Invariant: types that match a subscription but are withheld
 //! from it are listed.
 
+mod errors;
+mod history;
+
 use axum::response::{Html, Response};
 use maud::{Markup, html};
-use postrider::admin::{Attention, JobView, StateCount, SubscriptionInfo};
+use postrider::admin::{Attention, JobView, StateCount, SubscriptionInfo, Throughput};
 use postrider::fields::Field;
 use postrider::{Glob, SinkKind, Source};
 use postrider_http::{As, Operator, Path, Problem, Viewer};
+use serde::Deserialize;
 
+use super::chart::{Span, Style};
 use super::frame::{Frame, Section};
 use super::parts::{
     ButtonStyle, Table, address, button, empty_state, facts, segment, state, time_or_none,
@@ -27,20 +32,22 @@ pub(super) async fn page(
     _: PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
     let all = async { Ok(caller.admin().subscriptions_at_a_glance().await?) };
-    let (mut all, attention) = tokio::try_join!(all, caller.attention())?;
+    let rates = async { Ok(caller.admin().throughput().await?) };
+    let (mut all, rates, attention) = tokio::try_join!(all, rates, caller.attention())?;
     all.sort_by_cached_key(|info| attention.of_subscription(&info.declared.name).next().is_none());
     let frame = Frame::of(&caller).await?;
     let brokers = caller.admin().sinks().iter().map(|sink| sink.kind);
     let sinks = [SinkKind::Handler, SinkKind::Pull].into_iter().chain(brokers);
     let sinks: Vec<_> = sinks.filter(|sink| caller.check_sink(*sink).is_ok()).collect();
     let running = replays::section(caller.admin(), &frame, None).await?;
-    let body = view(&all, &attention, &sinks, &running);
+    let body = view(&all, &rates, &attention, &sinks, &running);
     Ok(frame.page(Section::Subscriptions, "Subscriptions", &body))
 }
 
 /// Renders the lists. `sinks` are the sinks that the user may subscribe.
 fn view(
     all: &[SubscriptionInfo],
+    rates: &[Throughput],
     attention: &Attention,
     sinks: &[SinkKind],
     running_replays: &Markup,
@@ -62,7 +69,7 @@ fn view(
                 "Once created, a subscription gets a job for each event that matches its types. \
                  An application that registers a handler declares its subscription automatically.",
                 &["postrider subscriptions create mail --type 'order.*'"])) }
-            @else { (list(&of_events, attention, "Event subscriptions")) }
+            @else { (list(&of_events, rates, attention, "Event subscriptions")) }
             @if !sinks.is_empty() { p { "New subscription that sends to: "
                 @for (index, sink) in sinks.iter().enumerate() {
                 @if index > 0 { ", " }
@@ -74,14 +81,27 @@ fn view(
                 "No job kinds yet",
                 "A job kind defines how to run the jobs that your application enqueues.",
                 &["postrider jobs declare mail.receipt"])) }
-            @else { (list(&kinds, attention, "Job kinds")) }
+            @else { (list(&kinds, rates, attention, "Job kinds")) }
         }
     }
 }
 
-fn list(all: &[&SubscriptionInfo], attention: &Attention, caption: &str) -> Markup {
-    let mut table =
-        Table::new(&["Name", "Event types", "Waiting", "Oldest", "Discarded", "Queue", "State"]);
+fn list(
+    all: &[&SubscriptionInfo],
+    rates: &[Throughput],
+    attention: &Attention,
+    caption: &str,
+) -> Markup {
+    let mut table = Table::new(&[
+        "Name",
+        "Event types",
+        "Rate",
+        "Waiting",
+        "Oldest",
+        "Discarded",
+        "Queue",
+        "State",
+    ]);
     for info in all {
         let declared = &info.declared;
         let globs: Vec<&str> = declared.globs.iter().map(Glob::as_str).collect();
@@ -91,8 +111,9 @@ fn list(all: &[&SubscriptionInfo], attention: &Attention, caption: &str) -> Mark
             html! { @if !globs.is_empty() { span {
             code { (display::truncate(&globs.join(" "), 80)) }
             @if info.filter_error.is_some() { span .sub .bad-text { "filter error" } } } } },
+            current_rate(rates, &declared.name),
             html! { a href=(address("/jobs", &[("subscription", &declared.name)])) {
-            (display::waiting(&info.lag)) } },
+            (display::count(info.lag.waiting)) } },
             html! { (info.lag.oldest_age_ms.map(display::span).unwrap_or_default()) },
             html! { @if let Some(count) = attention.discarded(&declared.name) {
             a .bad-text href=(jobs_path(&declared.name, "discarded")) {
@@ -102,6 +123,17 @@ fn list(all: &[&SubscriptionInfo], attention: &Attention, caption: &str) -> Mark
         ]);
     }
     html! { div .paper .rows { (table.render(caption)) } }
+}
+
+/// Renders the rates of a subscription, unless it is idle. `rates` are ordered by name.
+fn current_rate(rates: &[Throughput], name: &str) -> Markup {
+    let found = rates.binary_search_by(|rate| rate.subscription.as_str().cmp(name));
+    let per_s = |rate| Style::Numbers.format(Some(rate)) + "/s";
+    html! { @if let Ok(rate) = found.map(|index| &rates[index]) { span {
+        (per_s(rate.completed_per_s))
+        @if rate.failed_per_s > 0.0 {
+            span .sub .bad-text { (per_s(rate.failed_per_s)) "\u{a0}failed" } }
+    } } }
 }
 
 /// Renders a subscription's state with its cause.
@@ -123,7 +155,7 @@ fn jobs_path(name: &str, state: &str) -> String {
 }
 
 /// Renders a subscription's backlog and its job counts.
-fn tiles(info: &SubscriptionInfo, counts: &[StateCount]) -> Markup {
+fn tiles(info: &SubscriptionInfo, counts: &[StateCount], completed: &Markup) -> Markup {
     let name = &info.declared.name;
     let tile = |title: &str, view: JobView| {
         let found = counts.iter().find(|count| count.state == view);
@@ -134,8 +166,9 @@ fn tiles(info: &SubscriptionInfo, counts: &[StateCount]) -> Markup {
         } }
     };
     html! { dl .tiles {
+        (completed)
         div .paper { dt { "Waiting jobs" } dd { span .big {
-            a href=(jobs_path(name, "")) { (display::waiting(&info.lag)) } } } }
+            a href=(jobs_path(name, "")) { (display::count(info.lag.waiting)) } } } }
         div .paper { dt { "Longest wait" } dd { span .big {
             (info.lag.oldest_age_ms.map_or_else(|| "–".to_owned(), display::span)) } } }
         (tile("Running", JobView::Running))
@@ -144,29 +177,57 @@ fn tiles(info: &SubscriptionInfo, counts: &[StateCount]) -> Markup {
     } }
 }
 
+/// The query parameters of a subscription's page.
+#[derive(Debug, Deserialize)]
+pub(super) struct Params {
+    #[serde(default)]
+    span: Span,
+    did: Option<String>,
+}
+
 pub(super) async fn one(
     caller: As<Viewer>,
     Path(name): Path<String>,
-    PageQuery(did): PageQuery<FlashQuery>,
+    PageQuery(Params { span, did }): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
     let info = caller.admin().subscription(&name).await?;
     let info = info.map(|info| caller.visibility().subscription(info));
     let info =
         info.ok_or_else(|| Problem::not_found(format!("there is no subscription `{name}`")))?;
-    let counts = async { Ok(caller.admin().job_counts(Some(&name), None).await?) };
-    let (counts, mut attention) = tokio::try_join!(counts, caller.attention())?;
+    let figures = Box::pin(figures(&caller, &info, span));
+    let (figures, mut attention) = tokio::try_join!(figures, caller.attention())?;
     attention.items.retain(|concern| concern.subscription() == Some(name.as_str()));
-    let frame = Frame::of(&caller).await?.with_flash(did.code());
+    let frame = Frame::of(&caller).await?.with_flash(did.as_deref());
     let latest = replays::section(caller.admin(), &frame, Some(&name)).await?;
-    let body = detail(&frame, &info, &attention, &counts, &latest);
+    let body = detail(&frame, &info, &attention, &figures, &latest);
     Ok(frame.page(Section::Subscriptions, &name, &body))
+}
+
+/// Loads and renders a subscription's counts, charts and errors.
+async fn figures(
+    caller: &As<Viewer>,
+    info: &SubscriptionInfo,
+    span: Span,
+) -> Result<Markup, Problem> {
+    let (admin, name) = (caller.admin(), &info.declared.name);
+    let (counts, rates) = tokio::try_join!(
+        admin.job_counts(Some(name), None),
+        admin.subscription_rates(name, span.times().0)
+    )?;
+    let has_failed = rates.iter().any(|rate| rate.failed > Some(0));
+    let errors = errors::section(caller, name, &counts, has_failed).await?;
+    Ok(html! {
+        section #lag data-live { (tiles(info, &counts, &history::completed(span, &rates))) }
+        (history::view(&path(name), span, &rates))
+        (errors)
+    })
 }
 
 fn detail(
     frame: &Frame,
     info: &SubscriptionInfo,
     attention: &Attention,
-    counts: &[StateCount],
+    figures: &Markup,
     latest_replays: &Markup,
 ) -> Markup {
     let name = &info.declared.name;
@@ -196,7 +257,7 @@ fn detail(
             pre tabindex="0" { (error) }
         } }
         section #needs data-live { (attention::summary(frame, &attention.items)) }
-        section #lag data-live { (tiles(info, counts)) }
+        (figures)
         (latest_replays)
         div .two {
             section { div .head { h2 { "Receives" } } div .paper .pad { (selection(info)) } }

@@ -56,6 +56,9 @@ select e.seq, e.occurred_at, now(), now(), s.id, 'fanout', 2, '',
 from {schema}.event e, {schema}.subscription s where s.name = 'sub40' and e.seq <= 10000;
 insert into {schema}.audit (at, actor, via, action, target)
 select now(), 'person' || a % 10, 'panel', 'job.retry', 'job/' || a from generate_series(1, :n / 50) a;
+insert into {schema}.subscription_sample (at, subscription_id, minutes, completed, failed, timed, total_us, longest_us)
+select date_bin(m * interval '1 minute', now(), 'epoch') - k * m * interval '1 minute', s.id, m, 100, 1, 101, 500000, 9000
+from unnest('{90,15,1}'::integer[]) m, generate_series(0, 89) k, {schema}.subscription s;
 vacuum analyze {schema}.job;
 vacuum analyze {schema}.job_history;
 vacuum analyze {schema}.event;

@@ -2,13 +2,15 @@
 //!
 //! Returns 404 for an unknown name, and 409 for a name that is taken.
 
+use std::time::Duration;
+
 use axum::Json;
 use axum::http::StatusCode;
 use postrider::Subscription;
-use postrider::admin::{PageAfter, Since, SubscriptionInfo};
+use postrider::admin::{PageAfter, Since, SubscriptionInfo, SubscriptionRate};
 use postrider::fields::Given;
-use serde::Deserialize;
-use utoipa::IntoParams;
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
@@ -19,6 +21,7 @@ pub(super) fn router() -> OpenApiRouter<Web> {
     OpenApiRouter::new()
         .routes(routes!(list, create))
         .routes(routes!(show, delete))
+        .routes(routes!(rates))
         .routes(routes!(pause))
         .routes(routes!(resume))
 }
@@ -77,6 +80,53 @@ async fn show(
     let found = caller.admin().subscription(&name).await?;
     let found = found.map(|found| Json(caller.visibility().subscription(found)));
     found.ok_or_else(|| Problem::not_found(format!("there is no subscription `{name}`")))
+}
+
+/// How far back the rates go.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+enum Span {
+    #[default]
+    Hour,
+    Day,
+    Week,
+}
+
+/// The parameters of a request for rates.
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct RatesQuery {
+    /// `hour` (the default) has intervals of a minute, `day` of 15 minutes, and `week` of 90.
+    #[serde(default)]
+    #[param(inline)]
+    span: Span,
+}
+
+/// The figures of a subscription or job kind over time.
+#[derive(Debug, Serialize, ToSchema)]
+struct SubscriptionRates {
+    /// The intervals in order. The last one is still in progress.
+    intervals: Vec<SubscriptionRate>,
+}
+
+/// Show the rate, lag, durations and errors of a subscription or job kind over time
+///
+/// Attempts appear up to five seconds after their end. Counts are lower bounds, because a process
+/// that is killed loses those seconds.
+#[utoipa::path(get, path = "/subscriptions/{name}/rates", tag = "subscriptions",
+    params(("name" = String, Path), RatesQuery),
+    responses((status = 200, description = "Its figures.", body = SubscriptionRates)))]
+async fn rates(
+    caller: As<Viewer>,
+    Path(name): Path<String>,
+    Query(RatesQuery { span }): Query<RatesQuery>,
+) -> Result<Json<SubscriptionRates>, Problem> {
+    let span = Duration::from_hours(match span {
+        Span::Hour => 1,
+        Span::Day => 24,
+        Span::Week => 7 * 24,
+    });
+    Ok(Json(SubscriptionRates { intervals: caller.admin().subscription_rates(&name, span).await? }))
 }
 
 /// Delete a subscription
