@@ -135,14 +135,16 @@ async fn instance(admin: &Admin, registry: &mut Registry) -> Result<(), Problem>
         alerts.get_or_create(&[("cause", alert.cause.as_str().to_owned())]).inc();
     }
     registry.register("alerts", "Active alerts, by cause", alerts);
-    let (waiting, oldest) = (Gauges::default(), Gauges::default());
+    let (waiting, capped, oldest) = (Gauges::default(), Gauges::default(), Gauges::default());
     for info in admin.subscriptions().await?.into_iter().take(SUBSCRIPTIONS_MAX) {
         let label = [("subscription", info.declared.name)];
         waiting.get_or_create(&label).set(info.lag.waiting.at_least as f64);
+        capped.get_or_create(&label).set(f64::from(!info.lag.waiting.exact));
         let age = info.lag.oldest_age_ms.unwrap_or(0) as f64 / 1000.0;
         oldest.get_or_create(&label).set(age);
     }
     registry.register("jobs_waiting", "Waiting jobs, up to 10,000", waiting);
+    registry.register("jobs_waiting_capped", "1 if more jobs wait than were counted", capped);
     registry.register(
         "jobs_waiting_oldest_seconds",
         "How long the oldest job has been due",

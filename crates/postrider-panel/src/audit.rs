@@ -83,6 +83,7 @@ fn target(target: &str, urls: &HashMap<i64, String>) -> Markup {
         }
         Some(("subscription", name)) if !name.contains(['/', ',']) => subscriptions::path(name),
         Some(("source", name)) => crate::sources::path(name),
+        Some(("queue", name)) => crate::queues::path(name),
         Some(("periodic", name)) => periodic::path(name),
         _ => return html! { (target) },
     };

@@ -2,7 +2,7 @@
 //!
 //! Invariant: numbers in a payload are never altered.
 
-use postrider::admin::{Count, Lag};
+use postrider::admin::Count;
 use time::OffsetDateTime;
 use time::macros::format_description;
 
@@ -26,14 +26,6 @@ pub(super) fn number(value: i64) -> String {
 pub(super) fn count(count: Count) -> String {
     let more = if count.exact { "" } else { "+" };
     format!("{}{more}", number(count.at_least))
-}
-
-/// Formats a subscription's number of waiting jobs, exact or estimated.
-pub(super) fn waiting(lag: &Lag) -> String {
-    match lag.waiting_about {
-        Some(about) if !lag.waiting.exact => format!("about {}", number(about)),
-        _ => count(lag.waiting),
-    }
 }
 
 /// Formats a count with the singular or plural noun.

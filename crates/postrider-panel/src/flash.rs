@@ -39,6 +39,8 @@ const MESSAGES: &[(&str, &str)] = &[
     ("retention", "The rules were changed. Engines apply them within minutes."),
     ("paused", "Paused."),
     ("resumed", "Resumed."),
+    ("limited", "The limit was set. Workers apply it within a few seconds."),
+    ("unlimited", "The limit was removed. Each worker still keeps its own."),
     ("released", "The key was released."),
     ("enabled", "The endpoint was enabled. Missed events are not resent automatically."),
     ("disabled", "The endpoint was disabled, and its waiting deliveries were discarded."),

@@ -92,9 +92,7 @@ fn wait(frame: &Frame, job: &JobDetail, waiting: &Waiting) -> Markup {
         WaitReason::Paused => {
             post(format!("{}/resume", subscriptions::path(&of.subscription)), "Resume")
         }
-        WaitReason::QueuePaused => {
-            html! { code { "postrider queues resume " (of.queue) (frame.in_flag()) } }
-        }
+        WaitReason::QueuePaused => post(crate::queues::action(&of.queue, "resume"), "Resume queue"),
         WaitReason::HeldKey => html! { a .button href="/keys" { "View held keys" } },
         _ => html! {},
     };

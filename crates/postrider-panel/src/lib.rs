@@ -33,12 +33,15 @@ mod people;
 mod periodic;
 mod portal;
 mod query;
+mod queues;
 mod replays;
 mod retention;
+mod search;
 mod sign_in;
 mod sinks;
 mod sources;
 mod subscriptions;
+mod workers;
 
 use axum::Router;
 use axum::routing::{get, post};
@@ -85,12 +88,18 @@ fn router() -> Router<Web> {
         .route("/periodic/{name}/pause", post(periodic::pause))
         .route("/periodic/{name}/resume", post(periodic::resume))
         .route("/periodic/{name}/run", post(periodic::run))
+        .route("/queues", get(queues::page))
+        .route("/queues/{name}/limit", post(queues::limit))
+        .route("/queues/{name}/pause", post(queues::pause))
+        .route("/queues/{name}/resume", post(queues::resume))
+        .route("/queues/{name}/unlimit", post(queues::unlimit))
         .route("/retention", get(retention::page))
         .route("/retention/delete", post(retention::delete))
         .route("/retention/set", post(retention::set))
         .route("/replays/{id}/cancel", post(replays::cancel))
         .route("/replays/{id}/pause", post(replays::pause))
         .route("/replays/{id}/resume", post(replays::resume))
+        .route("/search", get(search::page))
         .route("/sinks/{sink}", get(sinks::new).post(sinks::create))
         .route("/sources", get(sources::page))
         .route("/sources/{name}", get(sources::one))
@@ -101,6 +110,7 @@ fn router() -> Router<Web> {
         .route("/subscriptions/{name}/replay", get(replays::start::page))
         .route("/subscriptions/{name}/replay", post(replays::start::submit))
         .route("/subscriptions/{name}/resume", post(subscriptions::resume))
+        .route("/workers", get(workers::page))
         .merge(endpoints::router())
         .merge(assets::router())
 }

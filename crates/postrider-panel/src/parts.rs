@@ -13,18 +13,25 @@ use super::display;
 pub(super) struct Table {
     head: &'static [&'static str],
     rows: Vec<Vec<Markup>>,
-    is_dense: bool,
+    class: Option<&'static str>,
 }
 
 impl Table {
     /// Creates a table. The first column is the row header, and an unnamed column holds buttons.
     pub(super) fn new(head: &'static [&'static str]) -> Self {
-        Self { head, rows: Vec::new(), is_dense: false }
+        Self { head, rows: Vec::new(), class: None }
     }
 
     /// Puts each row on one line on wide screens.
     pub(super) fn dense(mut self) -> Self {
-        self.is_dense = true;
+        self.class = Some("dense");
+        self
+    }
+
+    /// Like [`Table::dense`], and takes only two or three lines for a row on a phone. `lists.css`
+    /// places the cells by the names of their columns.
+    pub(super) fn brief(mut self) -> Self {
+        self.class = Some("dense brief");
         self
     }
 
@@ -47,7 +54,7 @@ impl Table {
             .filter(|(index, _)| has_content(*index))
             .collect();
         html! {
-            table class=[self.is_dense.then_some("dense")] {
+            table class=[self.class] {
                 caption .unseen { (caption) }
                 thead { tr { @for (_, name) in &shown {
                     th scope="col" { @if name.is_empty() { span .unseen { "Actions" } } (name) }
@@ -98,6 +105,11 @@ pub(super) fn prose(text: &str) -> Markup {
 
 /// Renders a state badge. Its colour only reinforces the text.
 pub(super) fn state(word: &str) -> Markup {
+    state_as(word, word)
+}
+
+/// Renders the badge of the state `word` with another text.
+pub(super) fn state_as(word: &str, text: &str) -> Markup {
     let tone = match word {
         "completed" | "alive" | "active" | "enabled" | "healthy" | "delivered" => "state good",
         "received" | "slept" => "state good",
@@ -110,7 +122,7 @@ pub(super) fn state(word: &str) -> Markup {
         }
         _ => "state",
     };
-    html! { span class=(tone) { (word.replace('_', " ")) } }
+    html! { span class=(tone) { (text.replace('_', " ")) } }
 }
 
 /// Renders a relative time, with the exact time as its tooltip.
@@ -206,6 +218,29 @@ pub(super) fn pager(newest: Option<String>, older: Option<String>, note: &str) -
     }
 }
 
+/// Renders links to the neighbouring pages of a list of `total` items. `url` takes an offset.
+pub(super) fn offset_pager(
+    offset: usize,
+    size: usize,
+    total: usize,
+    url: impl Fn(&str) -> String,
+) -> Markup {
+    let (previous, next) = (offset.saturating_sub(size), offset.saturating_add(size));
+    html! { @if offset > 0 || next < total { nav .pager aria-label="Pages" {
+        span { @if offset > 0 { a href=(url(&previous.to_string())) { "← Previous" } } }
+        @if next < total { a href=(url(&next.to_string())) rel="next" { "Next →" } }
+    } } }
+}
+
+/// Renders links for the first few names, and counts the rest.
+pub(super) fn name_links(names: &[String], path: fn(&str) -> String) -> Markup {
+    const SHOWN: usize = 12;
+    html! { @if !names.is_empty() { span .name-links {
+        @for name in names.iter().take(SHOWN) { a href=(path(name)) { (name) } " " }
+        @if names.len() > SHOWN { span .soft { "and " (names.len() - SHOWN) " more" } }
+    } } }
+}
+
 /// Returns a note for a page that reached the scan limit before it was full.
 pub(super) fn scan_note<T>(found: &Page<T>, limit: i64) -> &'static str {
     let is_full = i64::try_from(found.items.len()).is_ok_and(|items| items >= limit);
@@ -217,7 +252,7 @@ pub(super) fn scan_note<T>(found: &Page<T>, limit: i64) -> &'static str {
 
 /// Renders the tab of a state. A count that stopped before it found anything is left out.
 pub(super) fn state_tab(url: &str, name: &str, is_current: bool, count: Option<Count>) -> Markup {
-    let is_bad = matches!(name, "discarded" | "poisoned");
+    let is_bad = matches!(name, "discarded" | "failed" | "poisoned");
     html! { li { a href=(url) aria-current=[is_current.then_some("page")] {
         (name)
         @if let Some(count) = count.filter(|count| count.exact || count.at_least > 0) {

@@ -128,16 +128,20 @@ fn print_change(name: &str, result: &'static str, context: &Context) -> Result<E
 }
 
 async fn list(context: &Context) -> Result<ExitCode, Failure> {
-    let queues = context.admin().await?.queues().await?;
+    let queues = context.admin().await?.queue_statuses().await?;
     context.output.print(&queues, |queues| {
-        let head = ["NAME", "STATE", "LIMIT", "SUBSCRIPTIONS"];
+        let head = ["NAME", "STATE", "LIMIT", "SUBSCRIPTIONS", "WAITING", "RUNNING", "WORKERS"];
         let mut table = Table::new(context.output, &head);
-        for queue in queues {
+        for status in queues {
+            let queue = &status.queue;
             table.row([
                 queue.name.clone(),
                 if queue.paused_at.is_some() { "paused" } else { "active" }.to_owned(),
                 queue.running_max.map(|limit| limit.to_string()).unwrap_or_default(),
                 queue.subscriptions.to_string(),
+                status.waiting.to_string(),
+                status.running.to_string(),
+                status.workers.to_string(),
             ]);
         }
         table.render("no subscription uses a queue yet")

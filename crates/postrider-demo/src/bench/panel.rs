@@ -22,7 +22,7 @@ use super::{BenchError, Settings, telemetry};
 const FILL_PANEL: &str = include_str!("../../bench/ours/fill_panel.sql");
 
 /// The pages to request. They cover recent rows, rare rows and filters that match nothing.
-const PAGES: [&str; 18] = [
+const PAGES: [&str; 23] = [
     "/",
     "/events",
     "/events?subject=order:7",
@@ -33,9 +33,14 @@ const PAGES: [&str; 18] = [
     "/jobs?state=retryable",
     "/jobs?tenant=nobody",
     "/jobs/1000",
+    "/search?q=order:7",
+    "/endpoints/new",
     "/subscriptions",
     "/subscriptions/sub1",
+    "/subscriptions/sub1?span=week",
     "/periodic",
+    "/queues",
+    "/workers",
     "/endpoints",
     "/endpoints/1",
     "/keys",

@@ -205,7 +205,7 @@ struct CountParams {
     queue: Option<String>,
 }
 
-/// Count the jobs in each state, up to 1,000
+/// Count the jobs in each state, up to 10,000
 #[utoipa::path(get, path = "/jobs/counts", tag = "jobs", params(CountParams), responses(
     (status = 200, description = "One count per state.", body = Vec<StateCount>),
 ))]

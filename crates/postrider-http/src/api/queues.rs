@@ -5,7 +5,7 @@
 
 use axum::Json;
 use axum::http::StatusCode;
-use postrider::admin::{Left, QueueInfo};
+use postrider::admin::{Left, QueueStatus};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
@@ -28,7 +28,7 @@ pub(super) fn router() -> OpenApiRouter<Web> {
 #[derive(Debug, Serialize, ToSchema)]
 struct Queues {
     /// The queues that a subscription uses or that have a setting, by name.
-    queues: Vec<QueueInfo>,
+    queues: Vec<QueueStatus>,
 }
 
 /// A queue's limit.
@@ -51,10 +51,10 @@ struct Wait {
 
 /// List the queues
 #[utoipa::path(get, path = "/queues", tag = "queues", responses(
-    (status = 200, description = "The queues with their limits.", body = Queues),
+    (status = 200, description = "The queues with their limits and jobs.", body = Queues),
 ))]
 async fn list(caller: As<Viewer>) -> Result<Json<Queues>, Problem> {
-    Ok(Json(Queues { queues: caller.admin().queues().await? }))
+    Ok(Json(Queues { queues: caller.admin().queue_statuses().await? }))
 }
 
 /// Limit a queue

@@ -1,4 +1,4 @@
-//! `/v1/workers`: the sessions of processes that pull.
+//! `/v1/workers`: the list of all workers, and the sessions of processes that pull.
 //!
 //! A session that has ended gives 404 with the field `worker`. Invariant: a consumer stands in for
 //! a handler, and so receives internal types, only if its token names that handler.
@@ -6,17 +6,17 @@
 use axum::Json;
 use axum::http::StatusCode;
 use postrider::Uuid;
-use postrider::admin::{NewPullWorker, ReceiptStatus};
+use postrider::admin::{NewPullWorker, ReceiptStatus, WorkerInfo};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::pull::{lease, parse_receipts};
-use crate::{As, Body, Consumer, Path, Problem, Web};
+use crate::{As, Body, Consumer, Path, Problem, Viewer, Web};
 
 pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(open)).routes(routes!(renew)).routes(routes!(close))
+    OpenApiRouter::new().routes(routes!(list, open)).routes(routes!(renew)).routes(routes!(close))
 }
 
 /// A worker that is about to start.
@@ -58,6 +58,21 @@ struct WorkerRenewal {
     /// 30 s old. Without this field, only the session is renewed.
     #[schema(max_items = 100_000)]
     receipts: Option<Vec<String>>,
+}
+
+/// All workers.
+#[derive(Debug, Serialize, ToSchema)]
+struct Workers {
+    /// Up to 1,000 workers by name: the live ones, then those lost within the last hour.
+    workers: Vec<WorkerInfo>,
+}
+
+/// List the engines and pull workers
+#[utoipa::path(get, path = "/workers", tag = "workers", responses(
+    (status = 200, description = "The workers with what they serve and run.", body = Workers),
+))]
+async fn list(caller: As<Viewer>) -> Result<Json<Workers>, Problem> {
+    Ok(Json(Workers { workers: caller.admin().workers().await? }))
 }
 
 /// Open a worker's session

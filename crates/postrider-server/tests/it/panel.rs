@@ -60,7 +60,7 @@ pub(crate) const FILL: &str = r#"
         now() + interval '1 day');"#;
 
 /// The pages that a reader may come to, on the instance that is filled as above.
-pub(crate) const PAGES: [&str; 23] = [
+pub(crate) const PAGES: [&str; 25] = [
     "/",
     "/?span=week",
     "/events",
@@ -74,6 +74,8 @@ pub(crate) const PAGES: [&str; 23] = [
     "/groups",
     "/groups/1",
     "/periodic",
+    "/queues",
+    "/workers",
     "/subscriptions",
     "/subscriptions/mail",
     "/sources",

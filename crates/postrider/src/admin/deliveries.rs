@@ -72,7 +72,7 @@ impl Endpoints {
         Ok(page(items, filter.limit).or_from(scanned_to))
     }
 
-    /// Counts an endpoint's pending, running, completed and discarded deliveries, up to 1,000 each.
+    /// Counts an endpoint's pending, running, completed and discarded deliveries, up to 10,000.
     /// Pending deliveries include those that are due later.
     ///
     /// # Errors

@@ -49,7 +49,7 @@ impl Admin {
         Ok(EventPage { items, next, is_partial })
     }
 
-    /// Counts the events in each state, up to 1,000. A count that is not exact is a lower bound.
+    /// Counts the events in each state, up to 10,000. A count that is not exact is a lower bound.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].

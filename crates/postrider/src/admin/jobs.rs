@@ -15,7 +15,7 @@ use crate::model::event::EventRef;
 use crate::model::job::{
     Cancelled, JobAttempt, JobDetail, JobFilter, JobSummary, JobView, Retried,
 };
-use crate::model::job_search::{ErrorGroups, JobSearch, StateCount};
+use crate::model::job_search::{ErrorGroups, JobSearch, JobTotals, StateCount};
 use crate::model::page::{Page, check_limit};
 use crate::model::step::JobSteps;
 use crate::store::FoundJob;
@@ -69,7 +69,7 @@ impl Admin {
     }
 
     /// Counts the jobs in each state, optionally of one subscription or queue. A count stops at
-    /// 1,000 jobs, or after reading 2,000 rows, and is then a lower bound.
+    /// 10,000 jobs, or after reading as many rows, and is then a lower bound.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -78,7 +78,19 @@ impl Admin {
         subscription: Option<&str>,
         queue: Option<&str>,
     ) -> Result<Vec<StateCount>, Error> {
-        self.store.job_counts(subscription, queue).await
+        self.store.job_counts(subscription, queue, None).await
+    }
+
+    /// Counts the running and the failed jobs as [`Admin::job_counts`] does, but no others.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn job_totals(&self) -> Result<JobTotals, Error> {
+        let states = [JobView::Running, JobView::Retryable, JobView::Discarded];
+        let counts = self.store.job_counts(None, None, Some(&states)).await?;
+        let [running, retryable, discarded] = states
+            .map(|state| counts.iter().filter(|of| of.state == state).map(|of| of.jobs).sum());
+        Ok(JobTotals { running, retryable, discarded })
     }
 
     /// Returns the details of a job, or `None` if it does not exist.
@@ -119,6 +131,14 @@ impl Admin {
         jobs: &[i64],
     ) -> Result<HashMap<i64, Vec<Box<RawValue>>>, Error> {
         self.store.job_payloads(jobs, PAYLOAD_BYTES_MAX).await
+    }
+
+    /// Returns the arguments of enqueued jobs by job id. Those over 8 KiB may be omitted.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn job_arguments(&self, jobs: &[i64]) -> Result<HashMap<i64, Box<RawValue>>, Error> {
+        self.store.job_arguments(jobs, PAYLOAD_BYTES_MAX).await
     }
 
     /// Waits up to `timeout` for a job to finish, polling five times a second. In a process with an

@@ -59,7 +59,7 @@ impl Admin {
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
     pub async fn kind(&self, name: &str) -> Result<Option<SubscriptionInfo>, Error> {
-        Ok(self.kinds().await?.into_iter().find(|info| info.declared.name == name))
+        Ok(self.subscription(name).await?.filter(|info| info.declared.source == Source::Enqueue))
     }
 
     /// Enqueues a job like [`Admin::enqueue`], with an idempotency key: repeating the request

@@ -2,12 +2,13 @@
 //!
 //! No change interrupts a running job.
 
+use std::collections::HashMap;
 use std::time::Duration;
 
 use serde::Serialize;
 use time::OffsetDateTime;
 
-use super::Admin;
+use super::{Admin, ProcessState, SubscriptionInfo};
 use crate::model::count::{COUNT_MAX, Count};
 use crate::model::duration::bounded;
 use crate::{Error, ErrorKind, Policy};
@@ -30,6 +31,26 @@ pub struct QueueInfo {
     pub subscriptions: i64,
     /// How many live processes share its limit.
     pub processes: i64,
+}
+
+/// A queue with its jobs and workers.
+#[derive(Debug, Clone, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct QueueStatus {
+    /// The queue's name, limit and pause.
+    #[serde(flatten)]
+    pub queue: QueueInfo,
+    /// The subscriptions and job kinds that use it, sorted.
+    pub subscription_names: Vec<String>,
+    /// Pending jobs, whether due or not.
+    pub waiting: Count,
+    /// Running jobs.
+    pub running: Count,
+    /// How long the oldest job has been due, in milliseconds; `None` when none is due.
+    pub oldest_age_ms: Option<i64>,
+    /// How many live workers serve it.
+    pub workers: i64,
 }
 
 /// The unfinished part of the work that existed when a drain began.
@@ -65,6 +86,37 @@ impl Admin {
             processes: queue.sessions,
         });
         Ok(info.collect())
+    }
+
+    /// Returns the queues with their jobs and workers, sorted by name.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
+    pub async fn queue_statuses(&self) -> Result<Vec<QueueStatus>, Error> {
+        let mut users = HashMap::<String, Vec<SubscriptionInfo>>::new();
+        for info in self.subscriptions().await? {
+            users.entry(info.declared.policy.queue.clone()).or_default().push(info);
+        }
+        let mut workers = HashMap::<String, i64>::new();
+        let all = self.workers().await?.into_iter();
+        for queue in
+            all.filter(|one| one.state == ProcessState::Alive).flat_map(|one| one.work.queues)
+        {
+            *workers.entry(queue).or_default() += 1;
+        }
+        let running = self.store.running_by_queue().await?;
+        let statuses = self.queues().await?.into_iter().map(|queue| {
+            let users = users.remove(&queue.name).unwrap_or_default();
+            QueueStatus {
+                waiting: users.iter().map(|info| info.lag.waiting).sum(),
+                running: running.get(&queue.name).copied().unwrap_or(Count::of(0)),
+                oldest_age_ms: users.iter().filter_map(|info| info.lag.oldest_age_ms).max(),
+                workers: workers.get(&queue.name).copied().unwrap_or(0),
+                subscription_names: users.into_iter().map(|info| info.declared.name).collect(),
+                queue,
+            }
+        });
+        Ok(statuses.collect())
     }
 
     /// Sets a queue's concurrency limit across all processes, 1 to 100,000; `None` removes it. The

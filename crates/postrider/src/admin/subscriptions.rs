@@ -20,10 +20,6 @@ use crate::{Error, ErrorKind, Invalid, Source, Subscription};
 const CA_FILE: &str = "ca_file";
 /// The timeout for a sink's health check.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
-/// The cap on counting a subscription's waiting jobs, since each costs a lookup.
-const LAG_COUNT_MAX: i64 = 1_000;
-/// The lower cap used for summaries and pages.
-const SUMMARY_COUNT_MAX: i64 = 100;
 
 /// Returns whether `ca_file` is a path that cannot be opened here. That is no fault: the machine
 /// that declares a subscription, such as a deploy job, need not be one that sends its events.
@@ -168,36 +164,31 @@ impl Admin {
         self.store.declare(&[], &declared, None).await.map(|_| ())
     }
 
-    /// Returns the live subscriptions, sorted by name.
+    /// Returns the live subscriptions, sorted by name. Waiting jobs are counted up to
+    /// [`super::COUNT_MAX`], or less far if more than ten subscriptions have a long backlog.
     ///
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
     pub async fn subscriptions(&self) -> Result<Vec<SubscriptionInfo>, Error> {
-        self.subscriptions_counted(LAG_COUNT_MAX).await
+        self.describe_subscriptions(self.store.subscriptions().await?).await
     }
 
-    /// Returns the live subscriptions cheaply: waiting jobs are counted up to 100, then estimated.
+    /// Returns the same as [`Admin::subscriptions`].
     ///
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
     pub async fn subscriptions_at_a_glance(&self) -> Result<Vec<SubscriptionInfo>, Error> {
-        self.subscriptions_counted(SUMMARY_COUNT_MAX).await
-    }
-
-    async fn subscriptions_counted(&self, count_max: i64) -> Result<Vec<SubscriptionInfo>, Error> {
-        let stored = self.store.subscriptions().await?;
-        self.describe_subscriptions(stored, count_max).await
+        self.subscriptions().await
     }
 
     /// Adds the matching types and the lag to stored subscriptions.
     async fn describe_subscriptions(
         &self,
         stored: Vec<StoredSubscription>,
-        count_max: i64,
     ) -> Result<Vec<SubscriptionInfo>, Error> {
         let types = self.store.types().await?;
         let ids: Vec<i32> = stored.iter().map(|stored| stored.id).collect();
-        let lags = self.store.lags(&ids, count_max).await?;
+        let lags = self.store.lags(ids).await?;
         let no_lag = Lag { waiting: Count::of(0), waiting_about: None, oldest_age_ms: None };
         let info = stored.into_iter().map(|stored| {
             let lag = lags.get(&stored.id).copied().unwrap_or(no_lag);
@@ -221,7 +212,7 @@ impl Admin {
         stored.retain(|stored| after.is_none_or(|after| stored.declared.name.as_str() > after));
         // Count waiting jobs only for this page, plus one row that detects a next page.
         stored.truncate(usize::try_from(limit).unwrap_or(usize::MAX).saturating_add(1));
-        let items = self.describe_subscriptions(stored, SUMMARY_COUNT_MAX).await?;
+        let items = self.describe_subscriptions(stored).await?;
         Ok(PageAfter::new(items, limit, |info: &SubscriptionInfo| info.declared.name.clone()))
     }
 
@@ -232,7 +223,7 @@ impl Admin {
     pub async fn subscription(&self, name: &str) -> Result<Option<SubscriptionInfo>, Error> {
         let mut stored = self.store.subscriptions().await?;
         stored.retain(|stored| stored.declared.name == name);
-        Ok(self.describe_subscriptions(stored, LAG_COUNT_MAX).await?.pop())
+        Ok(self.describe_subscriptions(stored).await?.pop())
     }
 
     /// Returns the names of the ordered batched subscriptions. Their keys share lanes, so a hold

@@ -1,11 +1,26 @@
 //! Counts that stop at a limit, so that counting stays cheap.
+//!
+//! Invariant: a count is exact or a lower bound. It never comes from the server's statistics.
 
 use std::fmt;
+use std::iter::Sum;
 
 use serde::Serialize;
 
 /// The limit at which counting stops.
 pub const COUNT_MAX: i64 = 10_000;
+
+/// The limit of each of several backlogs that are counted together. Their total stays within
+/// 200,000 index entries.
+pub(crate) fn shared_max(backlogs: usize) -> i64 {
+    match backlogs {
+        0..=10 => COUNT_MAX,
+        11..=50 => 2_000,
+        51..=200 => 1_000,
+        201..=2_000 => 100,
+        _ => 10,
+    }
+}
 
 /// A count capped at [`COUNT_MAX`].
 ///
@@ -31,6 +46,21 @@ impl Count {
     /// Caps a count at `max`. The query must count one extra row to detect more.
     pub(crate) fn up_to(max: i64, counted: i64) -> Self {
         Self { at_least: counted.min(max), exact: counted <= max }
+    }
+
+    /// Caps a count at [`COUNT_MAX`], and makes it a lower bound if its scan was cut short.
+    pub(crate) fn scanned(counted: i64, is_cut: bool) -> Self {
+        let count = Self::of(counted);
+        Self { exact: count.exact && !is_cut, ..count }
+    }
+}
+
+/// A sum stops at [`COUNT_MAX`] too, so that it agrees with one count of the whole.
+impl Sum for Count {
+    fn sum<I: Iterator<Item = Self>>(counts: I) -> Self {
+        counts.fold(Self::of(0), |sum, one| {
+            Self::scanned(sum.at_least.saturating_add(one.at_least), !(sum.exact && one.exact))
+        })
     }
 }
 

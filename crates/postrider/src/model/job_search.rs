@@ -51,6 +51,19 @@ pub struct StateCount {
     pub jobs: Count,
 }
 
+/// The running and the failed jobs of the whole instance.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct JobTotals {
+    /// Jobs that a worker holds.
+    pub running: Count,
+    /// Jobs that failed and wait for their next attempt.
+    pub retryable: Count,
+    /// Jobs that failed for good.
+    pub discarded: Count,
+}
+
 /// Jobs of one subscription or kind whose errors differ only in numbers, ids and quoted values.
 #[derive(Debug, Clone, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

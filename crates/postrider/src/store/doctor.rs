@@ -97,6 +97,7 @@ pub(crate) enum SessionState {
 /// A session that the doctor reports.
 #[derive(Debug, Clone)]
 pub(crate) struct SessionInfo {
+    pub(crate) id: uuid::Uuid,
     pub(crate) name: String,
     pub(crate) version: String,
     /// False for clients that pull.
@@ -242,6 +243,7 @@ impl Store {
                     _ => SessionState::Lost,
                 };
                 Ok(SessionInfo {
+                    id: row.try_get("id")?,
                     name: row.try_get("name")?,
                     version: row.try_get("version")?,
                     is_engine: row.try_get("is_engine")?,

@@ -6,15 +6,11 @@ use tokio_postgres::Row;
 use super::job::summary;
 use super::{Param, Store};
 use crate::Error;
-use crate::model::count::Count;
+use crate::model::count::{COUNT_MAX, Count};
 use crate::model::job::{JobFilter, JobSummary, JobView};
 use crate::model::job_search::{ErrorGroup, ErrorGroups, JobSearch, StateCount};
 use crate::sql::Statement;
 
-/// The limit of the count for each state.
-const STATE_COUNT_MAX: i64 = 1_000;
-/// The maximum number of rows read for a count that no index serves.
-const STATE_SCAN_MAX: i64 = 2_000;
 /// The maximum number of jobs whose errors are grouped.
 const GROUPED_MAX: i64 = 1_000;
 
@@ -45,14 +41,16 @@ impl Store {
         Ok(ErrorGroups { items, is_partial: scanned_to.is_some() || scanned == GROUPED_MAX })
     }
 
-    /// The number of jobs in each state.
+    /// The number of jobs in each state, or only in `states`.
     pub(crate) async fn job_counts(
         &self,
         subscription: Option<&str>,
         queue: Option<&str>,
+        states: Option<&[JobView]>,
     ) -> Result<Vec<StateCount>, Error> {
+        let states = states.map(|states| Vec::from_iter(states.iter().map(ToString::to_string)));
         let params: &[Param<'_>] =
-            &[&self.clock.shift(), &subscription, &queue, &STATE_COUNT_MAX, &STATE_SCAN_MAX];
+            &[&COUNT_MAX, &self.clock.shift(), &subscription, &queue, &states];
         self.query(&self.statements.job_counts, params).await?.iter().map(state_count).collect()
     }
 
@@ -116,8 +114,7 @@ fn is_json_object(text: &str) -> bool {
 }
 
 fn state_count(row: &Row) -> Result<StateCount, Error> {
-    let mut jobs = Count::up_to(STATE_COUNT_MAX, row.try_get("jobs")?);
-    jobs.exact &= !row.try_get::<_, bool>("is_cut")?;
+    let jobs = Count::scanned(row.try_get("jobs")?, row.try_get("is_cut")?);
     Ok(StateCount { state: row.try_get::<_, &str>("state")?.parse()?, jobs })
 }
 

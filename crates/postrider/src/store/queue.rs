@@ -13,6 +13,7 @@ use uuid::Uuid;
 
 use super::{Param, Store};
 use crate::Error;
+use crate::model::count::{COUNT_MAX, Count};
 
 /// A session's share of a limited or paused queue.
 #[derive(Debug, Clone, Copy)]
@@ -33,6 +34,17 @@ pub(crate) struct StoredQueue {
 }
 
 impl Store {
+    /// The number of running jobs in each queue that a subscription names.
+    pub(crate) async fn running_by_queue(&self) -> Result<HashMap<String, Count>, Error> {
+        let rows = self.query(&self.statements.queue_running, &[&COUNT_MAX]).await?;
+        rows.iter()
+            .map(|row| {
+                let jobs = Count::scanned(row.try_get("jobs")?, row.try_get("is_cut")?);
+                Ok((row.try_get("queue")?, jobs))
+            })
+            .collect()
+    }
+
     /// Records that a session serves the `open` sink subscriptions, if their sink is custom or
     /// their queue is `limited`.
     pub(crate) async fn register_sinks(

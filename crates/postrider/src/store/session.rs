@@ -2,14 +2,23 @@
 //!
 //! An ended session can never be renewed.
 
+use std::collections::HashMap;
 use std::time::Duration;
 
 use tokio_postgres::Row;
 use uuid::Uuid;
 
 use super::{Param, Store, micros};
-use crate::model::session::{ConnectedPeriod, Renewal};
+use crate::model::count::{COUNT_MAX, Count};
+use crate::model::session::{
+    ConnectedPeriod, NewSession, Renewal, RunningJob, SessionWork, Workload,
+};
 use crate::{Error, ErrorKind};
+
+/// The limit of each list of names in a [`Workload`].
+const NAMES_MAX: i32 = 1_000;
+/// The limit of the jobs in a [`Workload`].
+const JOBS_MAX: i32 = 20;
 
 /// The result of a renewal.
 #[derive(Debug)]
@@ -24,13 +33,13 @@ impl Store {
     pub(crate) async fn open_session(
         &self,
         id: Uuid,
-        name: &str,
-        runs_relay: bool,
+        new: &NewSession<'_>,
         lease: Duration,
-        key_ids: &[String],
     ) -> Result<Renewal, Error> {
-        let version = env!("CARGO_PKG_VERSION");
-        let params: &[Param<'_>] = &[&id, &name, &version, &runs_relay, &micros(lease), &key_ids];
+        let NewSession { name, host, runs_relay, is_piped, sinks, master_key_ids } = new;
+        let (version, lease) = (env!("CARGO_PKG_VERSION"), micros(lease));
+        let params: &[Param<'_>] =
+            &[&id, name, &version, runs_relay, &lease, master_key_ids, host, sinks, is_piped];
         let rows = self.query(&self.statements.session_open, params).await?;
         renewal(rows.first().ok_or_else(|| Error::new(ErrorKind::Bug, "no session was opened"))?)
     }
@@ -67,6 +76,16 @@ impl Store {
     pub(crate) async fn session_is_live(&self, id: Uuid) -> Result<bool, Error> {
         let rows = self.query(&self.statements.session_live, &[&id]).await?;
         rows.first().map_or(Ok(false), |row| Ok(row.try_get("live")?))
+    }
+
+    /// What these sessions serve and run, by id.
+    pub(crate) async fn session_work(
+        &self,
+        ids: &[Uuid],
+    ) -> Result<HashMap<Uuid, SessionWork>, Error> {
+        let params: &[Param<'_>] = &[&COUNT_MAX, &ids, &NAMES_MAX, &JOBS_MAX];
+        let rows = self.query(&self.statements.session_work, params).await?;
+        rows.iter().map(|row| Ok((row.try_get("id")?, work(row)?))).collect()
     }
 
     /// Closes a session gracefully.
@@ -113,4 +132,24 @@ impl Store {
 fn renewal(row: &Row) -> Result<Renewal, Error> {
     let (at, server_started_at) = (row.try_get("at")?, row.try_get("server_started_at")?);
     Ok(Renewal { at, server_started_at })
+}
+
+fn work(row: &Row) -> Result<SessionWork, Error> {
+    let ids: Vec<i64> = row.try_get("job_ids")?;
+    let names: Vec<String> = row.try_get("job_names")?;
+    let starts: Vec<time::OffsetDateTime> = row.try_get("job_starts")?;
+    let job = |((id, subscription), started_at)| RunningJob { id, subscription, started_at };
+    Ok(SessionWork {
+        host: row.try_get("host")?,
+        is_piped: row.try_get("is_piped")?,
+        started_at: row.try_get("started_at")?,
+        over_at: row.try_get("over_at")?,
+        work: Workload {
+            subscriptions: row.try_get("subscriptions")?,
+            kinds: row.try_get("kinds")?,
+            queues: row.try_get("queues")?,
+            running: Count::scanned(row.try_get("jobs")?, row.try_get("is_cut")?),
+            jobs: ids.into_iter().zip(names).zip(starts).map(job).collect(),
+        },
+    })
 }

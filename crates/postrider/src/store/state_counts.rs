@@ -4,13 +4,13 @@ use tokio_postgres::Row;
 
 use super::Store;
 use crate::Error;
-use crate::model::count::Count;
+use crate::model::count::{COUNT_MAX, Count};
 use crate::model::event::EventState;
 #[cfg(feature = "webhook")]
 use crate::{model::job_search::StateCount, webhook::Endpoint};
 
 /// The maximum number of rows read for a count: its limit, and one more to detect the rest.
-const SCAN_MAX: i64 = 1_001;
+const SCAN_MAX: i64 = COUNT_MAX + 1;
 
 impl Store {
     /// The number of events in each state.
@@ -38,7 +38,5 @@ fn state(row: &Row) -> Result<&str, Error> {
 }
 
 fn count(row: &Row) -> Result<Count, Error> {
-    let mut count = Count::up_to(SCAN_MAX - 1, row.try_get("counted")?);
-    count.exact &= !row.try_get::<_, bool>("is_cut")?;
-    Ok(count)
+    Ok(Count::scanned(row.try_get("counted")?, row.try_get("is_cut")?))
 }

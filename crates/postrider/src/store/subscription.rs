@@ -16,7 +16,7 @@ use self::rows::{sink_columns, stored_subscription};
 use super::event_type::StoredType;
 use super::route::{Change, matched, matched_by};
 use super::{Param, PooledTransaction, Store};
-use crate::model::count::Count;
+use crate::model::count::{COUNT_MAX, Count, shared_max};
 use crate::model::replay::{NewReplay, Since};
 use crate::model::subscription::Lag;
 use crate::{Error, ErrorKind};
@@ -343,13 +343,20 @@ impl Store {
         Ok(self.only_row(&self.statements.subscription_idle, params).await?.try_get("is_idle")?)
     }
 
-    /// The backlog of these live subscriptions by id, counted up to `count_max`.
-    pub(crate) async fn lags(
-        &self,
-        ids: &[i32],
-        count_max: i64,
-    ) -> Result<HashMap<i32, Lag>, Error> {
-        let params: &[Param<'_>] = &[&count_max, &self.clock.shift(), &ids];
+    /// The backlog of these subscriptions by id. They share a budget, and what the short backlogs
+    /// leave of it goes to the long ones, which are counted again.
+    pub(crate) async fn lags(&self, mut ids: Vec<i32>) -> Result<HashMap<i32, Lag>, Error> {
+        let (mut lags, mut count_max) = (HashMap::<i32, Lag>::new(), 0);
+        while !ids.is_empty() && shared_max(ids.len()) > count_max {
+            count_max = shared_max(ids.len());
+            lags.extend(self.lags_up_to(&ids, count_max).await?);
+            ids.retain(|id| lags.get(id).is_some_and(|lag| !lag.waiting.exact));
+        }
+        Ok(lags)
+    }
+
+    async fn lags_up_to(&self, ids: &[i32], count_max: i64) -> Result<HashMap<i32, Lag>, Error> {
+        let params: &[Param<'_>] = &[&COUNT_MAX, &self.clock.shift(), &ids, &count_max];
         let rows = self.query(&self.statements.subscription_lag, params).await?;
         rows.iter()
             .map(|row| {

@@ -343,13 +343,13 @@ async fn the_backlog_is_counted_up_to_a_limit() {
            tenant)
         select n, now(), now() - interval '1 minute', now(), 1, 'fanout', 2, ''
         from generate_series($1::integer, $2::integer) n";
-    fixture.client.execute(fill, &[&1, &1_000]).await.unwrap();
+    fixture.client.execute(fill, &[&1, &10_000]).await.unwrap();
     let lag = admin.subscription("mail").await.unwrap().unwrap().lag;
-    assert_eq!(lag.waiting.to_string(), "1000");
+    assert_eq!(lag.waiting.to_string(), "10000");
     assert!(lag.oldest_age_ms.unwrap() >= 60_000);
-    fixture.client.execute(fill, &[&1_001, &1_001]).await.unwrap();
+    fixture.client.execute(fill, &[&10_001, &10_001]).await.unwrap();
     let lag = admin.subscription("mail").await.unwrap().unwrap().lag;
-    assert_eq!(lag.waiting.to_string(), "1000+");
+    assert_eq!(lag.waiting.to_string(), "10000+");
 }
 
 #[tokio::test(flavor = "multi_thread")]

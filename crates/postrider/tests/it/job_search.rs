@@ -90,11 +90,11 @@ async fn counts_are_exact_until_they_reach_a_limit() {
     assert_eq!(counts(&admin, None).await, ["1 pending", "1 retryable", "6 discarded"]);
     assert_eq!(counts(&admin, Some("report")).await, ["1 pending"]);
     let many = "insert into job (id, due_at, created_at, subscription_id, origin, priority, tenant)
-        select n, now() + '1 h', now(), 2, 'enqueue', 2, '' from generate_series(10, 2100) n";
+        select n, now() + '1 h', now(), 2, 'enqueue', 2, '' from generate_series(10, 10100) n";
     fixture.sql(many).await;
     assert_eq!(
         counts(&admin, Some("report")).await,
-        ["1 pending", "1000+ scheduled", "0+ retryable"]
+        ["1 pending", "10000+ scheduled", "0+ retryable"]
     );
 }
 

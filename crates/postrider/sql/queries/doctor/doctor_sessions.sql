@@ -1,7 +1,7 @@
 -- Sessions that are live, overdue, ended but still holding leases, or lost within the last hour.
 -- Indexes: session_live, lease_of_session. Ended sessions are kept for two weeks and are few.
 select * from (
-  select s.name, coalesce(s.client, s.version) as version, s.version <> 'pull' as is_engine, s.runs_relay, s.started_at,
+  select s.id, s.name, coalesce(s.client, s.version) as version, s.version <> 'pull' as is_engine, s.runs_relay, s.started_at,
     s.knows_batches is not null as knows_batches,
     case
       when s.ended_at is null and s.expires_at >= clock_timestamp() then 'lives'
@@ -16,5 +16,5 @@ select * from (
     and not (s.id in (select l.session_id from {schema}.fleet_lease l) and exists (
       select from {schema}.session o where o.ended_at is null and o.name = s.name and o.id <> s.id))) known
 where known.state is not null
-order by known.started_at desc
+order by known.state = 'lost', known.started_at desc
 limit 1000

@@ -87,6 +87,7 @@ impl EngineBuilder {
         };
         let deliveries = self.add_webhooks(&store).await?;
         let has_deliveries = deliveries.is_some();
+        let is_piped = self.subscriptions.iter().any(|own| matches!(own.1, Handler::Piped(_)));
         let own = self.subscriptions.into_iter().map(declare).chain(deliveries);
         let own: Vec<Declared> = own.collect();
         let subscriptions: Vec<_> = own.iter().map(|own| own.subscription.clone()).collect();
@@ -103,7 +104,9 @@ impl EngineBuilder {
             sinks: self.sinks,
             function_slots,
             queues: self.queues,
-            name: self.name.unwrap_or_else(process_name),
+            name: self.name.unwrap_or_else(|| format!("{}:{}", host(), std::process::id())),
+            host: host(),
+            is_piped,
             master_key_ids,
             runs_relay: self.relay.is_some(),
             poll: self.poll,
@@ -213,14 +216,13 @@ impl EngineBuilder {
     }
 }
 
-/// The default name of this process: host and process id.
-fn process_name() -> String {
-    let host = std::env::var("HOSTNAME")
+/// The name of this machine.
+fn host() -> String {
+    std::env::var("HOSTNAME")
         .ok()
         .filter(|name| !name.trim().is_empty())
         .or_else(|| std::fs::read_to_string("/etc/hostname").ok())
         .map(|name| name.trim().to_owned())
         .filter(|name| !name.is_empty())
-        .unwrap_or_else(|| "localhost".to_owned());
-    format!("{host}:{}", std::process::id())
+        .unwrap_or_else(|| "localhost".to_owned())
 }

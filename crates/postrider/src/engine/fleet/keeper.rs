@@ -22,7 +22,6 @@ use super::service::{Reporting, Service, describe};
 use super::upkeep::Upkeep;
 use crate::engine::lease::neighbours::Presence;
 use crate::engine::lifecycle::Parts;
-use crate::engine::session::Config;
 use crate::jitter::jittered;
 use crate::model::fleet::{DatabaseState, Load};
 use crate::store::Store;
@@ -128,10 +127,9 @@ impl Keeper {
         let mut parts = (service.prepare)(database.clone()).await?;
         parts.config.process_limits.clone_from(&service.main.config.process_limits);
         parts.counters = Arc::clone(&service.main.counters);
-        let Config { name, runs_relay, master_key_ids, .. } = &parts.config;
         let (store, session, lifetime) = (&parts.store, Uuid::new_v4(), service.timing.lease);
         let presence = Presence::of(session);
-        store.open_session(session, name, *runs_relay, lifetime, master_key_ids).await?;
+        store.open_session(session, &parts.config.new_session(), lifetime).await?;
         parts.config.ids = Some(parts.config.register(store, session).await?);
         let is_owner = self.role() == Role::Owner;
         let Some(id) = store.take_database(&service.id, session, is_owner).await? else {

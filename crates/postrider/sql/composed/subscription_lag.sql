@@ -1,0 +1,54 @@
+-- Generated for readers by the test `generated_sql`. Edit, in `queries`:
+--   lease/lease_running.sql
+--   job/job_countable.sql
+--   subscription/subscription_lag.sql
+
+-- First part: the rows of running jobs, found through their leases. $1 row limit.
+-- Index: job_pkey. There may be more if it has $1 + 1 rows.
+with running as materialized (
+  select l.session_id, j.* from "postrider".lease l cross join unnest(l.job_ids) u(id) cross join lateral (
+    select j.id, j.subscription_id, j.due_at, j.started_at, coalesce(j.batch_size, 1) as jobs from "postrider".job j
+    where j.id = u.id and j.lease_token = l.token limit 1) j
+  limit $1 + 1
+),
+-- Middle part: whether waiting jobs can be counted without reading their rows, which is ten times
+-- cheaper: as the entries of job_next, less the running ones. That is a lower bound if all running
+-- jobs are known, and exact if there is no batch either. Index: job_batches. Always one row.
+by_index as materialized (
+  select r.is_whole as is_bound, r.is_whole and (
+    select j.id from "postrider".job j where j.batch_size is not null order by j.id desc limit 1) is null as is_exact
+  from (select count(*) <= $1 as is_whole from running) r
+),
+-- Last part: the backlog of subscriptions. `jobs` is over $4 if there are more; `about` is then an
+-- estimate from the server's statistics. `oldest_age_ms` is null if nothing is due.
+-- $2 clock shift in microseconds, $3 subscriptions, $4 count limit.
+-- Index: job_next, with $4 + 1 waiting jobs and four probes per subscription at most.
+estimate as materialized (
+  select m.subscription_id, (m.part * pg_stat_get_live_tuples(to_regclass('"postrider"' || '.job')))::bigint as jobs
+  from pg_stats p
+  cross join lateral unnest(p.most_common_vals::text::integer[], p.most_common_freqs) m(subscription_id, part)
+  where p.tablename = 'job' and p.attname = 'subscription_id'
+    and quote_ident(p.schemaname) = '"postrider"'::regnamespace::text
+), counted as materialized (
+  select s.id, case when b.is_exact or b.is_bound and indexed.jobs > $4 then indexed.jobs else (
+      select coalesce(sum(coalesce(j.batch_size, 1)), 0) from (
+        select j.batch_size from "postrider".job j where j.subscription_id = s.id and j.state = 'pending'
+        order by j.priority, j.due_at, j.id limit $4 + 1) j) end as jobs
+  from by_index b cross join (
+    select s.id, count(r.id) as running from unnest($3) s(id) left join running r on r.subscription_id = s.id group by s.id) s
+  cross join lateral (
+    select count(*) - s.running as jobs from (
+      select from "postrider".job j where j.subscription_id = s.id
+      -- Index order; otherwise a large table would be scanned sequentially.
+      order by j.priority limit $4 + 1 + s.running) j) indexed
+)
+select s.id, s.jobs,
+  case when s.jobs > $4 then greatest((select e.jobs from estimate e where e.subscription_id = s.id), s.jobs) end as about,
+  case when s.jobs > 0 then (
+    select (extract(epoch from now() + $2 * interval '1 microsecond' - min(head.due_at)) * 1000)::bigint
+    from generate_series(1, 4) p(priority) cross join lateral (
+      select j.due_at from "postrider".job j
+      where j.subscription_id = s.id and j.priority = p.priority and j.state = 'pending'
+        and j.due_at <= now() + $2 * interval '1 microsecond'
+      order by j.due_at, j.id limit 1) head) end as oldest_age_ms
+from counted s
