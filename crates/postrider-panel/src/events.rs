@@ -142,16 +142,16 @@ fn list(frame: &Frame, params: &Params, found: &Page<EventSummary>) -> Markup {
     if found.items.is_empty() && found.next.is_none() {
         return empty(params);
     }
-    let mut table = Table::new(&["Event", "Subject", "State", "Tenant", "Recorded"]).dense();
+    let mut table = Table::new(&["Event", "Subject", "State", "Tenant", "Recorded"]).brief();
     for event in &found.items {
         table.row([
             html! { a href=(format!("/events/{}", event.seq)) { (event.event_type) }
             span .sub { (frame.seq(event.seq)) } },
-            html! { span { (display::truncate(&event.subject, 80)) } },
-            html! { span { (state(event.state.as_str()))
+            html! { span { (display::truncate(&event.subject, 80)) }
             @if let Some(error) = &event.last_error {
-                span .sub .bad-text { (display::truncate(error, 120)) } } } },
-            html! { (event.tenant) },
+                span .sub .bad-text { (display::truncate(error, 120)) } } },
+            state(event.state.as_str()),
+            html! { span { (event.tenant) } },
             time(event.occurred_at, frame.now),
         ]);
     }

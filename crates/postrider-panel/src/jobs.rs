@@ -3,7 +3,8 @@
 //! The error for an invalid filter names it. Invariant: all filters are in the URL, so pages can be
 //! shared.
 
-mod errors;
+pub(super) mod errors;
+mod preview;
 pub(super) mod selection;
 
 use std::collections::HashMap;
@@ -116,6 +117,7 @@ impl Params {
 struct PageData {
     found: Page<JobSummary>,
     waiting: HashMap<i64, Waiting>,
+    arguments: HashMap<i64, String>,
     /// Empty if a filter is set that the counts cannot follow.
     counts: Vec<StateCount>,
     groups: ErrorGroups,
@@ -133,7 +135,8 @@ pub(super) async fn page(
         caller.visibility().jobs(admin, &mut found.items).await?;
         let unfinished: Vec<i64> =
             found.items.iter().filter(|job| job.due_at.is_some()).map(|job| job.id).collect();
-        Ok::<_, Problem>((found, admin.waiting(&unfinished).await?))
+        let arguments = caller.visibility().arguments(admin, &found.items).await?;
+        Ok::<_, Problem>((found, arguments, admin.waiting(&unfinished).await?))
     };
     let counts = async {
         let (subscription, queue) = (filter.subscription.as_deref(), filter.queue.as_deref());
@@ -142,10 +145,10 @@ pub(super) async fn page(
             false => Ok(Vec::new()),
         }
     };
-    let ((found, waiting), counts, groups) =
+    let ((found, arguments, waiting), counts, groups) =
         tokio::try_join!(list, counts, errors::load(&caller, &filter, &search))?;
     let frame = Frame::of(&caller).await?.with_flash(params.did.as_deref());
-    let data = PageData { found, waiting, counts, groups };
+    let data = PageData { found, waiting, arguments, counts, groups };
     Ok(frame.page(Section::Jobs, "Jobs", &view(&frame, &params, &data)))
 }
 
@@ -191,9 +194,9 @@ fn list(frame: &Frame, params: &Params, data: &PageData) -> Markup {
     if found.items.is_empty() && found.next.is_none() {
         return empty(params);
     }
-    let mut table = Table::new(&["Job", "State", "About", "Attempt", "When"]).dense();
+    let mut table = Table::new(&["Job", "State", "About", "Attempt", "When"]).brief();
     for job in &found.items {
-        table.row(row(frame, job, data.waiting.get(&job.id)));
+        table.row(row(frame, job, data));
     }
     let newest = params.before.map(|_| params.address(&params.state, ""));
     let older = found.next.map(|next| params.address(&params.state, &next.to_string()));
@@ -210,9 +213,11 @@ fn list(frame: &Frame, params: &Params, data: &PageData) -> Markup {
     }
 }
 
-fn row(frame: &Frame, job: &JobSummary, waiting: Option<&Waiting>) -> [Markup; 5] {
+fn row(frame: &Frame, job: &JobSummary, data: &PageData) -> [Markup; 5] {
     // For these two reasons, the time already says everything.
-    let waiting = waiting
+    let waiting = data
+        .waiting
+        .get(&job.id)
         .filter(|waiting| !matches!(waiting.reason, WaitReason::Scheduled | WaitReason::Backoff));
     [
         html! {
@@ -221,23 +226,17 @@ fn row(frame: &Frame, job: &JobSummary, waiting: Option<&Waiting>) -> [Markup; 5
             span .sub { (frame.id(job.id)) }
         },
         state(job.state.as_str()),
-        html! { span {
-            @match (&job.event_type, &job.subject) {
-                (Some(event_type), Some(subject)) => {
-                    (event_type) span .sub { (display::truncate(subject, 80)) }
-                }
-                _ if job.event_seq.is_some() => span .soft { "expired event" },
-                _ => span .soft { (job.origin) },
-            }
+        html! {
+            (preview::view(job, data.arguments.get(&job.id).map(String::as_str)))
             @if let Some(error) = job.unresolved_error() {
                 span .sub .bad-text { (display::truncate(error, 140)) }
             }
-        } },
-        html! { (job.attempt) "\u{a0}of\u{a0}" (job.attempts_max) },
-        html! { div {
+        },
+        html! { span { (job.attempt) "\u{a0}of\u{a0}" (job.attempts_max) } },
+        html! {
             (when(job, frame.now))
             @if let Some(waiting) = waiting { div .wait { (waiting.sentence) } }
-        } },
+        },
     ]
 }
 

@@ -6,6 +6,7 @@
 //! of endpoint filters, may quote a payload. They are withheld unless it is known that nothing in
 //! the payload is masked.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use postrider::admin::{
@@ -136,6 +137,24 @@ impl Visibility {
             |job: &&mut JobSummary| !is_own(&job.subscription, job.last_error.as_deref());
         let others = jobs.iter_mut().filter(is_other);
         self.errors(admin, others.map(|job| (job.id, &mut job.last_error)).collect()).await
+    }
+
+    /// Loads and redacts the arguments of listed jobs, as JSON by job id. Large ones are omitted.
+    pub async fn arguments(
+        &self,
+        admin: &Admin,
+        jobs: &[JobSummary],
+    ) -> Result<HashMap<i64, String>, Problem> {
+        let enqueued = jobs.iter().filter(|job| job.event_seq.is_none());
+        let ids = Vec::from_iter(enqueued.map(|job| job.id));
+        let mut shown = HashMap::new();
+        if !ids.is_empty() {
+            for (id, arguments) in admin.job_arguments(&ids).await? {
+                let masked = self.rules().map(|rules| rules.masked(&arguments));
+                shown.insert(id, masked.unwrap_or(arguments).get().to_owned());
+            }
+        }
+        Ok(shown)
     }
 
     /// Masks the filter errors of listed deliveries entirely, since their payloads are not loaded.

@@ -45,6 +45,20 @@ impl Store {
         Ok(payloads)
     }
 
+    /// The arguments of enqueued jobs, except larger ones.
+    pub(crate) async fn job_arguments(
+        &self,
+        jobs: &[i64],
+        bytes_max: i32,
+    ) -> Result<HashMap<i64, Box<RawValue>>, Error> {
+        let mut by_job = HashMap::new();
+        for row in self.query(&self.statements.job_arguments, &[&jobs, &bytes_max]).await? {
+            let Json(arguments): Json<Box<RawValue>> = row.try_get("arguments")?;
+            by_job.insert(row.try_get("id")?, arguments);
+        }
+        Ok(by_job)
+    }
+
     /// Finds a job and its result.
     pub(crate) async fn find_job(&self, id: i64) -> Result<Option<FoundJob>, Error> {
         let params: &[Param<'_>] = &[&self.clock.shift(), &id];
