@@ -6,6 +6,7 @@
 //! learns nothing that happened after its token was revoked.
 
 mod fleet;
+mod search;
 
 use std::marker::PhantomData;
 use std::net::SocketAddr;
@@ -190,8 +191,7 @@ impl<R: RequiredRole> As<R> {
         let Some(token_id) = self.credential.token_id().filter(|_| !by_name.is_empty()) else {
             return Ok(by_name);
         };
-        // Names cannot contain a newline, so the separator is unambiguous.
-        let caller = format!("{}\n{token_id}", self.name);
+        let caller = crate::idempotency::owner(&self.name, token_id, None);
         let by_token = idempotency.event_ids(self.web.keys(), &caller, events);
         Ok(self.web.admin().event_ids(by_name, by_token, token_id).await?)
     }

@@ -29,6 +29,15 @@ pub(crate) struct Idempotency {
     request: [u8; 32],
 }
 
+/// Returns the owner of keys that tells tokens of one name apart, in the main or a listed database.
+pub(crate) fn owner(name: &str, token_id: i32, listed: Option<&str>) -> String {
+    // Names cannot contain a newline, so the separator is unambiguous.
+    match listed {
+        Some(database) => format!("{name}\n{token_id} in {database}"),
+        None => format!("{name}\n{token_id}"),
+    }
+}
+
 fn key_in(headers: &HeaderMap) -> Result<Option<String>, Problem> {
     let key = headers.get(HEADER).map(|key| key.to_str().unwrap_or_default().to_owned());
     if key.as_ref().is_none_or(|key| (1..=255).contains(&key.len())) {
@@ -58,6 +67,11 @@ impl<T: DeserializeOwned> FromRequest<Web> for IdempotentBody<T> {
 }
 
 impl Idempotency {
+    /// Stands for any request with this key, to find what it has created.
+    pub(crate) fn of(key: &str) -> Self {
+        Self { key: Some(key.to_owned()), request: [0; 32] }
+    }
+
     /// Returns the key in its stored form, scoped to `caller` and `operation`.
     pub(super) fn key(&self, keys: &Keys, caller: &str, operation: &str) -> Option<RequestKey> {
         let key = self.key.as_deref()?;

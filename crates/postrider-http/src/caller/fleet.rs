@@ -6,9 +6,9 @@ use postrider::Fleet;
 use postrider::admin::WebhookSource;
 use tokio::time::Instant;
 
-use super::{As, RequiredRole, Viewer, actor};
-use crate::fleet::{Scope, no_fleet};
-use crate::{FleetMatches, FleetSearch, PortalLink, Problem, mount};
+use super::{As, RequiredRole, actor};
+use crate::fleet::Scope;
+use crate::{PortalLink, Problem, idempotency, mount};
 
 impl<R: RequiredRole> As<R> {
     /// Returns the name of the request's database, if the server has a fleet.
@@ -31,7 +31,7 @@ impl<R: RequiredRole> As<R> {
     /// the owner itself must tell tokens of one name apart.
     pub(super) fn listed_key_owner(&self) -> Option<String> {
         let token_id = self.credential.token_id().unwrap_or(0);
-        Some(format!("{}\n{token_id} in {}", self.name, self.listed()?.name()))
+        Some(idempotency::owner(&self.name, token_id, Some(self.listed()?.name())))
     }
 
     /// Creates a link to a tenant's portal, which shows unredacted payloads. If the request names
@@ -77,15 +77,5 @@ impl<R: RequiredRole> As<R> {
             None
         };
         self.wait(Box::pin(polling)).await.ok()?
-    }
-}
-
-impl As<Viewer> {
-    /// Searches the main database and all listed ones.
-    ///
-    /// # Errors
-    /// 400 for an invalid search, and 404 if the server has no fleet.
-    pub async fn search_fleet(&self, search: &FleetSearch) -> Result<FleetMatches, Problem> {
-        self.web.fleet().ok_or_else(no_fleet)?.search(self.web.admin(), search).await
     }
 }

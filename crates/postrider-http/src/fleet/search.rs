@@ -8,9 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use postrider::Fleet;
-use postrider::admin::{
-    Admin, EventFilter, EventRef, EventSearch, JobFilter, JobSearch, JobSummary,
-};
+use postrider::admin::{Admin, EventFilter, EventRef, EventSearch, JobFilter, JobSearch};
 use postrider::webhook::Webhooks;
 use postrider_http_client::{Client, Guard};
 use serde::{Deserialize, Serialize};
@@ -22,10 +20,14 @@ use utoipa::{IntoParams, ToSchema};
 use super::overview::{given, limit};
 use super::{Databases, Scope, lock, split_id, unavailable};
 use crate::api::SCAN_MAX;
+use crate::search::{TextSearch, by_id, of_event, of_job};
 use crate::{Problem, check_tenant};
 
 const TIME_MAX: Duration = Duration::from_secs(20);
 const DATABASE_TIME_MAX: Duration = Duration::from_secs(8);
+
+/// A database's newest matches, and whether it may have more.
+type Answer = Result<(Vec<FleetMatch>, bool), Problem>;
 
 /// What to look for in all databases: an id, or any of subject, key and tenant.
 #[derive(Debug, Clone, Default, Deserialize, IntoParams)]
@@ -107,12 +109,40 @@ impl Databases {
         let mut names = only.map_or_else(|| self.names(), |name| vec![name.to_owned()]);
         names.retain(|name| name.starts_with(given(&search.prefix).unwrap_or_default()));
         let search = Arc::new(search.clone());
-        let mut answers = self.ask(main, names, move |name, admin| async move {
+        let answers = self.ask(main, names, move |name, admin| async move {
             match id {
                 Some(id) => Ok((by_id(&name, &admin, id).await?, false)),
                 None => search.by_fields(&name, &admin, limit as i64).await,
             }
         });
+        self.merge(answers, limit).await
+    }
+
+    pub(crate) async fn search_text(
+        &self,
+        main: &Admin,
+        search: TextSearch,
+    ) -> Result<FleetMatches, Problem> {
+        let search = Arc::new(search);
+        let answers = self.ask(main, self.names(), move |name, admin| async move {
+            let mut found = search.run(&name, &admin).await?;
+            found.items.append(&mut found.by_id);
+            Ok((found.items, found.has_older_events || found.has_older_jobs))
+        });
+        self.merge(answers, limit(None)?).await
+    }
+
+    /// Returns whether the fleet has a database of this name.
+    pub(crate) fn has(&self, name: &str) -> bool {
+        name == Fleet::MAIN || self.member(name).is_ok()
+    }
+
+    /// Keeps the newest matches of all databases.
+    async fn merge(
+        &self,
+        mut answers: JoinSet<(String, Answer)>,
+        limit: usize,
+    ) -> Result<FleetMatches, Problem> {
         let list_problem = lock(&self.0.list_problem).clone();
         let mut all = FleetMatches { list_problem, ..FleetMatches::default() };
         let mut more_in = std::collections::BTreeSet::new();
@@ -249,13 +279,7 @@ impl FleetSearch {
         }
     }
 
-    /// Returns a database's newest matches, and whether it may have more.
-    async fn by_fields(
-        &self,
-        database: &str,
-        admin: &Admin,
-        limit: i64,
-    ) -> Result<(Vec<FleetMatch>, bool), Problem> {
+    async fn by_fields(&self, database: &str, admin: &Admin, limit: i64) -> Answer {
         let ([subject, key, tenant], look_max) = (self.fields(), Some(SCAN_MAX));
         let of_jobs = JobFilter { tenant: tenant.clone(), limit, look_max, ..JobFilter::default() };
         let by_text = JobSearch::default().subject(subject.clone().or(key.clone()));
@@ -269,50 +293,8 @@ impl FleetSearch {
         let mut jobs = admin.search_jobs(&of_jobs, &by_text).await?;
         // That text matches both the subject of a delivery and the key of an enqueued job.
         jobs.items.retain(|job| if job.event_seq.is_some() { !has_key } else { !has_subject });
-        let of_events = events.items.into_iter().map(|event| FleetMatch {
-            database: database.to_owned(),
-            object: "event",
-            id: format!("{database}:{}", event.seq),
-            name: event.event_type,
-            subject: Some(event.subject),
-            tenant: event.tenant,
-            state: event.state.as_str(),
-            at: event.occurred_at,
-        });
+        let of_events = events.items.into_iter().map(|event| of_event(database, event));
         let items = of_events.chain(jobs.items.into_iter().map(|job| of_job(database, job)));
         Ok((items.collect(), events.next.or(jobs.next).is_some()))
-    }
-}
-
-async fn by_id(database: &str, admin: &Admin, id: EventRef) -> Result<Vec<FleetMatch>, Problem> {
-    let mut items = Vec::new();
-    if let Some(found) = admin.event(id).await? {
-        items.extend(found.event.map(|event| FleetMatch {
-            database: database.to_owned(),
-            object: "event",
-            id: format!("{database}:{}", found.seq),
-            name: event.event_type,
-            subject: Some(event.subject),
-            tenant: event.tenant,
-            state: found.state.as_str(),
-            at: event.occurred_at,
-        }));
-    }
-    if let EventRef::Seq(number) = id {
-        items.extend(admin.job(number).await?.map(|job| of_job(database, job.summary)));
-    }
-    Ok(items)
-}
-
-fn of_job(database: &str, job: JobSummary) -> FleetMatch {
-    FleetMatch {
-        database: database.to_owned(),
-        object: "job",
-        id: format!("{database}:{}", job.id),
-        name: job.subscription,
-        subject: job.subject,
-        tenant: job.tenant,
-        state: job.state.as_str(),
-        at: job.created_at,
     }
 }

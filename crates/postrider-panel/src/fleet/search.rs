@@ -7,16 +7,15 @@ use serde::Deserialize;
 
 use crate::display;
 use crate::frame::{Frame, Section};
-use crate::parts::{Table, address, empty_state, field, prose, state, time};
+use crate::parts::{address, empty_state, field};
 use crate::query::PageQuery;
-
-/// How many databases a note shows before it is unfolded.
-const UNFOLDED_MAX: usize = 5;
+use crate::search::{self, UNFOLDED_MAX};
 
 /// The page's query parameters.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Params {
+    q: String,
     id: String,
     subject: String,
     key: String,
@@ -28,21 +27,23 @@ pub(crate) async fn page(
     caller: As<Viewer>,
     PageQuery(params): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let (Params { id, subject, key, tenant, prefix }, mut search) =
+    let (Params { q, id, subject, key, tenant, prefix }, mut search) =
         (&params, FleetSearch::default());
     [search.id, search.subject, search.key, search.tenant, search.prefix] =
         [id, subject, key, tenant, prefix].map(|text| Some(text.trim().to_owned()));
-    let found = if search.is_empty() { None } else { Some(caller.search_fleet(&search).await?) };
+    let found = match (q.trim(), search.is_empty()) {
+        ("", true) => None,
+        ("", false) => Some(caller.search_fleet(&search).await?),
+        (text, true) if prefix.is_empty() => Some(caller.search_everywhere(text).await?),
+        _ => return Err(Problem::invalid("q", "search either by `q` or by the other filters")),
+    };
     let frame = Frame::of(&caller).await?;
     let body = html! {
         div .top {
             nav .crumb aria-label="Breadcrumb" { a href="/fleet" { "Fleet" } " / Search" }
             h1 { "Search all databases" }
         }
-        form .sift method="get" action="/fleet/search" {
-            (field("id", "Id of an event or job", id, "acme:42"))
-            button { "Find" }
-        }
+        (search::form("/fleet/search", if q.is_empty() { id } else { q }))
         form .sift .unfolded method="get" action="/fleet/search" {
             (field("subject", "Subject", subject, "order:42"))
             (field("key", "Key", key, ""))
@@ -58,22 +59,17 @@ pub(crate) async fn page(
 /// Renders what the search has left out.
 fn gaps(params: &Params, found: &FleetMatches) -> Markup {
     let query = [("subject", &*params.subject), ("key", &params.key), ("tenant", &params.tenant)];
-    let query = [&query[..], &[("id", &*params.id)]].concat();
+    let query = [&query[..], &[("id", &*params.id), ("q", &params.q)]].concat();
+    let page = if params.q.is_empty() { "events" } else { "search" };
     let databases = |count: usize| display::many(count as i64, "database", "databases");
     html! {
         (super::list_problem(found.list_problem.as_deref()))
-        @if !found.unsearched.is_empty() {
-            details .said .refused open[found.unsearched.len() <= UNFOLDED_MAX] {
-                summary { (databases(found.unsearched.len())) " could not be searched" }
-                @for one in &found.unsearched {
-                    div { strong { (one.database) } ": " (prose(&one.reason)) } }
-            }
-        }
+        (search::unsearched(&found.unsearched))
         @if !found.more_in.is_empty() {
             details .said open[found.more_in.len() <= UNFOLDED_MAX] {
                 summary { (databases(found.more_in.len())) " may have older matches" }
                 ul .ids { @for name in &found.more_in {
-                    li { a href=(address(&format!("/db/{name}/events"), &query)) { (name) } } } }
+                    li { a href=(address(&format!("/db/{name}/{page}"), &query)) { (name) } } } }
             }
         }
     }
@@ -85,19 +81,5 @@ fn matches(frame: &Frame, found: &FleetMatches) -> Markup {
         let text = format!("{searched} Subjects, keys and tenants must match exactly.");
         return empty_state("No matches", &text, &[]);
     }
-    let mut table = Table::new(&["Match", "Database", "Subject", "State", "Tenant", "Created"]);
-    for one in &found.items {
-        table.row([
-            html! { a href={ "/" (one.object) "s/" (one.id) } { (one.name) }
-            span .sub { (one.object) " " (one.id) } },
-            html! { a href={ "/db/" (one.database) "/" } { (one.database) } },
-            html! { (display::truncate(one.subject.as_deref().unwrap_or_default(), 80)) },
-            state(one.state),
-            html! { (one.tenant) },
-            time(one.at, frame.now),
-        ]);
-    }
-    html! { div .paper .rows {
-        (table.dense().render("Matches, newest first")) div .pager { (searched) }
-    } }
+    html! { (search::matches(frame, &Vec::from_iter(&found.items))) p .soft { (searched) } }
 }

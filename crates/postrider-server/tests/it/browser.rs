@@ -181,7 +181,7 @@ impl Browser {
     }
 
     /// Presses a key where the keyboard is.
-    async fn key(&self, key: &str) {
+    pub(crate) async fn key(&self, key: &str) {
         let keys = json!([{ "type": "keyDown", "value": key }, { "type": "keyUp", "value": key }]);
         let actions = json!([{ "type": "key", "id": "keyboard", "actions": keys }]);
         self.tell("/actions", json!({ "actions": actions })).await;

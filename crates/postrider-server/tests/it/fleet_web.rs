@@ -156,7 +156,12 @@ async fn overview_metrics_and_search_name_the_database_that_fails() {
     }
     stage.shows("/v1/fleet/search?id=bolt:1", &["\"job\"", "\"searched\":1"]).await;
     stage.shows("/v1/fleet/search?key=o:1&limit=2", &["\"more_in\":[\"acme\""]).await;
-    stage.shows("/fleet/search?subject=o:1", &["/events/acme:1", "could not be searched"]).await;
+    stage.shows("/fleet/search?subject=o:1", &["/db/acme/events/1", "not be searched"]).await;
+    stage.shows("/fleet/search?q=o:1", &["/db/acme/events/1", "/db/bolt/jobs/1"]).await;
+    stage.shows("/db/acme/search?q=o:1", &["/db/acme/events/1", "\"/fleet/search?q="]).await;
+    let only = stage.served.get("/db/acme/search?q=bolt:1", "").await;
+    assert_eq!(only.headers()["location"], "/db/bolt/jobs/1");
+    stage.shows("/search?q=gone:1", &["could not be searched"]).await;
     for query in ["/search", "/search?id=x", "/search?id=1&key=k", "?state=x", "?limit=0"] {
         assert_eq!(stage.status(&format!("/v1/fleet{query}"), "").await, StatusCode::BAD_REQUEST);
     }

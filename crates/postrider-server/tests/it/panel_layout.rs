@@ -64,6 +64,7 @@ async fn long_texts_fit_every_page_at_every_width() {
     fill(&served, &long).await;
     let mut pending = PAGES.map(|path| path.replace("mail", &format!("mail{long}"))).to_vec();
     pending.extend(["/events/5".to_owned(), format!("/jobs/{long}"), link(&served, &long).await]);
+    pending.extend([format!("/search?q={long}"), "/search?q=1".to_owned()]);
     let mut seen: HashSet<String> = pending.iter().map(|path| kind_of(path)).collect();
     let mut found = Vec::new();
     while let Some(path) = pending.pop() {
@@ -101,7 +102,7 @@ async fn endpoints_are_shown_by_name_and_special_states_are_explained() {
         ("/endpoints/1/edit", named),
         (&format!("/endpoints/1/deliveries/{job}"), named),
         (&format!("/jobs/{job}"), named),
-        ("/", "<dfn>owed</dfn>"),
+        ("/alerts", "<dfn>owed</dfn>"),
         ("/events", "<dfn>poisoned</dfn>"),
     ] {
         let page = served.get(path, "").await.text().await.unwrap();

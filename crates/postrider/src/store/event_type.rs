@@ -12,6 +12,9 @@ use tokio_postgres::types::Json;
 
 use super::{Param, PooledTransaction, Store};
 use crate::Error;
+use crate::model::names::Names;
+#[cfg(feature = "webhook")]
+use crate::model::names::TypeSummary;
 
 /// The number of types per statement, which bounds the statement's size.
 const CHUNK: usize = 5_000;
@@ -55,6 +58,33 @@ impl Store {
     ) -> Result<Vec<StoredType>, Error> {
         let params: &[Param<'_>] = &[&after, &name, &search, &limit];
         self.query(&self.statements.type_external, params).await?.iter().map(stored_type).collect()
+    }
+
+    /// The external types in brief, by name.
+    #[cfg(feature = "webhook")]
+    pub(crate) async fn type_summaries(&self, limit: i64) -> Result<Vec<TypeSummary>, Error> {
+        let summary = |row: &Row| {
+            Ok(TypeSummary {
+                name: row.try_get("type")?,
+                description: row.try_get("description")?,
+                example: row.try_get("example")?,
+            })
+        };
+        self.query(&self.statements.type_summaries, &[&limit]).await?.iter().map(summary).collect()
+    }
+
+    /// The names of types, subscriptions and job kinds that contain `text`.
+    pub(crate) async fn names(&self, text: &str, limit: i64) -> Result<Names, Error> {
+        let mut names = Names::default();
+        for row in self.query(&self.statements.names_find, &[&text, &limit]).await? {
+            let list = match row.try_get::<_, &str>("object")? {
+                "type" => &mut names.types,
+                "enqueue" => &mut names.kinds,
+                _ => &mut names.subscriptions,
+            };
+            list.push(row.try_get("name")?);
+        }
+        Ok(names)
     }
 
     /// Declares types in chunks and returns the new or changed types. The caller holds the routing

@@ -53,6 +53,18 @@ impl Store {
         self.keep_request_result(transaction, key, made, None).await
     }
 
+    /// The events and the jobs that were created with these keys.
+    pub(crate) async fn created_with_keys(
+        &self,
+        event_ids: &[Uuid],
+        job_keys: &[[u8; 32]],
+    ) -> Result<(Vec<i64>, Vec<i64>), Error> {
+        let hashes: Vec<&[u8]> = job_keys.iter().map(|hash| &hash[..]).collect();
+        let params: &[Param<'_>] = &[&event_ids, &hashes];
+        let row = self.only_row(&self.statements.request_key_results, params).await?;
+        Ok((row.try_get("events")?, row.try_get("jobs")?))
+    }
+
     /// Deletes a key left by an earlier token of the same name.
     pub(crate) async fn free_request_key(&self, key: &RequestKey, token: i32) -> Result<(), Error> {
         let hash: &[u8] = &key.hash;

@@ -1,0 +1,198 @@
+//! Finds events and jobs in one database by a text whose meaning is not known.
+//!
+//! Ids and idempotency keys have indexes. Subjects, keys and arguments have none, so only the
+//! newest rows are read for them. Invariant: a match holds neither payload nor error.
+
+use std::cmp::Reverse;
+use std::collections::HashSet;
+
+use postrider::Fleet;
+use postrider::admin::{
+    Admin, EventFilter, EventRef, EventSearch, EventSummary, JobFilter, JobSearch, JobSummary,
+};
+use serde_json::Value;
+
+use crate::api::SCAN_MAX;
+use crate::{FleetMatch, Idempotency, Problem, Unsearched, Web, idempotency, split_id};
+
+/// No subject or key is longer.
+const TEXT_BYTES_MAX: usize = 1024;
+/// The most matches for each meaning of the text.
+const MATCHES_MAX: i64 = 20;
+
+/// The events and jobs that a text names.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Matches {
+    /// The matches by id or idempotency key.
+    pub by_id: Vec<FleetMatch>,
+    /// The other matches, newest first.
+    pub items: Vec<FleetMatch>,
+    /// Whether older events may match too.
+    pub has_older_events: bool,
+    /// Whether older jobs may match too.
+    pub has_older_jobs: bool,
+    /// Whether the text was read as arguments of jobs.
+    pub is_by_arguments: bool,
+    /// The database that the text names, if it did not answer.
+    pub unsearched: Vec<Unsearched>,
+}
+
+impl Matches {
+    /// How many of the newest events are read for a subject or key.
+    pub const EVENTS_READ: i64 = 2 * SCAN_MAX;
+    /// How many of the newest jobs are read for a subject, a key or arguments.
+    pub const JOBS_READ: i64 = SCAN_MAX;
+}
+
+/// A search that can run in any database.
+pub(crate) struct TextSearch {
+    text: String,
+    web: Web,
+    /// The names and ids of tokens. An idempotency key is stored only as a hash with its sender.
+    producers: Vec<(String, i32)>,
+}
+
+impl TextSearch {
+    pub(crate) fn new(
+        text: &str,
+        web: &Web,
+        producers: Vec<(String, i32)>,
+    ) -> Result<Self, Problem> {
+        if text.len() > TEXT_BYTES_MAX || text.contains('\0') {
+            let detail = "a search can have at most 1,024 bytes, and no NUL";
+            return Err(Problem::invalid("q", detail).hint("enter one id, subject, key or name"));
+        }
+        Ok(Self { text: text.to_owned(), web: web.clone(), producers })
+    }
+
+    /// Returns the text if it is a JSON object, as the key of a unique job is.
+    pub(crate) fn arguments(&self) -> Option<&str> {
+        let is_object = serde_json::from_str(&self.text).is_ok_and(|json: Value| json.is_object());
+        is_object.then_some(&self.text)
+    }
+
+    pub(crate) async fn run(&self, database: &str, admin: &Admin) -> Result<Matches, Problem> {
+        let mut found = self.scan(database, admin).await?;
+        found.by_id = self.by_idempotency_key(database, admin).await?;
+        let (named, id) = split_id(&self.text);
+        // The panel writes the number of an event with separators.
+        let id = id.replace(',', "");
+        if let Some(id) = id.parse().ok().filter(|_| named.is_none_or(|name| name == database)) {
+            found.by_id.extend(by_id(database, admin, id).await?);
+        }
+        let mut seen = HashSet::new();
+        for list in [&mut found.by_id, &mut found.items] {
+            list.retain(|one| seen.insert((one.object, one.id.clone())));
+            list.sort_by_key(|one| Reverse(one.at));
+        }
+        Ok(found)
+    }
+
+    async fn scan(&self, database: &str, admin: &Admin) -> Result<Matches, Problem> {
+        let (text, limit) = (Some(self.text.clone()), MATCHES_MAX);
+        let is_by_arguments = self.arguments().is_some();
+        let mut found = Matches { is_by_arguments, ..Matches::default() };
+        for (subject, key) in [(text.clone(), None), (None, text.clone())] {
+            let look_max = Some(Matches::EVENTS_READ);
+            let filter = EventFilter { subject, limit, look_max, ..EventFilter::default() };
+            let events = admin.search_events(&filter, &EventSearch::default().key(key)).await?;
+            found.has_older_events |= events.next.is_some();
+            found.items.extend(events.items.into_iter().map(|event| of_event(database, event)));
+        }
+        let search = match is_by_arguments {
+            true => JobSearch::default().arguments(text),
+            false => JobSearch::default().subject(text),
+        };
+        let look_max = Some(Matches::JOBS_READ);
+        let filter = JobFilter { limit, look_max, ..JobFilter::default() };
+        let jobs = admin.search_jobs(&filter, &search).await?;
+        found.has_older_jobs = jobs.next.is_some();
+        found.items.extend(jobs.items.into_iter().map(|job| of_job(database, job)));
+        Ok(found)
+    }
+
+    /// Finds what requests with the text as their `Idempotency-Key` have created: a job, an event,
+    /// or the first event of a batch.
+    async fn by_idempotency_key(
+        &self,
+        database: &str,
+        admin: &Admin,
+    ) -> Result<Vec<FleetMatch>, Problem> {
+        let (request, keys) = (Idempotency::of(&self.text), self.web.keys());
+        let listed = Some(database).filter(|name| *name != Fleet::MAIN);
+        let (mut event_ids, mut job_keys) = (Vec::new(), Vec::new());
+        for (name, token_id) in &self.producers {
+            for owner in [name, &idempotency::owner(name, *token_id, listed)] {
+                event_ids.extend(request.event_ids(keys, owner, 1));
+                job_keys.extend(request.key(keys, owner, "job").map(|key| key.hash));
+            }
+        }
+        let (events, jobs) = admin.created_with_keys(&event_ids, &job_keys).await?;
+        let mut items = Vec::new();
+        for seq in events.into_iter().take(MATCHES_MAX as usize) {
+            items.extend(event(database, admin, EventRef::Seq(seq)).await?);
+        }
+        for id in jobs.into_iter().take(MATCHES_MAX as usize) {
+            items.extend(job(database, admin, id).await?);
+        }
+        Ok(items)
+    }
+}
+
+/// Finds the event and the job with an id.
+pub(crate) async fn by_id(
+    database: &str,
+    admin: &Admin,
+    id: EventRef,
+) -> Result<Vec<FleetMatch>, Problem> {
+    let mut items = Vec::from_iter(event(database, admin, id).await?);
+    if let EventRef::Seq(number) = id {
+        items.extend(job(database, admin, number).await?);
+    }
+    Ok(items)
+}
+
+async fn event(database: &str, admin: &Admin, id: EventRef) -> Result<Option<FleetMatch>, Problem> {
+    let Some(found) = admin.event(id).await? else { return Ok(None) };
+    Ok(found.event.map(|event| FleetMatch {
+        database: database.to_owned(),
+        object: "event",
+        id: format!("{database}:{}", found.seq),
+        name: event.event_type,
+        subject: Some(event.subject),
+        tenant: event.tenant,
+        state: found.state.as_str(),
+        at: event.occurred_at,
+    }))
+}
+
+async fn job(database: &str, admin: &Admin, id: i64) -> Result<Option<FleetMatch>, Problem> {
+    Ok(admin.job(id).await?.map(|job| of_job(database, job.summary)))
+}
+
+pub(crate) fn of_event(database: &str, event: EventSummary) -> FleetMatch {
+    FleetMatch {
+        database: database.to_owned(),
+        object: "event",
+        id: format!("{database}:{}", event.seq),
+        name: event.event_type,
+        subject: Some(event.subject),
+        tenant: event.tenant,
+        state: event.state.as_str(),
+        at: event.occurred_at,
+    }
+}
+
+pub(crate) fn of_job(database: &str, job: JobSummary) -> FleetMatch {
+    FleetMatch {
+        database: database.to_owned(),
+        object: "job",
+        id: format!("{database}:{}", job.id),
+        name: job.subscription,
+        subject: job.subject,
+        tenant: job.tenant,
+        state: job.state.as_str(),
+        at: job.created_at,
+    }
+}
