@@ -14,7 +14,7 @@ use postrider::Fleet;
 
 use super::fleet::Scope;
 use super::mount::{self, Area, Location};
-use super::{Pages, Portal, Problem, Web, portal_session};
+use super::{Logo, Pages, Portal, Problem, Web, portal_session};
 
 /// The maximum size of a plain-text rejection that is quoted on a page, in bytes.
 const REJECTION_BYTES_MAX: usize = 1024;
@@ -25,6 +25,8 @@ const REJECTION_BYTES_MAX: usize = 1024;
 pub struct PortalContext {
     /// The portal's settings.
     pub settings: Portal,
+    /// The portal's logo.
+    pub logo: Option<Logo>,
     /// The path of the tenant's endpoint list, if the link has a valid signature.
     pub base: Option<String>,
 }
@@ -67,7 +69,7 @@ pub(super) async fn render(
     if location.area == Area::Portal {
         let base = portal_session::base_of(&web.keys().of_database(listed), location.uri.path());
         let settings = web.settings().portal.clone();
-        problem = problem.for_tenant(PortalContext { settings, base });
+        problem = problem.for_tenant(PortalContext { settings, logo: web.logo(), base });
     }
     let problem = problem.in_database(web.fleet().map(|_| listed.unwrap_or(Fleet::MAIN)));
     let page = if wants_page { (pages.problem)(&problem) } else { problem.into_response() };

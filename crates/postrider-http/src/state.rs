@@ -19,7 +19,7 @@ use super::concern_count::ConcernCount;
 use super::hashing::{Keys, Purpose, secret};
 use super::settings::Settings;
 use super::throttle::Throttle;
-use super::{BasePath, Databases, Oidc};
+use super::{BasePath, Databases, Logo, Oidc};
 
 /// The state shared by all handlers. Cheap to clone.
 #[derive(Clone)]
@@ -40,6 +40,7 @@ struct Shared {
     settings: RwLock<Arc<Settings>>,
     base_path: RwLock<BasePath>,
     oidc: RwLock<Option<Oidc>>,
+    logo: RwLock<Option<Logo>>,
     fleet: OnceLock<Databases>,
 }
 
@@ -71,6 +72,7 @@ impl Web {
             settings: RwLock::new(Arc::new(settings)),
             base_path: RwLock::new(base_path),
             oidc: RwLock::new(oidc),
+            logo: RwLock::default(),
             fleet: OnceLock::new(),
         })))
     }
@@ -121,6 +123,16 @@ impl Web {
     /// Replaces the sign-in with OpenID Connect. Open sessions are not affected.
     pub fn set_oidc(&self, oidc: Option<Oidc>) {
         *self.0.oidc.write().unwrap_or_else(PoisonError::into_inner) = oidc;
+    }
+
+    /// Returns the portal's logo, if it has one.
+    pub fn logo(&self) -> Option<Logo> {
+        self.0.logo.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Replaces the portal's logo.
+    pub fn set_logo(&self, logo: Option<Logo>) {
+        *self.0.logo.write().unwrap_or_else(PoisonError::into_inner) = logo;
     }
 
     /// Returns the webhook configuration.

@@ -9,6 +9,7 @@ mod detail;
 mod form;
 mod health;
 mod log;
+mod picker;
 mod resend;
 
 use axum::Router;
@@ -25,7 +26,7 @@ use serde::Deserialize;
 use time::OffsetDateTime;
 
 use super::frame::{Frame, Section};
-use super::parts::{Table, address, empty_state, field, pager, state, time};
+use super::parts::{Table, address, empty_state, field, pager, state, state_as, time};
 use super::query::PageQuery;
 use super::{display, portal};
 
@@ -89,11 +90,30 @@ impl EndpointContext {
         Ok(self)
     }
 
-    /// Renders a link to the catalogue of event types, for tenants only.
-    fn catalogue_link(&self) -> Markup {
-        html! { @if let Layout::Portal(frame) = &self.layout {
-            a href=(frame.catalogue()) target="_blank" { "Browse event types (opens a new tab)" }
-        } }
+    /// Returns the path of an event type's page, which only the portal has.
+    fn type_page(&self, name: &str) -> Option<String> {
+        let Layout::Portal(frame) = &self.layout else { return None };
+        Some(format!("{}/{name}", frame.catalogue()))
+    }
+
+    /// Returns the user's word for the state of a delivery or an attempt. Tenants know no jobs.
+    fn word<'a>(&self, state: &'a str) -> &'a str {
+        match state {
+            _ if self.sees_tenants() => state,
+            "completed" => "delivered",
+            "pending" | "scheduled" => "waiting",
+            "running" => "sending",
+            "retryable" => "retrying",
+            "discarded" | "retry" => "failed",
+            "snoozed" => "postponed",
+            "lost" | "released" => "interrupted",
+            other => other,
+        }
+    }
+
+    /// Renders the state of a delivery or an attempt.
+    fn state(&self, state: &str) -> Markup {
+        state_as(state, self.word(state))
     }
 
     fn now(&self) -> OffsetDateTime {
@@ -185,6 +205,18 @@ fn name(endpoint: &Endpoint) -> String {
     display::truncate(endpoint.label().unwrap_or(&endpoint.url), 60)
 }
 
+/// Renders the first of an endpoint's event types.
+fn types(endpoint: &Endpoint, most: usize) -> Markup {
+    html! { span .types {
+        @for glob in endpoint.types.iter().take(most) { @match glob.as_str() {
+            "**" => span { "All events" },
+            pattern => code { (pattern) },
+        } " " }
+        @if endpoint.types.len() > most {
+            span .soft { "and " (endpoint.types.len() - most) " more" } }
+    } }
+}
+
 /// The endpoint id in a URL path.
 #[derive(Debug, Clone, Copy, Deserialize)]
 pub(super) struct Id {
@@ -242,6 +274,8 @@ async fn page<U: EndpointUser>(
                 a .button .main href=(format!("{}/new", ctx.base)) { "New endpoint" }
             } }
         }
+        @if !ctx.sees_tenants() && !found.items.is_empty() { p .lead {
+            "Each endpoint receives a signed request when one of its events happens." } }
         section #needs data-live { (concerns) }
         @if ctx.sees_tenants() { form .sift method="get" action=(ctx.base) {
             (field("tenant", "Tenant", tenant, "acme"))
@@ -273,7 +307,7 @@ fn list(ctx: &EndpointContext, params: &Params, found: &Page<Endpoint>) -> Marku
                     span .sub .bad-text { (display::truncate(error, 100)) }
                 }
             } },
-            html! { code { (display::truncate(&endpoint.types.to_texts().join(" "), 60)) } },
+            types(endpoint, 2),
             html! { @if ctx.sees_tenants() { (endpoint.tenant) } },
             time(endpoint.created_at, ctx.now()),
         ]);

@@ -14,6 +14,7 @@ use postrider::{Blame, Error, Invalid};
 use postrider_http::Problem;
 
 use super::display;
+use super::parts::prose;
 
 /// The submitted texts, by input name.
 pub(super) type Entered = BTreeMap<String, String>;
@@ -32,8 +33,14 @@ pub(super) struct SettingsForm {
     pub(super) entered: Entered,
     /// The key of a field whose input has another name in this form, and that name.
     pub(super) renamed: Option<(&'static str, &'static str)>,
+    /// The key of a required field whose input the page renders itself, as `extra`.
+    pub(super) custom: Option<&'static str>,
+    /// The keys of rarely needed fields, which are folded.
+    pub(super) advanced: &'static [&'static str],
     is_edit: bool,
     error: Option<String>,
+    /// Whether the error is known to lie outside the folded fields.
+    is_error_in_view: bool,
 }
 
 impl SettingsForm {
@@ -47,7 +54,17 @@ impl SettingsForm {
         let is_offered = |field: &&Field| !(field.flag.is_empty() || is_edit && field.is_fixed);
         let fields = description.fields().filter(is_offered).collect();
         let current = current.unwrap_or_else(|| Values::new(description));
-        Self { fields, current, entered, renamed: None, is_edit, error: None }
+        Self {
+            fields,
+            current,
+            entered,
+            renamed: None,
+            custom: None,
+            advanced: &[],
+            is_edit,
+            error: None,
+            is_error_in_view: false,
+        }
     }
 
     /// Returns the values that the user changed. An emptied field gets its default.
@@ -89,23 +106,28 @@ impl SettingsForm {
             message += &format!(" Enter these again too: {}.", lost.join(", ").to_lowercase());
         }
         self.error = Some(message);
+        self.is_error_in_view = self.custom == Some(key);
         Ok((StatusCode::BAD_REQUEST, view(&self)).into_response())
     }
 
     /// Renders the form, with `extra` after the required fields.
     pub(super) fn render(&self, csrf: &str, action: &str, back: &str, extra: &Markup) -> Markup {
+        let fields = self.fields.iter().copied().filter(|field| self.custom != Some(field.key));
+        let (advanced, usual): (Vec<_>, Vec<_>) =
+            fields.partition(|field| self.advanced.contains(&field.key));
         let inputs = |is_required: bool| {
-            let fields = self.fields.iter().filter(|field| field.group.is_none());
+            let fields = usual.iter().filter(|field| field.group.is_none());
             let fields = fields.filter(move |field| field.is_required == is_required);
             html! { @for field in fields { (self.input(field)) } }
         };
         html! {
-            @if let Some(error) = &self.error { p .said .refused role="alert" { (error) } }
+            @if let Some(error) = &self.error { p .said .refused role="alert" { (prose(error)) } }
             form .paper .pad .ask method="post" action=(action) {
                 input type="hidden" name="csrf" value=(csrf);
                 (inputs(true)) (extra) (inputs(false))
-                @for fields in self.fields.chunk_by(|a, b| a.group == b.group) {
-                    (self.group(fields))
+                @if !advanced.is_empty() { (self.group("More settings", &advanced)) }
+                @for fields in usual.chunk_by(|a, b| a.group == b.group) {
+                    @if let Some(heading) = fields[0].group { (self.group(heading, fields)) }
                 }
                 div {
                     button .main { (if self.is_edit { "Save" } else { "Create" }) } " "
@@ -116,14 +138,16 @@ impl SettingsForm {
     }
 
     /// Renders fields that have a heading. They are folded unless they are in use or may be wrong.
-    fn group(&self, fields: &[&Field]) -> Markup {
-        let is_set = |field: &&Field| !self.current.get(field.key).is_null();
-        let is_open = self.error.is_some() || fields.iter().any(is_set);
-        html! { @if let Some(heading) = fields.first().and_then(|field| field.group) {
-            details .group open[is_open] {
-                summary { (heading) }
-                @for field in fields { (self.input(field)) }
-            }
+    fn group(&self, heading: &str, fields: &[&Field]) -> Markup {
+        let is_set = |field: &&Field| {
+            let stored = field.kind.format(self.current.get(field.key));
+            let mut texts = stored.iter().chain(self.entered.get(self.name(field)));
+            texts.any(|text| !text.is_empty() && Some(text.as_str()) != field.default)
+        };
+        let is_open = self.error.is_some() && !self.is_error_in_view || fields.iter().any(is_set);
+        html! { details .group open[is_open] {
+            summary { (heading) }
+            @for field in fields { (self.input(field)) }
         } }
     }
 

@@ -12,13 +12,14 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{Html, IntoResponse as _, Response};
 use axum::routing::get;
 use axum::{Extension, Router};
-use maud::{Markup, html};
+use maud::{DOCTYPE, Markup, html};
 use postrider_http::{
-    Color, Framed, Origin, Portal, PortalContext, PortalSession, Problem, Visibility, Web,
+    Color, Framed, Logo, Origin, Portal, PortalContext, PortalSession, Problem, Visibility, Web,
     WebAddress,
 };
 use time::OffsetDateTime;
 
+pub(super) use self::catalogue::published;
 use super::endpoints::{self, EndpointContext, EndpointUser};
 use super::query::IgnoreUnknown;
 use super::{assets, flash, frame};
@@ -27,10 +28,12 @@ use super::{assets, flash, frame};
 const NAME: &str = "Webhooks";
 /// The path of the stylesheet with the operator's brand colour.
 const STYLE: &str = "/portal/style.css";
+const LOGO: &str = "/portal/logo";
 
 /// The portal's page layout.
 pub(super) struct Frame {
     portal: Portal,
+    logo: Option<Logo>,
     base: String,
     pub(super) tenant: String,
     pub(super) now: OffsetDateTime,
@@ -49,6 +52,7 @@ impl Frame {
     fn of(session: &PortalSession) -> Self {
         Self {
             portal: session.web().settings().portal.clone(),
+            logo: session.web().logo(),
             base: session.base(),
             tenant: session.tenant().to_owned(),
             now: session.now(),
@@ -76,17 +80,16 @@ impl Frame {
     fn page_in(&self, current: &str, title: &str, body: &Markup) -> Html<String> {
         let sections = [(self.base.clone(), "Endpoints"), (self.catalogue(), "Event types")];
         let page = html! {
-            (head(&self.portal, title))
+            (head(&self.portal, self.logo.as_ref(), title))
             body {
                 a .skip href="#main" { "Skip to content" }
+                header .masthead { div {
+                    (brand(&self.portal, self.logo.as_ref(), Some(&self.base)))
+                    nav aria-label="Main" { ul .tabs { @for (path, text) in sections { li {
+                        a href=(path) aria-current=[(path == current).then_some("page")] { (text) }
+                    } } } }
+                } }
                 main #main .portal tabindex="-1" {
-                    header {
-                        (brand(&self.portal, Some(&self.base)))
-                        nav aria-label="Main" { ul .tabs { @for (path, text) in sections { li {
-                            a href=(path) aria-current=[(path == current).then_some("page")] {
-                                (text) }
-                        } } } }
-                    }
                     @if let Some(did) = self.did { p .said role="status" { (did) } }
                     (body)
                     footer .soft { "This link expires " (super::parts::time(self.until, self.now))
@@ -103,16 +106,33 @@ fn name(portal: &Portal) -> &str {
     if portal.name.is_empty() { NAME } else { &portal.name }
 }
 
-fn head(portal: &Portal, title: &str) -> Markup {
-    frame::head_of(title, name(portal), Some(STYLE))
+fn logo_path(logo: &Logo) -> String {
+    format!("{LOGO}?v={:x}", logo.version())
 }
 
-/// Renders the brand name, linked to the operator's site if one is configured.
-fn brand(portal: &Portal, base: Option<&str>) -> Markup {
+/// Renders the document head, which has the operator's icon or none.
+fn head(portal: &Portal, logo: Option<&Logo>, title: &str) -> Markup {
+    html! { (DOCTYPE) html lang="en" { head {
+        meta charset="utf-8";
+        meta name="viewport" content="width=device-width, initial-scale=1";
+        meta name="robots" content="noindex";
+        title { (title) " · " (name(portal)) }
+        link rel="icon" href=(logo.map_or_else(|| "data:,".to_owned(), logo_path));
+        link rel="stylesheet" href=(assets::STYLE.path());
+        link rel="stylesheet" href=(STYLE);
+    } } }
+}
+
+/// Renders the logo and the name, linked to the operator's site if one is configured.
+fn brand(portal: &Portal, logo: Option<&Logo>, base: Option<&str>) -> Markup {
     let home = portal.home.as_ref().map(WebAddress::as_str).or(base);
+    let content = html! {
+        @if let Some(logo) = logo { img src=(logo_path(logo)) alt="" referrerpolicy="no-referrer"; }
+        (name(portal))
+    };
     html! { @match home {
-        Some(home) => a .brand href=(home) { (name(portal)) },
-        None => span .brand { (name(portal)) },
+        Some(home) => a .brand href=(home) { (content) },
+        None => span .brand { (content) },
     } }
 }
 
@@ -125,6 +145,11 @@ pub(super) fn router(web: &Web) -> Router<Web> {
         // Applications that embed the portal add parameters of their own to its link.
         .layer(Extension(IgnoreUnknown))
         .route(STYLE, get(style))
+        .route(LOGO, get(logo))
+}
+
+async fn logo(State(web): State<Web>) -> Result<Logo, StatusCode> {
+    web.logo().ok_or(StatusCode::NOT_FOUND)
 }
 
 async fn style(State(web): State<Web>) -> Response {
@@ -163,8 +188,8 @@ pub(super) fn error_page(
     // An expired link leads nowhere.
     let base = portal.base.as_deref().filter(|_| status != StatusCode::FORBIDDEN);
     let page = html! {
-        (head(&portal.settings, title))
-        body { main .lone { (brand(&portal.settings, base)) div .paper {
+        (head(&portal.settings, portal.logo.as_ref(), title))
+        body { main .lone { (brand(&portal.settings, portal.logo.as_ref(), base)) div .paper {
             (message)
             @if let Some(base) = base { a .button href=(base) { "Go to your endpoints" } }
         } } }

@@ -54,12 +54,12 @@ pub(super) struct Args {
     #[command(flatten)]
     web: WebArgs,
     /// Bring the schema up to date first.
-    #[arg(long)]
+    #[arg(long, help_heading = None)]
     migrate: bool,
     /// Additional databases to serve, as space-separated URLs. The panel, the API, sources, health
     /// checks and metrics cover only the first database.
     #[arg(long, env = "POSTRIDER_ALSO_DATABASE_URL", hide_env_values = true, value_name = "URLS")]
-    #[arg(value_delimiter = ' ')]
+    #[arg(value_delimiter = ' ', help_heading = None)]
     also_database_url: Vec<DatabaseUrl>,
 }
 
@@ -277,6 +277,7 @@ fn reload_once(config: &Config, web: Option<&(Web, SocketAddr)>) -> Result<(), F
     if let Some((web, address)) = web {
         web.set(args.web.settings(*address));
         web.set_base_path(args.web.base_path());
+        web.set_logo(args.web.portal_logo.clone());
         web.set_oidc(oidc);
     }
     Ok(())
@@ -356,6 +357,7 @@ pub(super) async fn start(
     let site = Site { base_path: web.base_path(), oidc, pages: context.pages, routes };
     let http = Server::start_with_fleet(fleet, site, listener, admin, webhooks, observer, settings)
         .await?;
+    http.web().set_logo(web.portal_logo.clone());
     Ok(Serving { engine, others, http: Some(http), incoming })
 }
 

@@ -7,7 +7,8 @@ use std::net::SocketAddr;
 use postrider::MasterKeys;
 use postrider::webhook::Webhooks;
 use postrider_http::{
-    BasePath, Color, Databases, Listen, Oidc, Origin, Portal, Redaction, Rule, Settings, WebAddress,
+    BasePath, Color, Databases, Listen, Logo, Oidc, Origin, Portal, Redaction, Rule, Settings,
+    WebAddress,
 };
 
 use super::context::Context;
@@ -30,6 +31,10 @@ pub(super) struct WebArgs {
     /// The colour of the portal's buttons and links, such as #1d4fa8; adjusted for contrast.
     #[arg(long, env = "POSTRIDER_PORTAL_ACCENT", hide_env_values = true, value_name = "COLOUR")]
     portal_accent: Option<Color>,
+    /// The portal's logo: an SVG, PNG, JPEG or WebP file of at most 256 KiB.
+    #[arg(long, env = "POSTRIDER_PORTAL_LOGO", hide_env_values = true, value_name = "FILE")]
+    #[arg(value_parser = Logo::read)]
+    pub(super) portal_logo: Option<Logo>,
     /// The origins that may embed the portal in a frame, including the scheme.
     #[arg(long, env = "POSTRIDER_PORTAL_FRAMES", hide_env_values = true, value_name = "SITES")]
     #[arg(value_delimiter = ',')]

@@ -12,7 +12,7 @@ use serde::Deserialize;
 
 use super::delivery::{Report, exchange};
 use super::{EndpointContext, EndpointUser, Id, health};
-use crate::parts::state;
+use crate::parts::{prose, state};
 use crate::{display, flash};
 
 /// The choices for how long both secrets stay in use: seconds and label.
@@ -138,7 +138,14 @@ pub(super) fn show_secret(
         div .top { (ctx.crumb(Some(id), "secret")) h1 { (title) } }
         p .lead { "The receiver uses this to verify webhooks. Copy it now: it will not be shown \
                    again." }
-        section { pre #secret tabindex="0" { (secret) } }
+        section .paper .pad .secret {
+            h2 { (if secret.starts_with("whpk_") { "Public key" } else { "Signing secret" }) }
+            pre #secret tabindex="0" { (secret) }
+            button type="button" data-copy="secret" aria-live="polite" hidden { "Copy" }
+            p .soft { (prose("Requests follow the Standard Webhooks specification. Verify the \
+                `webhook-signature` header, ignore a `webhook-id` that you have already handled, \
+                and answer with a 2xx status.")) }
+        }
         (warning)
         a .button .main href=(ctx.at(id, "")) { "Go to the endpoint" }
     };

@@ -15,7 +15,7 @@ use serde::Deserialize;
 
 use super::{EndpointContext, EndpointUser};
 use crate::event::payload;
-use crate::parts::{ButtonStyle, button, facts, state, time_or_none};
+use crate::parts::{ButtonStyle, button, facts, time_or_none};
 use crate::query::PageQuery;
 use crate::{FlashQuery, display, flash};
 
@@ -46,7 +46,7 @@ pub(super) async fn page<U: EndpointUser>(
         div .top {
             (ctx.crumb(Some(ids.id), &format!("delivery {}", ids.job)))
             h1 { (of.event_type.as_deref().unwrap_or("Expired event")) }
-            span #state data-live { (state(of.state.as_str())) }
+            span #state data-live { (ctx.state(of.state.as_str())) }
             @if ctx.may_act() && is_held { div .acts {
                 (button(ctx.csrf(), &ctx.at(ids.id, "/retry"), "Try now", ButtonStyle::Primary, ""))
             } } @else if ctx.may_act() && can_send { div .acts {
@@ -97,17 +97,22 @@ fn attempts(ctx: &EndpointContext, job: &JobDetail) -> Markup {
             }
         } }
         @for (index, attempt) in job.attempts.iter().rev().take(ATTEMPTS_SHOWN).enumerate() {
-            (attempt_details(ctx, attempt, index == 0))
+            (attempt_details(ctx, attempt, job.attempts.len() - index, index == 0))
         }
     }
 }
 
-fn attempt_details(ctx: &EndpointContext, attempt: &JobAttempt, is_newest: bool) -> Markup {
+fn attempt_details(
+    ctx: &EndpointContext,
+    attempt: &JobAttempt,
+    position: usize,
+    is_newest: bool,
+) -> Markup {
     let report = Report::of(attempt);
     html! {
-        details .paper .attempt open[is_newest] {
+        details .paper .attempt id={ "attempt-" (position) } open[is_newest] {
             summary {
-                strong { "Attempt " (attempt.attempt) } " " (state(&attempt.outcome)) " "
+                strong { "Attempt " (attempt.attempt) } " " (ctx.state(&attempt.outcome)) " "
                 @if let Some(report) = &report { (response_summary(report)) " " }
                 span .soft { (time_or_none(attempt.started_at, ctx.now())) }
             }
@@ -166,7 +171,7 @@ fn about(ctx: &EndpointContext, job: &JobDetail) -> Markup {
         ("Type", html! { (of.event_type.as_deref().unwrap_or_default()) }),
         ("Subject", html! { (of.subject.as_deref().unwrap_or_default()) }),
         (
-            "Recorded",
+            "Occurred",
             html! { @if let Some(event) = &job.event {
             (display::timestamp(event.occurred_at)) } },
         ),

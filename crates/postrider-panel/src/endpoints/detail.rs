@@ -9,7 +9,7 @@ use postrider::webhook::{Endpoint, EndpointState};
 use postrider_http::{Path, Problem};
 use serde::Deserialize;
 
-use super::{EndpointContext, EndpointUser, Id, health, log};
+use super::{EndpointContext, EndpointUser, Id, health, log, picker};
 use crate::display;
 use crate::parts::{ButtonStyle, button, facts, state, time, time_or_none};
 use crate::query::PageQuery;
@@ -87,7 +87,11 @@ fn actions(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
 }
 
 fn settings(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {
-    facts(crate::form::settings(&endpoint.values(), |field| ctx.access(field) != Access::Hidden))
+    let mut settings = crate::form::settings(&endpoint.values(), |field| {
+        ctx.access(field) != Access::Hidden && field.key != picker::KEY
+    });
+    settings.insert(1, ("Event types", super::types(endpoint, usize::MAX)));
+    facts(settings)
 }
 
 fn details(ctx: &EndpointContext, endpoint: &Endpoint) -> Markup {

@@ -5,19 +5,18 @@
 
 use axum::Form;
 use axum::response::{Html, IntoResponse as _, Response};
-use maud::html;
+use maud::{Markup, html};
 use postrider::fields::{Access, ENDPOINT};
 use postrider::{Blame, Error};
 use postrider_http::{Path, Problem};
 
-use super::{EndpointContext, EndpointUser, Id, Layout, actions};
+use super::{EndpointContext, EndpointUser, Id, Layout, actions, picker};
 use crate::flash;
 use crate::form::{Entered, SettingsForm};
 
 pub(super) async fn new<U: EndpointUser>(user: U) -> Result<Html<String>, Problem> {
     let ctx = user.context().await?;
-    let entered = Entered::from([("types".to_owned(), "**".to_owned())]);
-    Ok(view(&ctx, None, &load(&ctx, None, entered).await?))
+    show(&ctx, None).await
 }
 
 pub(super) async fn create<U: EndpointUser>(
@@ -32,7 +31,7 @@ pub(super) async fn edit<U: EndpointUser>(
     Path(Id { id }): Path<Id>,
 ) -> Result<Html<String>, Problem> {
     let ctx = user.context().await?.about(id).await?;
-    Ok(view(&ctx, Some(id), &load(&ctx, Some(id), Entered::new()).await?))
+    show(&ctx, Some(id)).await
 }
 
 pub(super) async fn update<U: EndpointUser>(
@@ -41,6 +40,11 @@ pub(super) async fn update<U: EndpointUser>(
     Form(entered): Form<Entered>,
 ) -> Result<Response, Problem> {
     submit(&user.context().await?.about(id).await?, Some(id), entered).await
+}
+
+async fn show(ctx: &EndpointContext, id: Option<i64>) -> Result<Html<String>, Problem> {
+    let form = load(ctx, id, Entered::new()).await?;
+    Ok(view(ctx, id, &form, &picker::render(ctx, &form).await?))
 }
 
 async fn load(
@@ -54,7 +58,9 @@ async fn load(
     };
     let mut form = SettingsForm::new(&ENDPOINT, current, entered);
     form.fields.retain(|field| ctx.access(field) == Access::Write);
+    form.custom = Some(picker::KEY);
     if !ctx.sees_tenants() {
+        form.advanced = &["subjects", "headers", "format", "signing"];
         // A tenant knows only one description: its own.
         form.renamed = Some(("tenant_description", "description"));
     }
@@ -66,18 +72,22 @@ async fn submit(
     id: Option<i64>,
     entered: Entered,
 ) -> Result<Response, Problem> {
-    let form = load(ctx, id, entered).await?;
-    save(ctx, id, &form).await.or_else(|error| match error.blame() {
-        Blame::Caller => form.reject(error, |form| view(ctx, id, form)),
-        _ => Err(error.into()),
-    })
+    let mut form = load(ctx, id, entered).await?;
+    match save(ctx, id, &mut form).await {
+        Err(error) if error.blame() == Blame::Caller => {
+            let types = picker::render(ctx, &form).await?;
+            form.reject(error, |form| view(ctx, id, form, &types))
+        }
+        saved => Ok(saved?),
+    }
 }
 
 async fn save(
     ctx: &EndpointContext,
     id: Option<i64>,
-    form: &SettingsForm,
+    form: &mut SettingsForm,
 ) -> Result<Response, Error> {
+    picker::read(form)?;
     let mut values = form.changes()?;
     if let Some(id) = id {
         ctx.endpoints.patch_sealed(id, &values).await?;
@@ -92,14 +102,19 @@ async fn save(
         .into_response())
 }
 
-fn view(ctx: &EndpointContext, id: Option<i64>, form: &SettingsForm) -> Html<String> {
+fn view(
+    ctx: &EndpointContext,
+    id: Option<i64>,
+    form: &SettingsForm,
+    types: &Markup,
+) -> Html<String> {
     let (title, here, back) = match id {
         Some(id) => ("Edit endpoint", "edit", ctx.at(id, "")),
         None => ("New endpoint", "new", ctx.base.clone()),
     };
     let body = html! {
         div .top { (ctx.crumb(id, here)) h1 { (title) } }
-        (form.render(ctx.csrf(), &format!("{back}/{here}"), &back, &ctx.catalogue_link()))
+        (form.render(ctx.csrf(), &format!("{back}/{here}"), &back, types))
     };
     ctx.page(title, &body)
 }

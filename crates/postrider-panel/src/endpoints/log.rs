@@ -14,7 +14,7 @@ use super::EndpointContext;
 use super::detail::Params;
 use crate::display;
 use crate::jobs::non_empty;
-use crate::parts::{Table, address, empty_state, field, pager, state, state_tab, time};
+use crate::parts::{Table, address, empty_state, field, pager, state_tab, time};
 
 /// The number of deliveries per page.
 const PAGE_SIZE: i64 = 25;
@@ -40,7 +40,10 @@ pub(super) struct Log {
 
 pub(super) async fn read(ctx: &EndpointContext, id: i64, params: &Params) -> Result<Log, Problem> {
     let state = non_empty(&params.state).map(|word| word.parse::<JobView>()).transpose()?;
-    let event = non_empty(&params.event).map(|text| text.parse::<EventRef>()).transpose()?;
+    let event = non_empty(&params.event).map(|text| text.parse::<EventRef>()).transpose();
+    let event = event.map_err(|_| {
+        Problem::invalid("event", "this is not an event id; copy the `webhook-id` of a request")
+    })?;
     let filter = DeliveryFilter { state, before: params.before, limit: PAGE_SIZE };
     let search = DeliverySearch::default().event(event).subject(non_empty(&params.subject));
     let mut found = ctx.endpoints.search_deliveries(id, &filter, &search).await?;
@@ -78,6 +81,7 @@ pub(super) fn view(ctx: &EndpointContext, id: i64, params: &Params, log: &Log) -
         div .head { h2 { "Deliveries" } }
         ul #states .tabs data-live { @for (word, name) in STATES {
             @let count = log.counts.iter().find(|count| count.state.as_str() == word);
+            @let name = ctx.word(name);
             (state_tab(&at(word, ""), name, params.state == word, count.map(|count| count.jobs)))
         } }
         form .sift method="get" action=(ctx.at(id, "")) {
@@ -106,7 +110,7 @@ pub(super) fn view(ctx: &EndpointContext, id: i64, params: &Params, log: &Log) -
 }
 
 fn table(ctx: &EndpointContext, id: i64, log: &Log) -> Markup {
-    let mut table = Table::new(&["Event", "State", "Response", "Attempt", "When"]).dense();
+    let mut table = Table::new(&["Event", "State", "Response", "Attempt", "When"]).brief();
     for item in &log.found.items {
         let label = item.event_type.as_deref().unwrap_or("expired event");
         table.row([
@@ -114,15 +118,16 @@ fn table(ctx: &EndpointContext, id: i64, log: &Log) -> Markup {
                 a href=(ctx.at(id, &format!("/deliveries/{}", item.id))) { (label) }
                 span .sub { (display::truncate(item.subject.as_deref().unwrap_or_default(), 80)) }
             },
-            state(item.state.as_str()),
+            ctx.state(item.state.as_str()),
             html! { span {
-                @if let Some(status) = item.status { (status) }
-                @if let Some(took) = item.took_ms { "\u{a0}in\u{a0}" (display::span(took)) }
-                @if item.status.is_none() { @if let Some(error) = &item.last_error {
+                @if let Some(status) = item.status {
+                    span .bad-text[status >= 300] { (status) }
+                    @if let Some(took) = item.took_ms { "\u{a0}in\u{a0}" (display::span(took)) }
+                } @else if let Some(error) = &item.last_error {
                     span .bad-text { (display::truncate(error, 100)) }
-                } }
+                }
             } },
-            html! { (item.attempt) },
+            html! { span { (item.attempt) } },
             match log.waiting.get(&item.id) {
                 Some(waiting) => html! { span .wait { (waiting.sentence) } },
                 None => when(ctx, item),
@@ -156,8 +161,7 @@ fn empty(params: &Params) -> Markup {
         }
         _ => empty_state(
             "No matching deliveries",
-            "By default, successful deliveries are kept for 24 hours and discarded ones for 7 \
-             days.",
+            "By default, successful deliveries are kept for 24 hours and failed ones for 7 days.",
             &[],
         ),
     }

@@ -100,10 +100,10 @@ fn confirm(ctx: &EndpointContext, id: i64, request: &ResendRequest, counted: Res
             form .sift method="get" action=(at) {
                 label { "Events"
                     select name="which" { @for (which, word, text) in WHICH {
-                        option value=(word) selected[which == request.which] { (text) }
+                        option value=(word) selected[which == request.which] { (ctx.word(text)) }
                     } }
                 }
-                label { "Recorded within"
+                label { "Going back"
                     select name="hours" { @for (hours, text) in HOURS {
                         option value=(hours) selected[hours == request.hours] { (text) }
                     } }

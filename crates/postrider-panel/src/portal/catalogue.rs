@@ -37,19 +37,18 @@ pub(super) async fn list(
     for info in &found.items {
         table.row([
             html! { a href=(format!("{path}/{}", segment(&info.name))) { (info.name) } },
-            html! { (display::truncate(&info.description, 200)) },
+            html! { span { (prose(&display::truncate(&info.description, 200))) } },
         ]);
     }
     let at = |after: &str| address(&path, &[("search", search), ("after", after)]);
     let body = html! {
         div .top { h1 { "Event types" } }
-        p .lead { "Your endpoints can subscribe to these events by name or by pattern: "
-            code { "*" } " matches one part of a name, and " code { "**" } " any number of parts." }
+        p .lead { "The events that your endpoints can receive. Open one to see its data." }
         form .sift method="get" action=(path) {
             (field("search", "Name or description", search, ""))
             button { "Search" }
         }
-        @if !table.is_empty() { div .paper .rows {
+        @if !table.is_empty() { div .paper .rows .catalogue {
             (table.render("Event types, by name"))
             @if after.is_some() || found.next.is_some() { nav .pager aria-label="Pages" {
                 span { @if after.is_some() { a href=(at("")) { "← First" } } }
@@ -83,7 +82,7 @@ pub(super) async fn detail(
             h1 { (name) }
         }
         @if !info.description.is_empty() { p .lead .lines { (prose(&info.description)) } }
-        @match info.schema {
+        @match &info.schema {
             Some(schema) => (data(schema)),
             None => div .paper .pad .soft { "No schema is published for this event's data." },
         }
@@ -92,10 +91,9 @@ pub(super) async fn detail(
 }
 
 /// Renders a schema as a table of fields, its first example, and its text.
-fn data(mut schema: Value) -> Markup {
-    remove_comments(&mut schema);
+fn data(schema: &Value) -> Markup {
     let mut rows = Vec::new();
-    collect_fields(&schema, "", &mut rows);
+    collect_fields(schema, "", &mut rows);
     let is_cut = rows.len() > FIELDS_MAX;
     let mut table = Table::new(&["Field", "Type", "Required", "Description"]);
     for row in rows.into_iter().take(FIELDS_MAX) {
@@ -104,7 +102,7 @@ fn data(mut schema: Value) -> Markup {
     let json = |title: &str, value: &Value| {
         html! { section {
             div .head { h2 { (title) } }
-            pre tabindex="0" { (display::indented(&value.to_string())) }
+            pre tabindex="0" { (published(value)) }
         } }
     };
     html! {
@@ -114,7 +112,7 @@ fn data(mut schema: Value) -> Markup {
         } }
         div .two {
             @if let Some(example) = schema["examples"].get(0) { (json("Example", example)) }
-            (json("JSON Schema", &schema))
+            (json("JSON Schema", schema))
         }
     }
 }
@@ -153,6 +151,13 @@ fn type_label(field: &Value) -> String {
         }
         _ => "see the schema".to_owned(),
     }
+}
+
+/// Formats a schema, or a part of one, as tenants may read it.
+pub(crate) fn published(value: &Value) -> String {
+    let mut value = value.clone();
+    remove_comments(&mut value);
+    display::indented(&value.to_string())
 }
 
 /// Removes `$comment`, which JSON Schema reserves for a schema's maintainers.

@@ -20,6 +20,7 @@ async fn an_endpoint_is_made_changed_tested_disabled_and_deleted_by_hand() {
     // What is refused comes back with all that was typed.
     browser.fill("url", "http://10.1.1.1/").await;
     browser.fill("description", "the shop").await;
+    browser.fill("types", "order.*").await;
     browser.press("Create").await;
     assert!(browser.text(".refused").await.contains("is not allowed"));
     browser.fill("url", &url).await;

@@ -223,6 +223,7 @@ async fn a_tenant_makes_an_endpoint_and_repeats_a_delivery_by_hand() {
     browser.open(&base).await;
     browser.follow("New endpoint").await;
     browser.fill("url", &url).await;
+    browser.click("//input[@name='type:order.placed']").await;
     browser.press("Create").await;
     assert!(browser.text("#secret").await.starts_with("whsec_"));
     let event = json!({ "type": "order.placed", "subject": "o:1", "tenant": "acme" });

@@ -4,6 +4,7 @@
 
 use super::endpoints::Endpoints;
 use super::types::TypeInfo;
+use crate::model::names::TypeSummary;
 use crate::model::page::{PageAfter, check_limit};
 use crate::{Error, ErrorKind};
 
@@ -23,6 +24,16 @@ impl Endpoints {
         let stored = self.admin.store.external_types(after, None, search, limit + 1).await?;
         let items = stored.into_iter().map(TypeInfo::from).collect();
         Ok(PageAfter::new(items, limit, |info: &TypeInfo| info.name.clone()))
+    }
+
+    /// Returns the first external types by name, in brief.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Invalid`] for a limit out of range.
+    pub async fn type_summaries(&self, limit: i64) -> Result<PageAfter<TypeSummary>, Error> {
+        check_limit(limit)?;
+        let items = self.admin.store.type_summaries(limit + 1).await?;
+        Ok(PageAfter::new(items, limit, |summary: &TypeSummary| summary.name.clone()))
     }
 
     /// Returns one external type.

@@ -230,7 +230,8 @@ impl PendingJob<'_> {
             return Waiting::new(WaitReason::Order, sentence).behind(job);
         }
         if let Some(at) = self.token_at.filter(|at| *at > self.now) {
-            let text = format!("{lane} is at its rate limit; the next job may start");
+            let job = if self.is_webhook() { "delivery" } else { "job" };
+            let text = format!("{lane} is at its rate limit; the next {job} may start");
             return self.until(WaitReason::RateLimit, &text, at);
         }
         let (reason, sentence) = match (self.full_lane, self.full_queue) {

@@ -122,7 +122,7 @@ impl Endpoints {
             [] => return Ok(None),
             [glob] => format!("`{glob}`"),
             [first, second] => format!("`{first}` or `{second}`"),
-            [first, rest @ ..] => format!("`{first}` or {} other globs", rest.len()),
+            [first, rest @ ..] => format!("`{first}` or {} others", rest.len()),
         };
         let effect = match unmatched.len() == endpoint.types.len() {
             true => ", so this endpoint receives nothing",

@@ -1,0 +1,7 @@
+-- The external types by name, without their schemas and without long examples. $1 maximum rows.
+-- Index: event_type_pkey.
+select t.type, left(t.description, 300) as description,
+  case when octet_length(t.example::text) <= 1000 then t.example end as example
+from (select t.type, t.description, t.schema #> '{examples,0}' as example
+  from {schema}.event_type t where t.exposure = 'external' order by t.type limit $1) t
+order by t.type
