@@ -23,6 +23,7 @@ pub(crate) mod fleet;
 pub(crate) mod group;
 pub(crate) mod job;
 pub(crate) mod job_search;
+pub(crate) mod names;
 pub(crate) mod page;
 pub(crate) mod periodic;
 pub(crate) mod replay;

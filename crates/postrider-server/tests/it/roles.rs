@@ -114,6 +114,7 @@ fn pairs() -> Vec<(&'static str, Method, &'static str, Value)> {
         ("/people", "/v1/tokens"),
         ("/periodic", "/v1/periodic"),
         ("/retention", "/v1/retention"),
+        ("/search?q=1", "/v1/events"),
         ("/sources", "/v1/sources"),
         ("/sources/x", "/v1/sources/x"),
         ("/subscriptions", "/v1/subscriptions"),
