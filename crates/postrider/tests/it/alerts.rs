@@ -90,6 +90,27 @@ async fn thresholds_decide_when_a_backlog_or_a_snapshot_raises_an_alert() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_sample_counts_few_unfinished_jobs_whatever_the_statistics_say() {
+    let fixture = Fixture::new().await;
+    let engine = keeper(&fixture).await;
+    engine.maintain().await.unwrap();
+    fixture
+        .sql(
+            "set track_counts = off;
+             insert into postrider.job (due_at, created_at, subscription_id, origin, priority,
+               tenant, arguments)
+             select now(), now(), 999, 'enqueue', 2, '', '{}' from generate_series(1, 1502)",
+        )
+        .await;
+    engine.advance_clock(Duration::from_secs(60));
+    engine.maintain().await.unwrap();
+    let (hour, step) = (Duration::from_secs(3_600), Duration::from_secs(10));
+    let rates = fixture.admin().await.rates(hour, step).await.unwrap();
+    assert_eq!(rates.last().unwrap().unfinished, 1_502);
+    engine.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn samples_become_rates_and_thin_out_with_age() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;

@@ -1,5 +1,5 @@
 -- Stores the current ten-second sample. Totals come from sequences and server statistics, so only
--- unfinished batches are counted.
+-- unfinished batches are counted, and unfinished jobs while their table is at most 8 MiB.
 -- $1 clock shift in microseconds, $2 owed events, $3 age of the oldest, $4 the count at which $2 is
 -- only a lower bound. No row: another process stored the sample.
 with moment as materialized (
@@ -17,7 +17,9 @@ select m.at, (select last_value from {schema}.event_seq), (select last_value fro
   coalesce((select w.written from written w where w.parent = 'job_attempt'), 0),
   case when $2 < $4 then $2
     else greatest($2, pg_stat_get_live_tuples(to_regclass({schema_literal} || '.owed'))) end,
-  $3, pg_stat_get_live_tuples(to_regclass({schema_literal} || '.job')) + (
+  $3, case when pg_relation_size(to_regclass({schema_literal} || '.job')) <= 8 << 20
+    then (select count(*) from {schema}.job)
+    else pg_stat_get_live_tuples(to_regclass({schema_literal} || '.job')) end + (
     select coalesce(sum(j.batch_size - 1), 0) from (
       select j.batch_size from {schema}.job j where j.batch_size is not null order by j.id desc limit 100000) j),
   (select last_value - (not is_called)::integer from {schema}.batched_count)
