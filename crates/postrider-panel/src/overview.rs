@@ -47,12 +47,13 @@ pub(super) async fn page(
     let (figures, subscriptions, attention) =
         tokio::try_join!(Box::pin(figures), subscriptions, caller.attention())?;
     let (overview, queues, totals, (recent, rates, throughput)) = figures;
+    let has_endpoints = !caller.endpoints().list(None, 1).await?.items.is_empty();
     let frame = Frame::of(&caller).await?;
     let summary = Summary {
         overview: &overview,
         attention: &attention,
         subscriptions: &subscriptions,
-        flows: &flow::flows(&subscriptions, &queues, &throughput, &attention),
+        flows: &flow::flows(&subscriptions, has_endpoints, &queues, &throughput, &attention),
         totals: &totals,
         recent: &recent,
     };
@@ -118,8 +119,9 @@ fn charts(rates: &[Rate]) -> Markup {
                 line("completed", |rate| rate.completed_per_s),
                 line("failed attempts", |rate| rate.failed_per_s)]))
             (chart("Events waiting for fan-out", "", vec![owed]))
-            (chart("Unfinished jobs, estimated", "", vec![unfinished]))
+            (chart("Unfinished jobs", "", vec![unfinished]))
         }
+        p .footnote { "During and soon after a large backlog, the last two charts are estimates." }
     }
 }
 

@@ -14,7 +14,7 @@ use crate::parts::Table;
 const SHOWN: i64 = 8;
 
 /// Loads the groups for the first page of failed jobs, and none for other pages.
-pub(super) async fn load(
+pub(crate) async fn load(
     caller: &As<Viewer>,
     filter: &JobFilter,
     search: &JobSearch,

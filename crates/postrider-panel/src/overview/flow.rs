@@ -49,9 +49,10 @@ pub(super) struct Flow<'a> {
 
 /// Returns the flows: the worst first, then the busiest.
 ///
-/// The two stages of webhooks are one flow, unless the first is in trouble.
+/// The two stages of webhooks are one flow, and without endpoints none, unless they are in trouble.
 pub(super) fn flows<'a>(
     all: &'a [SubscriptionInfo],
+    has_endpoints: bool,
     queues: &[QueueInfo],
     throughput: &[Throughput],
     attention: &Attention,
@@ -70,7 +71,12 @@ pub(super) fn flows<'a>(
         Flow { info, types, completed_per_s, tone, trouble }
     };
     let mut flows: Vec<_> = all.iter().map(flow).collect();
-    flows.retain(|flow| flow.info.declared.name != FANOUT || flow.tone > Tone::Good);
+    flows.retain(|flow| match flow.info.declared.name.as_str() {
+        _ if flow.tone > Tone::Good => true,
+        FANOUT => false,
+        DELIVERY => has_endpoints,
+        _ => true,
+    });
     flows.sort_by(|a, b| b.tone.cmp(&a.tone).then(b.completed_per_s.total_cmp(&a.completed_per_s)));
     flows
 }
