@@ -1,4 +1,4 @@
-//! A cluster of three NATS servers that loses a node: see `docs/operating/sizing.md`.
+//! A cluster of three NATS servers that loses a node: see `docs/application/sinks/nats.md`.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;

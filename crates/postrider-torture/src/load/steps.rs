@@ -1,5 +1,9 @@
 //! Processes with steps, sleeps, waits, groups and discard events.
 //!
+//! One to five start each second, as jobs and as deliveries. Each has four steps in transactions, a
+//! sleep, and a wait whose event is recorded before, around or after its start. It then waits for a
+//! group whose members add members. The waits last a day, so no timeout hides a lost wake-up.
+//!
 //! The evidence is in the application's tables and not in the history. A failover or restore sets
 //! them back together with Postrider's, so no fault excuses a missing or repeated effect.
 

@@ -2,6 +2,7 @@
 //!
 //! The library implements W3C Trace Context and leaves exporting to the program. Span ids are
 //! derived from the caller's span, the job and the lease, so every process computes the same ids.
+//! Attempts have no span links, because the previous one may have run in another process.
 //!
 //! With a subscriber for [`TARGET`], the header passed to a handler or sink names the attempt as
 //! its parent. Without a subscriber or a trace, nothing is computed and the event is unchanged.
