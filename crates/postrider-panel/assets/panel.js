@@ -23,6 +23,8 @@ function focusedDetails() {
 function isInUse(part) {
   const selected = getSelection();
   return (part.contains(document.activeElement) && !focusedDetails())
+    // A click would be lost if its target were replaced while the button is down.
+    || part.matches(":active")
     || part.querySelector(".selection :checked")
     || (selected && !selected.isCollapsed && part.contains(selected.anchorNode));
 }

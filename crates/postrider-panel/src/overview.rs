@@ -72,7 +72,7 @@ fn view(frame: &Frame, summary: &Summary<'_>, rates: &[Rate], span: Span) -> Mar
             } }
             section #map data-live { @if flows.is_empty() { (getting_started()) } @else {
                 div .head { h2 { "Where work goes" } }
-                (map::render(frame, flows, attention))
+                (map::render(frame, flows, attention, overview))
             } }
         }
         section {

@@ -176,6 +176,11 @@ fn jobs(frame: &Frame, worker: &WorkerInfo) -> Markup {
         h3 { (display::count(*running))
             @if worker.ended_at.is_some() { " waiting for rescue" } @else { " running" } }
         (first_list)
-        @if !rest.is_empty() { details { summary { "Show " (rest.len()) " more" } (rest_list) } }
+        @if !rest.is_empty() {
+            // With an id, it stays open when the page updates.
+            details id={ "held-" (worker.started_at.unix_timestamp_nanos()) } {
+                summary { "Show " (rest.len()) " more" } (rest_list)
+            }
+        }
     }
 }

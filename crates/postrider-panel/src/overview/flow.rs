@@ -4,7 +4,9 @@
 
 use std::collections::{HashMap, HashSet};
 
-use postrider::admin::{Attention, ConcernKind, QueueInfo, SubscriptionInfo, Throughput};
+use postrider::admin::{
+    Attention, ConcernKind, Overview, ProcessState, QueueInfo, SubscriptionInfo, Throughput,
+};
 use postrider::webhook::{DELIVERY, FANOUT};
 
 use crate::display;
@@ -37,6 +39,16 @@ impl Tone {
     }
 }
 
+/// Says what is missing, if no process turns events into jobs. Pull workers do not.
+pub(super) fn missing_relay(overview: &Overview) -> Option<&'static str> {
+    let alive = overview.processes.iter().filter(|process| process.state == ProcessState::Alive);
+    match alive.map(|process| process.runs_relay).max() {
+        None => Some("No engine is running"),
+        Some(false) => Some("No relay is running"),
+        Some(true) => None,
+    }
+}
+
 /// A subscription or job kind, and how it is doing.
 pub(super) struct Flow<'a> {
     pub(super) info: &'a SubscriptionInfo,
@@ -64,9 +76,12 @@ pub(super) fn flows<'a>(
     let flow = |info: &'a SubscriptionInfo| {
         let (name, queue) = (&info.declared.name, &info.declared.policy.queue);
         let completed_per_s = rates.get(name).map_or(0.0, |rate| rate.completed_per_s);
+        let has_failed = rates.get(name).is_some_and(|rate| rate.failed_per_s > 0.0);
+        let has_undone = info.lag.waiting.at_least > 0 || attention.discarded(name).is_some();
         let well = if completed_per_s > 0.0 { Tone::Good } else { Tone::Idle };
-        let (tone, trouble) =
-            trouble(info, paused.contains(queue), attention).unwrap_or((well, String::new()));
+        let (tone, trouble) = trouble(info, paused.contains(queue), attention)
+            .or_else(|| (has_failed && has_undone).then(|| (Tone::Busy, "recent failures".into())))
+            .unwrap_or((well, String::new()));
         let types = &fanout.filter(|_| name == DELIVERY).unwrap_or(info).types;
         Flow { info, types, completed_per_s, tone, trouble }
     };

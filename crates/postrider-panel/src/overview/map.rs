@@ -6,11 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use maud::{Markup, html};
-use postrider::admin::{Attention, ConcernKind};
+use postrider::admin::{Attention, ConcernKind, Overview};
 use postrider::webhook::{DELIVERY, FANOUT};
 use postrider::{SinkKind, Source};
 
-use super::flow::{Flow, Tone};
+use super::flow::{Flow, LATE_MS, Tone, missing_relay};
 use crate::frame::Frame;
 use crate::parts::address;
 use crate::{attention, display, subscriptions};
@@ -62,18 +62,15 @@ struct Row<'a> {
 }
 
 /// Renders the map. `flows` has the most important first.
-pub(super) fn render(frame: &Frame, flows: &[Flow<'_>], attention: &Attention) -> Markup {
+pub(super) fn render(
+    frame: &Frame,
+    flows: &[Flow<'_>],
+    attention: &Attention,
+    overview: &Overview,
+) -> Markup {
     let (shown, hidden) = flows.split_at(flows.len().min(FLOWS_MAX));
     let rows = rows(shown, attention);
-    let stops = attention::by_cause(&attention.items).map(|same| &same[0]);
-    let stops = stops.filter(|concern| BEFORE_FAN_OUT.contains(&concern.kind)).map(|concern| {
-        let (_, path) = attention::details(frame, concern);
-        Node {
-            tone: Tone::of(concern.kind),
-            ..Node::new(attention::title(concern.kind), "", &path)
-        }
-    });
-    let stops: Vec<_> = stops.collect();
+    let stops = stops(frame, attention, overview);
     let from = column(rows.iter().map(|row| &row.from));
     let from: Vec<_> = stops.iter().chain(from).collect();
     let to = column(rows.iter().map(|row| [&row.to]));
@@ -102,6 +99,25 @@ pub(super) fn render(frame: &Frame, flows: &[Flow<'_>], attention: &Attention) -
         h3 .to { "Destinations" }
         ul .to { @for node in &to { (plain(node)) } }
     } }
+}
+
+/// Returns a box for each cause that keeps events from all subscriptions.
+fn stops(frame: &Frame, attention: &Attention, overview: &Overview) -> Vec<Node> {
+    let stop = |tone, name, path: &str| Node { tone, ..Node::new(name, "", path) };
+    let mut stops =
+        Vec::from_iter(missing_relay(overview).map(|name| stop(Tone::Bad, name, "/workers")));
+    let causes = attention::by_cause(&attention.items).map(|same| &same[0]);
+    for concern in causes.filter(|concern| BEFORE_FAN_OUT.contains(&concern.kind)) {
+        let (_, path) = attention::details(frame, concern);
+        stops.push(stop(Tone::of(concern.kind), attention::title(concern.kind), &path));
+    }
+    if overview.failing.at_least > 0 {
+        stops.push(stop(Tone::Busy, "Events are failing", "/events?state=failing"));
+    }
+    if stops.is_empty() && overview.owed_age_ms >= Some(LATE_MS) {
+        stops.push(stop(Tone::Busy, "Events are late", "/events?state=owed"));
+    }
+    stops
 }
 
 /// Connects the flows, in an order that stays the same while their rates change.

@@ -1,11 +1,9 @@
 //! The answer to "is everything arriving?", and the four figures behind it.
 
 use maud::{Markup, html};
-use postrider::admin::{
-    Attention, Count, JobTotals, Overview, ProcessState, Rate, SubscriptionInfo,
-};
+use postrider::admin::{Attention, Count, JobTotals, Overview, Rate, SubscriptionInfo};
 
-use super::flow::{Flow, LATE_MS, Tone};
+use super::flow::{Flow, LATE_MS, Tone, missing_relay};
 use crate::parts::prose;
 use crate::{attention, display};
 
@@ -45,9 +43,9 @@ impl Summary<'_> {
         const STOPPED: &str = "Not everything is arriving";
         const DELAYED: &str = "Some work is delayed";
         let Self { overview, totals, .. } = self;
-        if !overview.processes.iter().any(|process| process.state == ProcessState::Alive) {
+        if let Some(answer) = missing_relay(overview) {
             let reason = "Events are not being delivered. Start one: `postrider serve`";
-            return (Tone::Bad, "No engine is running", reason.to_owned());
+            return (Tone::Bad, answer, reason.to_owned());
         }
         let concerns = &self.attention.items;
         if let Some(tone) = concerns.iter().map(|concern| Tone::of(concern.kind)).max() {
@@ -71,6 +69,10 @@ impl Summary<'_> {
         if totals.discarded.at_least > 0 {
             let jobs = counted(totals.discarded, "job was", "jobs were");
             return (Tone::Good, "New work is arriving", format!("{jobs} discarded earlier."));
+        }
+        if !totals.retryable.exact {
+            let reason = "Too many jobs are scheduled to tell whether some wait for a retry.";
+            return (Tone::Good, "New work is arriving", reason.to_owned());
         }
         if self.flows.is_empty() {
             let reason = "There is no subscription, endpoint or job kind.";
@@ -125,6 +127,12 @@ impl Summary<'_> {
             (_, 0) => (Tone::Busy, RETRYABLE),
             _ => (Tone::Bad, DISCARDED),
         };
+        let tone =
+            tone.max(match (self.overview.failing.at_least, self.overview.poisoned.at_least) {
+                (0, 0) => Tone::Idle,
+                (_, 0) => Tone::Busy,
+                _ => Tone::Bad,
+            });
         tile("Failing", tone, path, jobs([retryable, discarded].into_iter().sum()), &note)
     }
 }

@@ -30,6 +30,19 @@ const RETRYABLE: &str = "
       select now() + interval '1 h', now(), id, 'enqueue', 2, '', '{}', 1, 'timed out'
       from postrider.subscription where name = 'shop9'";
 
+/// That attempt in the rates. Its time keeps it recent, however long the test takes.
+const SAMPLE: &str = "
+    insert into postrider.subscription_sample (at, subscription_id, failed)
+      select date_trunc('minute', now()) + interval '1 h', id, 1
+      from postrider.subscription where name = 'shop9'";
+
+/// More scheduled jobs than are examined for retries.
+const SCHEDULED: &str = "
+    insert into postrider.job (due_at, created_at, subscription_id, origin, priority, tenant,
+        arguments)
+      select now() + interval '1 h', now(), id, 'enqueue', 2, '', '{}'
+      from postrider.subscription, generate_series(0, 10000) where name = 'shop1'";
+
 #[tokio::test]
 async fn everything_is_arriving_only_while_nothing_is_paused_or_failing() {
     let served = Served::start().await;
@@ -50,10 +63,17 @@ async fn everything_is_arriving_only_while_nothing_is_paused_or_failing() {
     says("Some work is delayed", "queue paused").await;
     program.ok(&["queues", "resume", "default"]).await;
     says("Everything is arriving", "caught up").await;
+    client.batch_execute(SCHEDULED).await.unwrap();
+    says("New work is arriving", "0+\u{a0}to\u{a0}retry").await;
+    client.batch_execute("delete from postrider.job").await.unwrap();
     client.batch_execute(RETRYABLE).await.unwrap();
     says("Some work is delayed", "1\u{a0}to\u{a0}retry").await;
+    client.batch_execute(SAMPLE).await.unwrap();
+    says("Some work is delayed", "recent failures · 1 waiting").await;
     client.batch_execute(PROBLEMS).await.unwrap();
     says("Not everything is arriving", "20 problems with 2 causes").await;
+    client.batch_execute("update postrider.session set runs_relay = false").await.unwrap();
+    says("No relay is running", "<b>No relay is running</b>").await;
 }
 
 #[tokio::test]

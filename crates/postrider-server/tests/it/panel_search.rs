@@ -56,7 +56,7 @@ async fn one_text_finds_ids_subjects_keys_and_names_and_says_what_was_left_out()
     ] {
         assert_eq!(search(&served, &viewer, text).await, expected, "{text}");
     }
-    for text in ["%00", &"x".repeat(1025)] {
+    for text in ["%00", r#"{"n":"\u0000"}"#, &"x".repeat(1025)] {
         assert_eq!(served.get(&format!("/search?q={text}"), &viewer).await.status(), 400);
     }
     let more = "select count(postrider.enqueue('order.mail')) from generate_series(1, 5001)";

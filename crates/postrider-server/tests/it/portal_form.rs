@@ -85,6 +85,7 @@ async fn a_tenant_finds_and_ticks_types_and_an_edit_keeps_every_pattern() {
     browser.press("Save").await;
     assert_eq!(stored(&served).await, "*.n1 item.** old.name order.placed");
     browser.follow("Edit…").await;
+    browser.text(".picker").await;
     tick("item.**").await;
     tick("order.paid").await;
     browser.press("Save").await;
