@@ -127,8 +127,33 @@ impl Store {
             &column(|sums| sums.total_us),
             &column(|sums| sums.longest_us),
         ];
+        let was_closed = self.source.pool.status().size == 0;
         if let Err(error) = self.query(&self.statements.subscription_sample_add, params).await {
             tracing::debug!(%error, "the counts of the last attempts could not be stored");
+        }
+        // A fleet that closed this pool has given its connections to other databases.
+        if was_closed {
+            self.close_idle();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use postrider_testkit::TestDatabase;
+
+    use super::*;
+    use crate::{Database, Schema};
+
+    #[tokio::test]
+    async fn a_write_leaves_a_closed_pool_closed_and_an_open_one_open() {
+        let db = TestDatabase::create().await;
+        let store = Store::new(&Database::new(&db.url()).unwrap(), &Schema::default()).unwrap();
+        for open in [0, 1] {
+            store.count_untimed(vec![1], AttemptOutcome::Completed);
+            store.write_tally().await;
+            assert_eq!(store.source.pool.status().size, open);
+            drop(store.connection().await.unwrap());
         }
     }
 }
