@@ -31,7 +31,12 @@ impl As<Viewer> {
             && fleet.has(name)
         {
             let by_id = FleetSearch { id: Some(text.to_owned()), ..FleetSearch::default() };
-            let there = self.search_fleet(&by_id).await?;
+            let there = Box::pin(self.search_fleet(&by_id));
+            // Searches that kept their turns here could wait for each other's.
+            let there = match self.listed() {
+                Some(scope) => scope.aside(there).await??,
+                None => there.await?,
+            };
             found.by_id.extend(there.items);
             found.unsearched = there.unsearched;
         }

@@ -96,7 +96,7 @@ impl Scope {
         Ok(true)
     }
 
-    /// Waits for the client without a turn, so that a slow one holds up no other.
+    /// Waits for the client or another database without a turn, so as to hold up no request.
     pub(crate) async fn aside<T>(&self, wait: impl Future<Output = T>) -> Result<T, Problem> {
         let member = lock(&self.turn).take().map(|turn| Arc::clone(&turn.member));
         let result = wait.await;
