@@ -140,7 +140,7 @@ impl<R: RequiredRole> As<R> {
     }
 
     /// Returns the number of concerns that [`As::attention`] last found. Counts again after ten
-    /// seconds, or after an operator's request.
+    /// seconds, or after an operator's change.
     ///
     /// # Errors
     /// Any database error.
@@ -301,7 +301,9 @@ impl<R: RequiredRole> FromRequestParts<Web> for As<R> {
             // Their actions are already recorded as events and jobs.
             Role::Producer | Role::Consumer => admin,
             _ => {
-                web.concern_count().set(scope.as_ref().map_or(Fleet::MAIN, Scope::name), None);
+                if !parts.method.is_safe() {
+                    web.concern_count().set(scope.as_ref().map_or(Fleet::MAIN, Scope::name), None);
+                }
                 let has_token = caller.credential.token_id().is_some();
                 let name = caller.name.as_str();
                 admin.on_behalf_of(if has_token { actor(name) } else { name }, caller.via)

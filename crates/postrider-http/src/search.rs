@@ -93,20 +93,25 @@ impl TextSearch {
         let (text, limit) = (Some(self.text.clone()), MATCHES_MAX);
         let is_by_arguments = self.arguments().is_some();
         let mut found = Matches { is_by_arguments, ..Matches::default() };
-        for (subject, key) in [(text.clone(), None), (None, text.clone())] {
+        let events = |subject, key| async move {
             let look_max = Some(Matches::EVENTS_READ);
             let filter = EventFilter { subject, limit, look_max, ..EventFilter::default() };
-            let events = admin.search_events(&filter, &EventSearch::default().key(key)).await?;
-            found.has_older_events |= events.next.is_some();
-            found.items.extend(events.items.into_iter().map(|event| of_event(database, event)));
-        }
+            admin.search_events(&filter, &EventSearch::default().key(key)).await
+        };
+        let (by_subject, by_key) = (events(text.clone(), None), events(None, text.clone()));
+        let events = async { Ok([by_subject.await?, by_key.await?]) };
         let search = match is_by_arguments {
             true => JobSearch::default().arguments(text),
             false => JobSearch::default().subject(text),
         };
         let look_max = Some(Matches::JOBS_READ);
         let filter = JobFilter { limit, look_max, ..JobFilter::default() };
-        let jobs = admin.search_jobs(&filter, &search).await?;
+        let (events, jobs) =
+            tokio::try_join!(Box::pin(events), admin.search_jobs(&filter, &search))?;
+        for page in events {
+            found.has_older_events |= page.next.is_some();
+            found.items.extend(page.items.into_iter().map(|event| of_event(database, event)));
+        }
         found.has_older_jobs = jobs.next.is_some();
         found.items.extend(jobs.items.into_iter().map(|job| of_job(database, job)));
         Ok(found)

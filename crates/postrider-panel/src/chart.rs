@@ -236,11 +236,12 @@ impl Chart<'_> {
         let width = format!("{:.2}%", band + 0.01);
         html! { @for (index, at) in self.times.iter().enumerate() {
             @let x = (self.position(*at) - band / 2.0).abs();
-            rect x=(format!("{x:.2}%")) width=(width) height="100%" {}
+            rect x=(format!("{x:.2}%")) width=(width) {}
             text {
-                (if is_long { display::day(*at) } else { display::clock(*at) }) " UTC"
+                (if is_long { display::day(*at) } else { display::clock(*at) })
                 @for line in &self.lines {
-                    " · " (line.name) " " (style.format(line.values.get(index).copied().flatten()))
+                    " · " @if self.lines.len() > 1 { (line.name) " " }
+                    (style.format(line.values.get(index).copied().flatten()))
                 }
             }
         } }
@@ -320,7 +321,7 @@ mod tests {
         for part in [
             r#"d="M12.5 90.0h.01""#,
             r#"d="M62.5 0.0 87.5 50.0""#,
-            "00:00 UTC · new 10 · old –",
+            "00:00 · new 10 · old –",
             "Events. new: latest 5/s, peak 10/s. old: latest unknown, peak 2/s.",
         ] {
             assert!(svg.contains(part), "{part}: {svg}");

@@ -41,13 +41,15 @@ pub(super) async fn page(
     let figures = async {
         let recent = admin.rates(Duration::from_secs(70), Duration::from_secs(10)).await?;
         let rates = (recent, admin.rates(span, step).await?, admin.throughput().await?);
-        Ok((admin.overview().await?, admin.queues().await?, admin.job_totals().await?, rates))
+        Ok((admin.overview().await?, admin.queues().await?, admin.job_totals(None).await?, rates))
     };
-    let subscriptions = async { Ok(admin.subscriptions().await?) };
-    let (figures, subscriptions, attention) =
+    let subscriptions = async {
+        let has_endpoints = !caller.endpoints().list(None, 1).await?.items.is_empty();
+        Ok((admin.subscriptions().await?, has_endpoints))
+    };
+    let (figures, (subscriptions, has_endpoints), attention) =
         tokio::try_join!(Box::pin(figures), subscriptions, caller.attention())?;
     let (overview, queues, totals, (recent, rates, throughput)) = figures;
-    let has_endpoints = !caller.endpoints().list(None, 1).await?.items.is_empty();
     let frame = Frame::of(&caller).await?;
     let summary = Summary {
         overview: &overview,
@@ -76,7 +78,7 @@ fn view(frame: &Frame, summary: &Summary<'_>, rates: &[Rate], span: Span) -> Mar
             } }
         }
         section {
-            div .head { h2 { "Over time" } (span.links("/")) }
+            div .head { h2 { "Over time" } span .note { "UTC" } (span.links("/")) }
             div #charts data-live { (charts(rates)) }
         }
         section #vacuum data-live { (vacuum(&overview.holders)) }

@@ -8,7 +8,7 @@ mod history;
 
 use axum::response::{Html, Response};
 use maud::{Markup, html};
-use postrider::admin::{Attention, JobView, StateCount, SubscriptionInfo, Throughput};
+use postrider::admin::{Attention, Count, JobTotals, JobView, SubscriptionInfo, Throughput};
 use postrider::fields::Field;
 use postrider::{Glob, SinkKind, Source};
 use postrider_http::{As, Operator, Path, Problem, Viewer};
@@ -155,15 +155,13 @@ fn jobs_path(name: &str, state: &str) -> String {
 }
 
 /// Renders a subscription's backlog and its job counts.
-fn tiles(info: &SubscriptionInfo, counts: &[StateCount], completed: &Markup) -> Markup {
+fn tiles(info: &SubscriptionInfo, counts: &JobTotals, completed: &Markup) -> Markup {
     let name = &info.declared.name;
-    let tile = |title: &str, view: JobView| {
-        let found = counts.iter().find(|count| count.state == view);
-        html! { @if let Some(count) = found {
-            @let is_bad = view == JobView::Discarded && count.jobs.at_least > 0;
-            div .paper { dt { (title) } dd { span .big .bad-text[is_bad] {
-                a href=(jobs_path(name, view.as_str())) { (display::count(count.jobs)) } } } }
-        } }
+    let tile = |title: &str, view: JobView, jobs: Count| {
+        let is_bad = view == JobView::Discarded && jobs.at_least > 0;
+        html! { div .paper { dt { (title) } dd { span .big .bad-text[is_bad] {
+            a href=(jobs_path(name, view.as_str())) { (display::count(jobs)) }
+        } } } }
     };
     html! { dl .tiles {
         (completed)
@@ -171,9 +169,9 @@ fn tiles(info: &SubscriptionInfo, counts: &[StateCount], completed: &Markup) -> 
             a href=(jobs_path(name, "")) { (display::count(info.lag.waiting)) } } } }
         div .paper { dt { "Longest wait" } dd { span .big {
             (info.lag.oldest_age_ms.map_or_else(|| "–".to_owned(), display::span)) } } }
-        (tile("Running", JobView::Running))
-        (tile("Retryable", JobView::Retryable))
-        (tile("Discarded", JobView::Discarded))
+        (tile("Running", JobView::Running, counts.running))
+        (tile("Retryable", JobView::Retryable, counts.retryable))
+        (tile("Discarded", JobView::Discarded, counts.discarded))
     } }
 }
 
@@ -190,12 +188,14 @@ pub(super) async fn one(
     Path(name): Path<String>,
     PageQuery(Params { span, did }): PageQuery<Params>,
 ) -> Result<Html<String>, Problem> {
-    let info = caller.admin().subscription(&name).await?;
-    let info = info.map(|info| caller.visibility().subscription(info));
-    let info =
-        info.ok_or_else(|| Problem::not_found(format!("there is no subscription `{name}`")))?;
-    let figures = Box::pin(figures(&caller, &info, span));
-    let (figures, mut attention) = tokio::try_join!(figures, caller.attention())?;
+    let own = async {
+        let info = caller.admin().subscription(&name).await?;
+        let info = info.map(|info| caller.visibility().subscription(info));
+        let info =
+            info.ok_or_else(|| Problem::not_found(format!("there is no subscription `{name}`")))?;
+        Ok((figures(&caller, &info, span).await?, info))
+    };
+    let ((figures, info), mut attention) = tokio::try_join!(Box::pin(own), caller.attention())?;
     attention.items.retain(|concern| concern.subscription() == Some(name.as_str()));
     let frame = Frame::of(&caller).await?.with_flash(did.as_deref());
     let latest = replays::section(caller.admin(), &frame, Some(&name)).await?;
@@ -210,12 +210,9 @@ async fn figures(
     span: Span,
 ) -> Result<Markup, Problem> {
     let (admin, name) = (caller.admin(), &info.declared.name);
-    let (counts, rates) = tokio::try_join!(
-        admin.job_counts(Some(name), None),
-        admin.subscription_rates(name, span.times().0)
-    )?;
-    let has_failed = rates.iter().any(|rate| rate.failed > Some(0));
-    let errors = errors::section(caller, name, &counts, has_failed).await?;
+    let counts = admin.job_totals(Some(name)).await?;
+    let rates = admin.subscription_rates(name, span.times().0).await?;
+    let errors = errors::section(caller, name).await?;
     Ok(html! {
         section #lag data-live { (tiles(info, &counts, &history::completed(span, &rates))) }
         (history::view(&path(name), span, &rates))

@@ -210,7 +210,8 @@ statements! {
     job_attempts: ["job/job_attempts"] (INT8, INT8);
     job_cancel: ["job/job_cancel"] (INT8, TEXT, INT8);
     job_counts: ["lease/lease_running", "job/job_countable", "job/job_counts"]
-        (INT8, INT8, TEXT, TEXT, TEXT_ARRAY);
+        (INT8, INT8, TEXT, TEXT, TEXT_ARRAY, INT8);
+    subscription_errors: ["job/job_failed", "job/job_errors"] (INT8, TEXT, BOOL, INT8);
     job_errors: ["job/job_list", "job/job_errors"]
         (INT8, INT8, TEXT_ARRAY, TEXT, BOOL, TEXT, TEXT, TEXT, INT8, INT8, TEXT, TEXT, TEXT, TEXT);
     job_end: ["job/job_end"] (INT8);

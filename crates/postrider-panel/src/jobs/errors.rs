@@ -14,7 +14,7 @@ use crate::parts::Table;
 const SHOWN: i64 = 8;
 
 /// Loads the groups for the first page of failed jobs, and none for other pages.
-pub(crate) async fn load(
+pub(super) async fn load(
     caller: &As<Viewer>,
     filter: &JobFilter,
     search: &JobSearch,
@@ -24,7 +24,14 @@ pub(crate) async fn load(
         return Ok(ErrorGroups::default());
     }
     let filter = JobFilter { limit: SHOWN, ..filter.clone() };
-    let mut groups = caller.admin().job_errors(&filter, search).await?;
+    redacted(caller, caller.admin().job_errors(&filter, search).await?).await
+}
+
+/// Masks what the caller may not see of `groups`.
+pub(crate) async fn redacted(
+    caller: &As<Viewer>,
+    mut groups: ErrorGroups,
+) -> Result<ErrorGroups, Problem> {
     caller.visibility().error_groups(caller.admin(), &mut groups.items).await?;
     for group in &mut groups.items {
         // Do not link to a search that would be refused.

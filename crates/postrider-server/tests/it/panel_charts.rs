@@ -37,6 +37,23 @@ async fn the_api_lists_every_interval_and_the_list_shows_the_current_rate() {
 }
 
 #[tokio::test]
+async fn the_newer_jobs_of_others_do_not_hide_the_errors_of_a_subscription() {
+    let served = served().await;
+    served.program.ok(&["jobs", "declare", "report"]).await;
+    let failed = "insert into postrider.job (due_at, created_at, subscription_id, origin, priority,
+          tenant, arguments, attempt, last_error)
+        select now() + interval '1 h', now(), id, 'enqueue', 2, '', '{}', 1, name || ' timed out'
+        from postrider.subscription, generate_series(1, $2) where name = $1";
+    for (name, jobs) in [("mail", 1), ("report", 10_100)] {
+        served.program.client.execute(failed, &[&name, &jobs]).await.unwrap();
+    }
+    let page = async |path| served.get(path, "").await.text().await.unwrap();
+    let mail = page("/subscriptions/mail").await;
+    assert!(mail.contains("mail timed out") && !mail.contains("report timed out"), "{mail}");
+    assert!(page("/subscriptions/report").await.contains(">500+<"));
+}
+
+#[tokio::test]
 #[ignore = "full tier: needs Chromium"]
 async fn the_span_can_be_switched_a_point_shows_its_values_and_an_error_leads_to_its_jobs() {
     let served = served().await;

@@ -68,8 +68,25 @@ impl Admin {
         Ok(groups)
     }
 
+    /// Groups the errors of up to 500 of a subscription's retryable or discarded jobs, however many
+    /// jobs the other subscriptions have. Other states have no groups.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn subscription_errors(
+        &self,
+        name: &str,
+        state: JobView,
+    ) -> Result<ErrorGroups, Error> {
+        match state {
+            JobView::Retryable => self.store.subscription_errors(name, false).await,
+            JobView::Discarded => self.store.subscription_errors(name, true).await,
+            _ => Ok(ErrorGroups::default()),
+        }
+    }
+
     /// Counts the jobs in each state, optionally of one subscription or queue. A count stops at
-    /// 10,000 jobs, or after reading as many rows, and is then a lower bound.
+    /// 10,000 jobs, or after 2,000 rows in a state without an index, and is then a lower bound.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
@@ -85,9 +102,9 @@ impl Admin {
     ///
     /// # Errors
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
-    pub async fn job_totals(&self) -> Result<JobTotals, Error> {
+    pub async fn job_totals(&self, subscription: Option<&str>) -> Result<JobTotals, Error> {
         let states = [JobView::Running, JobView::Retryable, JobView::Discarded];
-        let counts = self.store.job_counts(None, None, Some(&states)).await?;
+        let counts = self.store.job_counts(subscription, None, Some(&states)).await?;
         let [running, retryable, discarded] = states
             .map(|state| counts.iter().filter(|of| of.state == state).map(|of| of.jobs).sum());
         Ok(JobTotals { running, retryable, discarded })

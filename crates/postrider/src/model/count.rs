@@ -15,8 +15,8 @@ pub const COUNT_MAX: i64 = 10_000;
 pub(crate) fn shared_max(backlogs: usize) -> i64 {
     match backlogs {
         0..=10 => COUNT_MAX,
-        11..=50 => 2_000,
-        51..=200 => 1_000,
+        11..=20 => 2_000,
+        21..=200 => 1_000,
         201..=2_000 => 100,
         _ => 10,
     }

@@ -13,6 +13,10 @@ use crate::sql::Statement;
 
 /// The maximum number of jobs whose errors are grouped.
 const GROUPED_MAX: i64 = 1_000;
+/// The same for a summary of one subscription.
+const SUMMARIZED_MAX: i64 = 500;
+/// The rows read to count a state that has no index of its own.
+const STATE_SCAN_MAX: i64 = 2_000;
 
 impl Store {
     /// A page of jobs, newest first, plus an extra row if another page follows. Also returns where
@@ -35,10 +39,21 @@ impl Store {
     ) -> Result<ErrorGroups, Error> {
         let (rows, scanned_to) =
             self.scan_jobs(&self.statements.job_errors, filter, search, GROUPED_MAX).await?;
-        let scanned: i64 = rows.first().map_or(Ok(0), |row| row.try_get("scanned"))?;
-        let mut items = rows.iter().map(error_group).collect::<Result<Vec<_>, Error>>()?;
-        remove_ambiguous_texts(&mut items);
-        Ok(ErrorGroups { items, is_partial: scanned_to.is_some() || scanned == GROUPED_MAX })
+        let groups = error_groups(&rows, GROUPED_MAX)?;
+        Ok(ErrorGroups { is_partial: groups.is_partial || scanned_to.is_some(), ..groups })
+    }
+
+    /// The errors of some of a subscription's discarded jobs, or else of its retryable ones.
+    pub(crate) async fn subscription_errors(
+        &self,
+        name: &str,
+        discarded: bool,
+    ) -> Result<ErrorGroups, Error> {
+        let params: &[Param<'_>] = &[&self.clock.shift(), &name, &discarded, &SUMMARIZED_MAX];
+        error_groups(
+            &self.query(&self.statements.subscription_errors, params).await?,
+            SUMMARIZED_MAX,
+        )
     }
 
     /// The number of jobs in each state, or only in `states`.
@@ -50,7 +65,7 @@ impl Store {
     ) -> Result<Vec<StateCount>, Error> {
         let states = states.map(|states| Vec::from_iter(states.iter().map(ToString::to_string)));
         let params: &[Param<'_>] =
-            &[&COUNT_MAX, &self.clock.shift(), &subscription, &queue, &states];
+            &[&COUNT_MAX, &self.clock.shift(), &subscription, &queue, &states, &STATE_SCAN_MAX];
         self.query(&self.statements.job_counts, params).await?.iter().map(state_count).collect()
     }
 
@@ -111,6 +126,14 @@ fn searches(filter: &JobFilter, search: &JobSearch) -> bool {
 
 fn is_json_object(text: &str) -> bool {
     serde_json::from_str::<Value>(text).is_ok_and(|value| value.is_object())
+}
+
+/// Reads the groups of errors among at most `jobs_max` jobs.
+fn error_groups(rows: &[Row], jobs_max: i64) -> Result<ErrorGroups, Error> {
+    let scanned: i64 = rows.first().map_or(Ok(0), |row| row.try_get("scanned"))?;
+    let mut items = rows.iter().map(error_group).collect::<Result<Vec<_>, Error>>()?;
+    remove_ambiguous_texts(&mut items);
+    Ok(ErrorGroups { items, is_partial: scanned == jobs_max })
 }
 
 fn state_count(row: &Row) -> Result<StateCount, Error> {
