@@ -45,7 +45,7 @@ pub(super) async fn page(
     };
     let subscriptions = async {
         let has_endpoints = !caller.endpoints().list(None, 1).await?.items.is_empty();
-        Ok((admin.subscriptions().await?, has_endpoints))
+        Ok((admin.subscriptions_at_a_glance().await?, has_endpoints))
     };
     let (figures, (subscriptions, has_endpoints), attention) =
         tokio::try_join!(Box::pin(figures), subscriptions, caller.attention())?;

@@ -2,13 +2,14 @@
 --   lease/lease_running.sql
 --   session/session_work.sql
 
--- First part: the rows of running jobs, found through their leases. $1 row limit.
--- Index: job_pkey. There may be more if it has $1 + 1 rows.
-with running as materialized (
-  select l.session_id, j.* from "postrider".lease l cross join unnest(l.job_ids) u(id) cross join lateral (
+-- First part: the rows of running jobs, found through their leases. $1 limit of the ids looked up, which
+-- include those of a batch's other jobs. Index: job_pkey. There may be more if `leased` has $1 + 1 rows.
+with leased as materialized (
+  select l.session_id, l.token, unnest(l.job_ids) as id from "postrider".lease l limit $1 + 1
+), running as materialized (
+  select l.session_id, j.* from leased l cross join lateral (
     select j.id, j.subscription_id, j.due_at, j.started_at, coalesce(j.batch_size, 1) as jobs from "postrider".job j
-    where j.id = u.id and j.lease_token = l.token limit 1) j
-  limit $1 + 1
+    where j.id = l.id and j.lease_token = l.token limit 1) j
 ),
 -- Last part: what sessions serve and run. Handlers and workers register, an engine names its kinds of sinks, and
 -- a pull without a worker names its subscription. `is_cut` says that more jobs may run.
@@ -45,6 +46,6 @@ asked as materialized (
 select o.id, o.host, o.is_piped is true as is_piped, o.started_at, least(o.ended_at, o.expires_at) as over_at,
   coalesce(n.subscriptions[:$3], '{}')::text[] as subscriptions, coalesce(n.kinds[:$3], '{}')::text[] as kinds,
   coalesce(n.queues[:$3], '{}')::text[] as queues,
-  coalesce(h.jobs, 0) as jobs, (select count(*) > $1 from running) as is_cut, coalesce(h.ids[:$4], '{}') as job_ids,
+  coalesce(h.jobs, 0) as jobs, (select count(*) > $1 from leased) as is_cut, coalesce(h.ids[:$4], '{}') as job_ids,
   coalesce(h.names[:$4], '{}')::text[] as job_names, coalesce(h.starts[:$4], '{}') as job_starts
 from asked o left join named n on n.session_id = o.id left join held h on h.session_id = o.id

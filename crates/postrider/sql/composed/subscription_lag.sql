@@ -3,13 +3,14 @@
 --   job/job_countable.sql
 --   subscription/subscription_lag.sql
 
--- First part: the rows of running jobs, found through their leases. $1 row limit.
--- Index: job_pkey. There may be more if it has $1 + 1 rows.
-with running as materialized (
-  select l.session_id, j.* from "postrider".lease l cross join unnest(l.job_ids) u(id) cross join lateral (
+-- First part: the rows of running jobs, found through their leases. $1 limit of the ids looked up, which
+-- include those of a batch's other jobs. Index: job_pkey. There may be more if `leased` has $1 + 1 rows.
+with leased as materialized (
+  select l.session_id, l.token, unnest(l.job_ids) as id from "postrider".lease l limit $1 + 1
+), running as materialized (
+  select l.session_id, j.* from leased l cross join lateral (
     select j.id, j.subscription_id, j.due_at, j.started_at, coalesce(j.batch_size, 1) as jobs from "postrider".job j
-    where j.id = u.id and j.lease_token = l.token limit 1) j
-  limit $1 + 1
+    where j.id = l.id and j.lease_token = l.token limit 1) j
 ),
 -- Middle part: whether waiting jobs can be counted without reading their rows, which is ten times
 -- cheaper: as the entries of job_next, less the running ones. That is a lower bound if all running
@@ -17,7 +18,7 @@ with running as materialized (
 by_index as materialized (
   select r.is_whole as is_bound, r.is_whole and (
     select j.id from "postrider".job j where j.batch_size is not null order by j.id desc limit 1) is null as is_exact
-  from (select count(*) <= $1 as is_whole from running) r
+  from (select count(*) <= $1 as is_whole from leased) r
 ),
 -- Last part: the backlog of subscriptions. `jobs` is over $4 if there are more; `about` is then an
 -- estimate from the server's statistics. `oldest_age_ms` is null if nothing is due.
@@ -43,7 +44,11 @@ estimate as materialized (
       order by j.priority limit $4 + 1 + s.running) j) indexed
 )
 select s.id, s.jobs,
-  case when s.jobs > $4 then greatest((select e.jobs from estimate e where e.subscription_id = s.id), s.jobs) end as about,
+  case when s.jobs > $4 then greatest(s.jobs, (select e.jobs from estimate e where e.subscription_id = s.id)
+    -- The statistics count a batch as one.
+    * case when (select is_exact from by_index) then 1 else (select avg(coalesce(j.batch_size, 1)) from (
+      select j.batch_size from "postrider".job j where j.subscription_id = s.id order by j.priority limit 100) j) end)::bigint
+  end as about,
   case when s.jobs > 0 then (
     select (extract(epoch from now() + $2 * interval '1 microsecond' - min(head.due_at)) * 1000)::bigint
     from generate_series(1, 4) p(priority) cross join lateral (

@@ -94,7 +94,7 @@ impl Admin {
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
     pub async fn queue_statuses(&self) -> Result<Vec<QueueStatus>, Error> {
         let mut users = HashMap::<String, Vec<SubscriptionInfo>>::new();
-        for info in self.subscriptions().await? {
+        for info in self.subscriptions_at_a_glance().await? {
             users.entry(info.declared.policy.queue.clone()).or_default().push(info);
         }
         let mut workers = HashMap::<String, i64>::new();

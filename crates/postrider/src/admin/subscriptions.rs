@@ -20,6 +20,8 @@ use crate::{Error, ErrorKind, Invalid, Source, Subscription};
 const CA_FILE: &str = "ca_file";
 /// The timeout for a sink's health check.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
+/// How far commands and metrics count however many backlogs there are. Alert rules rely on it.
+const LAG_COUNT_MIN: i64 = 1_000;
 
 /// Returns whether `ca_file` is a path that cannot be opened here. That is no fault: the machine
 /// that declares a subscription, such as a deploy job, need not be one that sends its events.
@@ -170,25 +172,27 @@ impl Admin {
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
     pub async fn subscriptions(&self) -> Result<Vec<SubscriptionInfo>, Error> {
-        self.describe_subscriptions(self.store.subscriptions().await?).await
+        self.describe_subscriptions(self.store.subscriptions().await?, LAG_COUNT_MIN).await
     }
 
-    /// Returns the same as [`Admin::subscriptions`].
+    /// Returns the same as [`Admin::subscriptions`], but stays cheap beyond 200 long backlogs by
+    /// counting only 100 jobs of each.
     ///
     /// # Errors
     /// [`ErrorKind::Database`] or [`ErrorKind::Unreachable`].
     pub async fn subscriptions_at_a_glance(&self) -> Result<Vec<SubscriptionInfo>, Error> {
-        self.subscriptions().await
+        self.describe_subscriptions(self.store.subscriptions().await?, 0).await
     }
 
     /// Adds the matching types and the lag to stored subscriptions.
     async fn describe_subscriptions(
         &self,
         stored: Vec<StoredSubscription>,
+        count_min: i64,
     ) -> Result<Vec<SubscriptionInfo>, Error> {
         let types = self.store.types().await?;
         let ids: Vec<i32> = stored.iter().map(|stored| stored.id).collect();
-        let lags = self.store.lags(ids).await?;
+        let lags = self.store.lags(ids, count_min).await?;
         let no_lag = Lag { waiting: Count::of(0), waiting_about: None, oldest_age_ms: None };
         let info = stored.into_iter().map(|stored| {
             let lag = lags.get(&stored.id).copied().unwrap_or(no_lag);
@@ -212,7 +216,7 @@ impl Admin {
         stored.retain(|stored| after.is_none_or(|after| stored.declared.name.as_str() > after));
         // Count waiting jobs only for this page, plus one row that detects a next page.
         stored.truncate(usize::try_from(limit).unwrap_or(usize::MAX).saturating_add(1));
-        let items = self.describe_subscriptions(stored).await?;
+        let items = self.describe_subscriptions(stored, 0).await?;
         Ok(PageAfter::new(items, limit, |info: &SubscriptionInfo| info.declared.name.clone()))
     }
 
@@ -223,7 +227,7 @@ impl Admin {
     pub async fn subscription(&self, name: &str) -> Result<Option<SubscriptionInfo>, Error> {
         let mut stored = self.store.subscriptions().await?;
         stored.retain(|stored| stored.declared.name == name);
-        Ok(self.describe_subscriptions(stored).await?.pop())
+        Ok(self.describe_subscriptions(stored, 0).await?.pop())
     }
 
     /// Returns the names of the ordered batched subscriptions. Their keys share lanes, so a hold

@@ -10,15 +10,14 @@ use serde::Serialize;
 /// The limit at which counting stops.
 pub const COUNT_MAX: i64 = 10_000;
 
-/// The limit of each of several backlogs that are counted together. Their total stays within
-/// 200,000 index entries.
+/// The limit of each of several backlogs that are counted together. Up to 2,000 of them stay
+/// within 200,000 index entries.
 pub(crate) fn shared_max(backlogs: usize) -> i64 {
     match backlogs {
         0..=10 => COUNT_MAX,
         11..=20 => 2_000,
         21..=200 => 1_000,
-        201..=2_000 => 100,
-        _ => 10,
+        _ => 100,
     }
 }
 

@@ -344,11 +344,15 @@ impl Store {
     }
 
     /// The backlog of these subscriptions by id. They share a budget, and what the short backlogs
-    /// leave of it goes to the long ones, which are counted again.
-    pub(crate) async fn lags(&self, mut ids: Vec<i32>) -> Result<HashMap<i32, Lag>, Error> {
+    /// leave of it goes to the long ones, which are counted again. No limit is below `least`.
+    pub(crate) async fn lags(
+        &self,
+        mut ids: Vec<i32>,
+        least: i64,
+    ) -> Result<HashMap<i32, Lag>, Error> {
         let (mut lags, mut count_max) = (HashMap::<i32, Lag>::new(), 0);
         while !ids.is_empty() && shared_max(ids.len()) > count_max {
-            count_max = shared_max(ids.len());
+            count_max = shared_max(ids.len()).max(least);
             lags.extend(self.lags_up_to(&ids, count_max).await?);
             ids.retain(|id| lags.get(id).is_some_and(|lag| !lag.waiting.exact));
         }

@@ -4,5 +4,5 @@
 by_index as materialized (
   select r.is_whole as is_bound, r.is_whole and (
     select j.id from {schema}.job j where j.batch_size is not null order by j.id desc limit 1) is null as is_exact
-  from (select count(*) <= $1 as is_whole from running) r
+  from (select count(*) <= $1 as is_whole from leased) r
 ),

@@ -1,5 +1,5 @@
 -- Last part: the number of jobs in displayed states. At most $1 + 1 rows are read for each. Where no
--- index separates two states or finds a subscription's jobs, $6 + 1 are, and `is_cut` says that there may be more.
+-- index separates two states or finds a subscription's jobs, $6 are, and `is_cut` says that there may be more.
 -- $2 clock shift in microseconds; $3 subscription, $4 queue and $5 states, each null for any.
 -- Indexes: job_next, job_discarded_of_subscription, the primary key of job_history.
 -- One row per state.
@@ -15,8 +15,8 @@ interest as materialized (
       from {schema}.job j
       where j.subscription_id = s.id and j.priority = p.priority and j.state = 'pending'
         and j.due_at > now() + $2 * interval '1 microsecond'
-      order by j.due_at, j.id limit (select $6 + 1)) j
-    limit $6 + 1) j
+      order by j.due_at, j.id limit (select $6)) j
+    limit $6) j
 ), started as materialized (
   select coalesce(sum(r.jobs), 0) as jobs, count(*) filter (where r.due_at <= now() + $2 * interval '1 microsecond') as due
   from running r where r.subscription_id in (select id from interest)
@@ -39,15 +39,15 @@ select * from (
         limit $1 + 1) j) end as jobs, false as is_cut
   from by_index b, indexed
   union all
-  select 'scheduled', jobs - tried, jobs > $6 from later
+  select 'scheduled', jobs - tried, jobs = $6 from later
   union all
-  select 'retryable', tried, jobs > $6 from later
+  select 'retryable', tried, jobs = $6 from later
   union all
-  select 'running', jobs, (select count(*) > $1 from running) from started
+  select 'running', jobs, (select count(*) > $1 from leased) from started
   union all
-  select 'completed', coalesce(sum(h.jobs) filter (where h.subscription_id in (select id from interest)), 0), count(*) > $6 from (
+  select 'completed', coalesce(sum(h.jobs) filter (where h.subscription_id in (select id from interest)), 0), count(*) = $6 from (
     select h.subscription_id, coalesce(h.batch_size, 1) as jobs from {schema}.job_history h
-    where h.state = 'completed' order by h.id desc limit (select $6 + 1)) h
+    where h.state = 'completed' order by h.id desc limit (select $6)) h
   union all
   select 'discarded', count(*), false from (
     select from interest s cross join lateral (
@@ -58,6 +58,6 @@ select * from (
     limit $1 + 1) h
   union all
   select 'cancelled', count(*) filter (where h.state = 'cancelled' and h.subscription_id in (select id from interest)),
-    count(*) > $6
-  from (select h.state, h.subscription_id from {schema}.job_discarded h order by h.id desc limit (select $6 + 1)) h) counted
+    count(*) = $6
+  from (select h.state, h.subscription_id from {schema}.job_discarded h order by h.id desc limit (select $6)) h) counted
 where $5 is null or counted.state = any($5)

@@ -1,5 +1,5 @@
 -- Last part: the running jobs of each queue that a subscription names. `is_cut` says that there may be more.
 counted as (select r.subscription_id, sum(r.jobs) as jobs from running r group by r.subscription_id)
-select s.queue, coalesce(sum(c.jobs), 0)::bigint as jobs, (select count(*) > $1 from running) as is_cut
+select s.queue, coalesce(sum(c.jobs), 0)::bigint as jobs, (select count(*) > $1 from leased) as is_cut
 from {schema}.subscription s left join counted c on c.subscription_id = s.id
 group by s.queue

@@ -33,6 +33,6 @@ asked as materialized (
 select o.id, o.host, o.is_piped is true as is_piped, o.started_at, least(o.ended_at, o.expires_at) as over_at,
   coalesce(n.subscriptions[:$3], '{}')::text[] as subscriptions, coalesce(n.kinds[:$3], '{}')::text[] as kinds,
   coalesce(n.queues[:$3], '{}')::text[] as queues,
-  coalesce(h.jobs, 0) as jobs, (select count(*) > $1 from running) as is_cut, coalesce(h.ids[:$4], '{}') as job_ids,
+  coalesce(h.jobs, 0) as jobs, (select count(*) > $1 from leased) as is_cut, coalesce(h.ids[:$4], '{}') as job_ids,
   coalesce(h.names[:$4], '{}')::text[] as job_names, coalesce(h.starts[:$4], '{}') as job_starts
 from asked o left join named n on n.session_id = o.id left join held h on h.session_id = o.id

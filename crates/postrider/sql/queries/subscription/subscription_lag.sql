@@ -22,7 +22,11 @@ estimate as materialized (
       order by j.priority limit $4 + 1 + s.running) j) indexed
 )
 select s.id, s.jobs,
-  case when s.jobs > $4 then greatest((select e.jobs from estimate e where e.subscription_id = s.id), s.jobs) end as about,
+  case when s.jobs > $4 then greatest(s.jobs, (select e.jobs from estimate e where e.subscription_id = s.id)
+    -- The statistics count a batch as one.
+    * case when (select is_exact from by_index) then 1 else (select avg(coalesce(j.batch_size, 1)) from (
+      select j.batch_size from {schema}.job j where j.subscription_id = s.id order by j.priority limit 100) j) end)::bigint
+  end as about,
   case when s.jobs > 0 then (
     select (extract(epoch from now() + $2 * interval '1 microsecond' - min(head.due_at)) * 1000)::bigint
     from generate_series(1, 4) p(priority) cross join lateral (
