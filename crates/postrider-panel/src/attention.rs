@@ -9,6 +9,9 @@ use super::display;
 use super::frame::Frame;
 use super::parts::{ButtonStyle, address, button, prose, time};
 
+/// How long due work may wait before the panel calls it late.
+pub(super) const LATE_MS: i64 = 60_000;
+
 /// The number of concerns of each kind in a summary, and on the alerts page. Keeps pages small.
 const SUMMARY_PER_KIND: usize = 4;
 const LISTED_PER_KIND: usize = 20;

@@ -110,18 +110,17 @@ pub(super) fn state(word: &str) -> Markup {
 
 /// Renders the badge of the state `word` with another text.
 pub(super) fn state_as(word: &str, text: &str) -> Markup {
-    let tone = match word {
-        "completed" | "alive" | "active" | "enabled" | "healthy" | "delivered" => "state good",
-        "received" | "slept" => "state good",
-        "running" | "sleeping" | "waiting" | "open" | "closed" => "state run",
-        "retryable" | "failing" | "owed" | "paused" | "retry" | "blocked" | "parked" => {
-            "state busy"
-        }
-        "unhandled" | "unreachable" | "discarded" | "poisoned" | "lost" | "dead" | "disabled" => {
-            "state bad"
-        }
-        _ => "state",
-    };
+    let tone =
+        match word {
+            "completed" | "alive" | "active" | "enabled" | "healthy" | "delivered" => "state good",
+            "received" | "slept" => "state good",
+            "running" | "sleeping" | "waiting" | "open" | "closed" => "state run",
+            "retryable" | "failing" | "owed" | "late" | "paused" | "retry" | "blocked"
+            | "parked" => "state busy",
+            "unhandled" | "unreachable" | "discarded" | "poisoned" | "lost" | "dead"
+            | "disabled" => "state bad",
+            _ => "state",
+        };
     html! { span class=(tone) { (text.replace('_', " ")) } }
 }
 

@@ -12,6 +12,7 @@ use postrider::admin::{QueueInfo, QueueStatus};
 use postrider_http::{Administrator, As, Operator, Path, Problem, Viewer};
 use serde::Deserialize;
 
+use super::attention::LATE_MS;
 use super::frame::{Frame, Section};
 use super::parts::{
     ButtonStyle, Table, address, button, empty_state, name_links, offset_pager, segment, state,
@@ -66,6 +67,7 @@ fn list(frame: &Frame, all: &[QueueStatus], offset: usize) -> Markup {
         let (queue, name) = (&status.queue, status.queue.name.as_str());
         let (shown, word, text) = match queue.paused_at {
             Some(_) => ("paused", "resume", "Resume"),
+            None if status.oldest_age_ms >= Some(LATE_MS) => ("late", "pause", "Pause"),
             None => ("active", "pause", "Pause"),
         };
         let workers = address("/workers", &[("state", "alive"), ("queue", name)]);

@@ -9,10 +9,8 @@ use postrider::admin::{
 };
 use postrider::webhook::{DELIVERY, FANOUT};
 
+use crate::attention::LATE_MS;
 use crate::display;
-
-/// How long due work may wait before the overview calls it late.
-pub(super) const LATE_MS: i64 = 60_000;
 
 /// How well something is doing, from best to worst.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]

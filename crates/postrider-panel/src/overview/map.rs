@@ -10,7 +10,8 @@ use postrider::admin::{Attention, ConcernKind, Overview};
 use postrider::webhook::{DELIVERY, FANOUT};
 use postrider::{SinkKind, Source};
 
-use super::flow::{Flow, LATE_MS, Tone, missing_relay};
+use super::flow::{Flow, Tone, missing_relay};
+use crate::attention::LATE_MS;
 use crate::frame::Frame;
 use crate::parts::address;
 use crate::{attention, display, subscriptions};

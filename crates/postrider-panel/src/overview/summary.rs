@@ -3,7 +3,8 @@
 use maud::{Markup, html};
 use postrider::admin::{Attention, Count, JobTotals, Overview, Rate, SubscriptionInfo};
 
-use super::flow::{Flow, LATE_MS, Tone, missing_relay};
+use super::flow::{Flow, Tone, missing_relay};
+use crate::attention::LATE_MS;
 use crate::parts::prose;
 use crate::{attention, display};
 

@@ -72,6 +72,8 @@ async fn everything_is_arriving_only_while_nothing_is_paused_or_failing() {
     says("Some work is delayed", "recent failures · 1 waiting").await;
     client.batch_execute(PROBLEMS).await.unwrap();
     says("Not everything is arriving", "20 problems with 2 causes").await;
+    let queues = served.get("/queues", "").await.text().await.unwrap();
+    assert!(queues.contains(">late<"), "{queues}");
     client.batch_execute("update postrider.session set runs_relay = false").await.unwrap();
     says("No relay is running", "<b>No relay is running</b>").await;
 }

@@ -117,6 +117,9 @@ async fn a_queue_is_limited_and_paused_in_the_browser_and_leads_to_its_workers()
             .trim()
             .to_owned()
     };
+    // On a slow machine, a due job would make the queue late.
+    let postpone = "update postrider.job set due_at = now() + interval '1 h' where id = 3";
+    served.program.client.batch_execute(postpone).await.unwrap();
     browser.open("/queues?name=slow").await;
     browser.fill("running_max", "4").await;
     for (button, state, running) in [

@@ -54,6 +54,34 @@ async fn no_panel_form_accepts_a_viewer_producer_or_consumer() {
     }
 }
 
+/// The pages of the panel, and where the API shows the same.
+const LOOKS: &[(&str, &str)] = &[
+    ("/", "/v1/overview"),
+    ("/alerts", "/v1/alerts"),
+    ("/audit", "/v1/audit"),
+    ("/endpoints", "/v1/endpoints"),
+    ("/endpoints/1", "/v1/endpoints/1"),
+    ("/events", "/v1/events"),
+    ("/events/1", "/v1/events/1"),
+    ("/fleet", "/v1/fleet"),
+    ("/fleet/search", "/v1/fleet/search"),
+    ("/groups", "/v1/groups"),
+    ("/groups/1", "/v1/groups/1"),
+    ("/jobs", "/v1/jobs"),
+    ("/jobs/1", "/v1/jobs/1"),
+    ("/keys", "/v1/keys"),
+    ("/people", "/v1/tokens"),
+    ("/periodic", "/v1/periodic"),
+    ("/queues", "/v1/queues"),
+    ("/retention", "/v1/retention"),
+    ("/search?q=1", "/v1/events"),
+    ("/sources", "/v1/sources"),
+    ("/sources/x", "/v1/sources/x"),
+    ("/subscriptions", "/v1/subscriptions"),
+    ("/subscriptions/x", "/v1/subscriptions/x"),
+    ("/workers", "/v1/workers"),
+];
+
 /// What can be done in the panel, and the same by the API: its method and path, and a body where it
 /// is read before the role is known.
 fn pairs() -> Vec<(&'static str, Method, &'static str, Value)> {
@@ -86,6 +114,10 @@ fn pairs() -> Vec<(&'static str, Method, &'static str, Value)> {
         ("/periodic/x/pause", Method::POST, "/v1/periodic/x/pause"),
         ("/periodic/x/resume", Method::POST, "/v1/periodic/x/resume"),
         ("/periodic/x/run", Method::POST, "/v1/periodic/x/run"),
+        ("/queues/x/limit", Method::PUT, "/v1/queues/x/limit"),
+        ("/queues/x/pause", Method::POST, "/v1/queues/x/pause"),
+        ("/queues/x/resume", Method::POST, "/v1/queues/x/resume"),
+        ("/queues/x/unlimit", Method::PUT, "/v1/queues/x/limit"),
         ("/replays/1/cancel", Method::POST, "/v1/replays/1/cancel"),
         ("/replays/1/pause", Method::POST, "/v1/replays/1/pause"),
         ("/replays/1/resume", Method::POST, "/v1/replays/1/resume"),
@@ -96,32 +128,8 @@ fn pairs() -> Vec<(&'static str, Method, &'static str, Value)> {
         ("/subscriptions/x/replay", Method::POST, "/v1/replays"),
         ("/subscriptions/x/resume", Method::POST, "/v1/subscriptions/x/resume"),
     ];
-    let looks = [
-        ("/", "/v1/overview"),
-        ("/alerts", "/v1/alerts"),
-        ("/audit", "/v1/audit"),
-        ("/endpoints", "/v1/endpoints"),
-        ("/endpoints/1", "/v1/endpoints/1"),
-        ("/events", "/v1/events"),
-        ("/events/1", "/v1/events/1"),
-        ("/fleet", "/v1/fleet"),
-        ("/fleet/search", "/v1/fleet/search"),
-        ("/groups", "/v1/groups"),
-        ("/groups/1", "/v1/groups/1"),
-        ("/jobs", "/v1/jobs"),
-        ("/jobs/1", "/v1/jobs/1"),
-        ("/keys", "/v1/keys"),
-        ("/people", "/v1/tokens"),
-        ("/periodic", "/v1/periodic"),
-        ("/retention", "/v1/retention"),
-        ("/search?q=1", "/v1/events"),
-        ("/sources", "/v1/sources"),
-        ("/sources/x", "/v1/sources/x"),
-        ("/subscriptions", "/v1/subscriptions"),
-        ("/subscriptions/x", "/v1/subscriptions/x"),
-    ];
     let acts = acts.into_iter().map(|(page, method, path)| (page, method, path, nothing.clone()));
-    let looks = looks.into_iter().map(|(page, path)| (page, Method::GET, path, nothing.clone()));
+    let looks = LOOKS.iter().map(|&(page, path)| (page, Method::GET, path, nothing.clone()));
     acts.chain(looks).chain([("/sinks/sql", Method::POST, "/v1/subscriptions", sink)]).collect()
 }
 
