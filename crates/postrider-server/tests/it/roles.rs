@@ -117,7 +117,7 @@ fn pairs() -> Vec<(&'static str, Method, &'static str, Value)> {
         ("/queues/x/limit", Method::PUT, "/v1/queues/x/limit"),
         ("/queues/x/pause", Method::POST, "/v1/queues/x/pause"),
         ("/queues/x/resume", Method::POST, "/v1/queues/x/resume"),
-        ("/queues/x/unlimit", Method::PUT, "/v1/queues/x/limit"),
+        ("/queues/x/unlimit", Method::DELETE, "/v1/queues/x/limit"),
         ("/replays/1/cancel", Method::POST, "/v1/replays/1/cancel"),
         ("/replays/1/pause", Method::POST, "/v1/replays/1/pause"),
         ("/replays/1/resume", Method::POST, "/v1/replays/1/resume"),
