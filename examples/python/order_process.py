@@ -1,4 +1,6 @@
-"""An order process whose effects each happen once, wherever it is killed. See ../../docs/application/steps.md.
+"""An order process whose effects each happen once, wherever it is killed.
+
+See ../../docs/application/steps.md.
 
 Start it with a DATABASE_URL. Then place an order and pack it, in SQL:
 
