@@ -94,7 +94,7 @@ async fn counts_are_exact_until_they_reach_a_limit() {
     fixture.sql(many).await;
     assert_eq!(
         counts(&admin, Some("report")).await,
-        ["1 pending", "10000+ scheduled", "0+ retryable"]
+        ["1 pending", "2000+ scheduled", "0+ retryable"]
     );
 }
 
