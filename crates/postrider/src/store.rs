@@ -5,6 +5,9 @@
 //!
 //! Methods fail with an [`Error`] that carries the SQLSTATE. A connection is held only while
 //! statements run. Time comes from the database, shifted by [`Clock`] only in tests.
+//!
+//! The methods that all others call return a [`BoxFuture`]. Otherwise the compiler would check and
+//! compile the pool and the driver again for each route and command, which takes it minutes.
 
 mod access_token;
 mod admission;
@@ -88,7 +91,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
 use deadpool_postgres::TimeoutType;
-use futures_util::future::OptionFuture;
+use futures_util::future::{BoxFuture, OptionFuture};
 use time::{OffsetDateTime, UtcOffset};
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{GenericClient as _, Row};
@@ -262,7 +265,11 @@ impl Store {
     }
 
     /// Checks out a connection with the settings that the statements rely on.
-    pub(crate) async fn connection(&self) -> Result<PooledConnection, Error> {
+    pub(crate) fn connection(&self) -> BoxFuture<'_, Result<PooledConnection, Error>> {
+        Box::pin(self.check_out())
+    }
+
+    async fn check_out(&self) -> Result<PooledConnection, Error> {
         let (source, mut queue) = (&self.source, self.source.database.queue());
         let permit = OptionFuture::from(source.limit.as_ref().map(PoolLimit::acquire)).await;
         let permit = permit.transpose().map_err(|error| self.checkout_error(error))?;
@@ -306,13 +313,15 @@ impl Store {
     }
 
     /// Runs a statement in its own transaction on a pooled connection.
-    pub(crate) async fn query(
-        &self,
-        statement: &Statement,
-        params: &[Param<'_>],
-    ) -> Result<Vec<Row>, Error> {
-        let answer = self.query_once(statement, params).await;
-        if is_invalidated(&answer) { self.query_once(statement, params).await } else { answer }
+    pub(crate) fn query<'a>(
+        &'a self,
+        statement: &'a Statement,
+        params: &'a [Param<'a>],
+    ) -> BoxFuture<'a, Result<Vec<Row>, Error>> {
+        Box::pin(async move {
+            let answer = self.query_once(statement, params).await;
+            if is_invalidated(&answer) { self.query_once(statement, params).await } else { answer }
+        })
     }
 
     async fn query_once(
@@ -349,14 +358,16 @@ impl Store {
     }
 
     /// Runs a statement on `client`.
-    pub(crate) async fn query_on<C: Connection>(
-        &self,
-        client: &C,
-        statement: &Statement,
-        params: &[Param<'_>],
-    ) -> Result<Vec<Row>, Error> {
-        let ready = self.ready(client, statement).await?;
-        self.run_ready(client, &ready, params).await
+    pub(crate) fn query_on<'a, C: Connection>(
+        &'a self,
+        client: &'a C,
+        statement: &'a Statement,
+        params: &'a [Param<'a>],
+    ) -> BoxFuture<'a, Result<Vec<Row>, Error>> {
+        Box::pin(async move {
+            let ready = self.ready(client, statement).await?;
+            self.run_ready(client, &ready, params).await
+        })
     }
 
     /// Prepares a statement if necessary, so that running it on `client` takes one round trip.

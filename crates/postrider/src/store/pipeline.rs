@@ -1,6 +1,6 @@
 //! Several statements in one transaction and one round trip.
 
-use futures_util::future::{join, join_all};
+use futures_util::future::{BoxFuture, join, join_all};
 use tokio_postgres::Row;
 use tokio_postgres::types::ToSql;
 
@@ -28,12 +28,14 @@ impl Store {
 
     /// Runs statements in one transaction and one round trip. If a statement fails, the server
     /// turns the commit into a rollback.
-    pub(super) async fn together(
-        &self,
-        batch: &[(&Statement, &[Param<'_>])],
-    ) -> Result<Vec<Vec<Row>>, Error> {
-        let answers = self.together_once(batch).await;
-        if super::is_invalidated(&answers) { self.together_once(batch).await } else { answers }
+    pub(super) fn together<'a>(
+        &'a self,
+        batch: &'a [(&'a Statement, &'a [Param<'a>])],
+    ) -> BoxFuture<'a, Result<Vec<Vec<Row>>, Error>> {
+        Box::pin(async move {
+            let answers = self.together_once(batch).await;
+            if super::is_invalidated(&answers) { self.together_once(batch).await } else { answers }
+        })
     }
 
     pub(super) async fn together_once(
