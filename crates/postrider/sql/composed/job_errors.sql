@@ -19,9 +19,11 @@ with interest as materialized (
     (select l.session_id from "postrider".lease l where l.token = j.lease_token) as session_id,
     j.arguments, j.key, j.tick_at
   from "postrider".job j
-  where ($2 is null or j.id < $2) and ($3 is null or j.state::text = any($3))
-    and ($4 is null or $4 = 'later' and j.due_at > now() + $1 * interval '1 microsecond'
-         or $4 = 'now' and j.due_at <= now() + $1 * interval '1 microsecond')
+  where ($2 is null or j.id < $2)
+    -- Most rows may fail these conditions, so they neither cast nor compute anything per row.
+    and ($3 is null or j.state = 'pending' and 'pending' = any($3) or j.state = 'running' and 'running' = any($3))
+    and ($4 is null or $4 = 'later' and j.due_at > (select now() + $1 * interval '1 microsecond')
+         or $4 = 'now' and j.due_at <= (select now() + $1 * interval '1 microsecond'))
     and ($5 is null or $5 = ((j.attempt > 0 or j.last_error is not null)
       and (select true from "postrider".job_step x where x.job_id = j.id and x.finished_at is null
         and x.due_at between now() + $1 * interval '1 microsecond' and j.due_at + interval '1 second' limit 1) is null))
@@ -104,11 +106,12 @@ with interest as materialized (
 -- address, or a word with a digit that is not a status code.
 , texts as (
   select p.subscription_id, split_part(ltrim(left(p.last_error, 200), E'\n'), E'\n', 1) as line,
-    count(*) as jobs, max(p.id) as job_id
+    count(*) as jobs, max(p.id) as job_id, (array_agg(p.last_error order by p.id desc))[1] as error
   from page p where p.last_error is not null and p.state <> 'completed'
   group by 1, 2
 ), similar_errors as (
   select t.subscription_id, sum(t.jobs)::bigint as jobs, max(t.job_id) as job_id,
+    (array_agg(t.error order by t.job_id desc))[1] as error,
     case when count(*) = 1 then min(t.line) end as line,
     regexp_replace(t.line, '"[^"]*"|`[^`]*`|\S+@\S+|[[:xdigit:]-]{36}|\m\w*\d\w*', E'\n', 'g') as pattern
   from texts t
@@ -116,9 +119,8 @@ with interest as materialized (
     substring(t.line from '(?i)(?:returned|answered|status|code|http):? (\d{1,3})\M')
   order by jobs desc, job_id desc limit 100
 )
-select s.name as subscription, g.jobs, g.job_id, p.last_error as error, coalesce(g.line, g.pattern) as pattern,
+select s.name as subscription, g.jobs, g.job_id, g.error, coalesce(g.line, g.pattern) as pattern,
   (select count(*) from page) as scanned
 from similar_errors g
-join page p on p.id = g.job_id
 join "postrider".subscription s on s.id = g.subscription_id
 order by g.jobs desc, g.job_id desc

@@ -19,9 +19,11 @@ with interest as materialized (
     (select l.session_id from "postrider".lease l where l.token = j.lease_token) as session_id,
     j.arguments, j.key, j.tick_at
   from "postrider".job j
-  where ($2 is null or j.id < $2) and ($3 is null or j.state::text = any($3))
-    and ($4 is null or $4 = 'later' and j.due_at > now() + $1 * interval '1 microsecond'
-         or $4 = 'now' and j.due_at <= now() + $1 * interval '1 microsecond')
+  where ($2 is null or j.id < $2)
+    -- Most rows may fail these conditions, so they neither cast nor compute anything per row.
+    and ($3 is null or j.state = 'pending' and 'pending' = any($3) or j.state = 'running' and 'running' = any($3))
+    and ($4 is null or $4 = 'later' and j.due_at > (select now() + $1 * interval '1 microsecond')
+         or $4 = 'now' and j.due_at <= (select now() + $1 * interval '1 microsecond'))
     and ($5 is null or $5 = ((j.attempt > 0 or j.last_error is not null)
       and (select true from "postrider".job_step x where x.job_id = j.id and x.finished_at is null
         and x.due_at between now() + $1 * interval '1 microsecond' and j.due_at + interval '1 second' limit 1) is null))
