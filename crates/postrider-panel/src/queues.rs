@@ -31,6 +31,14 @@ pub(super) struct Params {
     did: Option<String>,
 }
 
+impl Params {
+    /// Builds a URL for `path` with this filter and page, so that a form leads back to them.
+    fn address(&self, path: &str) -> String {
+        let offset = if self.offset > 0 { self.offset.to_string() } else { String::new() };
+        address(path, &[("name", &self.name), ("offset", &offset)])
+    }
+}
+
 /// Returns the path of the page that shows one queue.
 pub(super) fn path(name: &str) -> String {
     address("/queues", &[("name", name)])
@@ -55,15 +63,15 @@ pub(super) async fn page(
         }
         p .lead { "A limit caps the jobs that run at once across all workers. \
             Neither a limit nor a pause interrupts a running job." }
-        div #queues data-live { (list(&frame, &all, params.offset)) }
+        div #queues data-live { (list(&frame, &all, &params)) }
     };
     Ok(frame.page(Section::Queues, "Queues", &body))
 }
 
-fn list(frame: &Frame, all: &[QueueStatus], offset: usize) -> Markup {
+fn list(frame: &Frame, all: &[QueueStatus], params: &Params) -> Markup {
     let mut table =
         Table::new(&["Queue", "State", "Waiting", "Oldest", "Running", "Workers", "Limit", ""]);
-    for status in all.iter().skip(offset).take(PAGE_SIZE) {
+    for status in all.iter().skip(params.offset).take(PAGE_SIZE) {
         let (queue, name) = (&status.queue, status.queue.name.as_str());
         let (shown, word, text) = match queue.paused_at {
             Some(_) => ("paused", "resume", "Resume"),
@@ -81,9 +89,10 @@ fn list(frame: &Frame, all: &[QueueStatus], offset: usize) -> Markup {
             html! { @if status.workers > 0 { a href=(workers) {
             (display::number(status.workers)) } }
             @else { span .bad-text[status.oldest_age_ms.is_some()] { "none" } } },
-            html! { @if frame.is_admin { (limit_forms(frame, queue)) } },
+            html! { @if frame.is_admin { (limit_forms(frame, queue, params)) } },
             html! { @if frame.may_act {
-                (button(&frame.csrf, &action(name, word), text, ButtonStyle::Plain, name))
+                @let action = params.address(&action(name, word));
+                (button(&frame.csrf, &action, text, ButtonStyle::Plain, name))
             } },
         ]);
     }
@@ -97,7 +106,7 @@ fn list(frame: &Frame, all: &[QueueStatus], offset: usize) -> Markup {
     }
     let page = |offset: &str| address("/queues", &[("offset", offset)]);
     html! { div .paper .rows {
-        (table.render("Queues, by name")) (offset_pager(offset, PAGE_SIZE, all.len(), page))
+        (table.render("Queues, by name")) (offset_pager(params.offset, PAGE_SIZE, all.len(), page))
     } }
 }
 
@@ -113,17 +122,17 @@ fn running(status: &QueueStatus) -> Markup {
     } }
 }
 
-fn limit_forms(frame: &Frame, queue: &QueueInfo) -> Markup {
+fn limit_forms(frame: &Frame, queue: &QueueInfo, params: &Params) -> Markup {
     let about = format!("the limit of {}", queue.name);
     html! { div .queue-limit {
-        form method="post" action=(action(&queue.name, "limit")) {
+        form method="post" action=(params.address(&action(&queue.name, "limit"))) {
             input type="hidden" name="csrf" value=(frame.csrf);
             input type="number" name="running_max" min="1" max="100000" required placeholder="None"
                 value=[queue.running_max] aria-label=(format!("Limit of {}", queue.name));
             button { "Set" span .unseen { " " (about) } }
         }
         @if queue.running_max.is_some() {
-            @let action = action(&queue.name, "unlimit");
+            @let action = params.address(&action(&queue.name, "unlimit"));
             (button(&frame.csrf, &action, "Remove", ButtonStyle::Plain, &about))
         }
     } }
@@ -132,22 +141,25 @@ fn limit_forms(frame: &Frame, queue: &QueueInfo) -> Markup {
 pub(super) async fn pause(
     caller: As<Operator>,
     Path(name): Path<String>,
+    PageQuery(shown): PageQuery<Params>,
 ) -> Result<Response, Problem> {
     caller.admin().pause_queue(&name, true).await?;
-    Ok(flash::redirect("/queues", "paused"))
+    Ok(flash::redirect(&shown.address("/queues"), "paused"))
 }
 
 pub(super) async fn resume(
     caller: As<Operator>,
     Path(name): Path<String>,
+    PageQuery(shown): PageQuery<Params>,
 ) -> Result<Response, Problem> {
     caller.admin().pause_queue(&name, false).await?;
-    Ok(flash::redirect("/queues", "resumed"))
+    Ok(flash::redirect(&shown.address("/queues"), "resumed"))
 }
 
 pub(super) async fn limit(
     caller: As<Administrator>,
     Path(name): Path<String>,
+    PageQuery(shown): PageQuery<Params>,
     Form(values): Form<HashMap<String, String>>,
 ) -> Result<Response, Problem> {
     let Some(limit) = values.get("running_max").and_then(|text| text.trim().parse().ok()) else {
@@ -155,13 +167,14 @@ pub(super) async fn limit(
         return Err(Problem::invalid("running_max", problem));
     };
     caller.admin().limit_queue(&name, Some(limit)).await?;
-    Ok(flash::redirect("/queues", "limited"))
+    Ok(flash::redirect(&shown.address("/queues"), "limited"))
 }
 
 pub(super) async fn unlimit(
     caller: As<Administrator>,
     Path(name): Path<String>,
+    PageQuery(shown): PageQuery<Params>,
 ) -> Result<Response, Problem> {
     caller.admin().limit_queue(&name, None).await?;
-    Ok(flash::redirect("/queues", "unlimited"))
+    Ok(flash::redirect(&shown.address("/queues"), "unlimited"))
 }

@@ -103,6 +103,16 @@ async fn the_forms_of_a_queue_need_their_role_their_proof_and_a_valid_limit() {
         let page = served.get("/queues", token).await.text().await.unwrap();
         assert_eq!(page.matches(r#"action="/queues/q/"#).count(), forms, "{page}");
     }
+    // A form leads back to the filter and the page that it was on.
+    let page = served.get("/queues?name=q", &admin).await.text().await.unwrap();
+    for word in ["limit", "resume", "unlimit"] {
+        assert!(page.contains(&format!("/queues/q/{word}?name=q")), "{page}");
+        let url = format!("{}/queues/q/{word}?name=q&offset=30", served.url);
+        let request = served.client.post(url).bearer_auth(&admin);
+        let response = request.form(&[("csrf", proof), ("running_max", "4")]).send().await.unwrap();
+        let next = response.headers()["location"].to_str().unwrap();
+        assert!(next.starts_with("/queues?name=q&offset=30&did="), "{next}");
+    }
 }
 
 #[tokio::test]
