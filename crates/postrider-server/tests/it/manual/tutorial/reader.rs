@@ -48,7 +48,8 @@ impl Reader {
         while let (Some(prose), Some(block)) = (parts.next(), parts.next()) {
             match block.split_once('\n').unwrap() {
                 ("sh", install) => {
-                    let path = install.strip_prefix("cargo install --locked --path postrider");
+                    let path =
+                        install.strip_prefix("cargo install --debug --locked --path postrider");
                     assert!(env!("CARGO_MANIFEST_DIR").ends_with(path.unwrap().trim()));
                 }
                 ("console", _) => {
