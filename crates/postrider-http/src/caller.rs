@@ -139,6 +139,16 @@ impl<R: RequiredRole> As<R> {
         Ok(attention)
     }
 
+    /// Returns the concerns about all subscriptions or the named one, redacted for the caller.
+    ///
+    /// # Errors
+    /// Any database error.
+    pub async fn subscription_attention(&self, name: Option<&str>) -> Result<Attention, Problem> {
+        let mut attention = self.admin.subscription_attention(name).await?;
+        self.visibility().concerns(&self.admin, &mut attention.items).await?;
+        Ok(attention)
+    }
+
     /// Returns the number of concerns that [`As::attention`] last found. Counts again after ten
     /// seconds, or after an operator's change.
     ///

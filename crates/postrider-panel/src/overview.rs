@@ -37,19 +37,18 @@ pub(super) async fn page(
 ) -> Result<Html<String>, Problem> {
     let admin = caller.admin();
     let (span, step) = params.span.times();
-    // The cheap statements take turns, so that the page needs few connections.
+    // Two halves of about equal cost. More connections would mean more cold caches.
     let figures = async {
         let recent = admin.rates(Duration::from_secs(70), Duration::from_secs(10)).await?;
         let rates = (recent, admin.rates(span, step).await?, admin.throughput().await?);
-        Ok((admin.overview().await?, admin.queues().await?, admin.job_totals(None).await?, rates))
-    };
-    let subscriptions = async {
         let has_endpoints = !caller.endpoints().list(None, 1).await?.items.is_empty();
-        Ok((admin.subscriptions_at_a_glance().await?, has_endpoints))
+        let routes =
+            (admin.subscriptions_at_a_glance().await?, admin.queues().await?, has_endpoints);
+        Ok((admin.overview().await?, admin.job_totals(None).await?, routes, rates))
     };
-    let (figures, (subscriptions, has_endpoints), attention) =
-        tokio::try_join!(Box::pin(figures), subscriptions, caller.attention())?;
-    let (overview, queues, totals, (recent, rates, throughput)) = figures;
+    let ((overview, totals, routes, rates), attention) =
+        tokio::try_join!(Box::pin(figures), caller.attention())?;
+    let ((subscriptions, queues, has_endpoints), (recent, rates, throughput)) = (routes, rates);
     let frame = Frame::of(&caller).await?;
     let summary = Summary {
         overview: &overview,

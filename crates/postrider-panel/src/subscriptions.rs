@@ -31,9 +31,9 @@ pub(super) async fn page(
     caller: As<Viewer>,
     _: PageQuery<FlashQuery>,
 ) -> Result<Html<String>, Problem> {
-    let all = async { Ok(caller.admin().subscriptions_at_a_glance().await?) };
-    let rates = async { Ok(caller.admin().throughput().await?) };
-    let (mut all, rates, attention) = tokio::try_join!(all, rates, caller.attention())?;
+    let admin = caller.admin();
+    let all = async { Ok((admin.subscriptions_at_a_glance().await?, admin.throughput().await?)) };
+    let ((mut all, rates), attention) = tokio::try_join!(all, caller.subscription_attention(None))?;
     all.sort_by_cached_key(|info| attention.of_subscription(&info.declared.name).next().is_none());
     let frame = Frame::of(&caller).await?;
     let brokers = caller.admin().sinks().iter().map(|sink| sink.kind);
@@ -195,8 +195,8 @@ pub(super) async fn one(
             info.ok_or_else(|| Problem::not_found(format!("there is no subscription `{name}`")))?;
         Ok((figures(&caller, &info, span).await?, info))
     };
-    let ((figures, info), mut attention) = tokio::try_join!(Box::pin(own), caller.attention())?;
-    attention.items.retain(|concern| concern.subscription() == Some(name.as_str()));
+    let attention = caller.subscription_attention(Some(&name));
+    let ((figures, info), attention) = tokio::try_join!(Box::pin(own), attention)?;
     let frame = Frame::of(&caller).await?.with_flash(did.as_deref());
     let latest = replays::section(caller.admin(), &frame, Some(&name)).await?;
     let body = detail(&frame, &info, &attention, &figures, &latest);

@@ -37,8 +37,9 @@ statements! {
     adoption_undo: ["adoption/adoption_undo"] (INT4, BOOL);
 
     alert_adoptions: ["alert/alert_adoptions"] (INT8, INT4, INT8);
-    alert_discarded: ["alert/alert_discarded"] (INT8, INT4, INT8);
+    alert_discarded: ["alert/alert_discarded"] (INT8, INT8, INT8, TEXT);
     alert_endpoints: ["alert/alert_endpoints"] (INT8, INT8, TEXT);
+    alert_features: ["alert/alert_features"] ();
     alert_limits: ["alert/alert_limits"] ();
     alert_limits_set: ["alert/alert_limits_set"] (INT4, INT4, INT4, INT4, INT4, INT4);
     alert_list: ["alert/alert_list"] (BOOL, INT8);
@@ -46,7 +47,7 @@ statements! {
     alert_notifications: ["alert/alert_notifications"] ();
     alert_page: ["alert/alert_page"] (BOOL, INT8, INT8);
     alert_pinned: ["alert/alert_pinned"] (INT8);
-    alert_stalled: ["subscription/subscription_handled", "alert/alert_stalled"] (INT8, INT8);
+    alert_stalled: ["subscription/subscription_handled", "alert/alert_stalled"] (INT8, INT8, TEXT);
     alert_waits: ["alert/alert_waits"] (BOOL, INT8);
     alert_enqueue: ["alert/alert_enqueue"] (TEXT, INT8, INT8, TEXT, TEXT);
 
@@ -79,7 +80,7 @@ statements! {
     doctor_locks: ["doctor/doctor_locks"] ();
     doctor_moved: ["doctor/doctor_moved"] ();
     doctor_pulled_types: ["doctor/doctor_pulled_types"] ();
-    doctor_outages: ["doctor/doctor_outages"] (INT8, INT8);
+    doctor_outages: ["doctor/doctor_outages"] (INT8, INT8, TEXT);
     doctor_partitions: ["doctor/doctor_partitions"] (INT8);
     doctor_server: ["doctor/doctor_server"] ();
     doctor_sessions: ["doctor/doctor_sessions"] ();

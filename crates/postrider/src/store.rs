@@ -96,7 +96,7 @@ use time::{OffsetDateTime, UtcOffset};
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{GenericClient as _, Row};
 
-pub(crate) use alert_causes::CONCERNS_MAX;
+pub(crate) use alert_causes::{CONCERNS_MAX, Examined};
 use connection::ConnectionPool;
 pub(crate) use connection::{Connection, PooledConnection, PooledTransaction};
 #[cfg(feature = "webhook")]

@@ -180,7 +180,7 @@ async fn show(name: &str, context: &Context) -> Result<(), Failure> {
             .hint("see: postrider subscriptions list")
     })?;
     let noun = if info.declared.source == Source::Enqueue { "job kind" } else { "subscription" };
-    let attention = admin.attention().await?;
+    let attention = admin.subscription_attention(Some(name)).await?;
     let status = [
         ("state", attention.state(&info).to_owned()),
         ("waiting", info.lag.waiting.to_string()),
@@ -197,7 +197,8 @@ async fn show(name: &str, context: &Context) -> Result<(), Failure> {
 
 async fn list(context: &Context) -> Result<ExitCode, Failure> {
     let admin = context.admin().await?;
-    let (subscriptions, attention) = (admin.subscriptions().await?, admin.attention().await?);
+    let (subscriptions, attention) =
+        (admin.subscriptions().await?, admin.subscription_attention(None).await?);
     let mut filter = ReplayFilter::of(None);
     filter.unfinished = true;
     let replays = admin.replays(&filter).await?.items;

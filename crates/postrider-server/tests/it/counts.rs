@@ -82,3 +82,53 @@ async fn panel_commands_api_and_metric_agree_on_the_waiting_jobs_despite_stale_s
     add_jobs(&served, "b1_", 2_001).await;
     assert_listed(&served, "2,000+").await;
 }
+
+/// Starts a server with the pulled kinds `k100` to `k300`.
+async fn with_201_kinds() -> Served {
+    let served = Served::start().await;
+    served.program.ok(&["jobs", "declare", "k100", "--sink", "pull"]).await;
+    let more = "insert into postrider.subscription
+          (name, source, sink, globs, declared_globs, backoff, created_routing_version)
+        select 'k' || n, source, sink, globs, globs, backoff, 1
+        from postrider.subscription, generate_series(101, 300) n where name = 'k100'";
+    served.program.client.batch_execute(more).await.unwrap();
+    served
+}
+
+#[tokio::test]
+async fn the_metric_counts_to_a_thousand_however_many_backlogs_there_are() {
+    let served = with_201_kinds().await;
+    add_jobs(&served, "k%", 101).await;
+    add_jobs(&served, "k100", 899).await;
+    let metrics = text(&served, "/metrics").await;
+    assert!(
+        metrics.contains("postrider_jobs_waiting{subscription=\"k100\"} 1000.0\n"),
+        "{metrics}"
+    );
+}
+
+#[tokio::test]
+async fn a_kind_in_trouble_is_not_called_active_because_a_hundred_others_are_in_trouble() {
+    let served = with_201_kinds().await;
+    add_jobs(&served, "k%", 1).await;
+    let discard = "insert into postrider.job_history (id, finished_at, created_at, subscription_id,
+          attempt, extra_attempts, state, origin, priority, tenant, arguments, last_error)
+        select id + 1000, now(), now(), subscription_id, 1, 0, 'discarded', origin, 2, '', '{}', 'x'
+        from postrider.job;
+        update postrider.job set due_at = now() + interval '1 h'";
+    let delay = "update postrider.job
+        set due_at = now() - interval '3 h' + subscription_id * interval '1 s'";
+    for (change, state) in [(discard, "failing"), (delay, "unhandled")] {
+        served.program.client.batch_execute(change).await.unwrap();
+        for (command, kinds) in
+            [("subscriptions show k200", 1), ("subscriptions list", 201), ("jobs kinds", 201)]
+        {
+            let out = served.program.ok(&Vec::from_iter(command.split(' '))).await.out;
+            assert_eq!(out.matches(state).count(), kinds, "{command}: {out}");
+        }
+        for (path, kinds) in [("/subscriptions/k200", 1), ("/subscriptions", 201)] {
+            let page = text(&served, path).await;
+            assert_eq!(page.matches(&format!(">{state}<")).count(), kinds, "{path}: {page}");
+        }
+    }
+}

@@ -28,7 +28,7 @@ with live as materialized (
 --   held:      a job that failed permanently holds its key.
 --   failing:   one of a sample of the jobs not yet due has failed three times. Endpoints and unreachable
 --              sinks are reported separately.
--- $1 clock shift in microseconds, $2 maximum rows of each.
+-- $1 clock shift in microseconds, $2 maximum rows of each, $3 subscription or null for all.
 -- Indexes: job_next, at most 80 entries per subscription and priority; lane_held, at most 1,000 per
 -- subscription; lane_turn and lane_call_due, one probe.
 moment as materialized (
@@ -37,7 +37,7 @@ moment as materialized (
   select s.id, s.name, coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink, s.lane_by, s.lane_on_failure
   from "postrider".subscription s
   left join "postrider".queue q on q.name = s.queue collate "C"
-  where s.deleted_at is null and s.paused_at is null and q.paused_at is null
+  where s.deleted_at is null and s.paused_at is null and q.paused_at is null and ($3 is null or s.name = $3)
 ), unhandled as materialized (
   select s.*, head.due_at from active s cross join lateral (
     select j.due_at from generate_series(1, 4) p(priority) cross join lateral (

@@ -4,18 +4,18 @@
 
 use std::time::Duration;
 
-use futures_util::future::try_join;
+use futures_util::future::BoxFuture;
 use serde_json::json;
 
 use super::Admin;
 use crate::Error;
 use crate::model::alert::AlertLimits;
 use crate::model::attention::{Attention, Concern, ConcernKind};
-use crate::model::count::Count;
+use crate::model::count::{COUNT_MAX, Count};
 use crate::model::group::Stalls;
 use crate::model::source::WebhookSource;
 use crate::model::watch::{WatchReport, WatchState};
-use crate::store::{Backlog, CONCERNS_MAX, Holder, Outage, Store};
+use crate::store::{Backlog, CONCERNS_MAX, Examined, Holder, Outage, Store};
 
 /// How long a sink may be unreachable before an alert is raised.
 const OUTAGE_MAX_MS: i64 = 5 * 60 * 1_000;
@@ -31,7 +31,22 @@ impl Admin {
     /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
     pub async fn attention(&self) -> Result<Attention, Error> {
         let backlog = self.store.backlog().await?;
-        let mut attention = Box::pin(examine(&self.store, &backlog)).await?;
+        self.with_alerts(examine(&self.store, &backlog).await?).await
+    }
+
+    /// Returns only the concerns about subscriptions and job kinds, or about the named one. So that
+    /// a list can show the state of each, the limit is 10,000 of each kind instead of 100.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Database`] or [`crate::ErrorKind::Unreachable`].
+    pub async fn subscription_attention(&self, name: Option<&str>) -> Result<Attention, Error> {
+        let limits = self.store.alert_limits().await?;
+        let examined = Examined { name, each_max: COUNT_MAX };
+        self.with_alerts(of_subscriptions(&self.store, examined, &limits).await?).await
+    }
+
+    /// Adds to each concern when its alert was raised.
+    async fn with_alerts(&self, mut attention: Attention) -> Result<Attention, Error> {
         let alerts = self.alerts(false).await?;
         for concern in &mut attention.items {
             let alert = alerts.iter().find(|alert| concern.has_raised(alert));
@@ -41,40 +56,69 @@ impl Admin {
     }
 }
 
-/// Finds all current concerns, most urgent first.
-pub(crate) async fn examine(store: &Store, backlog: &Backlog) -> Result<Attention, Error> {
-    let limits = store.alert_limits().await?;
-    // The discards take about as long as all the rest.
-    let (discarded, others) = try_join(store.discarded(), other_concerns(store, &limits)).await?;
-    let mut attention = Attention { items: of_backlog(backlog, &limits), ..Attention::default() };
-    for (concern, discards) in discarded {
+/// Finds all current concerns, most urgent first. Boxed, because every page may await it.
+pub(crate) fn examine<'a>(
+    store: &'a Store,
+    backlog: &'a Backlog,
+) -> BoxFuture<'a, Result<Attention, Error>> {
+    Box::pin(async move {
+        let limits = store.alert_limits().await?;
+        let mut attention = of_subscriptions(store, Examined::SUMMARY, &limits).await?;
+        let concerns = &mut attention.items;
+        concerns.extend(of_backlog(backlog, &limits));
+        concerns.extend(of_features(store).await?);
+        concerns.extend(store.stalled_adoptions().await?);
+        concerns.extend(store.endpoint_concerns(None).await?);
+        concerns.extend(of_holders(&store.horizon_holders().await?, &limits));
+        concerns.extend(of_queue(store.notification_queue_usage().await?, &limits));
+        concerns.extend(of_pinned(store.pinned().await?, &limits));
+        concerns.sort_by_key(|concern| concern.kind.rank());
+        Ok(attention)
+    })
+}
+
+/// Finds the concerns about subscriptions and job kinds, most urgent first.
+async fn of_subscriptions(
+    store: &Store,
+    examined: Examined<'_>,
+    limits: &AlertLimits,
+) -> Result<Attention, Error> {
+    let items = store.stalled(examined, i64::from(limits.owed_age_max_s) * 1_000).await?;
+    let mut attention = Attention { items, ..Attention::default() };
+    for (concern, discards) in store.discarded(examined).await? {
         attention.discards.insert(concern.about.clone(), discards);
         attention.items.extend(over(discards.jobs, limits.discarded_max).then_some(concern));
     }
-    attention.items.extend(others);
+    attention.items.extend(of_outages(&store.outages(examined).await?));
     attention.items.sort_by_key(|concern| concern.kind.rank());
     Ok(attention)
 }
 
-/// Finds the concerns other than the backlog and discarded jobs.
-async fn other_concerns(store: &Store, limits: &AlertLimits) -> Result<Vec<Concern>, Error> {
-    let mut concerns = store.stalled(i64::from(limits.owed_age_max_s) * 1_000).await?;
-    concerns.extend(super::backpressure::concerns(&store.backlog_limits().await?));
-    let watches = store.watches().await?;
-    concerns.extend(of_watches(&watches));
-    concerns.extend(watches.iter().filter_map(of_snapshot).take(CONCERNS_MAX as usize));
-    concerns.extend(of_stalls(&store.stalls(false).await?));
-    concerns.extend(super::fleet::concerns(&store.fleet_overview().await?));
-    concerns.extend(store.stalled_adoptions().await?);
-    concerns.extend(store.stalled_erasures().await?);
-    concerns.extend(store.endpoint_concerns(None).await?);
-    concerns.extend(
-        store.sources(None).await?.iter().filter_map(of_source).take(CONCERNS_MAX as usize),
-    );
-    concerns.extend(of_outages(&store.outages().await?));
-    concerns.extend(of_holders(&store.horizon_holders().await?, limits));
-    concerns.extend(of_queue(store.notification_queue_usage().await?, limits));
-    concerns.extend(of_pinned(store.pinned().await?, limits));
+/// Finds the concerns about optional features. Unused ones are skipped, because their statements
+/// take long to plan even if there is nothing to read.
+async fn of_features(store: &Store) -> Result<Vec<Concern>, Error> {
+    let (in_use, mut concerns) = (store.features_in_use().await?, Vec::new());
+    if in_use.backlog_limits {
+        concerns.extend(super::backpressure::concerns(&store.backlog_limits().await?));
+    }
+    if in_use.erasures {
+        concerns.extend(store.stalled_erasures().await?);
+    }
+    if in_use.sources {
+        let sources = store.sources(None).await?;
+        concerns.extend(sources.iter().filter_map(of_source).take(CONCERNS_MAX as usize));
+    }
+    if in_use.waits {
+        concerns.extend(of_stalls(&store.stalls(false).await?));
+    }
+    if in_use.fleet {
+        concerns.extend(super::fleet::concerns(&store.fleet_overview().await?));
+    }
+    if in_use.watches {
+        let watches = store.watches().await?;
+        concerns.extend(of_watches(&watches));
+        concerns.extend(watches.iter().filter_map(of_snapshot).take(CONCERNS_MAX as usize));
+    }
     Ok(concerns)
 }
 

@@ -29,7 +29,7 @@ use super::Admin;
 use crate::connect::{Pooling, TOO_MANY_CONNECTIONS};
 use crate::migrate::{self, Status};
 use crate::model::duration::duration;
-use crate::store::Store;
+use crate::store::{Examined, Store};
 use crate::{Database, Error, Schema};
 
 /// The severity of a finding.
@@ -230,7 +230,7 @@ async fn check_tables(admin: &Admin) -> Result<Vec<Finding>, Error> {
         backlog::globs(&subscriptions),
         backlog::left_out(&subscriptions),
         backlog::filters(&subscriptions),
-        backlog::sinks(&admin.store.outages().await?),
+        backlog::sinks(&admin.store.outages(Examined::SUMMARY).await?),
     ]);
     findings.extend(backlog::batches(&subscriptions, &sessions));
     let concerns = admin.attention().await?.items;

@@ -13,10 +13,49 @@ pub(crate) const CONCERNS_MAX: i32 = 100;
 /// Jobs that have been due for less time may just be waiting for a restart or the next pull.
 const UNHANDLED_AFTER_MS: i64 = 30_000;
 
+/// The subscriptions and kinds to examine.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Examined<'a> {
+    /// `None` for all.
+    pub(crate) name: Option<&'a str>,
+    /// The maximum number of concerns of each kind.
+    pub(crate) each_max: i64,
+}
+
+impl Examined<'_> {
+    /// All of them, for a summary of the whole instance.
+    pub(crate) const SUMMARY: Self = Self { name: None, each_max: CONCERNS_MAX as i64 };
+}
+
+/// The optional features that have anything that could need attention.
+pub(crate) struct FeaturesInUse {
+    pub(crate) backlog_limits: bool,
+    pub(crate) erasures: bool,
+    pub(crate) fleet: bool,
+    pub(crate) sources: bool,
+    pub(crate) waits: bool,
+    pub(crate) watches: bool,
+}
+
 impl Store {
+    pub(crate) async fn features_in_use(&self) -> Result<FeaturesInUse, Error> {
+        let row = self.only_row(&self.statements.alert_features, &[]).await?;
+        Ok(FeaturesInUse {
+            backlog_limits: row.try_get("backlog_limits")?,
+            erasures: row.try_get("erasures")?,
+            fleet: row.try_get("fleet")?,
+            sources: row.try_get("sources")?,
+            waits: row.try_get("waits")?,
+            watches: row.try_get("watches")?,
+        })
+    }
+
     /// The subscriptions and kinds that have discarded jobs, most recent first.
-    pub(crate) async fn discarded(&self) -> Result<Vec<(Concern, Discards)>, Error> {
-        let params: &[Param<'_>] = &[&COUNT_MAX, &CONCERNS_MAX, &self.clock.shift()];
+    pub(crate) async fn discarded(
+        &self,
+        of: Examined<'_>,
+    ) -> Result<Vec<(Concern, Discards)>, Error> {
+        let params: &[Param<'_>] = &[&COUNT_MAX, &of.each_max, &self.clock.shift(), &of.name];
         let rows = self.query(&self.statements.alert_discarded, params).await?;
         let read = |row: &Row| {
             let (name, jobs) = (row.try_get("subscription")?, Count::of(row.try_get("jobs")?));
@@ -29,8 +68,12 @@ impl Store {
 
     /// The subscriptions and kinds whose jobs are unhandled, held or failing. The first two raise
     /// an alert after `alert_after_ms`; failing jobs raise one only once they are discarded.
-    pub(crate) async fn stalled(&self, alert_after_ms: i64) -> Result<Vec<Concern>, Error> {
-        let params: &[Param<'_>] = &[&self.clock.shift(), &i64::from(CONCERNS_MAX)];
+    pub(crate) async fn stalled(
+        &self,
+        of: Examined<'_>,
+        alert_after_ms: i64,
+    ) -> Result<Vec<Concern>, Error> {
+        let params: &[Param<'_>] = &[&self.clock.shift(), &of.each_max, &of.name];
         let mut concerns = Vec::new();
         for row in &self.query(&self.statements.alert_stalled, params).await? {
             let (name, sink): (&str, &str) = (row.try_get("name")?, row.try_get("sink")?);

@@ -5,13 +5,10 @@ use std::time::Duration;
 use time::OffsetDateTime;
 use tokio_postgres::Row;
 
-use super::{Param, Store};
+use super::{Examined, Param, Store};
 use crate::model::count::{COUNT_MAX, Count};
 use crate::sql::Statement;
 use crate::{Error, ErrorKind};
-
-/// The maximum number of sink outages reported, longest first.
-const OUTAGES_MAX: i64 = 100;
 
 /// Replication slots and standbys have no start time, so their age is judged in transactions.
 const LONG_HELD_TRANSACTIONS: i64 = 100_000;
@@ -217,8 +214,8 @@ impl Store {
     }
 
     /// The subscriptions whose sinks are unreachable, longest outage first.
-    pub(crate) async fn outages(&self) -> Result<Vec<Outage>, Error> {
-        let params: &[Param<'_>] = &[&self.clock.shift(), &OUTAGES_MAX];
+    pub(crate) async fn outages(&self, of: Examined<'_>) -> Result<Vec<Outage>, Error> {
+        let params: &[Param<'_>] = &[&self.clock.shift(), &of.each_max, &of.name];
         let rows = self.query(&self.statements.doctor_outages, params).await?;
         let read = |row: &Row| {
             Ok(Outage {

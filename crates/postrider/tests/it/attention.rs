@@ -131,3 +131,21 @@ async fn an_old_backlog_counts_as_unhandled_only_from_when_its_handler_stopped()
     assert_eq!(fixture.count(left).await, 0);
     engine.shutdown().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_subscription_alone_has_the_same_concerns_as_in_the_summary() {
+    let fixture = Fixture::new().await;
+    fixture.kinds(&KINDS).await;
+    fixture.sql(TROUBLE).await;
+    let (admin, engine) = (fixture.admin().await, keeper(&fixture).await);
+    engine.maintain().await.unwrap();
+    let summary = admin.attention().await.unwrap();
+    let shown = |one: &Concern| (one.found.clone(), one.job_id, one.raised_at);
+    for name in KINDS.into_iter().chain(["unknown"]) {
+        let own = admin.subscription_attention(Some(name)).await.unwrap();
+        let expected = Vec::from_iter(summary.of_subscription(name).map(shown));
+        assert_eq!(Vec::from_iter(own.items.iter().map(shown)), expected, "{name}");
+        assert_eq!(own.discarded(name), summary.discarded(name), "{name}");
+    }
+    engine.shutdown().await;
+}

@@ -126,7 +126,7 @@ const CASES: &[Case] = &[
     ("subscription_lag", "10000, 0, '{1,2,3}', 2000", &["job_next"]),
     ("queue_running", "10000", &["job_pkey"]),
     ("session_work", "10000, '{{S}}', 1000, 20", &["job_pkey"]),
-    ("alert_stalled", "0, 100", &["job_next", "lane_held"]),
+    ("alert_stalled", "0, 100, null", &["job_next", "lane_held"]),
     ("job_counts", "10000, 0, 's1', null, null, 2000", &["job_next", "job_completed_*_pkey"]),
     ("subscription_errors", "0, 's1', false, 500", &["job_next"]),
     ("event_counts", "1001", &["owed_pkey", "fanout_*_pkey"]),
@@ -173,6 +173,7 @@ const CASES: &[Case] = &[
 const NOT_HOT: &[&str] = &[
     "alert_discarded",
     "alert_endpoints",
+    "alert_features",
     "alert_limits",
     "alert_adoptions",
     "fleet_beat",

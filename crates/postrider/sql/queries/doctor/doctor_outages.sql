@@ -1,6 +1,6 @@
 -- Subscriptions whose sink is unreachable, with the error and a lower bound on the duration. The
 -- most recently tried jobs are due last, so a few entries suffice.
--- $1 clock shift in microseconds, $2 maximum rows.
+-- $1 clock shift in microseconds, $2 maximum rows, $3 subscription or null for all.
 -- Index: job_next, at most 100 entries per sink subscription and priority.
 select s.name, coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) as sink,
   (array_agg(j.last_error order by j.unreached_since))[1] as error,
@@ -11,7 +11,7 @@ cross join lateral (
   select j.unreached_since, j.last_error from {schema}.job j
   where j.subscription_id = s.id and j.priority = p.priority and j.state = 'pending'
   order by j.due_at desc, j.id desc limit 100) j
-where s.deleted_at is null
+where s.deleted_at is null and ($3 is null or s.name = $3)
   and coalesce(nullif(s.sink, 'webhook'), s.custom_sink, s.sink) not in ('handler', 'pull', 'webhook')
   and j.unreached_since is not null
 group by s.id order by min(j.unreached_since) limit $2

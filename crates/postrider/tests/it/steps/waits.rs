@@ -160,7 +160,7 @@ async fn a_delivery_that_has_recovered_and_sleeps_is_reported_neither_for_its_ke
     let fixture = declared().await;
     let statements = postrider::for_tests::statements(&postrider::Schema::default());
     let text = |name| statements.iter().find(|one| one.0 == name).unwrap().1.replace("$1", "0");
-    let stalls = text("alert_stalled").replace("$2", "9");
+    let stalls = text("alert_stalled").replace("$2", "9").replace("$3", "null");
     let held = format!("select count(*) from ({stalls}) s where stall = 'held'");
     let stray = format!("select max(in_default) from ({}) p", text("doctor_partitions"));
     let old_event = "select record('a', 'x'); update event set occurred_at = '2020-01-01';
