@@ -214,9 +214,9 @@ async fn a_slow_check_does_not_renew_an_alert_that_maintain_would_clear() {
     let (admin, engine) = (fixture.admin().await, keeper(&fixture).await);
     // The engine's own check reads this table after the watches.
     let holder = fixture.database().connect().await.unwrap();
-    holder.batch_execute("begin; lock table postrider.source_outcome").await.unwrap();
+    holder.batch_execute("begin; lock table postrider.adoption_row").await.unwrap();
     let checks = "select count(*) from pg_stat_activity where datname = current_database()
-        and wait_event_type = 'Lock' and query like '%a.outcomes%'";
+        and wait_event_type = 'Lock' and query like '%adopt_stalled%'";
     fixture.wait_count(checks, 1).await;
 
     admin.rewatch("public.orders", None).await.unwrap();
