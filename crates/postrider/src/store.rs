@@ -7,7 +7,7 @@
 //! statements run. Time comes from the database, shifted by [`Clock`] only in tests.
 //!
 //! The methods that all others call return a [`BoxFuture`]. Otherwise the compiler would check and
-//! compile the pool and the driver again for each route and command, which takes it minutes.
+//! compile the pool and the driver again for each route and command, which slows the build.
 
 mod access_token;
 mod admission;
