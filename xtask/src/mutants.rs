@@ -90,7 +90,7 @@ async fn judge_all(mutants: &[Mutant], services: &Services, scratch: &Path) -> a
 /// Builds the tests as `cargo xtask test --full` does, and returns the program of [`PACKAGE`]'s.
 async fn build_tests() -> anyhow::Result<PathBuf> {
     let mut build = build::cargo(["build", "--workspace", "--all-features", "--locked"]);
-    build.args(["--test=it", "--message-format=json-render-diagnostics"]);
+    build.args(["--test=library", "--message-format=json-render-diagnostics"]);
     let mut program = None;
     run_and_read(build, |line| {
         let message: Value = serde_json::from_str(line).unwrap_or_default();
