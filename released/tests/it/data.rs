@@ -17,9 +17,9 @@ use crate::release::{MASTER_KEY, RELEASES, Release, Restored};
 const ORDERS: [&str; 5] = ["order:1", "order:2", "order:3", "order:big", "order:own"];
 
 /// Returns the subjects that a subscription still gets: [`ORDERS`] and `more` unless they were
-/// erased, and then the owed ones.
+/// erased, and then the late and the owed ones.
 fn pending(release: Release, more: &[&'static str]) -> Vec<&'static str> {
-    let all = [&ORDERS, more, release.owed].concat().into_iter();
+    let all = [&ORDERS, more, release.late, release.owed].concat().into_iter();
     all.filter(|subject| !release.erased.contains(subject)).collect()
 }
 
@@ -82,7 +82,7 @@ async fn subscriptions_keep_their_backlog_filters_and_lanes() {
             ("slow", pending(release, &["order:bytes"])),
             ("odd", vec!["order:big"]),
             ("fair", vec!["stock:1", "stock:2", "stock:1"]),
-            ("applied", release.owed.to_vec()),
+            ("applied", [release.late, release.owed].concat()),
         ] {
             let tail = program.start(&["tail", "--subscription", name]);
             let mut events = tail.wait_for_documents(expected.len()).await;

@@ -24,6 +24,8 @@ pub(crate) struct Release {
     pub(crate) schema: i32,
     /// When the dump was taken.
     dumped_at: OffsetDateTime,
+    /// The subjects of the orders that were fanned out after the plan was applied, in order.
+    pub(crate) late: &'static [&'static str],
     /// The subjects of the events that are owed in the dump, in order.
     pub(crate) owed: &'static [&'static str],
     /// The subjects that were erased, whose jobs were cancelled.
@@ -31,18 +33,27 @@ pub(crate) struct Release {
 }
 
 /// All releases, oldest first.
-pub(crate) const RELEASES: [Release; 2] = [
+pub(crate) const RELEASES: [Release; 3] = [
     Release {
         schema: 26,
         dumped_at: datetime!(2026-12-21 13:40:31 UTC),
+        late: &[],
         owed: &["owed:1", "owed:2"],
         erased: &[],
     },
     Release {
         schema: 43,
         dumped_at: datetime!(2026-12-26 19:49:43 UTC),
+        late: &[],
         // The last is a row of the adopted outbox, whose subject is its type.
         owed: &["owed:1", "owed:2", "order.placed"],
+        erased: &["order:3"],
+    },
+    Release {
+        schema: 56,
+        dumped_at: datetime!(2026-12-30 13:31:07 UTC),
+        late: &["owed:1", "owed:2", "order.placed"],
+        owed: &["owed:3", "owed:4"],
         erased: &["order:3"],
     },
 ];
