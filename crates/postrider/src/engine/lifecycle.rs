@@ -255,8 +255,11 @@ impl Handle {
         rescue::rescue(&self.store, &self.connectivity, true).await?;
         periodic::check(&self.store, &self.signals).await?;
         self.store.write_tally().await;
+
+        // Housekeeping skips a table that stays locked for 50 ms, so the engine's own loops pause.
+        let _housekeeping = self.signals.housekeeping.lock().await;
+        let _checking = self.signals.checking.lock().await;
         self.store.housekeeping().await?;
-        let _turn = self.signals.checking.lock().await;
         alerts::check(&self.store, true).await
     }
 

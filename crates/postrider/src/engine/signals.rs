@@ -23,6 +23,8 @@ pub(super) struct Signals {
     pub(super) is_retiring: watch::Sender<bool>,
     /// Held during a check for alerts, so that an older finding never replaces a newer one.
     pub(super) checking: Mutex<()>,
+    /// Held during a round of housekeeping, so that two rounds do not compete for table locks.
+    pub(super) housekeeping: Mutex<()>,
 }
 
 impl Signals {

@@ -16,14 +16,20 @@ pub async fn keeper(fixture: &Fixture) -> Handle {
     fixture.engine().without_relay().start().await.unwrap()
 }
 
-/// Maintains until the partition of today is gone from `table`.
-pub async fn until_dropped(fixture: &Fixture, engine: &Handle, table: &str) {
-    wait_until("today's partition is dropped", PATIENCE, async || {
+/// Maintains until the only value of `sql` is `expected`. One round may not be enough: it skips a
+/// table that another session keeps locked for 50 ms, as any may on a busy machine.
+pub async fn maintain_until(fixture: &Fixture, engine: &Handle, sql: &str, expected: i64) {
+    wait_until(sql, PATIENCE, async || {
         engine.maintain().await.unwrap();
-        let left = fixture.count(&today_of(table)).await;
-        (left == 0).then_some(()).ok_or("it is there".to_owned())
+        let found = fixture.count(sql).await;
+        (found == expected).then_some(()).ok_or(format!("{found}, not {expected}"))
     })
     .await;
+}
+
+/// Maintains until the partition of today is gone from `table`.
+pub async fn until_dropped(fixture: &Fixture, engine: &Handle, table: &str) {
+    maintain_until(fixture, engine, &today_of(table), 0).await;
 }
 
 /// Counts the partitions of `table` for today.
@@ -36,7 +42,7 @@ pub fn today_of(table: &str) -> String {
 
 pub async fn drop_today(fixture: &Fixture, pinned_max: i32) -> (String, i64) {
     let sql = "select result, pinned
-        from postrider.drop_event_day((now() at time zone 'UTC')::date, $1)";
+        from postrider.expire_event_day((now() at time zone 'UTC')::date, $1, now() + '1 year')";
     let row = fixture.client.query_one(sql, &[&pinned_max]).await.unwrap();
     (row.get(0), row.get(1))
 }
@@ -51,14 +57,11 @@ async fn partitions_of_the_coming_week_are_made_for_every_table() {
     let fixture = Fixture::new().await;
     let engine = keeper(&fixture).await;
     engine.advance_clock(30 * DAY);
-    engine.maintain().await.unwrap();
-    let days = "select (now() at time zone 'UTC')::date + 30 + n from generate_series(0, 7) n";
-    for table in ["event", "fanout", "job_completed", "job_discarded", "job_attempt"] {
-        let sql = format!(
-            "select count(*) from postrider.partitions_of('{table}') where day in ({days})"
-        );
-        assert_eq!(fixture.count(&sql).await, 8, "{table}");
-    }
+    let partitions = "select count(*)
+        from unnest('{event,fanout,job_completed,job_discarded,job_attempt}'::text[]) parent,
+          postrider.partitions_of(parent)
+        where day - (now() at time zone 'UTC')::date between 30 and 37";
+    maintain_until(&fixture, &engine, partitions, 5 * 8).await;
     engine.shutdown().await;
 }
 

@@ -25,6 +25,7 @@ pub(crate) async fn run(store: Store, signals: Arc<Signals>, mut stop: watch::Re
     while !*stop.borrow() {
         let turn = async {
             tokio::time::sleep(jittered(wait)).await;
+            let _turn = signals.housekeeping.lock().await;
             let kept = store.housekeeping().await;
             signals.health.note(Part::Housekeeping, &kept);
             let is_done = matches!(kept, Ok(true));
