@@ -4,17 +4,18 @@
 //! nothing behind. Its lock requests block other sessions only briefly. Nothing is granted to
 //! PUBLIC, and functions are only replaced by a newer revision.
 //!
-//! Migrations only add, or replace an index, so a deployment can roll back to an older program.
-//! Programs reject a version above their own in the `migration` table or in
-//! `function_set.schema_version`, so these stay at 26 and 32, and later migrations are recorded in
-//! `function_set.applied_version`. A migration that older programs cannot run on must raise
-//! `schema_version` itself; they then fail with [`ErrorKind::Schema`].
+//! The previous release keeps working on the schema, so a deployment can roll back to it. Programs
+//! reject a version above their own in the `migration` table or in `function_set.schema_version`,
+//! so both hold the oldest version whose programs may run, and migrations are recorded in
+//! `function_set.applied_version`. A migration that locks out a release raises `schema_version`
+//! itself, as 57 does; that release then fails with [`ErrorKind::Schema`].
 //!
 //! Building an index in a migration's SQL would block writers, so indexes are listed in
 //! `Migration::indexes` instead; see `migrate/index.rs`.
 
 mod index;
 mod locks;
+mod older_engines;
 mod plan;
 mod print;
 mod run;
@@ -140,6 +141,7 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(54, "fleet", "0054_fleet"),
     migration!(55, "tenant_moves", "0055_tenant_moves"),
     migration!(56, "subscription_samples", "0056_subscription_samples"),
+    migration!(57, "oldest_program", "0057_oldest_program"),
 ];
 
 /// The last migration recorded in the `migration` table. It is the version of the first released
@@ -214,19 +216,19 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 39;
+const FUNCTIONS_REVISION: i32 = 40;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xb832_5d8d_2c8f_c1b0;
+const FUNCTIONS_HASH: u64 = 0xf0bc_dc17_ded3_1e8f;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
-const LAST_RELEASED: i32 = 43;
+const LAST_RELEASED: i32 = 56;
 
 /// The [`crate::schema::fnv1a`] hash of the migrations up to [`LAST_RELEASED`].
 #[cfg(test)]
-const RELEASED_HASH: u64 = 0x6f7a_29cd_fe25_b7f2;
+const RELEASED_HASH: u64 = 0x36bb_b11f_3c47_bf4e;
 
 /// How many days of partitions are created in advance.
 pub(crate) const PARTITION_DAYS_AHEAD: i32 = 7;
@@ -312,7 +314,8 @@ pub async fn require_current(client: &Client, schema: &Schema) -> Result<(), Err
 /// # Errors
 /// [`ErrorKind::Schema`] when the schema needs a newer program; [`ErrorKind::Database`] when
 /// a migration fails or cannot get a lock within [`PATIENCE`]. That migration is rolled back;
-/// earlier ones stay applied.
+/// earlier ones stay applied. Also [`ErrorKind::Database`], before any migration, while an engine
+/// of version 0.1.0 is running, which cannot work on this program's schema.
 pub async fn apply(client: &mut Client, schema: &Schema) -> Result<Vec<String>, Error> {
     let progress = |line: &str| tracing::info!(schema = schema.name(), "{line}");
     apply_telling(client, schema, PATIENCE, progress).await

@@ -1,5 +1,5 @@
 -- Keys share the lanes of a batched subscription, so `head_runs_first` applies to each key. The jobs
--- of one lease run together, unless an older program has prefetched them.
+-- of one lease run together.
 with jobs as materialized (
   select j.*, e.tenant as event_tenant, e.key as event_key
   from (
@@ -19,11 +19,9 @@ with jobs as materialized (
   window of_key as (partition by j.lane_id, j.event_tenant, j.event_key order by j.place, j.id)
 )
 select j.event_seq, j.id, case
-  when j.other_token = j.lease_token then case when o.knows_batches then
-    format('job %s is running together with job %s of its key', j.id, j.other) end
+  when j.other_token = j.lease_token then
+    format('job %s is running together with job %s of its key', j.id, j.other)
   when j.other_token is not null or j.other_created_at <= j.created_at then
     format('job %s is running before job %s of its key', j.id, j.other) end
 from pairs j
-left join {schema}.lease l on l.token = j.lease_token
-left join {schema}.session o on o.id = l.session_id
 where j.state = 'running'

@@ -1,7 +1,8 @@
 //! `postrider migrate`: updates the schema, prints it as SQL, or shows its status or plan.
 //!
 //! Concurrent runs are safe. Exits with code 2 if a newer program migrated the schema, and 1 if a
-//! migration fails or times out; earlier migrations stay applied.
+//! migration fails or times out; earlier migrations stay applied. Also exits with 1, as does the
+//! plan, while an engine runs that is too old for the migrated schema.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -103,7 +104,8 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
     if args.plan {
         let plan = async |context: &Context| {
             let plan = migrate::plan(&context.database()?.connect().await?, schema).await?;
-            Ok(Outcome::new(plan, |plan| describe_plan(plan, context)))
+            let is_refused = plan.refusal.is_some();
+            Ok(Outcome::new(plan, |plan| describe_plan(plan, context)).negative_if(is_refused))
         };
         return fleet::each(context, Work::Brief, plan).await;
     }
@@ -123,11 +125,10 @@ pub(super) async fn run(args: Args, context: &Context) -> Result<ExitCode, Failu
         let done = Migrated { schema: schema.name(), applied, version: migrate::version() };
         Ok(Outcome::new(done, |done| match done.applied.as_slice() {
             [] => format!("`{}` is up to date (version {})", done.schema, done.version),
-            migrations if context.is_in_fleet() => {
+            migrations => {
                 let steps = counted(migrations.len(), "step");
                 format!("migrated `{}` to version {} in {steps}", done.schema, done.version)
             }
-            migrations => format!("migrated `{}`: {}", done.schema, migrations.join(", ")),
         }))
     };
     fleet::each(context, Work::MainFirst, apply).await
@@ -167,6 +168,9 @@ fn describe_plan(plan: &Plan, context: &Context) -> String {
     );
     if let Some(holder) = &plan.open_transaction {
         text.push_str(&format!("\nA step may have to wait for {}.", safe(holder)));
+    }
+    if let Some(refusal) = &plan.refusal {
+        text.push_str(&format!("\nBut {}.", safe(refusal)));
     }
     text
 }

@@ -205,28 +205,6 @@ async fn an_event_that_waits_for_nearly_as_long_as_the_inbox_remembers_is_a_warn
 }
 
 #[tokio::test]
-async fn an_older_engine_beside_a_batched_subscription_is_a_warning() {
-    let program = Program::migrated().await;
-    program.ok(&["types", "declare", "order.placed"]).await;
-    let current = program.start(&["tail", "--subscription", "mail", "--type", "order.*"]);
-    current.wait_for("following `mail`").await;
-    let sessions = "insert into postrider.session
-        (id, name, version, runs_relay, started_at, expires_at)
-        values (gen_random_uuid(), 'web:7', '0.1.0', false, now(), now() + interval '1 hour'),
-          (gen_random_uuid(), 'client', 'pull', false, now(), now() + interval '1 hour')";
-    program.client.batch_execute(sessions).await.unwrap();
-    assert!(findings(&examine(&program).await, "batches").is_empty());
-    program.ok(&["subscriptions", "create", "index", "--type", "order.*", "--batch", "9"]).await;
-    let report = examine(&program).await;
-    expect(&report, "batches", "warning", &["for index while", "web:7 (version 0.1.0)", "upgrade"]);
-    assert_eq!(findings(&report, "batches")[0]["numbers"]["older_engines"], 1);
-    let ended =
-        "update postrider.session set ended_at = now(), end_reason = 'lost' where name = 'web:7'";
-    program.client.batch_execute(ended).await.unwrap();
-    assert!(findings(&examine(&program).await, "batches").is_empty());
-}
-
-#[tokio::test]
 async fn a_late_process_beside_a_live_one_is_a_warning_and_then_a_problem() {
     let program = Program::migrated().await;
     let sessions = "insert into postrider.session

@@ -53,7 +53,9 @@ async fn printed_sql_gives_the_same_catalog_as_running_it() {
         assert!(!comment.contains("\"postrider\""), "a placeholder in a comment: {comment}");
     }
     printed.client.batch_execute(&text).await.unwrap();
-    applied.ok(&["migrate"]).await.says("migrated `postrider`: 0001_core");
+    let version = postrider::migrate::version();
+    let line = format!("migrated `postrider` to version {version} in {} steps\n", version + 1);
+    assert_eq!(applied.ok(&["migrate"]).await.out, line);
     let (one, other) =
         (catalog(&printed.client, "postrider").await, catalog(&applied.client, "postrider").await);
     let differences: Vec<&String> = one.symmetric_difference(&other).collect();

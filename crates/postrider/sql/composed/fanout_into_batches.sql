@@ -89,7 +89,7 @@ fact as materialized (
 ),
 -- Fan-out, third and fourth parts, where a subscription is batched: matches subscriptions to events
 -- as `fanout_wanted` does, and inserts the jobs in as few rows as each subscription allows.
--- Indexes: session_live, the primary key of event_default, replay_unfinished, job_place_in_lane.
+-- Indexes: the primary key of event_default, replay_unfinished, job_place_in_lane.
 audience as materialized (
   -- Subscriptions that select alike are matched once, under the lowest id, and share the lists of events.
   select min(s.id) as id, array_agg(s.id) as subscription_ids, i.types, s.tenant, s.coalesces, s.lane_by,
@@ -143,11 +143,8 @@ audience as materialized (
     select l.*, s.id as subscription_id, s.priority, s.lane_on_failure is not null as in_order,
       now() + $3 * interval '1 microsecond' as at,
       case when s.batch_max is null then 1
-        -- An older engine cannot report on the jobs of a batch, and its retention would not see that they
-        -- need their events in the default partition.
+        -- Retention would not see that the jobs of a batch need their events in the default partition.
         when exists (
-          select from "postrider".session o where o.ended_at is null and o.knows_batches is null and o.version <> 'pull')
-        or exists (
           select from "postrider".event_default e
           where e.seq between (select min(seq) from taken) and (select max(seq) from taken)) then 1
         -- The jobs of a lane share a place just before their first event. That must not take them ahead

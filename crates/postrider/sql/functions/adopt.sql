@@ -223,7 +223,7 @@ create or replace function {schema}.adopt_is_routed(type text, tenant text) retu
         where t.type = $1 and ($2 is null or g.tenant = $2))))
 $$;
 
--- For older programs.
+-- The doctor of schema 43 fails without this, instead of reporting that the schema is too new for it.
 create or replace function {schema}.adopt_is_routed(type text) returns boolean
   language sql stable as $$ select {schema}.adopt_is_routed($1, null) $$;
 

@@ -12,8 +12,8 @@ begin
 end
 $$;
 
--- Returns whether a measurement is outdated: engines work off the backlog, but none measures it, as
--- after a rollback to an older program. Its limit is then not enforced.
+-- Returns whether a measurement is outdated: engines work off the backlog, but none measures it.
+-- Its limit is then not enforced.
 create or replace function {schema}.is_unmeasured(due_at timestamptz) returns boolean
   language sql as $$
   select $1 < clock_timestamp() - interval '5 minutes' and {schema}.is_engine_running()

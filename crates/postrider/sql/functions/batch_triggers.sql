@@ -1,4 +1,4 @@
--- Keeps statements that do not know batches correct, above all those of older programs.
+-- Keeps statements that do not know batches correct.
 
 -- A statement that changes or deletes a batch's row means only its first job, unless its transaction
 -- has called `keep_batches_whole`. The other jobs get new rows, in the state that they had.
@@ -56,15 +56,11 @@ begin
 end
 $$;
 
--- Keeps a subscription's batches and lanes consistent, whichever program changes it.
+-- Keeps a subscription's batches and lanes consistent, whichever statement changes it.
 create or replace function {schema}.follow_batching() returns trigger
   language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
 begin
-  -- An older program has declared limits, which batches cannot have.
-  if new.batch_max = old.batch_max
-     and (new.lane_rate_jobs is not null or new.lane_by is not null and new.lane_on_failure is null) then
-    new.batch_max := null;
-  elsif (old.batch_max is null) <> (new.batch_max is null)
+  if (old.batch_max is null) <> (new.batch_max is null)
      and old.lane_by = 'key' and new.lane_by = 'key'
      and exists (select from {schema}.lane l where l.subscription_id = old.id and l.held in ('parked', 'paused')) then
     perform {schema}.refuse('PR002', 'batch',
@@ -92,22 +88,5 @@ begin
       excluded.tenant, excluded.key, l.version + 1);
   end if;
   return new;
-end
-$$;
-
--- An older engine prefetches several rows of an ordered lane, and would pass over the jobs that a split
--- puts between them. So its session starts a lane change, which splits every ordered batch before
--- any job starts. The lock waits for the fan-outs that have not seen the session.
-create or replace function {schema}.admit_older_engine() returns trigger
-  language plpgsql security definer set search_path = pg_catalog, pg_temp as $$
-begin
-  if exists (select from {schema}.subscription s
-      where s.batch_max is not null and s.lane_on_failure is not null and s.deleted_at is null) then
-    perform pg_advisory_xact_lock({routing_key});
-    update {schema}.subscription s set lanes_change_up_to = nextval('{schema_in_literal}.job_id_seq')
-    where s.lane_on_failure is not null
-      and s.id in (select j.subscription_id from {schema}.job j where j.batch_size is not null);
-  end if;
-  return null;
 end
 $$;

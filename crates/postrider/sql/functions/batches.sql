@@ -77,7 +77,7 @@ begin
   select p.*, b.due_at, b.created_at, b.lease_token, b.started_at, b.subscription_id, b.attempt, b.state,
     b.origin, b.priority, b.lane_id, b.place
   from part p where p.id <> b.id;
-  -- A claim that has not seen the new rows may take the lane for empty, and so may an older program.
+  -- A claim that has not seen the new rows may take the lane for empty.
   if b.lane_id is not null then
     insert into {schema}.lane_call (subscription_id, lane_id, due_at) values (b.subscription_id, b.lane_id, now());
   end if;

@@ -246,12 +246,3 @@ exception when lock_not_available or deadlock_detected then
   select false, 'a lock that another transaction holds' into is_done, waits_for;
 end
 $$;
-
--- For older programs.
-create or replace function {schema}.erase(
-  tenant text, subject text, payload jsonb, deletes boolean, dry_run boolean, reference text,
-  actor text, via text, inout place bigint[], inout counts jsonb,
-  out is_done boolean, out waits_for text, out receipt bigint)
-  language sql security definer set search_path = pg_catalog, pg_temp as $$
-  select * from {schema}.erase($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, false)
-$$;

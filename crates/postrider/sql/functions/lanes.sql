@@ -20,7 +20,7 @@ begin
 end
 $$;
 
--- The same, with a lookup of the subscription. Older programs thereby find shared lanes too.
+-- The same, with a lookup of the subscription.
 create or replace function {schema}.lane_of(
   subscription_id integer, lane_by text, tenant text, key text) returns bigint
   language plpgsql stable cost 10 as $$

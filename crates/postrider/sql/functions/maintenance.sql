@@ -259,8 +259,8 @@ declare
     select from {schema}.event_default e
     where e.occurred_at >= at - case when has_rules then {schema}.retention_of(e.type) else by_default end
     limit 5001) fell);
-  -- Events that only a rule keeps must leave the default partition, where older programs would try
-  -- to delete them. One day moves per call.
+  -- Events that only a rule keeps must leave the default partition, where `protect_retained` would
+  -- fail a deletion that includes them. One day moves per call.
   retained_day date := (
     select e.occurred_at::date from {schema}.event_default e
     where has_rules and e.occurred_at < at - by_default + interval '1 hour'

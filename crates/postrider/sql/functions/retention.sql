@@ -172,7 +172,7 @@ begin
       return query select 'busy', 0::bigint;
       return;
   end;
-  -- Only single jobs pin events, because older programs delete those that no row names.
+  -- Only single jobs pin events, because maintenance deletes those that no row names.
   if {schema}.split_period(lower_bound, upper_bound, 0) then
     return query select 'more', 0::bigint;
     return;
@@ -269,16 +269,6 @@ begin
 exception when lock_not_available then
   return query select 'busy', 0::bigint;
 end
-$$;
-
--- The entry point of older programs, which call it for each day past the default retention. They
--- do not know 'kept'.
-create or replace function {schema}.drop_event_day(day date, pinned_max integer)
-  returns table (result text, pinned bigint) language sql security definer
-  set search_path = pg_catalog, pg_temp set timezone = 'UTC' as $$
-  select replace(e.result, 'kept', 'pinned'), e.pinned
-  from {schema}.setting s, {schema}.expire_event_day(day, pinned_max,
-    greatest(clock_timestamp(), (day + 1)::timestamptz + s.event_retention)) e
 $$;
 
 -- Drops one day of a history table, waiting at most 50 ms for writers. Also deletes rows up to the

@@ -148,7 +148,7 @@ fn of_backlog(backlog: &Backlog, limits: &AlertLimits) -> Vec<Concern> {
 fn of_watches(watches: &[WatchReport]) -> impl Iterator<Item = Concern> {
     let broken = watches.iter().filter(|report| report.loses_changes());
     broken.take(CONCERNS_MAX as usize).map(|WatchReport { info, problem, .. }| {
-        // From `adoption`, programs for schema 43 read that the table lacks a trigger.
+        // Nothing here reads `adoption`, but it is a released field of the JSON.
         let details =
             json!({"watch": info.declared.event_type, "reason": problem, "adoption": "trigger"});
         Concern::new(ConcernKind::BrokenWatch, &info.full_name, details)
@@ -168,14 +168,13 @@ fn of_snapshot(WatchReport { info, snapshot, .. }: &WatchReport) -> Option<Conce
 fn of_source(source: &WebhookSource) -> Option<Concern> {
     let (name, reason, tenant) =
         (&source.name, source.refusal.as_ref()?, source.settings.get("tenant"));
-    // Released programs read these details as a sink that is unreachable.
+    // `sink` is a released field of the JSON.
     let details = json!({"source": name, "reason": reason, "tenant": tenant, "sink": "incoming"});
     Some(Concern::new(ConcernKind::FailingSource, &format!("source {name}"), details))
 }
 
 fn of_stalls(stalls: &Stalls) -> Option<Concern> {
     let age_ms = stalls.overdue_ms.or(stalls.closed.first().map(|_| Stalls::AFTER_MS))?;
-    // Released programs read these details as due jobs that no process handles.
     let details =
         json!({"waits_for": "engine", "owed_age_ms": age_ms, "groups": stalls.closed.len()});
     Some(Concern::new(ConcernKind::StalledWaits, "waits and groups", details))

@@ -64,7 +64,6 @@ pub(super) fn concerns(limits: &[BacklogLimit]) -> Vec<Concern> {
             BacklogState::Unmeasured => (ConcernKind::UnmeasuredBacklog, false),
         };
         let (scope, name) = (limit.scope.as_str(), &limit.name);
-        // Released programs read the size of every backlog from `owed`.
         let details = json!({"owed": limit.backlog, "limit": limit.backlog_max, scope: name});
         Some(Concern { raises_alert, ..Concern::new(kind, &format!("{scope} {name}"), details) })
     };

@@ -232,7 +232,6 @@ async fn check_tables(admin: &Admin) -> Result<Vec<Finding>, Error> {
         backlog::filters(&subscriptions),
         backlog::sinks(&admin.store.outages(Examined::SUMMARY).await?),
     ]);
-    findings.extend(backlog::batches(&subscriptions, &sessions));
     let concerns = admin.attention().await?.items;
     findings.extend(attention::findings(&concerns));
     #[cfg(feature = "webhook")]

@@ -48,7 +48,6 @@ fn of_database(database: &DatabaseStatus) -> Option<Concern> {
     let DatabaseStatus { name, state, problem, unserved_ms, alerts, .. } = database;
     let (about, raises_alert) = (format!("database {name}"), *unserved_ms > UNSERVED_MAX_MS);
     let (kind, details) = if raises_alert || *state >= DatabaseState::Unserved {
-        // Released programs read these details as due jobs that no process handles.
         let details = json!({
             "waits_for": "fleet", "database": name, "reason": problem, "owed_age_ms": unserved_ms,
         });

@@ -9,7 +9,8 @@ use super::index::BYTES_PER_SECOND;
 use super::locks::{self, LockMode, TableLock};
 use super::run::{describe_holder, holder_query};
 use super::{
-    FUNCTIONS_REVISION, MIGRATIONS, Status, newer, only_row, status, version, version_query,
+    FUNCTIONS_REVISION, MIGRATIONS, Status, newer, older_engines, only_row, status, version,
+    version_query,
 };
 use crate::{Error, Schema};
 
@@ -28,6 +29,9 @@ pub struct Plan {
     pub steps: Vec<Step>,
     /// The oldest open transaction that uses the schema, which a step may have to wait for.
     pub open_transaction: Option<String>,
+    /// Why no step would run now, and what to do: engines are running that are too old for the
+    /// migrated schema.
+    pub refusal: Option<String>,
 }
 
 /// A migration, an index build, the update of the functions, or the creation of partitions.
@@ -66,8 +70,12 @@ pub async fn plan(client: &Client, schema: &Schema) -> Result<Plan, Error> {
         Some(row) if row.try_get::<_, bool>("may_be_long")? => Some(describe_holder(row)?),
         _ => None,
     };
+
+    let refusal = older_engines::refusal(client, schema, from_version).await?;
+    let refusal = refusal.map(|error| format!("{error}; {}", error.hint().unwrap_or_default()));
+
     let steps = steps(from_version, revision, &sizes);
-    Ok(Plan { from_version, to_version: version(), steps, open_transaction })
+    Ok(Plan { from_version, to_version: version(), steps, open_transaction, refusal })
 }
 
 fn steps(from_version: i32, revision: i32, sizes: &HashMap<String, i64>) -> Vec<Step> {

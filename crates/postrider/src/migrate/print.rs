@@ -5,7 +5,7 @@
 
 use super::{
     FUNCTIONS_REVISION, GRANTS, LockMode, Migration, PARTITION_DAYS_AHEAD, REPAIR, functions,
-    locks, partitions, record_applied, version,
+    locks, older_engines, partitions, record_applied, version,
 };
 use crate::{Error, Invalid, Schema};
 
@@ -30,7 +30,8 @@ pub fn print_from(schema: &Schema, from: i32) -> Result<String, Error> {
 }
 
 fn script(schema: &Schema, from: i32) -> String {
-    let begin = schema.render(include_str!("../../sql/migrate/begin.sql"));
+    let begin = schema.render(include_str!("../../sql/migrate/begin.sql"))
+        + &older_engines::check_statement(schema);
     let template = include_str!("../../sql/migrate/print_begin.sql");
     let (first, last) = (from.to_string(), version().to_string());
     let mut text = statement(schema, template, &begin, &[("{first}", &first), ("{last}", &last)]);
@@ -63,7 +64,13 @@ fn text_of(migration: &Migration<'_>, schema: &Schema) -> String {
         }
         text += &index.render(include_str!("../../sql/migrate/index_plain.sql"), schema);
     }
-    text + &schema.render(migration.text) + &record_applied(migration, schema)
+
+    text += &schema.render(migration.text);
+    if older_engines::CHECKED_IN_SCRIPT.contains(&migration.version) {
+        text += &older_engines::check_statement(schema);
+    }
+
+    text + &record_applied(migration, schema)
 }
 
 /// Renders a statement that runs `text` if the condition `is_missing` holds for the version `v`.

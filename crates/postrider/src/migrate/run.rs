@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Row, SimpleQueryMessage, Transaction};
 
+use super::older_engines::{self, LOCKED_OUT_BY};
 use super::{
     FUNCTIONS_REVISION, GRANTS, Migration, PARTITION_DAYS_AHEAD, REPAIR, functions, newer,
     only_row, partitions, record_applied, version_query,
@@ -74,6 +75,10 @@ pub(crate) async fn apply(
     run.with_retries(Work::Begin, last).await?;
     let found = run.query(&schema.render(&version_query(last)), &[]).await?;
     let found: i32 = found.first().map_or(Ok(0), |row| row.try_get("version"))?;
+    if let Some(refusal) = older_engines::refusal(&*run.client, schema, found).await? {
+        return Err(refusal);
+    }
+
     let mut applied = Vec::new();
     // A concurrent run may apply one first, so each transaction checks the version again.
     for migration in migrations.iter().filter(|migration| migration.version > found) {
@@ -239,6 +244,16 @@ impl<F: FnMut(&str) + Send> Run<'_, F> {
                 None => failed.with_source(error),
             }
         })?;
+
+        // An older engine may have started since the run's first check.
+        if let Work::Migration(Migration { version: LOCKED_OUT_BY, .. }) = work
+            && let Some(refusal) =
+                older_engines::refusal(&transaction, schema, LOCKED_OUT_BY - 1).await?
+        {
+            transaction.rollback().await?;
+            return Err(refusal);
+        }
+
         transaction.commit().await?;
         Ok(true)
     }

@@ -90,7 +90,6 @@ impl Store {
                 _ if is_webhook => (ConcernKind::UnhandledJobs, "webhooks"),
                 _ => (ConcernKind::UnhandledJobs, "handler"),
             };
-            // Released programs read the age of an `old_backlog` alert from `owed_age_ms`.
             let details = json!({"waits_for": waits_for, "owed_age_ms": lasts_ms});
             let raises_alert = kind != ConcernKind::FailingJobs && stalled_ms > alert_after_ms;
             let concern = Concern { raises_alert, ..Concern::new(kind, name, details) };

@@ -100,8 +100,6 @@ pub(crate) struct SessionInfo {
     /// False for clients that pull.
     pub(crate) is_engine: bool,
     pub(crate) runs_relay: bool,
-    /// False for a release from before batches.
-    pub(crate) knows_batches: bool,
     pub(crate) state: SessionState,
     /// The time since the session's lease ran out or it ended; negative while it is alive.
     pub(crate) over_ms: i64,
@@ -245,7 +243,6 @@ impl Store {
                     version: row.try_get("version")?,
                     is_engine: row.try_get("is_engine")?,
                     runs_relay: row.try_get("runs_relay")?,
-                    knows_batches: row.try_get("knows_batches")?,
                     state,
                     over_ms: row.try_get("over_ms")?,
                 })

@@ -33,7 +33,7 @@ const TYPED: [&str; 10] = [
 /// The part of an endpoint's settings that is stored as one encrypted document.
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct SealedSettings {
-    /// Older programs expect only strings here, and so leave an endpoint with a login alone.
+    /// Stored beside the headers, under a key that no header can have.
     #[serde(rename = ":login", default, skip_serializing_if = "LoginSettings::is_empty")]
     pub(crate) login: LoginSettings,
     #[serde(flatten)]

@@ -310,20 +310,3 @@ async fn a_statement_that_does_not_know_batches_changes_only_the_first_job() {
     let completed = "select subject from each_job where state = 'completed' order by id";
     assert_eq!(fixture.texts(completed).await, ["x3", "x4"]);
 }
-
-#[tokio::test(flavor = "multi_thread")]
-async fn no_batch_is_made_beside_an_older_engine() {
-    let fixture = declared(&[batched(10, 1)]).await;
-    fixture
-        .sql(
-            "insert into postrider.session (id, name, version, runs_relay, started_at, expires_at)
-        values (gen_random_uuid(), 'old', '0.1.0', false, now(), now() + '1 hour')",
-        )
-        .await;
-    for expected in ["1 1 1", "1 1 1 3"] {
-        fixture.record_many("a.b", "x", 3).await;
-        fan_out(&fixture).await;
-        assert_eq!(sizes(&fixture, "job").await, expected);
-        fixture.sql("delete from postrider.session where name = 'old'").await;
-    }
-}

@@ -157,7 +157,7 @@ async fn batches_cover_every_row_and_retention_cannot_copy_a_payload_back() {
     let (admin, mut erasure) = (fixture.admin().await, Erasure::of_tenant("acme"));
     // Nearly all events are pinned, so the day stays, but the call holds its lock.
     let copy = "begin; set local timezone = 'UTC';
-        select postrider.drop_event_day(day, 0), postrider.copy_pinned(day)
+        select postrider.expire_event_day(day, 0, now() + '1 year'), postrider.copy_pinned(day)
         from (select distinct occurred_at::date as day from postrider.event) d";
     fixture.sql(copy).await;
     let waiting = batches(&admin, &erasure, 20).await;

@@ -74,6 +74,7 @@ mod maintenance;
 mod maintenance_deadlocks;
 mod many_partitions;
 mod migrate;
+mod migrate_older_engines;
 mod migrate_print;
 mod moved;
 mod notification_queue;

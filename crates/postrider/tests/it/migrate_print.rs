@@ -13,7 +13,7 @@ use crate::maintenance::{DAY, today_of, until_dropped};
 use crate::migrate::catalog;
 
 /// The statements of the text, as a tool finds them that commits each.
-fn statements(text: &str) -> Vec<&str> {
+pub fn statements(text: &str) -> Vec<&str> {
     text.split_inclusive("\n$run$;\n").collect()
 }
 

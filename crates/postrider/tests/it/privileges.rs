@@ -28,7 +28,7 @@ const ALL: &str = r#"
     order by 1"#;
 
 /// Privileges that no plan shows a need for.
-const BESIDE: [&str; 18] = [
+const BESIDE: [&str; 17] = [
     // For the version check, for handlers that settle in their transaction, and for a default.
     "select on table \"postrider\".migration",
     "select on table \"postrider\".function_set",
@@ -41,8 +41,6 @@ const BESIDE: [&str; 18] = [
     "execute on function \"postrider\".batch_parts(postrider.job_batch, chosen bigint[], \
      size integer)",
     "execute on function \"postrider\".key_hashes(postrider.job_batch)",
-    // For older programs.
-    "execute on function \"postrider\".drop_event_day(day date, pinned_max integer)",
     // Used inside the replay functions, which run with the caller's privileges.
     "insert on table \"postrider\".replay_job",
     "execute on function \"postrider\".is_stuck(lane_id bigint, at timestamp with time zone)",

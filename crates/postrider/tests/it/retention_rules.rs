@@ -1,4 +1,4 @@
-//! Retention by type: what stays, also across crashes, rule changes and older programs.
+//! Retention by type: what stays, also across crashes and rule changes.
 
 use postrider::admin::{Admin, RetentionSet};
 use postrider::{ErrorKind, Glob, Handle};
@@ -147,8 +147,8 @@ async fn retained_events_in_the_default_partition_are_protected_and_get_a_partit
     let fixture = Fixture::new().await;
     set(&fixture.admin().await, "kept", 90).await;
     fixture.sql(&events("expired kept", 10)).await;
-    let as_older_programs_do = "delete from postrider.event_default";
-    let refused = fixture.client.batch_execute(as_older_programs_do).await.unwrap_err();
+    let ignoring_the_rules = "delete from postrider.event_default";
+    let refused = fixture.client.batch_execute(ignoring_the_rules).await.unwrap_err();
     assert!(refused.as_db_error().unwrap().message().contains("a retention rule keeps"));
     let engine = keeper(&fixture).await;
     until_left(&fixture, &engine, &["kept"]).await;

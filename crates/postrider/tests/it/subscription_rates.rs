@@ -16,7 +16,7 @@ async fn known<T>(admin: &Admin, hours: u32, of: fn(SubscriptionRate) -> Option<
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn engines_add_up_lag_needs_no_worker_and_an_older_worker_leaves_a_gap() {
+async fn engines_add_up_lag_needs_no_worker_and_a_partial_sample_leaves_a_gap() {
     let fixture = Fixture::new().await;
     let admin = fixture.admin().await;
     for _ in 0..2 {
@@ -34,16 +34,18 @@ async fn engines_add_up_lag_needs_no_worker_and_an_older_worker_leaves_a_gap() {
     assert!((1.0..1.6).contains(&current[0].completed_per_s), "{current:?}");
 
     let late = "set search_path = postrider; truncate subscription_sample;
-        select enqueue('s', '1'); update job set due_at = now() - interval '3 hours';
-        insert into session (id, name, version, runs_relay, started_at, expires_at)
-          values (md5('')::uuid, 'older', '0.1.0', false, now(), now() + interval '1 day');
-        insert into registration select md5('')::uuid, id, '{}' from subscription";
+        select enqueue('s', '1'); update job set due_at = now() - interval '3 hours'";
     fixture.sql(late).await;
     let engine = keeper(&fixture).await;
     engine.maintain().await.unwrap();
     assert_eq!(known(&admin, 1, |rate| rate.lag_ms).await[0] / 3_600_000, 3);
-    assert!(known(&admin, 1, |rate| rate.completed).await.is_empty());
     engine.shutdown().await;
+
+    // Version 0.1.1 stored such samples beside an engine that counted nothing.
+    let counted = known(&admin, 1, |rate| rate.completed).await;
+    fixture.sql("update postrider.subscription_sample set is_partial = subscription_id > 0").await;
+    assert!(!counted.is_empty());
+    assert!(known(&admin, 1, |rate| rate.completed).await.is_empty());
 }
 
 #[tokio::test(flavor = "multi_thread")]

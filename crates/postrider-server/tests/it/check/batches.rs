@@ -42,8 +42,6 @@ const DAMAGE: &[(&str, &[(&str, &str)])] = &[
         "call pg_temp.start(9); update event set tenant = 'other' where seq = 9",
         &[("order", "job 10 is running together with job 8")],
     ),
-    // An older program runs the jobs that it has prefetched one by one.
-    ("call pg_temp.start(9); update session set knows_batches = null", &[]),
     (
         "update job set place = 0 where id = 9; update event set key = 'x' where seq = 9",
         &[("order", "job 8 is running before job 10")],

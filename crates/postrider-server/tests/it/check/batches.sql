@@ -15,7 +15,6 @@ select seq, now(), now(), 1, array[101 + seq / 7], array[seq] from event;
 create or replace function pg_temp.batch(variadic ids bigint[]) returns job_batch language sql
   return (ids, ids, array_fill(now(), array[cardinality(ids)]))::job_batch;
 insert into session select gen_random_uuid(), 'worker', '1', true, now(), now() + interval '1 day';
-update session set knows_batches = true;
 insert into lease (session_id, job_ids, claimed_at) select id, '{7,8,9,10}', now() from session;
 insert into lane (id, subscription_id, running) values (1, 102, '{7,8,9,10}');
 insert into job (id, event_seq, event_occurred_at, due_at, created_at, subscription_id, origin, priority,

@@ -2,7 +2,6 @@
 -- Indexes: session_live, lease_of_session. Ended sessions are kept for two weeks and are few.
 select * from (
   select s.id, s.name, coalesce(s.client, s.version) as version, s.version <> 'pull' as is_engine, s.runs_relay, s.started_at,
-    s.knows_batches is not null as knows_batches,
     case
       when s.ended_at is null and s.expires_at >= clock_timestamp() then 'lives'
       when s.ended_at is null then 'late'

@@ -96,7 +96,6 @@ with listed(role, kind, name, privileges) as (values
   ('engine', 'function', 'split_off', 'execute'),
   ('engine', 'function', 'split_off_completed', 'execute'),
   ('engine', 'function', 'unfinished_row_of', 'execute'),
-  ('engine', 'function', 'drop_event_day', 'execute'),
   ('engine', 'function', 'drop_history_day', 'execute'),
   ('engine', 'function', 'event_at', 'execute'),
   ('engine', 'function', 'events_at', 'execute'),

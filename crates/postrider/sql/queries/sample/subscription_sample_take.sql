@@ -1,5 +1,4 @@
--- Stores the lag of each subscription with a due job, and marks those that an older program runs.
--- Rows are locked in key order.
+-- Stores the lag of each subscription with a due job. Rows are locked in key order.
 -- $1 clock shift in microseconds, $2 whether to do so even if this minute has its sample.
 -- Indexes: job_next, one probe per subscription and four more if it has jobs; subscription_sample_pkey. No result.
 with moment as materialized (
@@ -7,9 +6,7 @@ with moment as materialized (
   from (select now() + $1 * interval '1 microsecond') t(now), date_bin('1 minute', t.now, 'epoch') b(at)
   where $2 or not exists (select from {schema}.subscription_sample s where s.subscription_id = 0 and s.at = b.at)
 ), measured as materialized (
-  select s.id, m.at, coalesce(extract(epoch from m.now - oldest.due_at) * 1000, 0)::bigint as lag_ms,
-    s.id in (select r.subscription_id from {schema}.session o join {schema}.registration r on r.session_id = o.id
-      where o.ended_at is null and o.knows_batches is null and o.version <> 'pull') as is_partial
+  select s.id, m.at, coalesce(extract(epoch from m.now - oldest.due_at) * 1000, 0)::bigint as lag_ms
   from moment m, {schema}.subscription s, lateral (
     select min(head.due_at) as due_at
     from (select j.priority from {schema}.job j where j.subscription_id = s.id order by j.priority limit 1) highest,
@@ -20,10 +17,9 @@ with moment as materialized (
         order by j.due_at, j.id limit 1) head) oldest
   where s.deleted_at is null
 )
-insert into {schema}.subscription_sample as s (subscription_id, at, lag_ms, is_partial)
-select 0, m.at, 0, false from moment m
+insert into {schema}.subscription_sample as s (subscription_id, at, lag_ms)
+select 0, m.at, 0 from moment m
 union all
-select m.id, m.at, m.lag_ms, m.is_partial from measured m where m.lag_ms > 0 or m.is_partial
+select m.id, m.at, m.lag_ms from measured m where m.lag_ms > 0
 order by 1
-on conflict (subscription_id, at, minutes) do update
-set lag_ms = greatest(s.lag_ms, excluded.lag_ms), is_partial = s.is_partial or excluded.is_partial
+on conflict (subscription_id, at, minutes) do update set lag_ms = greatest(s.lag_ms, excluded.lag_ms)

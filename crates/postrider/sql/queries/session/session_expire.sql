@@ -1,6 +1,6 @@
 -- Ends sessions whose lease has expired, and returns their names. Missed heartbeats count only
 -- while the caller was itself connected, so after an outage every process has a full lease to
--- reconnect. Programs up to schema version 26 check only `expires_at`.
+-- reconnect.
 -- $1 start of the caller's uninterrupted renewals, $2 its minimum age, $3 the caller's last
 -- renewal, $4 its maximum age; ages in microseconds. Index: session_live.
 -- The lock mode is compatible with foreign key checks, so a claim in progress cannot block this.

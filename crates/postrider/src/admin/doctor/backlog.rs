@@ -82,31 +82,6 @@ pub(super) fn lost_processes(sessions: &[SessionInfo]) -> Finding {
         .number("last_ms_ago", last.over_ms)
 }
 
-/// Warns of older engines, beside which fan-outs make no batches.
-pub(super) fn batches(
-    subscriptions: &[SubscriptionInfo],
-    sessions: &[SessionInfo],
-) -> Option<Finding> {
-    let batched = subscriptions.iter().filter(|info| info.declared.batch_max().is_some());
-    let batched: Vec<String> = batched.map(|info| info.declared.name.clone()).collect();
-    // A late session counts until it is expired.
-    let older: Vec<String> = in_state(sessions, &[SessionState::Lives, SessionState::Late])
-        .iter()
-        .filter(|session| session.is_engine && !session.knows_batches)
-        .map(|session| format!("{} (version {})", session.name, session.version))
-        .collect();
-    if batched.is_empty() || older.is_empty() {
-        return None;
-    }
-    let found = format!(
-        "no batches are made for {} while an older engine runs: {}",
-        short_list(&batched, ", "),
-        short_list(&older, ", ")
-    );
-    let advice = "upgrade or stop each older engine; until then, events arrive as single jobs";
-    Some(Finding::warning("batches", found, advice).number("older_engines", older.len()))
-}
-
 pub(super) fn owed(backlog: &Backlog, sessions: &[SessionInfo]) -> Finding {
     let Some(oldest) = backlog.oldest_age_ms else {
         return Finding::ok("backlog", "nothing is owed (waiting for fan-out)").number("owed", 0);

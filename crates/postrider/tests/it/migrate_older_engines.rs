@@ -1,0 +1,99 @@
+//! Migrating beside the sessions of version 0.1.0. `released/` does so with the real programs.
+
+use std::time::Duration;
+
+use postrider::Schema;
+use postrider::migrate;
+use postrider_testkit::{TestDatabase, wait_until};
+use tokio_postgres::Client;
+
+use crate::fixture::PATIENCE;
+use crate::migrate_print::statements;
+
+/// Returns a database that is migrated up to `version`.
+async fn at_version(version: usize) -> TestDatabase {
+    let script = migrate::print(&Schema::default());
+    let db = TestDatabase::create().await;
+    db.client().await.batch_execute(&statements(&script)[..=version].concat()).await.unwrap();
+    db
+}
+
+fn open_session(name: &str, version: &str, lease: &str) -> String {
+    format!(
+        "insert into postrider.session (id, name, version, runs_relay, started_at, expires_at)
+         values (gen_random_uuid(), '{name}', '{version}', true, now(), now() + '{lease}');"
+    )
+}
+
+async fn schema_version(client: &Client) -> i32 {
+    migrate::plan(client, &Schema::default()).await.unwrap().from_version
+}
+
+#[tokio::test]
+async fn only_a_live_older_engine_stops_a_migration_and_none_returns_after_it() {
+    let schema = Schema::default();
+    let db = at_version(26).await;
+    let mut client = db.client().await;
+    let sessions = [
+        open_session("live:1", "0.1.0", "1 day"),
+        open_session("frozen:2", "0.1.0", "-1 second"),
+        open_session("previous:3", "0.1.1", "1 day"),
+        open_session("puller:4", "pull", "1 day"),
+    ];
+    client.batch_execute(&sessions.concat()).await.unwrap();
+
+    let refused = migrate::apply(&mut client, &schema).await.unwrap_err();
+    assert!(refused.to_string().ends_with("version 0.1.0 runs: live:1"), "{refused}");
+    assert!(refused.hint().unwrap().contains("0.1.1"), "{refused:?}");
+    let plan = migrate::plan(&client, &schema).await.unwrap();
+    assert!(plan.refusal.unwrap().contains("runs: live:1; stop"));
+
+    // A tool may continue after an error.
+    let mut errors = Vec::new();
+    for statement in statements(&migrate::print(&schema)) {
+        errors.extend(client.batch_execute(statement).await.err());
+    }
+    assert!(errors[0].as_db_error().unwrap().message().ends_with("runs: live:1"), "{errors:?}");
+    assert_eq!(schema_version(&client).await, 26);
+
+    let stop = "update postrider.session set ended_at = now(), end_reason = 'stopped'
+        where name = 'live:1'";
+    client.batch_execute(stop).await.unwrap();
+    migrate::apply(&mut client, &schema).await.unwrap();
+
+    let open = "select string_agg(name, ' ' order by name) from postrider.session
+        where ended_at is null";
+    let open: String = client.query_one(open, &[]).await.unwrap().get(0);
+    assert_eq!(open, "previous:3 puller:4");
+    let reopened = client.batch_execute(&open_session("frozen:2", "0.1.0", "1 day")).await;
+    assert!(reopened.unwrap_err().as_db_error().unwrap().message().contains("0.1.1 or later"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_older_engine_that_starts_during_a_migration_stops_it() {
+    let db = at_version(56).await;
+    let engine = db.client().await;
+    let starting = format!("begin; {}", open_session("late:1", "0.1.0", "1 day"));
+    engine.batch_execute(&starting).await.unwrap();
+
+    let mut client = db.client().await;
+    let (report, reports) = std::sync::mpsc::channel();
+    let migration = tokio::spawn(async move {
+        let progress = move |line: &str| drop(report.send(line.to_owned()));
+        migrate::apply_telling(&mut client, &Schema::default(), Duration::from_hours(1), progress)
+            .await
+    });
+    wait_until("the migration waits for the session", PATIENCE, async || {
+        let is_waiting = reports.try_iter().any(|line| line.starts_with("migration 57"));
+        is_waiting.then_some(()).ok_or_else(String::new)
+    })
+    .await;
+    engine.batch_execute("commit").await.unwrap();
+
+    let refused = migration.await.unwrap().unwrap_err();
+    assert!(refused.to_string().ends_with("runs: late:1"), "{refused}");
+
+    let script = migrate::print(&Schema::default());
+    engine.batch_execute(statements(&script)[57]).await.unwrap_err();
+    assert_eq!(schema_version(&engine).await, 56);
+}
