@@ -9,6 +9,8 @@ mod audit;
 mod backpressure;
 mod bulk;
 mod deliveries;
+#[cfg(feature = "openapi")]
+mod derivation;
 mod document;
 mod endpoints;
 mod erasures;
@@ -27,7 +29,9 @@ mod queues;
 #[cfg(test)]
 mod reference;
 mod replays;
+mod resource;
 mod retention;
+#[cfg(feature = "openapi")]
 mod schemas;
 mod sources;
 mod subscriptions;
@@ -37,75 +41,72 @@ mod wait;
 mod workers;
 
 use axum::Router;
-use axum::http::Extensions;
-use axum::http::header::CONTENT_TYPE;
-use axum::routing::get;
+use resource::Resource;
 use serde::Deserialize;
-use utoipa::IntoParams;
-use utoipa::openapi::OpenApi;
-use utoipa_axum::router::OpenApiRouter;
 
-use crate::fleet::Scope;
-use crate::{BasePath, Web, mount};
+use crate::{Web, get};
 
-pub(crate) use document::text as document;
+#[cfg(feature = "openapi")]
+pub use derivation::derive_document;
+pub(crate) use document::DOCUMENT;
 
 /// The maximum number of rows scanned for a page whose filter has no index, to keep responses fast.
 pub(crate) const SCAN_MAX: i64 = 5_000;
 
 /// Pagination for a list sorted by name.
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 struct After {
     /// The `next` value of the previous page.
     after: Option<String>,
     /// The maximum number of items.
-    #[param(minimum = 1, maximum = 1000, default = 50)]
+    #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
     limit: Option<i64>,
 }
 
-/// Builds the routes and their OpenAPI document.
-pub(crate) fn routes() -> (Router<Web>, OpenApi) {
-    let resources = [
-        alerts::router(),
-        audit::router(),
-        backpressure::router(),
-        bulk::router(),
-        deliveries::router(),
-        endpoints::router(),
-        erasures::router(),
-        events::router(),
-        fleet::router(),
-        groups::router(),
-        jobs::router(),
-        held_keys::router(),
-        kinds::router(),
-        me::router(),
-        overview::router(),
-        periodic::router(),
-        portal::router(),
-        pull::router(),
-        queues::router(),
-        retention::router(),
-        replays::router(),
-        sources::router(),
-        subscriptions::router(),
-        tokens::router(),
-        types::router(),
-        workers::router(),
-    ];
-    let all = resources.into_iter().fold(OpenApiRouter::new(), OpenApiRouter::merge);
-    OpenApiRouter::with_openapi(document::about()).nest("/v1", all).split_for_parts()
+/// Lists the resources.
+fn resources() -> Vec<Resource> {
+    vec![
+        alerts::resource(),
+        audit::resource(),
+        backpressure::resource(),
+        bulk::resource(),
+        deliveries::resource(),
+        endpoints::resource(),
+        erasures::resource(),
+        events::resource(),
+        fleet::resource(),
+        groups::resource(),
+        jobs::resource(),
+        held_keys::resource(),
+        kinds::resource(),
+        me::resource(),
+        overview::resource(),
+        periodic::resource(),
+        portal::resource(),
+        pull::resource(),
+        queues::resource(),
+        retention::resource(),
+        replays::resource(),
+        sources::resource(),
+        subscriptions::resource(),
+        tokens::resource(),
+        types::resource(),
+        workers::resource(),
+    ]
+}
+
+/// Builds the routes of all operations.
+pub(crate) fn routes() -> Router<Web> {
+    let mut all = Router::new();
+    for (path, handler) in resources().into_iter().flat_map(|resource| resource.routes) {
+        all = all.route(path, handler);
+    }
+    Router::new().nest("/v1", all)
 }
 
 /// Builds the API router, which also serves the OpenAPI document.
 pub(crate) fn router() -> Router<Web> {
-    let text = document();
-    let serve = get(async move |request: Extensions| {
-        let database = mount::database_path(Scope::listed_in(&request).as_deref());
-        let base = format!("{}{database}", BasePath::of(&request));
-        ([(CONTENT_TYPE, "application/json")], document::with_server(text, &base))
-    });
-    routes().0.route("/v1/openapi.json", serve)
+    routes().route("/v1/openapi.json", get(document::serve))
 }

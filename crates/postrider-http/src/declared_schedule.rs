@@ -6,10 +6,10 @@ use postrider::admin::{Admin, PeriodicDeclared};
 use postrider::{Error, Periodic};
 use serde::Serialize;
 use time::OffsetDateTime;
-use utoipa::ToSchema;
 
 /// The result of declaring a periodic job, and how its expression was understood.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct DeclaredSchedule {
     /// Whether the declaration changed anything.
     #[serde(flatten)]
@@ -21,7 +21,8 @@ pub struct DeclaredSchedule {
 }
 
 /// A time at which a schedule ticks.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Tick(#[serde(with = "time::serde::rfc3339")] pub OffsetDateTime);
 
 impl DeclaredSchedule {

@@ -25,7 +25,7 @@ use super::hashing::{Purpose, hex};
 use super::{As, BasePath, Databases, Problem, Settings, Viewer, Web, api, limits};
 
 static ROUTES: LazyLock<Router<Web>> = LazyLock::new(|| {
-    let routes = api::routes().0.layer(middleware::from_fn(limits::apply));
+    let routes = api::routes().layer(middleware::from_fn(limits::apply));
     routes.layer(CatchPanicLayer::custom(limits::panicked))
 });
 
@@ -106,9 +106,9 @@ impl Delegate {
         self.web.fleet().map(|_| self.database.as_deref().unwrap_or(Fleet::MAIN))
     }
 
-    /// Renders the OpenAPI document of the operations that can be called.
+    /// Returns the OpenAPI document of the operations that can be called.
     pub fn document() -> String {
-        api::document()
+        api::DOCUMENT.to_owned()
     }
 
     /// Returns the caller's name in the audit log.

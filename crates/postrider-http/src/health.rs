@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use axum::routing::get;
 use axum::{Json, Router};
 use postrider::Part;
 use serde::Serialize;
 use tokio::sync::Mutex;
 
 use super::Web;
+use super::handler::get;
 
 /// How long the result of a database check is cached.
 const CACHE_TTL: Duration = Duration::from_secs(1);

@@ -18,6 +18,7 @@ mod declared_schedule;
 mod delegate;
 mod error_page;
 mod fleet;
+mod handler;
 mod hashing;
 mod health;
 mod idempotency;
@@ -47,6 +48,8 @@ use postrider::admin::Admin;
 use postrider::webhook::Webhooks;
 use tower_http::catch_panic::CatchPanicLayer;
 
+#[cfg(feature = "openapi")]
+pub use api::derive_document;
 pub use base_path::BasePath;
 pub use caller::{Administrator, As, Operator, RequiredRole, Viewer};
 pub use color::Color;
@@ -56,6 +59,7 @@ pub use error_page::PortalContext;
 pub use fleet::{
     Databases, FleetFilter, FleetMatch, FleetMatches, FleetPage, FleetSearch, Unsearched, split_id,
 };
+pub use handler::{get, post};
 pub use hashing::{Keys, Purpose, new_token};
 pub use input::{Path, Query};
 pub use limits::Framed;
@@ -81,7 +85,6 @@ pub use {
 use caller::{Consumer, Producer};
 use idempotency::{Idempotency, IdempotentBody};
 use input::{Body, check_tenant, in_utc};
-use problem::ProblemBody;
 
 /// The HTML pages, which the panel crate provides.
 #[derive(Debug, Clone, Copy)]

@@ -12,7 +12,6 @@ use axum::Router;
 use axum::extract::State;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse;
-use axum::routing::get;
 use postrider::admin::{
     Admin, BacklogLimit, BacklogState, DatabaseStatus, FleetOverview, ProcessState,
 };
@@ -27,6 +26,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::{Registry, Unit};
 
+use super::handler::get;
 use super::{As, FleetPage, Problem, Viewer, Web};
 
 /// The OpenMetrics content type.

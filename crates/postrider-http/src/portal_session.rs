@@ -11,7 +11,6 @@ use postrider::admin::{Admin, Via};
 use postrider::webhook::Endpoints;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
-use utoipa::ToSchema;
 
 use super::fleet::Scope;
 use super::hashing::{Purpose, hex, unhex_text};
@@ -35,7 +34,8 @@ pub struct PortalSession {
 }
 
 /// A link to a tenant's portal.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct PortalLink {
     /// Anyone with this URL can manage the tenant's endpoints.
     pub url: String,

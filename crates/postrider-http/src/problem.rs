@@ -8,7 +8,6 @@ use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use postrider::{Blame, Error, ErrorKind};
 use serde::Serialize;
-use utoipa::ToSchema;
 
 use super::PortalContext;
 
@@ -20,17 +19,18 @@ const LOG: &str = "postrider::http::problem";
 pub struct Problem(Box<ProblemBody>);
 
 /// The body of an error response.
-#[derive(Debug, Clone, Serialize, ToSchema)]
-#[schema(as = Problem)]
+#[derive(Debug, Clone, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[cfg_attr(feature = "openapi", schema(as = Problem))]
 pub(crate) struct ProblemBody {
     /// The problem type: `urn:postrider:` followed by a stable, machine-readable code.
     #[serde(rename = "type")]
-    #[schema(example = "urn:postrider:invalid")]
+    #[cfg_attr(feature = "openapi", schema(example = "urn:postrider:invalid"))]
     kind: String,
     /// The reason phrase of the HTTP status.
     title: &'static str,
     /// The HTTP status.
-    #[schema(minimum = 400, maximum = 599)]
+    #[cfg_attr(feature = "openapi", schema(minimum = 400, maximum = 599))]
     status: u16,
     /// A human-readable explanation.
     detail: String,

@@ -11,7 +11,6 @@ use axum::http::request::Parts;
 use axum::http::{StatusCode, Uri};
 use axum::middleware::Next;
 use axum::response::{Html, IntoResponse, Response};
-use axum::routing::{get, post};
 use axum::{Form, Router};
 use postrider::admin::{Holder, Via};
 use serde::Deserialize;
@@ -20,6 +19,7 @@ use super::base_path::is_dot_segment;
 use super::caller::{actor, holder_of};
 use super::error_page::wants_page;
 use super::fleet::Scope;
+use super::handler::{get, post};
 use super::hashing::{self, Purpose};
 use super::{PERSON_PREFIX, Problem, Query, Web, cookie, mount};
 

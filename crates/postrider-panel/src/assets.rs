@@ -8,8 +8,7 @@ use std::sync::LazyLock;
 
 use axum::Router;
 use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
-use axum::routing::get;
-use postrider_http::Web;
+use postrider_http::{Web, get};
 
 /// A static file.
 pub(super) struct Asset {

@@ -15,13 +15,12 @@ mod resend;
 use axum::Router;
 use axum::extract::FromRequestParts;
 use axum::response::Html;
-use axum::routing::{get, post};
 use maud::{Markup, html};
 use postrider::ErrorKind;
 use postrider::admin::{JobDetail, Page};
 use postrider::fields::{Access, Field};
 use postrider::webhook::{Endpoint, Endpoints};
-use postrider_http::{As, Operator, Problem, RequiredRole, Viewer, Visibility, Web};
+use postrider_http::{As, Operator, Problem, RequiredRole, Viewer, Visibility, Web, get, post};
 use serde::Deserialize;
 use time::OffsetDateTime;
 
@@ -232,16 +231,21 @@ pub(super) fn router() -> Router<Web> {
 pub(super) fn pages<L: EndpointUser, A: EndpointUser>() -> Router<Web> {
     Router::new()
         .route("/", get(page::<L>))
-        .route("/new", get(form::new::<A>).post(form::create::<A>))
+        .route("/new", get(form::new::<A>))
+        .route("/new", post(form::create::<A>))
         .route("/{id}", get(detail::page::<L>))
-        .route("/{id}/edit", get(form::edit::<A>).post(form::update::<A>))
+        .route("/{id}/edit", get(form::edit::<A>))
+        .route("/{id}/edit", post(form::update::<A>))
         .route("/{id}/test", post(actions::test::<A>))
         .route("/{id}/enable", post(actions::enable::<A>))
         .route("/{id}/retry", post(health::retry::<A>))
         .route("/{id}/disable", post(actions::disable::<A>))
-        .route("/{id}/secret", get(actions::confirm_rotate::<A>).post(actions::secret::<A>))
-        .route("/{id}/delete", get(actions::confirm_delete::<A>).post(actions::delete::<A>))
-        .route("/{id}/again", get(resend::preview::<A>).post(resend::send::<A>))
+        .route("/{id}/secret", get(actions::confirm_rotate::<A>))
+        .route("/{id}/secret", post(actions::secret::<A>))
+        .route("/{id}/delete", get(actions::confirm_delete::<A>))
+        .route("/{id}/delete", post(actions::delete::<A>))
+        .route("/{id}/again", get(resend::preview::<A>))
+        .route("/{id}/again", post(resend::send::<A>))
         .route("/{id}/deliveries/{job}", get(delivery::page::<L>))
         .route("/{id}/deliveries/{job}/again", post(delivery::again::<A>))
 }

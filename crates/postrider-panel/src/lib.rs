@@ -44,8 +44,7 @@ mod subscriptions;
 mod workers;
 
 use axum::Router;
-use axum::routing::{get, post};
-use postrider_http::{Pages, Web};
+use postrider_http::{Pages, Web, get, post};
 use serde::Deserialize;
 
 /// The maximum number of events or jobs scanned for a page whose filter has no index.
@@ -62,8 +61,10 @@ fn router() -> Router<Web> {
         .route("/alerts", get(alerts::page))
         .route("/alerts/limits", post(alerts::set_limits))
         .route("/audit", get(audit::page))
-        .route("/declare/{object}", get(declare::page).post(declare::submit))
-        .route("/erase", get(erase::page).post(erase::submit))
+        .route("/declare/{object}", get(declare::page))
+        .route("/declare/{object}", post(declare::submit))
+        .route("/erase", get(erase::page))
+        .route("/erase", post(erase::submit))
         .route("/events", get(events::page))
         .route("/events/{event}", get(event::page))
         .route("/events/{event}/endpoints", get(event::page))
@@ -74,7 +75,8 @@ fn router() -> Router<Web> {
         .route("/groups", get(groups::page))
         .route("/groups/{id}", get(groups::one))
         .route("/jobs", get(jobs::page))
-        .route("/jobs/all", get(bulk::preview).post(bulk::act))
+        .route("/jobs/all", get(bulk::preview))
+        .route("/jobs/all", post(bulk::act))
         .route("/jobs/selected", post(jobs::selection::act))
         .route("/jobs/{id}", get(job::page))
         .route("/jobs/{id}/cancel", post(job::cancel))
@@ -100,10 +102,12 @@ fn router() -> Router<Web> {
         .route("/replays/{id}/pause", post(replays::pause))
         .route("/replays/{id}/resume", post(replays::resume))
         .route("/search", get(search::page))
-        .route("/sinks/{sink}", get(sinks::new).post(sinks::create))
+        .route("/sinks/{sink}", get(sinks::new))
+        .route("/sinks/{sink}", post(sinks::create))
         .route("/sources", get(sources::page))
         .route("/sources/{name}", get(sources::one))
-        .route("/sources/{name}/delete", get(sources::confirm_delete).post(sources::delete))
+        .route("/sources/{name}/delete", get(sources::confirm_delete))
+        .route("/sources/{name}/delete", post(sources::delete))
         .route("/subscriptions", get(subscriptions::page))
         .route("/subscriptions/{name}", get(subscriptions::one))
         .route("/subscriptions/{name}/pause", post(subscriptions::pause))

@@ -10,12 +10,11 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use axum::http::{HeaderValue, StatusCode};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{Html, IntoResponse as _, Response};
-use axum::routing::get;
 use axum::{Extension, Router};
 use maud::{DOCTYPE, Markup, html};
 use postrider_http::{
     Color, Framed, Logo, Origin, Portal, PortalContext, PortalSession, Problem, Visibility, Web,
-    WebAddress,
+    WebAddress, get,
 };
 use time::OffsetDateTime;
 

@@ -38,6 +38,11 @@ fn check<T: DeserializeOwned>(query: &str) -> Result<(), Problem> {
     let mut known = Vec::new();
     // This always fails, after it has noted the names.
     let _ = T::deserialize(FieldNames(&mut known));
+    check_names(query, known)
+}
+
+/// Rejects a parameter that is not `known`. This part is not compiled again for each page.
+fn check_names(query: &str, mut known: Vec<&str>) -> Result<(), Problem> {
     known.retain(|name| *name != OUTCOME);
     let is_accepted = |name: &str| {
         name == OUTCOME

@@ -5,19 +5,21 @@
 use axum::Json;
 use postrider::admin::{Alert, AlertLimits, Page};
 use serde::Deserialize;
-use utoipa::IntoParams;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use crate::{Administrator, As, Body, Problem, Query, Viewer, Web};
+use super::resource::{Resource, resource};
+use crate::{Administrator, As, Body, Problem, Query, Viewer};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(limits, set_limits))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/alerts" => list,
+        GET "/alerts/limits" => limits,
+        PUT "/alerts/limits" => set_limits,
+    }
 }
 
 /// Which alerts to list.
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 struct ListParams {
     /// Include cleared alerts.
@@ -26,13 +28,15 @@ struct ListParams {
     /// The `next` value of the previous page.
     before: Option<i64>,
     /// The maximum number of items.
-    #[param(minimum = 1, maximum = 1000, default = 50)]
+    #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
     limit: Option<i64>,
 }
 
 /// List the alerts, newest first
-#[utoipa::path(get, path = "/alerts", tag = "alerts", params(ListParams), responses(
-    (status = 200, description = "A page of alerts.", body = Page<Alert>),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/alerts", tag = "alerts",
+    params(ListParams),
+    responses((status = 200, description = "A page of alerts.", body = Page<Alert>)),
 ))]
 async fn list(
     caller: As<Viewer>,
@@ -42,16 +46,20 @@ async fn list(
 }
 
 /// Show the alert thresholds
-#[utoipa::path(get, path = "/alerts/limits", tag = "alerts", responses(
-    (status = 200, description = "The current thresholds.", body = AlertLimits),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/alerts/limits", tag = "alerts",
+    responses((status = 200, description = "The current thresholds.", body = AlertLimits)),
 ))]
 async fn limits(caller: As<Viewer>) -> Result<Json<AlertLimits>, Problem> {
     Ok(Json(caller.admin().alert_limits().await?))
 }
 
 /// Set the alert thresholds
-#[utoipa::path(put, path = "/alerts/limits", tag = "alerts", request_body = AlertLimits,
-    responses((status = 200, description = "The new thresholds.", body = AlertLimits)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    put, path = "/alerts/limits", tag = "alerts",
+    request_body = AlertLimits,
+    responses((status = 200, description = "The new thresholds.", body = AlertLimits)),
+))]
 async fn set_limits(
     caller: As<Administrator>,
     Body(limits): Body<AlertLimits>,

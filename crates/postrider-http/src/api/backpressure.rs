@@ -6,35 +6,40 @@ use axum::Json;
 use axum::http::StatusCode;
 use postrider::admin::{BacklogLimit, BacklogScope};
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use crate::{Administrator, As, Body, Path, Problem, Viewer, Web};
+use super::resource::{Resource, resource};
+use crate::{Administrator, As, Body, Path, Problem, Viewer};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(set, remove))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/backpressure" => list,
+        PUT "/backpressure/{scope}/{name}" => set,
+        DELETE "/backpressure/{scope}/{name}" => remove,
+    }
 }
 
 /// All backlog limits.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 struct BacklogLimits {
     /// Up to 1,000 limits, by scope and name.
     limits: Vec<BacklogLimit>,
 }
 
 /// A backlog limit to set.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct SetBacklogLimit {
     /// The number of undelivered events at which new ones are refused.
-    #[schema(minimum = 1, maximum = 1000000)]
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 1000000))]
     backlog_max: i32,
 }
 
 /// List the backlog limits
-#[utoipa::path(get, path = "/backpressure", tag = "backpressure", responses(
-    (status = 200, description = "The limits and their backlogs.", body = BacklogLimits),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/backpressure", tag = "backpressure",
+    responses((status = 200, description = "The limits and their backlogs.", body = BacklogLimits)),
 ))]
 async fn list(caller: As<Viewer>) -> Result<Json<BacklogLimits>, Problem> {
     Ok(Json(BacklogLimits { limits: caller.admin().backlog_limits().await? }))
@@ -43,9 +48,12 @@ async fn list(caller: As<Viewer>) -> Result<Json<BacklogLimits>, Problem> {
 /// Limit the backlog of a tenant or type
 ///
 /// At the limit, recording fails with status 429 and the type `urn:postrider:backpressure`.
-#[utoipa::path(put, path = "/backpressure/{scope}/{name}", tag = "backpressure",
-    params(("scope" = BacklogScope, Path), ("name" = String, Path)), request_body = SetBacklogLimit,
-    responses((status = 200, description = "The limit and its backlog.", body = BacklogLimit)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    put, path = "/backpressure/{scope}/{name}", tag = "backpressure",
+    params(("scope" = BacklogScope, Path), ("name" = String, Path)),
+    request_body = SetBacklogLimit,
+    responses((status = 200, description = "The limit and its backlog.", body = BacklogLimit)),
+))]
 async fn set(
     caller: As<Administrator>,
     Path((scope, name)): Path<(BacklogScope, String)>,
@@ -55,9 +63,11 @@ async fn set(
 }
 
 /// Remove a backlog limit
-#[utoipa::path(delete, path = "/backpressure/{scope}/{name}", tag = "backpressure",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    delete, path = "/backpressure/{scope}/{name}", tag = "backpressure",
     params(("scope" = BacklogScope, Path), ("name" = String, Path)),
-    responses((status = 204, description = "The limit was removed.")))]
+    responses((status = 204, description = "The limit was removed.")),
+))]
 async fn remove(
     caller: As<Administrator>,
     Path((scope, name)): Path<(BacklogScope, String)>,

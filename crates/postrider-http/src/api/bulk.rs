@@ -10,21 +10,24 @@ use axum::Json;
 use postrider::admin::{BulkAction, JobSelection};
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
-use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use crate::{As, Body, BulkOutcome, Operator, Problem, Viewer, Web, in_utc, with_time_limit};
+use super::resource::{Resource, resource};
+use crate::{As, Body, BulkOutcome, Operator, Problem, Viewer, in_utc, with_time_limit};
 
 /// The time limit for counting or changing jobs in one request.
 const WITHIN: Duration = Duration::from_secs(20);
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(preview)).routes(routes!(act)).routes(routes!(act_by_id))
+pub(super) fn resource() -> Resource {
+    resource! {
+        POST "/jobs/bulk/preview" => preview,
+        POST "/jobs/bulk" => act,
+        POST "/jobs/bulk/ids" => act_by_id,
+    }
 }
 
 /// The action to apply to the selected jobs.
-#[derive(Debug, Clone, Copy, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Copy, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 enum Action {
     /// Run waiting jobs now, and retry discarded or cancelled jobs.
@@ -55,7 +58,8 @@ impl Action {
 }
 
 /// An action and the filters that select its jobs. An omitted filter matches every job.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct Bulk {
     action: Action,
@@ -92,7 +96,8 @@ impl Bulk {
 }
 
 /// The number of jobs that an action changed or would change.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 struct Changed {
     /// The count, which is partial if the request reached its twenty-second limit.
     jobs: i64,
@@ -113,8 +118,10 @@ impl From<BulkOutcome> for Changed {
 }
 
 /// Count the jobs that an action would change
-#[utoipa::path(post, path = "/jobs/bulk/preview", tag = "jobs", request_body = Bulk, responses(
-    (status = 200, description = "The number of matching jobs.", body = Changed),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/jobs/bulk/preview", tag = "jobs",
+    request_body = Bulk,
+    responses((status = 200, description = "The number of matching jobs.", body = Changed)),
 ))]
 async fn preview(caller: As<Viewer>, Body(bulk): Body<Bulk>) -> Result<Json<Changed>, Problem> {
     caller.check_search(bulk.error.as_deref())?;
@@ -129,8 +136,10 @@ async fn preview(caller: As<Viewer>, Body(bulk): Body<Bulk>) -> Result<Json<Chan
 ///
 /// Works in transactions of 1,000 jobs for up to twenty seconds. Pass the response's `next` as
 /// `after` until it is null. Jobs created after the start are not affected.
-#[utoipa::path(post, path = "/jobs/bulk", tag = "jobs", request_body = Bulk, responses(
-    (status = 200, description = "The number of changed jobs.", body = Changed),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/jobs/bulk", tag = "jobs",
+    request_body = Bulk,
+    responses((status = 200, description = "The number of changed jobs.", body = Changed)),
 ))]
 async fn act(caller: As<Operator>, Body(bulk): Body<Bulk>) -> Result<Json<Changed>, Problem> {
     let ((action, selection), admin) = (bulk.read()?, caller.admin());
@@ -150,7 +159,8 @@ async fn act(caller: As<Operator>, Body(bulk): Body<Bulk>) -> Result<Json<Change
 }
 
 /// An action and the ids of its jobs.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct BulkById {
     action: Action,
@@ -164,8 +174,10 @@ struct BulkById {
 /// Retry, cancel, move or purge jobs by id
 ///
 /// Unknown jobs, and jobs in a state that the action does not apply to, are ignored.
-#[utoipa::path(post, path = "/jobs/bulk/ids", tag = "jobs", request_body = BulkById, responses(
-    (status = 200, description = "The number of changed jobs.", body = Changed),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/jobs/bulk/ids", tag = "jobs",
+    request_body = BulkById,
+    responses((status = 200, description = "The number of changed jobs.", body = Changed)),
 ))]
 async fn act_by_id(
     caller: As<Operator>,

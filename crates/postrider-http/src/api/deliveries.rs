@@ -12,27 +12,26 @@ use postrider::webhook::{
 };
 use serde::Deserialize;
 use time::OffsetDateTime;
-use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use crate::{As, Body, Idempotency, Operator, Path, Problem, Query, Viewer, Web, in_utc};
+use super::resource::{Resource, resource};
+use crate::{As, Body, Idempotency, Operator, Path, Problem, Query, Viewer, in_utc};
 
 /// The time limit for redelivering in one request. The next request continues from there.
 const WITHIN: Duration = Duration::from_secs(20);
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(show))
-        .routes(routes!(redeliver))
-        .routes(routes!(recover))
-        .routes(routes!(of_event))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/deliveries" => list,
+        GET "/deliveries/{id}" => show,
+        POST "/deliveries/{id}/redeliver" => redeliver,
+        POST "/deliveries/redeliver" => recover,
+        GET "/events/{event}/endpoints" => of_event,
+    }
 }
 
 /// Which deliveries to list.
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 struct ListParams {
     /// The id of the endpoint.
@@ -46,13 +45,15 @@ struct ListParams {
     /// The `next` value of the previous page.
     before: Option<i64>,
     /// The maximum number of items.
-    #[param(minimum = 1, maximum = 1000, default = 50)]
+    #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
     limit: Option<i64>,
 }
 
 /// List the deliveries of an endpoint, newest event first
-#[utoipa::path(get, path = "/deliveries", tag = "deliveries", params(ListParams), responses(
-    (status = 200, description = "A page of deliveries.", body = Page<Delivered>),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/deliveries", tag = "deliveries",
+    params(ListParams),
+    responses((status = 200, description = "A page of deliveries.", body = Page<Delivered>)),
 ))]
 async fn list(
     caller: As<Viewer>,
@@ -74,8 +75,11 @@ async fn list(
 ///
 /// Each attempt's report contains the request headers and signature, the response status, headers
 /// and body, and the duration.
-#[utoipa::path(get, path = "/deliveries/{id}", tag = "deliveries", params(("id" = i64, Path)),
-    responses((status = 200, description = "The delivery.", body = JobDetail)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/deliveries/{id}", tag = "deliveries",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The delivery.", body = JobDetail)),
+))]
 async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobDetail>, Problem> {
     Ok(Json(caller.visibility().job(caller.endpoints().delivery(id).await?)))
 }
@@ -84,10 +88,15 @@ async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobDetail>
 ///
 /// A waiting delivery is sent now, a discarded one gets new attempts, and a completed one is sent
 /// again.
-#[utoipa::path(post, path = "/deliveries/{id}/redeliver", tag = "deliveries",
-    params(("id" = i64, Path), ("Idempotency-Key" = Option<String>, Header,
-        description = "Repeating the request with the same key within a day has no effect.")),
-    responses((status = 200, description = "The delivery is queued.", body = Recalled)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/deliveries/{id}/redeliver", tag = "deliveries",
+    params(
+        ("id" = i64, Path),
+        ("Idempotency-Key" = Option<String>, Header,
+            description = "Repeating the request with the same key within a day has no effect."),
+    ),
+    responses((status = 200, description = "The delivery is queued.", body = Recalled)),
+))]
 async fn redeliver(
     caller: As<Operator>,
     Path(id): Path<i64>,
@@ -119,7 +128,8 @@ async fn redeliver(
 }
 
 /// The events to resend to an endpoint.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct Recover {
     /// The id of the endpoint.
@@ -132,7 +142,7 @@ struct Recover {
     which: Recovered,
     /// The maximum number of deliveries per second. By default only the endpoint's limits apply.
     #[serde(default)]
-    #[schema(maximum = 1_000_000)]
+    #[cfg_attr(feature = "openapi", schema(maximum = 1_000_000))]
     per_second: u32,
     /// Count the events without sending them.
     #[serde(default)]
@@ -145,8 +155,11 @@ struct Recover {
 /// Resend missed events to an endpoint
 ///
 /// A long period takes several requests: pass the response's `next` as `after` until it is null.
-#[utoipa::path(post, path = "/deliveries/redeliver", tag = "deliveries", request_body = Recover,
-    responses((status = 200, description = "The number of events selected.", body = Resent)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/deliveries/redeliver", tag = "deliveries",
+    request_body = Recover,
+    responses((status = 200, description = "The number of events selected.", body = Resent)),
+))]
 async fn recover(caller: As<Operator>, Body(body): Body<Recover>) -> Result<Json<Resent>, Problem> {
     let recovery = Recovery {
         after: body.after,
@@ -159,10 +172,14 @@ async fn recover(caller: As<Operator>, Body(body): Body<Recover>) -> Result<Json
 }
 
 /// List the endpoints subscribed to an event's type, with their deliveries
-#[utoipa::path(get, path = "/events/{event}/endpoints", tag = "deliveries",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/events/{event}/endpoints", tag = "deliveries",
     params(("event" = String, Path, description = "The event's id or seq.")),
-    responses((status = 200, description = "Up to 100 endpoints, newest first.",
-        body = Vec<EventReceiver>)))]
+    responses(
+        (status = 200, description = "Up to 100 endpoints, newest first.",
+            body = Vec<EventReceiver>),
+    ),
+))]
 async fn of_event(
     caller: As<Viewer>,
     Path(event): Path<String>,

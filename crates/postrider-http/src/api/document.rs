@@ -1,139 +1,73 @@
-//! Generates the OpenAPI document from the handlers, and adds the parts that all operations share.
+//! Serves the checked-in OpenAPI document.
 //!
-//! Invariant: the document depends only on the code, so it can be checked in and compared.
+//! Deriving the document takes long to compile, so only builds with the feature `openapi` do that,
+//! in `derivation.rs`.
 
-use postrider::webhook::Signing;
-use serde_json::{Value, json};
-use utoipa::OpenApi as _;
-use utoipa::openapi::path::Operation;
-use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme};
-use utoipa::openapi::{Content, OpenApi, PathItem, Ref, RefOr, ResponseBuilder};
+use std::borrow::Cow;
 
-use crate::ProblemBody;
+use axum::http::Extensions;
+use axum::http::header::CONTENT_TYPE;
+use axum::response::IntoResponse;
 
-/// The released names of schemas that have since been renamed, for generated clients.
-const ALIASES: [(&str, &str); 4] = [
-    ("Handed", "LeasedEvent"),
-    ("Made", "EnqueueResponse"),
-    ("Told", "ReceiptStatus"),
-    ("Wish", "PullOptions"),
-];
+use crate::fleet::Scope;
+use crate::{BasePath, mount};
 
-/// The general description of the API.
-#[derive(utoipa::OpenApi)]
-#[openapi(
-    info(
-        title = "Postrider",
-        description = "Events, deliveries and jobs.\n\nLists are paginated, newest first: pass a \
-                       page's `next` as `before` to get the following page, until `next` is null. \
-                       With a selective filter, a page may be short or empty even though more \
-                       follow. Lists in another order say so, and take `after` instead. Every \
-                       error is a `Problem`: its `type` is machine-readable, and its `detail` and \
-                       `hint` are human-readable.",
-        license(name = "MIT OR Apache-2.0", identifier = "MIT OR Apache-2.0")
-    ),
-    components(schemas(ProblemBody, Signing))
-)]
-struct About;
+/// The OpenAPI document, as JSON.
+pub(crate) const DOCUMENT: &str = include_str!("../../openapi.json");
 
-/// Returns the document without any operations.
-pub(super) fn about() -> OpenApi {
-    About::openapi()
-}
+/// Responds with the document.
+pub(super) async fn serve(request: Extensions) -> impl IntoResponse {
+    let database = mount::database_path(Scope::listed_in(&request).as_deref());
+    let base = format!("{}{database}", BasePath::of(&request));
 
-/// Renders the document as JSON.
-pub(crate) fn text() -> String {
-    let (_, mut document) = super::routes();
-    let bearer = HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(
-        "A token from `postrider tokens create`. Until the first token is created, requests from \
-         localhost need none.",
-    ));
-    let components = document.components.get_or_insert_default();
-    let scheme = RefOr::T(SecurityScheme::Http(bearer.build()));
-    components.security_schemes.insert("token".into(), scheme);
-    let none: [&str; 0] = [];
-    document.security = Some(vec![SecurityRequirement::new("token", none)]);
-    for item in document.paths.paths.values_mut() {
-        operations(item).for_each(complete);
-    }
-    let mut document = serde_json::to_value(&document).expect(SERIALIZABLE);
-    super::schemas::describe(&mut document["components"]["schemas"]);
-    for name in extended(&document) {
-        if let Some(schema) = document.pointer_mut(&name).and_then(Value::as_object_mut) {
-            schema.remove("additionalProperties");
-        }
-    }
-    for (alias, name) in ALIASES {
-        let reference = format!("#/components/schemas/{name}");
-        document["components"]["schemas"][alias] = json!({ "$ref": reference, "deprecated": true });
-    }
-    strip_rustdoc(&mut document);
-    let mut text = serde_json::to_string_pretty(&document).expect(SERIALIZABLE);
-    text.push('\n');
-    text
+    ([(CONTENT_TYPE, "application/json")], with_server(&base))
 }
 
 /// Names the base path as the server of the document. Without `servers`, clients use the root.
-pub(super) fn with_server(text: String, base: &str) -> String {
+fn with_server(base: &str) -> Cow<'static, str> {
     if base.is_empty() {
-        return text;
+        return DOCUMENT.into();
     }
-    text.replacen('{', &format!("{{\n  \"servers\": [{{ \"url\": \"{base}\" }}],"), 1)
-}
-
-/// Why serializing the document cannot fail.
-const SERIALIZABLE: &str = "the document contains only strings and numbers";
-
-/// Finds the schemas that others extend. As input they reject unknown fields, but a schema cannot
-/// express that without also forbidding the fields of its extensions.
-fn extended(document: &Value) -> Vec<String> {
-    let schemas = document.pointer("/components/schemas").and_then(Value::as_object);
-    let parts = schemas
-        .into_iter()
-        .flat_map(|all| all.values())
-        .filter_map(|schema| schema.get("allOf").and_then(Value::as_array));
-    let names = parts.flatten().filter_map(|part| part.get("$ref").and_then(Value::as_str));
-    names.filter_map(|name| name.strip_prefix('#')).map(str::to_owned).collect()
-}
-
-/// Removes Rust examples and rustdoc links from descriptions.
-fn strip_rustdoc(value: &mut Value) {
-    match value {
-        Value::Object(fields) => {
-            if let Some(Value::String(text)) = fields.get_mut("description") {
-                let prose = text.split("\n\n```").next().unwrap_or_default();
-                *text = prose.replace("[`", "`").replace("`]", "`");
-            }
-            fields.values_mut().for_each(strip_rustdoc);
-        }
-        Value::Array(values) => values.iter_mut().for_each(strip_rustdoc),
-        _ => {}
-    }
-}
-
-fn operations(item: &mut PathItem) -> impl Iterator<Item = &mut Operation> {
-    let all = [&mut item.get, &mut item.post, &mut item.put, &mut item.delete, &mut item.patch];
-    all.into_iter().flatten()
-}
-
-/// Prefixes the operation id with its resource and adds the error response. Any operation can be
-/// rejected because of its caller, its input or the current state.
-fn complete(operation: &mut Operation) {
-    let tag = operation.tags.iter().flatten().next().cloned().unwrap_or_default();
-    operation.operation_id = operation.operation_id.take().map(|id| format!("{tag}_{id}"));
-    let content = Content::new(Some(Ref::from_schema_name("Problem")));
-    let problem = ResponseBuilder::new()
-        .description("The request was rejected or failed.")
-        .content("application/problem+json", content);
-    operation.responses.responses.insert("default".into(), RefOr::T(problem.build()));
+    DOCUMENT.replacen('{', &format!("{{\n  \"servers\": [{{ \"url\": \"{base}\" }}],"), 1).into()
 }
 
 #[cfg(test)]
 mod tests {
-    use super::text;
+    use std::collections::BTreeSet;
+
+    use serde_json::Value;
+
+    use super::DOCUMENT;
+
+    /// Reads a line of `resource!`. Calling the routers instead would compile every handler into
+    /// the test program.
+    fn route(line: &str) -> Option<String> {
+        let (method, rest) = line.trim().split_once(" \"/")?;
+        let (path, handler) = rest.strip_suffix(',')?.split_once("\" => ")?;
+        Some(format!("{method} /v1/{path} {handler}"))
+    }
 
     #[test]
-    fn the_checked_in_document_matches_the_code() {
-        postrider_generated::assert_current("crates/postrider-http/openapi.json", &text());
+    fn the_routes_are_those_of_the_checked_in_document() {
+        let sources = postrider_generated::sources("crates/postrider-http/src/api");
+        let routed = BTreeSet::from_iter(sources.lines().filter_map(route));
+
+        let document: Value = DOCUMENT.parse().unwrap();
+        let mut described = BTreeSet::new();
+        for (path, operations) in document["paths"].as_object().unwrap() {
+            for (method, operation) in operations.as_object().unwrap() {
+                let prefix = format!("{}_", operation["tags"][0].as_str().unwrap());
+                let id = operation["operationId"].as_str().unwrap();
+                let handler = id.strip_prefix(&prefix).unwrap();
+                described.insert(format!("{} {path} {handler}", method.to_uppercase()));
+            }
+        }
+
+        let unmatched = Vec::from_iter(routed.symmetric_difference(&described));
+        assert!(
+            unmatched.is_empty(),
+            "only routed or only described: {unmatched:?}. Give the route and its `utoipa::path` \
+             the same method and path, and generate openapi.json again: see CONTRIBUTING.md"
+        );
     }
 }

@@ -12,33 +12,33 @@ use postrider::Uuid;
 use postrider::admin::Page;
 use postrider::fields::Given;
 use postrider::webhook::{
-    Endpoint, EndpointCreated, EndpointHealth, EndpointMade, EndpointSettings, Endpoints, TestSent,
-    WhyNot,
+    Endpoint, EndpointHealth, EndpointMade, EndpointSettings, Endpoints, TestSent, WhyNot,
 };
 use serde::{Deserialize, Serialize};
-use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use super::schemas::{EndpointChange, NewEndpoint};
-use crate::{As, Body, IdempotentBody, Operator, Path, Problem, Query, Viewer, Web};
+use super::resource::{Resource, resource};
+use crate::{As, Body, IdempotentBody, Operator, Path, Problem, Query, Viewer};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(show, update, delete))
-        .routes(routes!(enable))
-        .routes(routes!(disable))
-        .routes(routes!(health))
-        .routes(routes!(retry))
-        .routes(routes!(rotate))
-        .routes(routes!(test))
-        .routes(routes!(why))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/endpoints" => list,
+        POST "/endpoints" => create,
+        GET "/endpoints/{id}" => show,
+        PATCH "/endpoints/{id}" => update,
+        DELETE "/endpoints/{id}" => delete,
+        POST "/endpoints/{id}/enable" => enable,
+        POST "/endpoints/{id}/disable" => disable,
+        GET "/endpoints/{id}/health" => health,
+        POST "/endpoints/{id}/retry" => retry,
+        POST "/endpoints/{id}/rotate" => rotate,
+        POST "/endpoints/{id}/test" => test,
+        GET "/endpoints/{id}/why/{event}" => why,
+    }
 }
 
 /// Which endpoints to list.
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 struct ListParams {
     /// Filter by tenant.
@@ -46,13 +46,15 @@ struct ListParams {
     /// The `next` value of the previous page.
     before: Option<i64>,
     /// The maximum number of items.
-    #[param(minimum = 1, maximum = 1000, default = 50)]
+    #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
     limit: Option<i64>,
 }
 
 /// List the endpoints, newest first
-#[utoipa::path(get, path = "/endpoints", tag = "endpoints", params(ListParams), responses(
-    (status = 200, description = "A page of endpoints.", body = Page<Endpoint>),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/endpoints", tag = "endpoints",
+    params(ListParams),
+    responses((status = 200, description = "A page of endpoints.", body = Page<Endpoint>)),
 ))]
 async fn list(
     caller: As<Viewer>,
@@ -70,13 +72,19 @@ async fn list(
 /// The endpoint receives events that are fanned out from now on. The response contains its secret,
 /// which is never shown again. If a glob matches no external type, the `Postrider-Warning` response
 /// header says so.
-#[utoipa::path(post, path = "/endpoints", tag = "endpoints", request_body = NewEndpoint,
-    params(("Idempotency-Key" = Option<String>, Header,
-        description = "Repeating the request with the same key within a day has no effect.")),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/endpoints", tag = "endpoints",
+    request_body = super::schemas::NewEndpoint,
+    params(
+        ("Idempotency-Key" = Option<String>, Header,
+            description = "Repeating the request with the same key within a day has no effect."),
+    ),
     responses(
-        (status = 201, description = "The endpoint was created.", body = EndpointCreated),
+        (status = 201, description = "The endpoint was created.",
+            body = postrider::webhook::EndpointCreated),
         (status = 200, description = "An identical request already created it.", body = Endpoint),
-    ))]
+    ),
+))]
 async fn create(
     caller: As<Operator>,
     IdempotentBody { body: new, idempotency }: IdempotentBody<Given<Endpoint>>,
@@ -93,8 +101,11 @@ async fn create(
 }
 
 /// Show one endpoint
-#[utoipa::path(get, path = "/endpoints/{id}", tag = "endpoints", params(("id" = i64, Path)),
-    responses((status = 200, description = "The endpoint and its health.", body = Endpoint)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/endpoints/{id}", tag = "endpoints",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The endpoint and its health.", body = Endpoint)),
+))]
 async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Endpoint>, Problem> {
     Ok(Json(caller.endpoints().get(id).await?))
 }
@@ -104,9 +115,12 @@ async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Endpoint>,
 /// Waiting deliveries go to the new URL. Headers and the secrets of a login are never carried over
 /// to another URL: send them again, or remove them. If a glob matches no external type,
 /// the `Postrider-Warning` response header says so.
-#[utoipa::path(patch, path = "/endpoints/{id}", tag = "endpoints", params(("id" = i64, Path)),
-    request_body = EndpointChange,
-    responses((status = 200, description = "The updated endpoint.", body = Endpoint)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    patch, path = "/endpoints/{id}", tag = "endpoints",
+    params(("id" = i64, Path)),
+    request_body = super::schemas::EndpointChange,
+    responses((status = 200, description = "The updated endpoint.", body = Endpoint)),
+))]
 async fn update(
     caller: As<Operator>,
     Path(id): Path<i64>,
@@ -132,8 +146,11 @@ async fn type_warning(endpoints: &Endpoints, endpoint: &Endpoint) -> HeaderMap {
 /// Delete an endpoint and its secrets
 ///
 /// Its waiting deliveries are discarded.
-#[utoipa::path(delete, path = "/endpoints/{id}", tag = "endpoints", params(("id" = i64, Path)),
-    responses((status = 204, description = "Deleted.")))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    delete, path = "/endpoints/{id}", tag = "endpoints",
+    params(("id" = i64, Path)),
+    responses((status = 204, description = "Deleted.")),
+))]
 async fn delete(caller: As<Operator>, Path(id): Path<i64>) -> Result<StatusCode, Problem> {
     caller.endpoints().delete(id).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -142,17 +159,21 @@ async fn delete(caller: As<Operator>, Path(id): Path<i64>) -> Result<StatusCode,
 /// Enable an endpoint
 ///
 /// Missed events are not sent automatically: see `/v1/deliveries/redeliver`.
-#[utoipa::path(post, path = "/endpoints/{id}/enable", tag = "endpoints",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/endpoints/{id}/enable", tag = "endpoints",
     params(("id" = i64, Path)),
-    responses((status = 200, description = "The updated endpoint.", body = Endpoint)))]
+    responses((status = 200, description = "The updated endpoint.", body = Endpoint)),
+))]
 async fn enable(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Endpoint>, Problem> {
     Ok(Json(caller.endpoints().enable(id).await?))
 }
 
 /// Show an endpoint's failures, its waiting deliveries and its next attempt
-#[utoipa::path(get, path = "/endpoints/{id}/health", tag = "endpoints",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/endpoints/{id}/health", tag = "endpoints",
     params(("id" = i64, Path)),
-    responses((status = 200, description = "The endpoint's health.", body = EndpointHealth)))]
+    responses((status = 200, description = "The endpoint's health.", body = EndpointHealth)),
+))]
 async fn health(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<EndpointHealth>, Problem> {
     Ok(Json(caller.endpoints().health(id).await?))
 }
@@ -160,15 +181,18 @@ async fn health(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Endpoint
 /// Try an endpoint's waiting deliveries now
 ///
 /// Returns 409 if the endpoint is disabled or its deliveries are paused.
-#[utoipa::path(post, path = "/endpoints/{id}/retry", tag = "endpoints",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/endpoints/{id}/retry", tag = "endpoints",
     params(("id" = i64, Path)),
-    responses((status = 200, description = "The health beforehand.", body = EndpointHealth)))]
+    responses((status = 200, description = "The health beforehand.", body = EndpointHealth)),
+))]
 async fn retry(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<EndpointHealth>, Problem> {
     Ok(Json(caller.endpoints().retry(id).await?))
 }
 
 /// A request to disable an endpoint.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct Disable {
     /// A human-readable reason.
@@ -179,9 +203,12 @@ struct Disable {
 /// Disable an endpoint
 ///
 /// Its waiting deliveries are discarded.
-#[utoipa::path(post, path = "/endpoints/{id}/disable", tag = "endpoints",
-    params(("id" = i64, Path)), request_body = Disable,
-    responses((status = 200, description = "The updated endpoint.", body = Endpoint)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/endpoints/{id}/disable", tag = "endpoints",
+    params(("id" = i64, Path)),
+    request_body = Disable,
+    responses((status = 200, description = "The updated endpoint.", body = Endpoint)),
+))]
 async fn disable(
     caller: As<Operator>,
     Path(id): Path<i64>,
@@ -194,13 +221,14 @@ async fn disable(
 const OVERLAP_MAX_S: u64 = 2_592_000;
 
 /// A request to rotate a secret.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct Rotate {
     /// How long requests are signed with both secrets, in seconds, up to 30 days. Defaults to a
     /// day.
     #[serde(default = "day")]
-    #[schema(maximum = 2_592_000)]
+    #[cfg_attr(feature = "openapi", schema(maximum = 2_592_000))]
     overlap_s: u64,
     /// Your own secret. One is generated if omitted.
     secret: Option<String>,
@@ -211,16 +239,20 @@ fn day() -> u64 {
 }
 
 /// A secret, which is shown only once.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 struct NewSecret {
     /// The receiver's verification key: the secret, or the public key for ed25519.
     secret: String,
 }
 
 /// Rotate an endpoint's secret
-#[utoipa::path(post, path = "/endpoints/{id}/rotate", tag = "endpoints",
-    params(("id" = i64, Path)), request_body = Rotate,
-    responses((status = 200, description = "The new secret, shown once.", body = NewSecret)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/endpoints/{id}/rotate", tag = "endpoints",
+    params(("id" = i64, Path)),
+    request_body = Rotate,
+    responses((status = 200, description = "The new secret, shown once.", body = NewSecret)),
+))]
 async fn rotate(
     caller: As<Operator>,
     Path(id): Path<i64>,
@@ -238,8 +270,11 @@ async fn rotate(
 ///
 /// No event is recorded. If the receiver accepts the message, a failing endpoint becomes healthy
 /// and its waiting deliveries are sent. A disabled endpoint can be tested, but stays disabled.
-#[utoipa::path(post, path = "/endpoints/{id}/test", tag = "endpoints", params(("id" = i64, Path)),
-    responses((status = 200, description = "The result of the test.", body = TestSent)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/endpoints/{id}/test", tag = "endpoints",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The result of the test.", body = TestSent)),
+))]
 async fn test(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<TestSent>, Problem> {
     Ok(Json(caller.endpoints().test(id).await?))
 }
@@ -248,10 +283,13 @@ async fn test(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<TestSent
 ///
 /// Uses the settings at the time of the fan-out. The event's trail gives the details, including
 /// whether the answer is certain.
-#[utoipa::path(get, path = "/endpoints/{id}/why/{event}", tag = "endpoints",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/endpoints/{id}/why/{event}", tag = "endpoints",
     params(("id" = i64, Path), ("event" = Uuid, Path, description = "The id of the event.")),
-    responses((status = 200, description = "The delivery, or the reason there is none.",
-        body = WhyNot)))]
+    responses(
+        (status = 200, description = "The delivery, or the reason there is none.", body = WhyNot),
+    ),
+))]
 async fn why(
     caller: As<Viewer>,
     Path((id, event)): Path<(i64, Uuid)>,

@@ -17,39 +17,40 @@ use postrider::{Awaited, ErrorKind, JobState, NewEvent, Uuid, input};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use time::OffsetDateTime;
-use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
+use super::resource::{Resource, resource};
 use super::wait;
 use crate::{As, IdempotentBody, Operator, Path, Problem, Producer, Query, Viewer, Web, in_utc};
 
 /// The header that propagates the caller's trace to the event.
 const TRACE: &str = "traceparent";
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new()
-        .routes(routes!(list, record))
-        .routes(routes!(record_many))
-        .routes(routes!(show))
-        .routes(routes!(trail))
-        .routes(routes!(requeue))
-        .routes(routes!(skip))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/events" => list,
+        POST "/events" => record,
+        POST "/events/batch" => record_many,
+        GET "/events/{event}" => show,
+        GET "/events/{event}/trail" => trail,
+        POST "/events/{event}/requeue" => requeue,
+        POST "/events/{event}/skip" => skip,
+    }
 }
 
 /// An event to record.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct NewEventBody {
     /// The type; it must be declared.
     #[serde(rename = "type")]
-    #[schema(example = "order.placed", max_length = 255)]
+    #[cfg_attr(feature = "openapi", schema(example = "order.placed", max_length = 255))]
     event_type: String,
     /// What the event is about.
-    #[schema(example = "order:42", max_length = 1024)]
+    #[cfg_attr(feature = "openapi", schema(example = "order:42", max_length = 1024))]
     subject: String,
     /// The payload: any JSON, up to 256 KiB by default. Numbers keep their precision.
-    #[schema(value_type = Option<serde_json::Value>)]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<serde_json::Value>))]
     #[serde(default, deserialize_with = "input::keep_null")]
     data: Option<Box<RawValue>>,
     /// The ordering key. Defaults to the subject.
@@ -65,15 +66,15 @@ struct NewEventBody {
     seq: Option<i64>,
     /// Ignored with `seq` and rejected without it: an event's time is always when it is recorded.
     occurred_at: Option<String>,
-    #[schema(ignore)]
+    #[cfg_attr(feature = "openapi", schema(ignore))]
     body: Option<String>,
-    #[schema(ignore)]
+    #[cfg_attr(feature = "openapi", schema(ignore))]
     content_type: Option<String>,
     // `tail` adds these to a replayed event.
-    #[schema(ignore)]
+    #[cfg_attr(feature = "openapi", schema(ignore))]
     #[serde(rename = "is_replay")]
     _is_replay: Option<bool>,
-    #[schema(ignore)]
+    #[cfg_attr(feature = "openapi", schema(ignore))]
     #[serde(rename = "replay_id")]
     _replay_id: Option<i64>,
 }
@@ -112,29 +113,30 @@ impl NewEventBody {
 }
 
 /// What to wait for.
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 struct Wait {
     /// How many seconds to wait for the event to be fanned out.
-    #[param(minimum = 0, maximum = 30)]
+    #[cfg_attr(feature = "openapi", param(minimum = 0, maximum = 30))]
     wait: Option<u64>,
     /// Wait until this subscription has handled it instead.
     handled_by: Option<String>,
 }
 
 /// An event that was recorded.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 struct Recorded {
     /// The id.
     id: Uuid,
     /// Whether every matching subscription has its job. Present only if the request waited.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
     fanned_out: Option<bool>,
     /// The final state of the `handled_by` subscription's job, if it finished in time.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
     handled: Option<JobState>,
 }
 
@@ -143,11 +145,16 @@ struct Recorded {
 /// Uses a separate transaction. An application that also changes tables in the same database should
 /// call `record` in SQL, inside its own transaction. An idempotency key determines the event's
 /// `id`.
-#[utoipa::path(post, path = "/events", tag = "events",
-    params(Wait, ("Idempotency-Key" = Option<String>, Header,
-        description = "Repeating the request with the same key within a week has no effect.")),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/events", tag = "events",
+    params(
+        Wait,
+        ("Idempotency-Key" = Option<String>, Header,
+            description = "Repeating the request with the same key within a week has no effect."),
+    ),
     request_body = NewEventBody,
-    responses((status = 201, description = "The event was recorded.", body = Recorded)))]
+    responses((status = 201, description = "The event was recorded.", body = Recorded)),
+))]
 async fn record(
     caller: As<Producer>,
     State(web): State<Web>,
@@ -226,11 +233,15 @@ async fn await_event(
 /// Record up to 10,000 events
 ///
 /// The events are recorded atomically and in order.
-#[utoipa::path(post, path = "/events/batch", tag = "events",
-    params(("Idempotency-Key" = Option<String>, Header,
-        description = "Repeating the request with the same key within a week has no effect.")),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/events/batch", tag = "events",
+    params(
+        ("Idempotency-Key" = Option<String>, Header,
+            description = "Repeating the request with the same key within a week has no effect."),
+    ),
     request_body = Vec<NewEventBody>,
-    responses((status = 201, description = "Their ids, in the same order.", body = Vec<Uuid>)))]
+    responses((status = 201, description = "Their ids, in the same order.", body = Vec<Uuid>)),
+))]
 async fn record_many(
     caller: As<Producer>,
     headers: HeaderMap,
@@ -253,12 +264,12 @@ fn trace(headers: &HeaderMap) -> Option<String> {
 }
 
 /// Which events to list.
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 struct ListParams {
     /// Filter by type, as a glob.
-    #[param(example = "order.**")]
+    #[cfg_attr(feature = "openapi", param(example = "order.**"))]
     r#type: Option<String>,
     /// Filter by tenant.
     tenant: Option<String>,
@@ -274,18 +285,20 @@ struct ListParams {
     state: Option<String>,
     /// Only events recorded at or after this time.
     #[serde(default, deserialize_with = "input::timestamp::optional")]
-    #[param(value_type = Option<OffsetDateTime>)]
+    #[cfg_attr(feature = "openapi", param(value_type = Option<OffsetDateTime>))]
     since: Option<OffsetDateTime>,
     /// The `next` value of the previous page.
     before: Option<i64>,
     /// The maximum number of items.
-    #[param(minimum = 1, maximum = 1000, default = 50)]
+    #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
     limit: Option<i64>,
 }
 
 /// List events, newest first
-#[utoipa::path(get, path = "/events", tag = "events", params(ListParams), responses(
-    (status = 200, description = "A page of events.", body = EventPage),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/events", tag = "events",
+    params(ListParams),
+    responses((status = 200, description = "A page of events.", body = EventPage)),
 ))]
 async fn list(
     caller: As<Viewer>,
@@ -309,9 +322,11 @@ async fn list(
 }
 
 /// Show one event with its jobs
-#[utoipa::path(get, path = "/events/{event}", tag = "events",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/events/{event}", tag = "events",
     params(("event" = String, Path, description = "The event's id or seq.")),
-    responses((status = 200, description = "The event.", body = EventDetail)))]
+    responses((status = 200, description = "The event.", body = EventDetail)),
+))]
 async fn show(caller: As<Viewer>, Path(event): Path<String>) -> Result<Json<EventDetail>, Problem> {
     let event: EventRef = event.parse()?;
     let found = caller.admin().event(event).await?.ok_or_else(|| missing(event))?;
@@ -322,9 +337,11 @@ async fn show(caller: As<Viewer>, Path(event): Path<String>) -> Result<Json<Even
 ///
 /// Each recipient has either a job, with its error and what it is waiting for, or the reason that
 /// it got none under the settings of that time.
-#[utoipa::path(get, path = "/events/{event}/trail", tag = "events",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/events/{event}/trail", tag = "events",
     params(("event" = String, Path, description = "The event's id or seq.")),
-    responses((status = 200, description = "The event and its recipients.", body = EventTrail)))]
+    responses((status = 200, description = "The event and its recipients.", body = EventTrail)),
+))]
 async fn trail(caller: As<Viewer>, Path(event): Path<String>) -> Result<Json<EventTrail>, Problem> {
     let event: EventRef = event.parse()?;
     let found = caller.admin().event_trail(event).await?.ok_or_else(|| missing(event))?;
@@ -332,9 +349,11 @@ async fn trail(caller: As<Viewer>, Path(event): Path<String>) -> Result<Json<Eve
 }
 
 /// Retry the fan-out of a failing or poisoned event
-#[utoipa::path(post, path = "/events/{event}/requeue", tag = "events",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/events/{event}/requeue", tag = "events",
     params(("event" = String, Path, description = "The event's id or seq.")),
-    responses((status = 200, description = "The fan-out is retried now.", body = Requeued)))]
+    responses((status = 200, description = "The fan-out is retried now.", body = Requeued)),
+))]
 async fn requeue(
     caller: As<Operator>,
     Path(event): Path<String>,
@@ -348,9 +367,11 @@ async fn requeue(
 }
 
 /// Skip a failing or poisoned event
-#[utoipa::path(post, path = "/events/{event}/skip", tag = "events",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/events/{event}/skip", tag = "events",
     params(("event" = String, Path, description = "The event's id or seq.")),
-    responses((status = 200, description = "The event will not be delivered.", body = Skipped)))]
+    responses((status = 200, description = "The event will not be delivered.", body = Skipped)),
+))]
 async fn skip(caller: As<Operator>, Path(event): Path<String>) -> Result<Json<Skipped>, Problem> {
     let event: EventRef = event.parse()?;
     match caller.admin().skip_event(event).await? {

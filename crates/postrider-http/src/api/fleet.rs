@@ -1,20 +1,24 @@
 //! `/v1/fleet`: the state of a fleet's databases, and a search across them.
 
 use axum::Json;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use crate::{As, FleetFilter, FleetMatches, FleetPage, FleetSearch, Problem, Query, Viewer, Web};
+use super::resource::{Resource, resource};
+use crate::{As, FleetFilter, FleetMatches, FleetPage, FleetSearch, Problem, Query, Viewer};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(overview)).routes(routes!(search))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/fleet" => overview,
+        GET "/fleet/search" => search,
+    }
 }
 
 /// Show the databases of the fleet, the worst first, and its processes
 ///
 /// The figures are those that the processes last reported. The main database is not listed.
-#[utoipa::path(get, path = "/fleet", tag = "fleet", params(FleetFilter), responses(
-    (status = 200, description = "A page of databases.", body = FleetPage),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/fleet", tag = "fleet",
+    params(FleetFilter),
+    responses((status = 200, description = "A page of databases.", body = FleetPage)),
 ))]
 async fn overview(
     caller: As<Viewer>,
@@ -26,8 +30,10 @@ async fn overview(
 /// Find events and jobs in all databases of the fleet
 ///
 /// Takes at most 20 seconds, and names the databases that it could not search.
-#[utoipa::path(get, path = "/fleet/search", tag = "fleet", params(FleetSearch), responses(
-    (status = 200, description = "The newest matches.", body = FleetMatches),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/fleet/search", tag = "fleet",
+    params(FleetSearch),
+    responses((status = 200, description = "The newest matches.", body = FleetMatches)),
 ))]
 async fn search(
     caller: As<Viewer>,

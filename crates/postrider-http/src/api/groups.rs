@@ -6,19 +6,21 @@ use axum::Json;
 use axum::http::StatusCode;
 use postrider::admin::{GroupDetail, GroupFilter, GroupSummary, Page};
 use serde::Deserialize;
-use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use crate::{As, Body, Path, Problem, Producer, Query, Viewer, Web};
+use super::resource::{Resource, resource};
+use crate::{As, Body, Path, Problem, Producer, Query, Viewer};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(show)).routes(routes!(close))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/groups" => list,
+        GET "/groups/{id}" => show,
+        POST "/groups/close" => close,
+    }
 }
 
 /// Which groups to list.
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 struct ListParams {
     /// Filter by tenant.
@@ -30,15 +32,17 @@ struct ListParams {
     /// The `next` value of the previous page.
     before: Option<i64>,
     /// The maximum number of items.
-    #[param(minimum = 1, maximum = 1000, default = 50)]
+    #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
     limit: Option<i64>,
 }
 
 /// List groups of jobs, newest first
 ///
 /// If `is_partial` is true, a group's counts are lower bounds; `/v1/groups/{id}` counts further.
-#[utoipa::path(get, path = "/groups", tag = "groups", params(ListParams), responses(
-    (status = 200, description = "A page of groups.", body = Page<GroupSummary>),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/groups", tag = "groups",
+    params(ListParams),
+    responses((status = 200, description = "A page of groups.", body = Page<GroupSummary>)),
 ))]
 async fn list(
     caller: As<Viewer>,
@@ -54,15 +58,19 @@ async fn list(
 /// Show a group's progress, and its unfinished and failed jobs
 ///
 /// Reads up to 250,000 of its jobs.
-#[utoipa::path(get, path = "/groups/{id}", tag = "groups", params(("id" = i64, Path)),
-    responses((status = 200, description = "The group.", body = GroupDetail)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/groups/{id}", tag = "groups",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The group.", body = GroupDetail)),
+))]
 async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<GroupDetail>, Problem> {
     let group = caller.admin().group(id).await?;
     group.map(Json).ok_or_else(|| Problem::not_found(format!("there is no group {id}")))
 }
 
 /// A group to close.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct GroupToClose {
     /// The group's name.
@@ -79,8 +87,11 @@ struct GroupToClose {
 ///
 /// Once its jobs have ended, one event is recorded with their counts. Closing it again changes
 /// nothing. An unknown name is a group without jobs, which finishes at once.
-#[utoipa::path(post, path = "/groups/close", tag = "groups", request_body = GroupToClose,
-    responses((status = 204, description = "Closed.")))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/groups/close", tag = "groups",
+    request_body = GroupToClose,
+    responses((status = 204, description = "Closed.")),
+))]
 async fn close(
     caller: As<Producer>,
     Body(body): Body<GroupToClose>,

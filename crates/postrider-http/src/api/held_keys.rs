@@ -7,19 +7,21 @@ use axum::Json;
 use axum::http::StatusCode;
 use postrider::admin::{HeldKey, KeyRef, KeyReleased, PageAfter, Release};
 use serde::Deserialize;
-use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use crate::{As, Body, Operator, Problem, Query, Viewer, Web};
+use super::resource::{Resource, resource};
+use crate::{As, Body, Operator, Problem, Query, Viewer};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(list)).routes(routes!(pause)).routes(routes!(release))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/keys" => list,
+        POST "/keys/pause" => pause,
+        POST "/keys/release" => release,
+    }
 }
 
 /// Which keys to list.
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 struct ListParams {
     /// Filter by subscription or job kind.
@@ -27,13 +29,15 @@ struct ListParams {
     /// The `next` value of the previous page.
     after: Option<String>,
     /// The maximum number of items.
-    #[param(minimum = 1, maximum = 1000, default = 50)]
+    #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
     limit: Option<i64>,
 }
 
 /// List held keys, longest held first
-#[utoipa::path(get, path = "/keys", tag = "keys", params(ListParams), responses(
-    (status = 200, description = "A page of keys.", body = PageAfter<HeldKey>),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/keys", tag = "keys",
+    params(ListParams),
+    responses((status = 200, description = "A page of keys.", body = PageAfter<HeldKey>)),
 ))]
 async fn list(
     caller: As<Viewer>,
@@ -47,7 +51,8 @@ async fn list(
 }
 
 /// A key or tenant of a subscription.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct Key {
     /// The subscription or kind.
@@ -76,8 +81,10 @@ impl Key {
 ///
 /// Its jobs wait until it is released. Running jobs continue. In a batched subscription, this
 /// pauses all keys that share the key's lane.
-#[utoipa::path(post, path = "/keys/pause", tag = "keys", request_body = Key, responses(
-    (status = 204, description = "Paused."),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/keys/pause", tag = "keys",
+    request_body = Key,
+    responses((status = 204, description = "Paused.")),
 ))]
 async fn pause(caller: As<Operator>, Body(key): Body<Key>) -> Result<StatusCode, Problem> {
     caller.admin().pause_key(key.name(), &key.reason).await?;
@@ -85,8 +92,12 @@ async fn pause(caller: As<Operator>, Body(key): Body<Key>) -> Result<StatusCode,
 }
 
 /// Release a held key
-#[utoipa::path(post, path = "/keys/release", tag = "keys", request_body = Key, responses(
-    (status = 200, description = "What happened to the failed delivery.", body = KeyReleased),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/keys/release", tag = "keys",
+    request_body = Key,
+    responses(
+        (status = 200, description = "What happened to the failed delivery.", body = KeyReleased),
+    ),
 ))]
 async fn release(caller: As<Operator>, Body(key): Body<Key>) -> Result<Json<KeyReleased>, Problem> {
     let how = if key.skip { Release::Skip } else { Release::Retry };

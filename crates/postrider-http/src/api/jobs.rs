@@ -12,56 +12,62 @@ use postrider::admin::{
 use postrider::fields::Given;
 use postrider::{Awaited, Enqueued, JobRequest, JobState};
 use serde::{Deserialize, Serialize};
-use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use super::schemas::NewJobBody;
+use super::resource::{Resource, resource};
 use super::wait;
 use crate::{As, Body, IdempotentBody, Operator, Path, Problem, Producer, Query, Viewer, Web};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new()
-        .routes(routes!(list, enqueue))
-        .routes(routes!(enqueue_many))
-        .routes(routes!(counts))
-        .routes(routes!(errors))
-        .routes(routes!(show))
-        .routes(routes!(waiting))
-        .routes(routes!(retry))
-        .routes(routes!(retry_from_step))
-        .routes(routes!(steps))
-        .routes(routes!(cancel))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/jobs" => list,
+        POST "/jobs" => enqueue,
+        POST "/jobs/batch" => enqueue_many,
+        GET "/jobs/counts" => counts,
+        GET "/jobs/errors" => errors,
+        GET "/jobs/{id}" => show,
+        GET "/jobs/{id}/waiting" => waiting,
+        POST "/jobs/{id}/retry" => retry,
+        POST "/jobs/{id}/retry-from-step" => retry_from_step,
+        GET "/jobs/{id}/steps" => steps,
+        POST "/jobs/{id}/cancel" => cancel,
+    }
 }
 
 /// What to wait for.
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 struct Wait {
     /// How many seconds to wait for the job to finish.
-    #[param(minimum = 0, maximum = 30)]
+    #[cfg_attr(feature = "openapi", param(minimum = 0, maximum = 30))]
     wait: Option<u64>,
 }
 
 /// The new or existing job, and its outcome.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 struct EnqueueResponse {
     #[serde(flatten)]
     enqueued: Enqueued,
     /// The job's final state, if the request waited and the job finished in time.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
     ended: Option<JobState>,
 }
 
 /// Enqueue a job
 ///
 /// With `unique_by`, repeating the request while the job is waiting creates no duplicate.
-#[utoipa::path(post, path = "/jobs", tag = "jobs", request_body = NewJobBody,
-    params(Wait, ("Idempotency-Key" = Option<String>, Header,
-        description = "Repeating the request with the same key within a day has no effect.")),
-    responses((status = 201, description = "The new or existing job.", body = EnqueueResponse)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/jobs", tag = "jobs",
+    request_body = super::schemas::NewJobBody,
+    params(
+        Wait,
+        ("Idempotency-Key" = Option<String>, Header,
+            description = "Repeating the request with the same key within a day has no effect."),
+    ),
+    responses((status = 201, description = "The new or existing job.", body = EnqueueResponse)),
+))]
 async fn enqueue(
     caller: As<Producer>,
     State(web): State<Web>,
@@ -94,9 +100,14 @@ async fn final_state(caller: &As<Producer>, id: i64) -> Result<Option<JobState>,
 /// Enqueue up to 10,000 jobs
 ///
 /// The jobs are enqueued atomically and in order. To make retries safe, give each job `unique_by`.
-#[utoipa::path(post, path = "/jobs/batch", tag = "jobs", request_body = Vec<NewJobBody>,
-    responses((status = 201, description = "The new or existing jobs, in request order.",
-        body = Vec<Enqueued>)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/jobs/batch", tag = "jobs",
+    request_body = Vec<super::schemas::NewJobBody>,
+    responses(
+        (status = 201, description = "The new or existing jobs, in request order.",
+            body = Vec<Enqueued>),
+    ),
+))]
 async fn enqueue_many(
     caller: As<Producer>,
     IdempotentBody { body: new, idempotency }: IdempotentBody<Vec<Given<JobRequest>>>,
@@ -116,8 +127,8 @@ async fn enqueue_many(
 }
 
 /// Which jobs to list.
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 struct ListParams {
     /// Filter by state: `pending`, `scheduled`, `retryable`, `running`, `completed`, `discarded` or
@@ -138,7 +149,7 @@ struct ListParams {
     /// The `next` value of the previous page.
     before: Option<i64>,
     /// The maximum number of items.
-    #[param(minimum = 1, maximum = 1000, default = 50)]
+    #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
     limit: Option<i64>,
 }
 
@@ -161,8 +172,10 @@ impl ListParams {
 }
 
 /// List jobs, newest first
-#[utoipa::path(get, path = "/jobs", tag = "jobs", params(ListParams), responses(
-    (status = 200, description = "A page of jobs.", body = Page<JobSummary>),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/jobs", tag = "jobs",
+    params(ListParams),
+    responses((status = 200, description = "A page of jobs.", body = Page<JobSummary>)),
 ))]
 async fn list(
     caller: As<Viewer>,
@@ -177,8 +190,10 @@ async fn list(
 /// Group the errors of the newest 1,000 matching jobs, largest group first
 ///
 /// The state defaults to `discarded`.
-#[utoipa::path(get, path = "/jobs/errors", tag = "jobs", params(ListParams), responses(
-    (status = 200, description = "The groups of similar errors.", body = ErrorGroups),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/jobs/errors", tag = "jobs",
+    params(ListParams),
+    responses((status = 200, description = "The groups of similar errors.", body = ErrorGroups)),
 ))]
 async fn errors(
     caller: As<Viewer>,
@@ -195,8 +210,8 @@ async fn errors(
 }
 
 /// Which jobs to count.
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 struct CountParams {
     /// Filter by subscription or job kind.
@@ -206,8 +221,10 @@ struct CountParams {
 }
 
 /// Count the jobs in each state, up to 10,000
-#[utoipa::path(get, path = "/jobs/counts", tag = "jobs", params(CountParams), responses(
-    (status = 200, description = "One count per state.", body = Vec<StateCount>),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/jobs/counts", tag = "jobs",
+    params(CountParams),
+    responses((status = 200, description = "One count per state.", body = Vec<StateCount>)),
 ))]
 async fn counts(
     caller: As<Viewer>,
@@ -219,8 +236,11 @@ async fn counts(
 /// Explain what a job is waiting for, and until when
 ///
 /// Returns 409 for a job that is running or finished.
-#[utoipa::path(get, path = "/jobs/{id}/waiting", tag = "jobs", params(("id" = i64, Path)),
-    responses((status = 200, description = "The reason for the wait.", body = Waiting)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/jobs/{id}/waiting", tag = "jobs",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The reason for the wait.", body = Waiting)),
+))]
 async fn waiting(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Waiting>, Problem> {
     if let Some(found) = caller.admin().waiting(&[id]).await?.remove(&id) {
         return Ok(Json(found));
@@ -230,16 +250,21 @@ async fn waiting(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Waiting
 }
 
 /// Show one job with its attempts and its event
-#[utoipa::path(get, path = "/jobs/{id}", tag = "jobs", params(("id" = i64, Path)), responses(
-    (status = 200, description = "The job.", body = JobDetail),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/jobs/{id}", tag = "jobs",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The job.", body = JobDetail)),
 ))]
 async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobDetail>, Problem> {
     Ok(Json(redacted(&caller, id).await?.0))
 }
 
 /// Show a job's steps, sleeps and waits, with its progress and its groups
-#[utoipa::path(get, path = "/jobs/{id}/steps", tag = "jobs", params(("id" = i64, Path)),
-    responses((status = 200, description = "The job's steps.", body = JobSteps)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/jobs/{id}/steps", tag = "jobs",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The job's steps.", body = JobSteps)),
+))]
 async fn steps(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<JobSteps>, Problem> {
     Ok(Json(redacted(&caller, id).await?.1))
 }
@@ -254,14 +279,18 @@ async fn redacted(caller: &As<Viewer>, id: i64) -> Result<(JobDetail, JobSteps),
 /// Run a waiting job now, or retry a discarded or cancelled job
 ///
 /// Finished steps are not repeated, and a sleep or wait keeps its deadline.
-#[utoipa::path(post, path = "/jobs/{id}/retry", tag = "jobs", params(("id" = i64, Path)),
-    responses((status = 200, description = "The job is due now.", body = Retried)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/jobs/{id}/retry", tag = "jobs",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The job is due now.", body = Retried)),
+))]
 async fn retry(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Retried>, Problem> {
     retry_response(id, caller.admin().retry_job(id).await?)
 }
 
 /// Where a job starts again.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct FromStep {
     /// The name of the first step to run again.
@@ -272,9 +301,12 @@ struct FromStep {
 ///
 /// Forgets that step and all later ones, so that their work is done again. Returns 404 and changes
 /// nothing if the job has no such step.
-#[utoipa::path(post, path = "/jobs/{id}/retry-from-step", tag = "jobs", request_body = FromStep,
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/jobs/{id}/retry-from-step", tag = "jobs",
+    request_body = FromStep,
     params(("id" = i64, Path)),
-    responses((status = 200, description = "The job is due now.", body = Retried)))]
+    responses((status = 200, description = "The job is due now.", body = Retried)),
+))]
 async fn retry_from_step(
     caller: As<Operator>,
     Path(id): Path<i64>,
@@ -297,8 +329,11 @@ fn retry_response(id: i64, retried: Retried) -> Result<Json<Retried>, Problem> {
 /// Cancel a job
 ///
 /// A waiting job is cancelled immediately. A running job is asked to stop.
-#[utoipa::path(post, path = "/jobs/{id}/cancel", tag = "jobs", params(("id" = i64, Path)),
-    responses((status = 200, description = "The result.", body = Cancelled)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/jobs/{id}/cancel", tag = "jobs",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The result.", body = Cancelled)),
+))]
 async fn cancel(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Cancelled>, Problem> {
     match caller.admin().cancel_job(id).await? {
         Cancelled::NotFound => Err(missing(id)),

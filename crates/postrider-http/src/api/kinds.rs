@@ -6,19 +6,21 @@ use axum::Json;
 use postrider::Kind;
 use postrider::admin::KindDeclared;
 use postrider::fields::Given;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use super::schemas::NewKind;
-use crate::{As, Body, Operator, Problem, Web};
+use super::resource::{Resource, resource};
+use crate::{As, Body, Operator, Problem};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(declare))
+pub(super) fn resource() -> Resource {
+    resource! {
+        POST "/kinds" => declare,
+    }
 }
 
 /// Declare a job kind
-#[utoipa::path(post, path = "/kinds", tag = "jobs", request_body = NewKind, responses(
-    (status = 200, description = "The result.", body = KindDeclared),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/kinds", tag = "jobs",
+    request_body = super::schemas::NewKind,
+    responses((status = 200, description = "The result.", body = KindDeclared)),
 ))]
 async fn declare(
     caller: As<Operator>,

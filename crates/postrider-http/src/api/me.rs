@@ -3,18 +3,19 @@
 use axum::Json;
 use postrider::admin::Role;
 use serde::Serialize;
-use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use crate::{As, Viewer, Web};
+use super::resource::{Resource, resource};
+use crate::{As, Viewer};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(me))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/me" => me,
+    }
 }
 
 /// The caller.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 struct Me {
     /// The token's name, or `local` until the first token is created.
     name: String,
@@ -23,8 +24,9 @@ struct Me {
 }
 
 /// Show who the caller is
-#[utoipa::path(get, path = "/me", tag = "tokens", responses(
-    (status = 200, description = "The caller's name and role.", body = Me),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/me", tag = "tokens",
+    responses((status = 200, description = "The caller's name and role.", body = Me)),
 ))]
 async fn me(caller: As<Viewer>) -> Json<Me> {
     Json(Me { name: caller.name().to_owned(), role: caller.role() })

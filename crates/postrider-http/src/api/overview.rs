@@ -2,18 +2,21 @@
 
 use axum::Json;
 use postrider::admin::{Attention, Overview};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use crate::{As, Problem, Viewer, Web};
+use super::resource::{Resource, resource};
+use crate::{As, Problem, Viewer};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(overview)).routes(routes!(attention))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/overview" => overview,
+        GET "/attention" => attention,
+    }
 }
 
 /// Show the backlog, the processes and what is blocking vacuum
-#[utoipa::path(get, path = "/overview", tag = "overview", responses(
-    (status = 200, description = "The current state.", body = Overview),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/overview", tag = "overview",
+    responses((status = 200, description = "The current state.", body = Overview)),
 ))]
 async fn overview(caller: As<Viewer>) -> Result<Json<Overview>, Problem> {
     Ok(Json(caller.admin().overview().await?))
@@ -22,8 +25,9 @@ async fn overview(caller: As<Viewer>) -> Result<Json<Overview>, Problem> {
 /// List everything that needs attention now, most urgent first
 ///
 /// Unlike `/v1/alerts`, this includes concerns that are too recent for an alert.
-#[utoipa::path(get, path = "/attention", tag = "overview", responses(
-    (status = 200, description = "The current concerns.", body = Attention),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/attention", tag = "overview",
+    responses((status = 200, description = "The current concerns.", body = Attention)),
 ))]
 async fn attention(caller: As<Viewer>) -> Result<Json<Attention>, Problem> {
     Ok(Json(caller.attention().await?))

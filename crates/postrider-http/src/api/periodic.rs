@@ -7,26 +7,31 @@ use axum::http::StatusCode;
 use postrider::Periodic;
 use postrider::admin::{PageAfter, PeriodicInfo, PeriodicRun};
 use postrider::fields::Given;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::After;
-use super::schemas::NewPeriodic;
-use crate::{As, Body, DeclaredSchedule, Idempotency, Operator, Path, Problem, Query, Viewer, Web};
+use super::resource::{Resource, resource};
+use crate::{As, Body, DeclaredSchedule, Idempotency, Operator, Path, Problem, Query, Viewer};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new()
-        .routes(routes!(list, declare))
-        .routes(routes!(show, delete))
-        .routes(routes!(run))
-        .routes(routes!(pause))
-        .routes(routes!(resume))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/periodic" => list,
+        POST "/periodic" => declare,
+        GET "/periodic/{name}" => show,
+        DELETE "/periodic/{name}" => delete,
+        POST "/periodic/{name}/run" => run,
+        POST "/periodic/{name}/pause" => pause,
+        POST "/periodic/{name}/resume" => resume,
+    }
 }
 
 /// List the periodic jobs, by name
-#[utoipa::path(get, path = "/periodic", tag = "periodic", params(After), responses(
-    (status = 200, description = "A page, with next ticks and last results.",
-        body = PageAfter<PeriodicInfo>),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/periodic", tag = "periodic",
+    params(After),
+    responses(
+        (status = 200, description = "A page, with next ticks and last results.",
+            body = PageAfter<PeriodicInfo>),
+    ),
 ))]
 async fn list(
     caller: As<Viewer>,
@@ -39,8 +44,10 @@ async fn list(
 }
 
 /// Declare a periodic job
-#[utoipa::path(post, path = "/periodic", tag = "periodic", request_body = NewPeriodic, responses(
-    (status = 200, description = "The result.", body = DeclaredSchedule),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/periodic", tag = "periodic",
+    request_body = super::schemas::NewPeriodic,
+    responses((status = 200, description = "The result.", body = DeclaredSchedule)),
 ))]
 async fn declare(
     caller: As<Operator>,
@@ -51,8 +58,11 @@ async fn declare(
 }
 
 /// Show one periodic job
-#[utoipa::path(get, path = "/periodic/{name}", tag = "periodic", params(("name" = String, Path)),
-    responses((status = 200, description = "The periodic job.", body = PeriodicInfo)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/periodic/{name}", tag = "periodic",
+    params(("name" = String, Path)),
+    responses((status = 200, description = "The periodic job.", body = PeriodicInfo)),
+))]
 async fn show(caller: As<Viewer>, Path(name): Path<String>) -> Result<Json<PeriodicInfo>, Problem> {
     let found = caller.admin().periodic_job(&name).await?.ok_or_else(|| missing(&name))?;
     Ok(Json(caller.visibility().periodic(found)))
@@ -61,9 +71,11 @@ async fn show(caller: As<Viewer>, Path(name): Path<String>) -> Result<Json<Perio
 /// Delete a periodic job
 ///
 /// Jobs that it already enqueued are kept.
-#[utoipa::path(delete, path = "/periodic/{name}", tag = "periodic",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    delete, path = "/periodic/{name}", tag = "periodic",
     params(("name" = String, Path)),
-    responses((status = 204, description = "Deleted.")))]
+    responses((status = 204, description = "Deleted.")),
+))]
 async fn delete(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
     caller.admin().delete_periodic(&name).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -72,10 +84,15 @@ async fn delete(caller: As<Operator>, Path(name): Path<String>) -> Result<Status
 /// Run a periodic job now
 ///
 /// Enqueues an extra job outside the schedule, even while paused.
-#[utoipa::path(post, path = "/periodic/{name}/run", tag = "periodic",
-    params(("name" = String, Path), ("Idempotency-Key" = Option<String>, Header,
-        description = "Repeating the request with the same key within a day has no effect.")),
-    responses((status = 200, description = "The enqueued job.", body = PeriodicRun)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/periodic/{name}/run", tag = "periodic",
+    params(
+        ("name" = String, Path),
+        ("Idempotency-Key" = Option<String>, Header,
+            description = "Repeating the request with the same key within a day has no effect."),
+    ),
+    responses((status = 200, description = "The enqueued job.", body = PeriodicRun)),
+))]
 async fn run(
     caller: As<Operator>,
     Path(name): Path<String>,
@@ -95,18 +112,22 @@ async fn run(
 /// Pause a periodic job
 ///
 /// Its ticks are skipped until it is resumed.
-#[utoipa::path(post, path = "/periodic/{name}/pause", tag = "periodic",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/periodic/{name}/pause", tag = "periodic",
     params(("name" = String, Path)),
-    responses((status = 204, description = "Paused.")))]
+    responses((status = 204, description = "Paused.")),
+))]
 async fn pause(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
     caller.admin().pause_periodic(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Resume a periodic job from its next tick
-#[utoipa::path(post, path = "/periodic/{name}/resume", tag = "periodic",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/periodic/{name}/resume", tag = "periodic",
     params(("name" = String, Path)),
-    responses((status = 204, description = "Resumed.")))]
+    responses((status = 204, description = "Resumed.")),
+))]
 async fn resume(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
     caller.admin().resume_periodic(&name).await?;
     Ok(StatusCode::NO_CONTENT)

@@ -9,21 +9,22 @@ use std::time::Duration;
 use axum::Json;
 use axum::http::StatusCode;
 use serde::Deserialize;
-use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use crate::{As, Body, Operator, PortalLink, Problem, Web};
+use super::resource::{Resource, resource};
+use crate::{As, Body, Operator, PortalLink, Problem};
 
 /// The allowed lifetimes of a link, in seconds: a minute to 7 days.
 const LIFETIMES_S: RangeInclusive<u64> = 60..=604_800;
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(create_portal_link))
+pub(super) fn resource() -> Resource {
+    resource! {
+        POST "/portal/links" => create_portal_link,
+    }
 }
 
 /// A portal link to create.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct NewLink {
     /// The tenant whose endpoints the link manages. Omit it if you do not use tenants.
@@ -31,7 +32,7 @@ struct NewLink {
     tenant: String,
     /// How long the link is valid, in seconds. Defaults to a day.
     #[serde(default = "day")]
-    #[schema(minimum = 60, maximum = 604_800)]
+    #[cfg_attr(feature = "openapi", schema(minimum = 60, maximum = 604_800))]
     lifetime_s: u64,
 }
 
@@ -44,8 +45,11 @@ fn day() -> u64 {
 /// Anyone with the link can manage the tenant's endpoints and see their deliveries, but nothing
 /// else. The portal shows full payloads, so only admins can create links when redaction is
 /// configured.
-#[utoipa::path(post, path = "/portal/links", tag = "endpoints", request_body = NewLink,
-    responses((status = 201, description = "The link.", body = PortalLink)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/portal/links", tag = "endpoints",
+    request_body = NewLink,
+    responses((status = 201, description = "The link.", body = PortalLink)),
+))]
 async fn create_portal_link(
     caller: As<Operator>,
     Body(new): Body<NewLink>,

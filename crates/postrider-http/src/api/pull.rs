@@ -16,10 +16,8 @@ use postrider::admin::{PULL_MAX, PullRequest, Pulled, PulledJob, Receipt, Receip
 use postrider::{Event, Uuid};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
-use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
+use super::resource::{Resource, resource};
 use crate::caller::RECHECK_INTERVAL;
 use crate::{As, Body, Consumer, Path, Problem, Web};
 
@@ -28,28 +26,33 @@ const WAIT_MAX_MS: u64 = 30_000;
 /// The allowed lease durations, in milliseconds: a second to 12 hours.
 const LEASES_MS: RangeInclusive<u64> = 1_000..=43_200_000;
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new()
-        .routes(routes!(pull))
-        .routes(routes!(pull_jobs))
-        .routes(routes!(acknowledge))
-        .routes(routes!(refuse))
-        .routes(routes!(snooze))
-        .routes(routes!(extend))
+pub(super) fn resource() -> Resource {
+    resource! {
+        POST "/subscriptions/{name}/pull" => pull,
+        POST "/kinds/{name}/pull" => pull_jobs,
+        POST "/pull/acknowledge" => acknowledge,
+        POST "/pull/refuse" => refuse,
+        POST "/pull/snooze" => snooze,
+        POST "/pull/extend" => extend,
+    }
 }
 
 /// How many events to fetch, and for how long.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields, default)]
 struct PullOptions {
     /// The maximum number of events.
-    #[schema(minimum = 1, maximum = 500, default = 10)]
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 500, default = 10))]
     events_max: usize,
     /// How long the events are reserved for this client, in milliseconds.
-    #[schema(minimum = 1000, maximum = 43_200_000, default = 30_000)]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(minimum = 1000, maximum = 43_200_000, default = 30_000)
+    )]
     lease_ms: u64,
     /// How long to wait if no event is available, in milliseconds.
-    #[schema(maximum = 30_000, default = 0)]
+    #[cfg_attr(feature = "openapi", schema(maximum = 30_000, default = 0))]
     wait_ms: u64,
     /// The worker whose session is to hold the events, from `POST /v1/workers`.
     worker: Option<Uuid>,
@@ -62,17 +65,21 @@ impl Default for PullOptions {
 }
 
 /// How many jobs to fetch, and for how long.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields, default)]
 struct PullJobsOptions {
     /// The maximum number of jobs. Their timeouts all start with the pull.
-    #[schema(minimum = 1, maximum = 500, default = 1)]
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 500, default = 1))]
     jobs_max: usize,
     /// How long the jobs are reserved for this client, in milliseconds.
-    #[schema(minimum = 1000, maximum = 43_200_000, default = 30_000)]
+    #[cfg_attr(
+        feature = "openapi",
+        schema(minimum = 1000, maximum = 43_200_000, default = 30_000)
+    )]
     lease_ms: u64,
     /// How long to wait if no job is due, in milliseconds.
-    #[schema(maximum = 30_000, default = 0)]
+    #[cfg_attr(feature = "openapi", schema(maximum = 30_000, default = 0))]
     wait_ms: u64,
     /// The worker whose session is to hold the jobs, from `POST /v1/workers`.
     worker: Option<Uuid>,
@@ -85,7 +92,8 @@ impl Default for PullJobsOptions {
 }
 
 /// An event leased to the client.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 struct LeasedEvent {
     /// The handle for acknowledging or refusing the event, or extending its lease.
     receipt: String,
@@ -127,9 +135,12 @@ pub(super) fn lease(lease_ms: u64) -> Result<Duration, Problem> {
 /// The events are leased to this client, and redelivered unless acknowledged before the lease
 /// expires. A response ends with the event that brings it to 8 MiB; the rest wait for the next
 /// request.
-#[utoipa::path(post, path = "/subscriptions/{name}/pull", tag = "pull",
-    params(("name" = String, Path)), request_body = PullOptions,
-    responses((status = 200, description = "The events, if any.", body = Vec<LeasedEvent>)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/subscriptions/{name}/pull", tag = "pull",
+    params(("name" = String, Path)),
+    request_body = PullOptions,
+    responses((status = 200, description = "The events, if any.", body = Vec<LeasedEvent>)),
+))]
 async fn pull(
     State(web): State<Web>,
     caller: As<Consumer>,
@@ -153,9 +164,12 @@ async fn pull(
 ///
 /// The kind must be declared with the sink `pull`. Jobs are acknowledged, refused and extended like
 /// events. Without a worker, their lease ends at most five seconds after the kind's timeout.
-#[utoipa::path(post, path = "/kinds/{name}/pull", tag = "pull",
-    params(("name" = String, Path)), request_body = PullJobsOptions,
-    responses((status = 200, description = "The jobs, if any.", body = Vec<PulledJob>)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/kinds/{name}/pull", tag = "pull",
+    params(("name" = String, Path)),
+    request_body = PullJobsOptions,
+    responses((status = 200, description = "The jobs, if any.", body = Vec<PulledJob>)),
+))]
 async fn pull_jobs(
     State(web): State<Web>,
     caller: As<Consumer>,
@@ -228,23 +242,26 @@ async fn long_poll<T, F: Future<Output = Result<Vec<T>, postrider::Error>>>(
 }
 
 /// Events or jobs that the consumer has handled.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct Receipts {
     /// Up to 500 receipts.
-    #[schema(max_items = 500)]
+    #[cfg_attr(feature = "openapi", schema(max_items = 500))]
     receipts: Vec<String>,
     /// An output to store with each job, or null for none, in the order of the receipts.
-    #[schema(value_type = Option<Vec<serde_json::Value>>, max_items = 500)]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<Vec<serde_json::Value>>))]
+    #[cfg_attr(feature = "openapi", schema(max_items = 500))]
     outputs: Option<Vec<Option<Box<RawValue>>>>,
 }
 
 /// Events that the consumer failed to handle.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct Refused {
     /// Up to 500 receipts.
-    #[schema(max_items = 500)]
+    #[cfg_attr(feature = "openapi", schema(max_items = 500))]
     receipts: Vec<String>,
     /// A human-readable error message.
     #[serde(default)]
@@ -257,25 +274,27 @@ struct Refused {
 }
 
 /// A request to postpone events or jobs.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct Snooze {
     /// Up to 500 receipts.
-    #[schema(max_items = 500)]
+    #[cfg_attr(feature = "openapi", schema(max_items = 500))]
     receipts: Vec<String>,
     /// The delay in milliseconds. A delay of more than a year is shortened to a year.
     delay_ms: u64,
 }
 
 /// A request to extend leases.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct Extension {
     /// Up to 500 receipts.
-    #[schema(max_items = 500)]
+    #[cfg_attr(feature = "openapi", schema(max_items = 500))]
     receipts: Vec<String>,
     /// The new lease duration, in milliseconds from now.
-    #[schema(minimum = 1000, maximum = 43_200_000)]
+    #[cfg_attr(feature = "openapi", schema(minimum = 1000, maximum = 43_200_000))]
     lease_ms: u64,
 }
 
@@ -284,8 +303,12 @@ pub(super) fn parse_receipts(receipts: &[String]) -> Result<Vec<Receipt>, Proble
 }
 
 /// Acknowledge handled events or jobs, so that they are not redelivered
-#[utoipa::path(post, path = "/pull/acknowledge", tag = "pull", request_body = Receipts, responses(
-    (status = 200, description = "The result for each receipt.", body = Vec<ReceiptStatus>),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/pull/acknowledge", tag = "pull",
+    request_body = Receipts,
+    responses(
+        (status = 200, description = "The result for each receipt.", body = Vec<ReceiptStatus>),
+    ),
 ))]
 async fn acknowledge(
     caller: As<Consumer>,
@@ -297,8 +320,12 @@ async fn acknowledge(
 }
 
 /// Report events or jobs that could not be handled
-#[utoipa::path(post, path = "/pull/refuse", tag = "pull", request_body = Refused, responses(
-    (status = 200, description = "The result for each receipt.", body = Vec<ReceiptStatus>),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/pull/refuse", tag = "pull",
+    request_body = Refused,
+    responses(
+        (status = 200, description = "The result for each receipt.", body = Vec<ReceiptStatus>),
+    ),
 ))]
 async fn refuse(
     caller: As<Consumer>,
@@ -310,8 +337,12 @@ async fn refuse(
 }
 
 /// Postpone events or jobs without using an attempt
-#[utoipa::path(post, path = "/pull/snooze", tag = "pull", request_body = Snooze, responses(
-    (status = 200, description = "The result for each receipt.", body = Vec<ReceiptStatus>),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/pull/snooze", tag = "pull",
+    request_body = Snooze,
+    responses(
+        (status = 200, description = "The result for each receipt.", body = Vec<ReceiptStatus>),
+    ),
 ))]
 async fn snooze(
     caller: As<Consumer>,
@@ -322,8 +353,12 @@ async fn snooze(
 }
 
 /// Extend the lease of events or jobs
-#[utoipa::path(post, path = "/pull/extend", tag = "pull", request_body = Extension, responses(
-    (status = 200, description = "The result for each receipt.", body = Vec<ReceiptStatus>),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/pull/extend", tag = "pull",
+    request_body = Extension,
+    responses(
+        (status = 200, description = "The result for each receipt.", body = Vec<ReceiptStatus>),
+    ),
 ))]
 async fn extend(
     caller: As<Consumer>,

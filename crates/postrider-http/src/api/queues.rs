@@ -7,51 +7,56 @@ use axum::Json;
 use axum::http::StatusCode;
 use postrider::admin::{Left, QueueStatus};
 use serde::{Deserialize, Serialize};
-use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
+use super::resource::{Resource, resource};
 use super::wait;
 use crate::fleet::Scope;
-use crate::{Administrator, As, Body, Operator, Path, Problem, Query, Viewer, Web};
+use crate::{Administrator, As, Body, Operator, Path, Problem, Query, Viewer};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(limit, unlimit))
-        .routes(routes!(pause))
-        .routes(routes!(resume))
-        .routes(routes!(drain))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/queues" => list,
+        PUT "/queues/{name}/limit" => limit,
+        DELETE "/queues/{name}/limit" => unlimit,
+        POST "/queues/{name}/pause" => pause,
+        POST "/queues/{name}/resume" => resume,
+        GET "/queues/{name}/drain" => drain,
+    }
 }
 
 /// All queues.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 struct Queues {
     /// The queues that a subscription uses or that have a setting, by name.
     queues: Vec<QueueStatus>,
 }
 
 /// A queue's limit.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct QueueLimit {
     /// The maximum number of jobs that run at once, across all processes.
-    #[schema(minimum = 1, maximum = 100_000)]
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 100_000))]
     running_max: i32,
 }
 
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 struct Wait {
     /// How many seconds to wait for the work to finish.
-    #[param(minimum = 0, maximum = 30)]
+    #[cfg_attr(feature = "openapi", param(minimum = 0, maximum = 30))]
     wait: Option<u64>,
 }
 
 /// List the queues
-#[utoipa::path(get, path = "/queues", tag = "queues", responses(
-    (status = 200, description = "The queues with their limits and jobs.", body = Queues),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/queues", tag = "queues",
+    responses(
+        (status = 200, description = "The queues with their limits and jobs.", body = Queues),
+    ),
 ))]
 async fn list(caller: As<Viewer>) -> Result<Json<Queues>, Problem> {
     Ok(Json(Queues { queues: caller.admin().queue_statuses().await? }))
@@ -60,9 +65,12 @@ async fn list(caller: As<Viewer>) -> Result<Json<Queues>, Problem> {
 /// Limit a queue
 ///
 /// The limit takes effect within a few seconds, and interrupts no running job.
-#[utoipa::path(put, path = "/queues/{name}/limit", tag = "queues",
-    params(("name" = String, Path)), request_body = QueueLimit,
-    responses((status = 204, description = "Limited.")))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    put, path = "/queues/{name}/limit", tag = "queues",
+    params(("name" = String, Path)),
+    request_body = QueueLimit,
+    responses((status = 204, description = "Limited.")),
+))]
 async fn limit(
     caller: As<Administrator>,
     Path(name): Path<String>,
@@ -73,9 +81,11 @@ async fn limit(
 }
 
 /// Remove a queue's limit
-#[utoipa::path(delete, path = "/queues/{name}/limit", tag = "queues",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    delete, path = "/queues/{name}/limit", tag = "queues",
     params(("name" = String, Path)),
-    responses((status = 204, description = "The queue has no limit.")))]
+    responses((status = 204, description = "The queue has no limit.")),
+))]
 async fn unlimit(
     caller: As<Administrator>,
     Path(name): Path<String>,
@@ -87,18 +97,22 @@ async fn unlimit(
 /// Pause a queue
 ///
 /// No new jobs start. Running jobs continue.
-#[utoipa::path(post, path = "/queues/{name}/pause", tag = "queues",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/queues/{name}/pause", tag = "queues",
     params(("name" = String, Path)),
-    responses((status = 204, description = "Paused.")))]
+    responses((status = 204, description = "Paused.")),
+))]
 async fn pause(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
     caller.admin().pause_queue(&name, true).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Resume a queue
-#[utoipa::path(post, path = "/queues/{name}/resume", tag = "queues",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/queues/{name}/resume", tag = "queues",
     params(("name" = String, Path)),
-    responses((status = 204, description = "Resumed.")))]
+    responses((status = 204, description = "Resumed.")),
+))]
 async fn resume(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
     caller.admin().pause_queue(&name, false).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -107,9 +121,11 @@ async fn resume(caller: As<Operator>, Path(name): Path<String>) -> Result<Status
 /// Wait until a queue's work is done
 ///
 /// Work that arrives after the request is ignored. Nothing is changed.
-#[utoipa::path(get, path = "/queues/{name}/drain", tag = "queues",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/queues/{name}/drain", tag = "queues",
     params(("name" = String, Path), Wait),
-    responses((status = 200, description = "The work that is left.", body = Left)))]
+    responses((status = 200, description = "The work that is left.", body = Left)),
+))]
 async fn drain(
     caller: As<Viewer>,
     Path(name): Path<String>,

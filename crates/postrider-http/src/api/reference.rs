@@ -17,7 +17,7 @@ fail with a [Problem](#problem-schema).";
 
 /// Finds the role in a handler's argument `As<ROLE>`, which is what enforces it.
 fn role(handlers: &str, method: &str, path: &str) -> String {
-    let attribute = format!("({method}, path = \"{}\"", path.trim_start_matches("/v1"));
+    let attribute = format!(" {method}, path = \"{}\"", path.trim_start_matches("/v1"));
     let find = || {
         let (_, function) = handlers.split_once(&attribute)?.1.split_once("async fn ")?;
         let (signature, _) = function.split_once("{\n")?;
@@ -56,7 +56,7 @@ fn describe(page: &mut Page, operation: &Value, role: &str) {
 
 #[test]
 fn the_page_has_every_operation_and_schema() {
-    let document: Value = serde_json::from_str(&super::document()).unwrap();
+    let document: Value = serde_json::from_str(super::DOCUMENT).unwrap();
     let handlers = sources("crates/postrider-http/src/api");
     let mut by_tag = BTreeMap::<&str, Vec<_>>::new();
     for (path, item) in entries(&document["paths"]) {

@@ -13,27 +13,28 @@ use postrider::admin::{
 use postrider::fields::parse_time;
 use postrider::{Globs, Invalid};
 use serde::Deserialize;
-use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use crate::{As, Body, Operator, Path, Problem, Query, Viewer, Web};
+use super::resource::{Resource, resource};
+use crate::{As, Body, Operator, Path, Problem, Query, Viewer};
 
 /// How long a preview may count.
 const COUNT_TIMEOUT: Duration = Duration::from_secs(5);
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new()
-        .routes(routes!(list, start))
-        .routes(routes!(preview))
-        .routes(routes!(show))
-        .routes(routes!(pause))
-        .routes(routes!(resume))
-        .routes(routes!(cancel))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/replays" => list,
+        POST "/replays" => start,
+        POST "/replays/preview" => preview,
+        GET "/replays/{id}" => show,
+        POST "/replays/{id}/pause" => pause,
+        POST "/replays/{id}/resume" => resume,
+        POST "/replays/{id}/cancel" => cancel,
+    }
 }
 
 /// The past events to send. The subscription's own types, tenant and filter always apply.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct ReplayRequest {
     /// The subscription that receives the events.
@@ -51,10 +52,10 @@ struct ReplayRequest {
     /// Only events for which the subscription never got a job. Defaults to false.
     missed_only: Option<bool>,
     /// The maximum number of events per second. Defaults to no limit.
-    #[schema(minimum = 1, maximum = 1000000)]
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 1000000))]
     rate: Option<i32>,
     /// The maximum number of replayed jobs that are unfinished at a time. Defaults to 1,000.
-    #[schema(minimum = 1, maximum = 100000)]
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 100000))]
     backlog_max: Option<i32>,
 }
 
@@ -74,8 +75,8 @@ impl ReplayRequest {
 }
 
 /// Which replays to list.
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 struct ListParams {
     /// Only the replays of this subscription.
@@ -86,13 +87,16 @@ struct ListParams {
     /// The `next` value of the previous page.
     before: Option<i64>,
     /// The maximum number of items.
-    #[param(minimum = 1, maximum = 1000, default = 50)]
+    #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
     limit: Option<i64>,
 }
 
 /// List the replays, newest first
-#[utoipa::path(get, path = "/replays", tag = "replays", params(ListParams),
-    responses((status = 200, description = "A page of replays.", body = Page<Replay>)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/replays", tag = "replays",
+    params(ListParams),
+    responses((status = 200, description = "A page of replays.", body = Page<Replay>)),
+))]
 async fn list(
     caller: As<Viewer>,
     Query(params): Query<ListParams>,
@@ -107,8 +111,11 @@ async fn list(
 /// Start a replay
 ///
 /// Any running engine sends the events. They keep their ids and are marked as replayed.
-#[utoipa::path(post, path = "/replays", tag = "replays", request_body = ReplayRequest,
-    responses((status = 201, description = "The new replay.", body = Replay)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/replays", tag = "replays",
+    request_body = ReplayRequest,
+    responses((status = 201, description = "The new replay.", body = Replay)),
+))]
 async fn start(
     caller: As<Operator>,
     Body(request): Body<ReplayRequest>,
@@ -120,8 +127,11 @@ async fn start(
 /// Count the events that a replay would send
 ///
 /// Changes nothing, and stops counting after five seconds.
-#[utoipa::path(post, path = "/replays/preview", tag = "replays", request_body = ReplayRequest,
-    responses((status = 200, description = "The count.", body = ReplayPreview)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/replays/preview", tag = "replays",
+    request_body = ReplayRequest,
+    responses((status = 200, description = "The count.", body = ReplayPreview)),
+))]
 async fn preview(
     caller: As<Operator>,
     Body(request): Body<ReplayRequest>,
@@ -131,8 +141,11 @@ async fn preview(
 }
 
 /// Show one replay
-#[utoipa::path(get, path = "/replays/{id}", tag = "replays", params(("id" = i64, Path)),
-    responses((status = 200, description = "Its selection and progress.", body = Replay)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/replays/{id}", tag = "replays",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "Its selection and progress.", body = Replay)),
+))]
 async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Replay>, Problem> {
     Ok(Json(caller.admin().replay(id).await?))
 }
@@ -140,15 +153,21 @@ async fn show(caller: As<Viewer>, Path(id): Path<i64>) -> Result<Json<Replay>, P
 /// Pause a replay
 ///
 /// It creates no more jobs. The jobs that exist still run.
-#[utoipa::path(post, path = "/replays/{id}/pause", tag = "replays", params(("id" = i64, Path)),
-    responses((status = 200, description = "The paused replay.", body = Replay)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/replays/{id}/pause", tag = "replays",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The paused replay.", body = Replay)),
+))]
 async fn pause(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Replay>, Problem> {
     change(caller.admin(), id, ReplayAction::Pause).await
 }
 
 /// Resume a replay
-#[utoipa::path(post, path = "/replays/{id}/resume", tag = "replays", params(("id" = i64, Path)),
-    responses((status = 200, description = "The resumed replay.", body = Replay)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/replays/{id}/resume", tag = "replays",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The resumed replay.", body = Replay)),
+))]
 async fn resume(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Replay>, Problem> {
     change(caller.admin(), id, ReplayAction::Resume).await
 }
@@ -157,8 +176,11 @@ async fn resume(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Replay
 ///
 /// Its unfinished jobs are cancelled too. A backfill keeps its jobs, and its subscription begins to
 /// deliver.
-#[utoipa::path(post, path = "/replays/{id}/cancel", tag = "replays", params(("id" = i64, Path)),
-    responses((status = 200, description = "The cancelled replay.", body = Replay)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/replays/{id}/cancel", tag = "replays",
+    params(("id" = i64, Path)),
+    responses((status = 200, description = "The cancelled replay.", body = Replay)),
+))]
 async fn cancel(caller: As<Operator>, Path(id): Path<i64>) -> Result<Json<Replay>, Problem> {
     change(caller.admin(), id, ReplayAction::Cancel).await
 }

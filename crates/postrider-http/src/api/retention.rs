@@ -9,22 +9,25 @@ use axum::http::StatusCode;
 use postrider::Glob;
 use postrider::admin::{Retention, RetentionSet};
 use serde::{Deserialize, Serialize};
-use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use crate::{Administrator, As, Body, Path, Problem, Viewer, Web};
+use super::resource::{Resource, resource};
+use crate::{Administrator, As, Body, Path, Problem, Viewer};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(show)).routes(routes!(set, delete))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/retention" => show,
+        PUT "/retention/{glob}" => set,
+        DELETE "/retention/{glob}" => delete,
+    }
 }
 
 /// A retention to set.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct NewRetention {
     /// How long to keep the events, in milliseconds: from 1 to 3,650 days.
-    #[schema(minimum = 86400000)]
+    #[cfg_attr(feature = "openapi", schema(minimum = 86400000))]
     retention_ms: u64,
     /// Only estimate the storage, and change nothing.
     #[serde(default)]
@@ -32,15 +35,17 @@ struct NewRetention {
 }
 
 /// The result of setting a retention, which is null for a dry run, and the resulting rules.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 struct RetentionOutcome {
     result: Option<RetentionSet>,
     retention: Retention,
 }
 
 /// Show the retention rules and their storage
-#[utoipa::path(get, path = "/retention", tag = "retention", responses(
-    (status = 200, description = "The rules, with estimates.", body = Retention),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/retention", tag = "retention",
+    responses((status = 200, description = "The rules, with estimates.", body = Retention)),
 ))]
 async fn show(caller: As<Viewer>) -> Result<Json<Retention>, Problem> {
     Ok(Json(caller.admin().retention().await?))
@@ -49,9 +54,12 @@ async fn show(caller: As<Viewer>) -> Result<Json<Retention>, Problem> {
 /// Set the retention of some types
 ///
 /// The glob `**` sets the default. A shorter retention deletes older events within minutes.
-#[utoipa::path(put, path = "/retention/{glob}", tag = "retention",
-    params(("glob" = String, Path)), request_body = NewRetention,
-    responses((status = 200, description = "The result.", body = RetentionOutcome)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    put, path = "/retention/{glob}", tag = "retention",
+    params(("glob" = String, Path)),
+    request_body = NewRetention,
+    responses((status = 200, description = "The result.", body = RetentionOutcome)),
+))]
 async fn set(
     caller: As<Administrator>,
     Path(glob): Path<String>,
@@ -67,9 +75,11 @@ async fn set(
 /// Delete a retention rule
 ///
 /// Its types then follow another rule or the default, which may delete their older events.
-#[utoipa::path(delete, path = "/retention/{glob}", tag = "retention",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    delete, path = "/retention/{glob}", tag = "retention",
     params(("glob" = String, Path)),
-    responses((status = 204, description = "Deleted.")))]
+    responses((status = 204, description = "Deleted.")),
+))]
 async fn delete(
     caller: As<Administrator>,
     Path(glob): Path<String>,

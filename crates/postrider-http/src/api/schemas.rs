@@ -150,7 +150,7 @@ mod tests {
 
     #[test]
     fn a_choice_lists_the_variants_of_its_enum() {
-        let document: Value = crate::api::document::text().parse().unwrap();
+        let document: Value = crate::derive_document().parse().unwrap();
         let all = [&ENDPOINT, &SUBSCRIPTION, &PERIODIC, JobRequest::DESCRIPTION];
         for field in all.iter().flat_map(|description| description.fields()) {
             if let FieldKind::Choice(name, words) | FieldKind::Choices(name, words) = field.kind

@@ -6,20 +6,25 @@ use axum::Json;
 use axum::http::StatusCode;
 use postrider::admin::{SourceUpdate, WebhookSource};
 use postrider::fields::Given;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
-use super::schemas::{NewSource, SourceChange};
-use crate::{As, Body, Operator, Path, Problem, Viewer, Web};
+use super::resource::{Resource, resource};
+use crate::{As, Body, Operator, Path, Problem, Viewer};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(show, update, delete))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/sources" => list,
+        POST "/sources" => create,
+        GET "/sources/{name}" => show,
+        PATCH "/sources/{name}" => update,
+        DELETE "/sources/{name}" => delete,
+    }
 }
 
 /// List the sources of incoming webhooks, by name
-#[utoipa::path(get, path = "/sources", tag = "sources",
-    responses((status = 200, description = "All sources: up to 1,000.",
-        body = Vec<WebhookSource>)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/sources", tag = "sources",
+    responses((status = 200, description = "All sources: up to 1,000.", body = Vec<WebhookSource>)),
+))]
 async fn list(caller: As<Viewer>) -> Result<Json<Vec<WebhookSource>>, Problem> {
     let all = caller.sources().list().await?;
     Ok(Json(all.into_iter().map(|source| caller.with_own_path(source)).collect()))
@@ -28,8 +33,11 @@ async fn list(caller: As<Viewer>) -> Result<Json<Vec<WebhookSource>>, Problem> {
 /// Create a source of incoming webhooks
 ///
 /// Each verified request to its `path` becomes an event of the type `incoming.NAME.TYPE`.
-#[utoipa::path(post, path = "/sources", tag = "sources", request_body = NewSource,
-    responses((status = 201, description = "The source was created.", body = WebhookSource)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/sources", tag = "sources",
+    request_body = super::schemas::NewSource,
+    responses((status = 201, description = "The source was created.", body = WebhookSource)),
+))]
 async fn create(
     caller: As<Operator>,
     Body(new): Body<Given<WebhookSource>>,
@@ -41,8 +49,11 @@ async fn create(
 }
 
 /// Show a source, and why it has refused requests
-#[utoipa::path(get, path = "/sources/{name}", tag = "sources", params(("name" = String, Path)),
-    responses((status = 200, description = "The source.", body = WebhookSource)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/sources/{name}", tag = "sources",
+    params(("name" = String, Path)),
+    responses((status = 200, description = "The source.", body = WebhookSource)),
+))]
 async fn show(
     caller: As<Viewer>,
     Path(name): Path<String>,
@@ -53,9 +64,12 @@ async fn show(
 /// Update a source
 ///
 /// After a change of the secret, the previous one is accepted for `overlap_ms`.
-#[utoipa::path(patch, path = "/sources/{name}", tag = "sources", params(("name" = String, Path)),
-    request_body = SourceChange,
-    responses((status = 200, description = "The updated source.", body = WebhookSource)))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    patch, path = "/sources/{name}", tag = "sources",
+    params(("name" = String, Path)),
+    request_body = super::schemas::SourceChange,
+    responses((status = 200, description = "The updated source.", body = WebhookSource)),
+))]
 async fn update(
     caller: As<Operator>,
     Path(name): Path<String>,
@@ -67,8 +81,11 @@ async fn update(
 /// Delete a source
 ///
 /// Its events are kept.
-#[utoipa::path(delete, path = "/sources/{name}", tag = "sources", params(("name" = String, Path)),
-    responses((status = 204, description = "Deleted.")))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    delete, path = "/sources/{name}", tag = "sources",
+    params(("name" = String, Path)),
+    responses((status = 204, description = "Deleted.")),
+))]
 async fn delete(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
     caller.sources().delete(&name).await?;
     Ok(StatusCode::NO_CONTENT)

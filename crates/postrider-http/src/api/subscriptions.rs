@@ -10,25 +10,30 @@ use postrider::Subscription;
 use postrider::admin::{PageAfter, Since, SubscriptionInfo, SubscriptionRate};
 use postrider::fields::Given;
 use serde::{Deserialize, Serialize};
-use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::After;
-use crate::{As, Body, Operator, Path, Problem, Query, Viewer, Web};
+use super::resource::{Resource, resource};
+use crate::{As, Body, Operator, Path, Problem, Query, Viewer};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new()
-        .routes(routes!(list, create))
-        .routes(routes!(show, delete))
-        .routes(routes!(rates))
-        .routes(routes!(pause))
-        .routes(routes!(resume))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/subscriptions" => list,
+        POST "/subscriptions" => create,
+        GET "/subscriptions/{name}" => show,
+        DELETE "/subscriptions/{name}" => delete,
+        GET "/subscriptions/{name}/rates" => rates,
+        POST "/subscriptions/{name}/pause" => pause,
+        POST "/subscriptions/{name}/resume" => resume,
+    }
 }
 
 /// List the subscriptions and job kinds, by name
-#[utoipa::path(get, path = "/subscriptions", tag = "subscriptions", params(After), responses(
-    (status = 200, description = "A page, with backlogs.", body = PageAfter<SubscriptionInfo>),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/subscriptions", tag = "subscriptions",
+    params(After),
+    responses(
+        (status = 200, description = "A page, with backlogs.", body = PageAfter<SubscriptionInfo>),
+    ),
 ))]
 async fn list(
     caller: As<Viewer>,
@@ -40,8 +45,8 @@ async fn list(
 }
 
 /// Where a new subscription starts.
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 struct Start {
     /// Start in the past: `beginning`, an age such as `2d`, an RFC 3339 time, or an event's id or
     /// seq.
@@ -55,9 +60,12 @@ struct Start {
 /// `/replays` shows the progress.
 ///
 /// Sinks other than `handler` and `pull` require the admin role.
-#[utoipa::path(post, path = "/subscriptions", tag = "subscriptions", request_body = Subscription,
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/subscriptions", tag = "subscriptions",
+    request_body = Subscription,
     params(Start),
-    responses((status = 201, description = "The new subscription.", body = SubscriptionInfo)))]
+    responses((status = 201, description = "The new subscription.", body = SubscriptionInfo)),
+))]
 async fn create(
     caller: As<Operator>,
     Query(Start { from }): Query<Start>,
@@ -70,9 +78,11 @@ async fn create(
 }
 
 /// Show one subscription
-#[utoipa::path(get, path = "/subscriptions/{name}", tag = "subscriptions",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/subscriptions/{name}", tag = "subscriptions",
     params(("name" = String, Path)),
-    responses((status = 200, description = "Its settings and backlog.", body = SubscriptionInfo)))]
+    responses((status = 200, description = "Its settings and backlog.", body = SubscriptionInfo)),
+))]
 async fn show(
     caller: As<Viewer>,
     Path(name): Path<String>,
@@ -83,7 +93,8 @@ async fn show(
 }
 
 /// How far back the rates go.
-#[derive(Debug, Default, Deserialize, ToSchema)]
+#[derive(Debug, Default, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 enum Span {
     #[default]
@@ -93,17 +104,18 @@ enum Span {
 }
 
 /// The parameters of a request for rates.
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 struct RatesQuery {
     /// `hour` (the default) has intervals of a minute, `day` of 15 minutes, and `week` of 90.
     #[serde(default)]
-    #[param(inline)]
+    #[cfg_attr(feature = "openapi", param(inline))]
     span: Span,
 }
 
 /// The figures of a subscription or job kind over time.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 struct SubscriptionRates {
     /// The intervals in order. The last one is still in progress.
     intervals: Vec<SubscriptionRate>,
@@ -113,9 +125,11 @@ struct SubscriptionRates {
 ///
 /// Attempts appear up to five seconds after their end. Counts are lower bounds, because a process
 /// that is killed loses those seconds.
-#[utoipa::path(get, path = "/subscriptions/{name}/rates", tag = "subscriptions",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/subscriptions/{name}/rates", tag = "subscriptions",
     params(("name" = String, Path), RatesQuery),
-    responses((status = 200, description = "Its figures.", body = SubscriptionRates)))]
+    responses((status = 200, description = "Its figures.", body = SubscriptionRates)),
+))]
 async fn rates(
     caller: As<Viewer>,
     Path(name): Path<String>,
@@ -132,9 +146,11 @@ async fn rates(
 /// Delete a subscription
 ///
 /// Its waiting jobs are cancelled, and its name can be reused immediately.
-#[utoipa::path(delete, path = "/subscriptions/{name}", tag = "subscriptions",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    delete, path = "/subscriptions/{name}", tag = "subscriptions",
     params(("name" = String, Path)),
-    responses((status = 204, description = "Deleted.")))]
+    responses((status = 204, description = "Deleted.")),
+))]
 async fn delete(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
     caller.admin().delete_subscription(&name).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -143,18 +159,22 @@ async fn delete(caller: As<Operator>, Path(name): Path<String>) -> Result<Status
 /// Pause a subscription
 ///
 /// No new jobs start. Running jobs continue.
-#[utoipa::path(post, path = "/subscriptions/{name}/pause", tag = "subscriptions",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/subscriptions/{name}/pause", tag = "subscriptions",
     params(("name" = String, Path)),
-    responses((status = 204, description = "Paused.")))]
+    responses((status = 204, description = "Paused.")),
+))]
 async fn pause(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
     caller.admin().pause_subscription(&name).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Resume a subscription
-#[utoipa::path(post, path = "/subscriptions/{name}/resume", tag = "subscriptions",
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/subscriptions/{name}/resume", tag = "subscriptions",
     params(("name" = String, Path)),
-    responses((status = 204, description = "Resumed.")))]
+    responses((status = 204, description = "Resumed.")),
+))]
 async fn resume(caller: As<Operator>, Path(name): Path<String>) -> Result<StatusCode, Problem> {
     caller.admin().resume_subscription(&name).await?;
     Ok(StatusCode::NO_CONTENT)

@@ -10,49 +10,53 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use postrider::admin::{ListedToken, NewToken, Page, Role, TokenInfo};
 use serde::{Deserialize, Serialize};
-use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
+use super::resource::{Resource, resource};
 use crate::{Administrator, As, Body, Path, Problem, Query, Web, new_token};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(revoke))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/tokens" => list,
+        POST "/tokens" => create,
+        DELETE "/tokens/{name}" => revoke,
+    }
 }
 
 /// Which tokens to list.
-#[derive(Debug, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 struct ListParams {
     /// The `next` value of the previous page.
     before: Option<i64>,
     /// The maximum number of items.
-    #[param(minimum = 1, maximum = 1000, default = 50)]
+    #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
     limit: Option<i64>,
 }
 
 /// A token to create.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct CreateToken {
     /// The name of the token's holder, as shown in the audit log.
-    #[schema(min_length = 1, max_length = 128)]
+    #[cfg_attr(feature = "openapi", schema(min_length = 1, max_length = 128))]
     name: String,
     /// The token's role.
     role: Role,
     /// The number of days until the token expires.
-    #[schema(minimum = 1, maximum = 3650, default = 90)]
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 3650, default = 90))]
     days: Option<u32>,
     /// For a consumer: the subscriptions and job kinds with the sink `handler` that its workers may
     /// pull, with their internal types.
     #[serde(default)]
-    #[schema(max_items = 1000)]
+    #[cfg_attr(feature = "openapi", schema(max_items = 1000))]
     handles: Vec<String>,
 }
 
 /// A new token, including its secret value.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 struct Created {
     /// The token. It is not shown again.
     token: String,
@@ -62,19 +66,22 @@ struct Created {
 
 /// A page of a list, with a cursor to the next page.
 // Generated clients know this type by the name that `Page<TokenInfo>` would have.
-#[derive(Debug, Serialize, ToSchema)]
-#[schema(as = Page_TokenInfo)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[cfg_attr(feature = "openapi", schema(as = Page_TokenInfo))]
 struct TokenPage {
     /// The rows, newest first.
-    #[schema(inline)]
+    #[cfg_attr(feature = "openapi", schema(inline))]
     items: Vec<ListedToken>,
     /// Pass this as `before` to get the next page; `None` at the end.
     next: Option<i64>,
 }
 
 /// List the tokens, newest first
-#[utoipa::path(get, path = "/tokens", tag = "tokens", params(ListParams), responses(
-    (status = 200, description = "A page of tokens, without secrets.", body = TokenPage),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/tokens", tag = "tokens",
+    params(ListParams),
+    responses((status = 200, description = "A page of tokens, without secrets.", body = TokenPage)),
 ))]
 async fn list(
     caller: As<Administrator>,
@@ -86,8 +93,10 @@ async fn list(
 }
 
 /// Create a token
-#[utoipa::path(post, path = "/tokens", tag = "tokens", request_body = CreateToken, responses(
-    (status = 201, description = "The token, shown once.", body = Created),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/tokens", tag = "tokens",
+    request_body = CreateToken,
+    responses((status = 201, description = "The token, shown once.", body = Created)),
 ))]
 async fn create(
     caller: As<Administrator>,
@@ -108,8 +117,11 @@ async fn create(
 /// Revoke a token
 ///
 /// The token stops working immediately, and its panel sessions end.
-#[utoipa::path(delete, path = "/tokens/{name}", tag = "tokens", params(("name" = String, Path)),
-    responses((status = 204, description = "The token was revoked.")))]
+#[cfg_attr(feature = "openapi", utoipa::path(
+    delete, path = "/tokens/{name}", tag = "tokens",
+    params(("name" = String, Path)),
+    responses((status = 204, description = "The token was revoked.")),
+))]
 async fn revoke(
     caller: As<Administrator>,
     Path(name): Path<String>,

@@ -4,20 +4,23 @@ use axum::Json;
 use postrider::admin::{DeclaredType, PageAfter, TypeInfo};
 use postrider::{EventType, Exposure};
 use serde::Deserialize;
-use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::After;
-use crate::{As, Body, Operator, Problem, Query, Viewer, Web};
+use super::resource::{Resource, resource};
+use crate::{As, Body, Operator, Problem, Query, Viewer};
 
-pub(super) fn router() -> OpenApiRouter<Web> {
-    OpenApiRouter::new().routes(routes!(list, declare))
+pub(super) fn resource() -> Resource {
+    resource! {
+        GET "/types" => list,
+        POST "/types" => declare,
+    }
 }
 
 /// List the declared types, by name
-#[utoipa::path(get, path = "/types", tag = "types", params(After), responses(
-    (status = 200, description = "A page of types.", body = PageAfter<TypeInfo>),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/types", tag = "types",
+    params(After),
+    responses((status = 200, description = "A page of types.", body = PageAfter<TypeInfo>)),
 ))]
 async fn list(
     caller: As<Viewer>,
@@ -27,11 +30,12 @@ async fn list(
 }
 
 /// A type to declare.
-#[derive(Debug, Deserialize, ToSchema)]
+#[derive(Debug, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 struct NewType {
     /// A dotted noun, then a verb.
-    #[schema(example = "order.placed", max_length = 255)]
+    #[cfg_attr(feature = "openapi", schema(example = "order.placed", max_length = 255))]
     name: String,
     /// A one-sentence description of the type.
     #[serde(default)]
@@ -40,7 +44,7 @@ struct NewType {
     #[serde(default)]
     exposure: Exposure,
     /// The version of this declaration: a lower version never overwrites a higher one.
-    #[schema(minimum = 1, default = 1)]
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, default = 1))]
     #[serde(default = "first")]
     version: i32,
 }
@@ -50,8 +54,12 @@ fn first() -> i32 {
 }
 
 /// Declare types atomically
-#[utoipa::path(post, path = "/types", tag = "types", request_body = Vec<NewType>, responses(
-    (status = 200, description = "The result of each declaration.", body = Vec<DeclaredType>),
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/types", tag = "types",
+    request_body = Vec<NewType>,
+    responses(
+        (status = 200, description = "The result of each declaration.", body = Vec<DeclaredType>),
+    ),
 ))]
 async fn declare(
     caller: As<Operator>,

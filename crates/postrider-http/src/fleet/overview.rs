@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 
 use postrider::admin::{Admin, DatabaseState, DatabaseStatus, FleetProcess, PAGE_MAX};
 use serde::{Deserialize, Serialize};
-use utoipa::{IntoParams, ToSchema};
 
 use crate::Problem;
 
 /// Which databases of a fleet to list.
-#[derive(Debug, Default, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Default, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct FleetFilter {
@@ -21,12 +20,13 @@ pub struct FleetFilter {
     /// The `next` value of the previous page.
     pub after: Option<usize>,
     /// The maximum number of items.
-    #[param(minimum = 1, maximum = 1000, default = 50)]
+    #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
     pub limit: Option<i64>,
 }
 
 /// A page of a fleet's databases, and its processes.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct FleetPage {
     /// The listed databases, the worst first. The order can change between pages.

@@ -15,7 +15,6 @@ use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
-use utoipa::{IntoParams, ToSchema};
 
 use super::overview::{given, limit};
 use super::{Databases, Scope, lock, split_id, unavailable};
@@ -30,8 +29,8 @@ const DATABASE_TIME_MAX: Duration = Duration::from_secs(8);
 type Answer = Result<(Vec<FleetMatch>, bool), Problem>;
 
 /// What to look for in all databases: an id, or any of subject, key and tenant.
-#[derive(Debug, Clone, Default, Deserialize, IntoParams)]
-#[into_params(parameter_in = Query)]
+#[derive(Debug, Clone, Default, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct FleetSearch {
@@ -46,12 +45,13 @@ pub struct FleetSearch {
     /// Search only the databases whose names begin with this.
     pub prefix: Option<String>,
     /// The maximum number of items.
-    #[param(minimum = 1, maximum = 1000, default = 50)]
+    #[cfg_attr(feature = "openapi", param(minimum = 1, maximum = 1000, default = 50))]
     pub limit: Option<i64>,
 }
 
 /// An event or a job in a database of a fleet.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct FleetMatch {
     /// Its database.
@@ -74,7 +74,8 @@ pub struct FleetMatch {
 }
 
 /// A database that could not be searched.
-#[derive(Debug, Serialize, ToSchema)]
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct Unsearched {
     /// Its name.
@@ -84,7 +85,8 @@ pub struct Unsearched {
 }
 
 /// The result of a search across a fleet.
-#[derive(Debug, Default, Serialize, ToSchema)]
+#[derive(Debug, Default, Serialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct FleetMatches {
     /// The matches, newest first.

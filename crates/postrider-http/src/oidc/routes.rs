@@ -9,7 +9,6 @@ use axum::Router;
 use axum::extract::State;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
-use axum::routing::get;
 use jsonwebtoken::get_current_timestamp;
 use postrider::admin::{NewToken, Via};
 use serde::Deserialize;
@@ -19,6 +18,7 @@ use super::claims::Claims;
 use super::failure::{Failure, oauth_error};
 use super::{CALLBACK, LOG, Oidc, PERSON_PREFIX, START};
 use crate::cookie::Cookie;
+use crate::handler::get;
 use crate::session::{self, COOKIE_CHECK, Destination, local_path, redirect, with_cookies};
 use crate::{Keys, Problem, Query, Web};
 

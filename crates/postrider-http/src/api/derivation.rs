@@ -1,0 +1,137 @@
+//! Derives the OpenAPI document from the handlers, and adds the parts that all operations share.
+//!
+//! Invariant: the document depends only on the code, so it can be checked in and compared.
+
+use postrider::webhook::Signing;
+use serde_json::{Value, json};
+use utoipa::OpenApi as _;
+use utoipa::openapi::path::Operation;
+use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme};
+use utoipa::openapi::{Content, OpenApi, PathItem, Ref, RefOr, ResponseBuilder};
+
+use crate::problem::ProblemBody;
+
+/// The released names of schemas that have since been renamed, for generated clients.
+const ALIASES: [(&str, &str); 4] = [
+    ("Handed", "LeasedEvent"),
+    ("Made", "EnqueueResponse"),
+    ("Told", "ReceiptStatus"),
+    ("Wish", "PullOptions"),
+];
+
+/// The general description of the API.
+#[derive(utoipa::OpenApi)]
+#[openapi(
+    info(
+        title = "Postrider",
+        description = "Events, deliveries and jobs.\n\nLists are paginated, newest first: pass a \
+                       page's `next` as `before` to get the following page, until `next` is null. \
+                       With a selective filter, a page may be short or empty even though more \
+                       follow. Lists in another order say so, and take `after` instead. Every \
+                       error is a `Problem`: its `type` is machine-readable, and its `detail` and \
+                       `hint` are human-readable.",
+        license(name = "MIT OR Apache-2.0", identifier = "MIT OR Apache-2.0")
+    ),
+    components(schemas(ProblemBody, Signing))
+)]
+struct About;
+
+/// Derives the OpenAPI document from the code, as JSON. The server does not call this: it serves
+/// the checked-in result, which [`Delegate::document`](crate::Delegate::document) returns.
+pub fn derive_document() -> String {
+    let mut all = OpenApi::default();
+    for resource in super::resources() {
+        all.merge((resource.describe)());
+    }
+    let mut document = About::openapi().nest("/v1", all);
+
+    let bearer = HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(
+        "A token from `postrider tokens create`. Until the first token is created, requests from \
+         localhost need none.",
+    ));
+    let components = document.components.get_or_insert_default();
+    let scheme = RefOr::T(SecurityScheme::Http(bearer.build()));
+    components.security_schemes.insert("token".into(), scheme);
+    let none: [&str; 0] = [];
+    document.security = Some(vec![SecurityRequirement::new("token", none)]);
+    for item in document.paths.paths.values_mut() {
+        operations(item).for_each(complete);
+    }
+
+    let mut document = serde_json::to_value(&document).expect(SERIALIZABLE);
+    super::schemas::describe(&mut document["components"]["schemas"]);
+    for name in extended(&document) {
+        if let Some(schema) = document.pointer_mut(&name).and_then(Value::as_object_mut) {
+            schema.remove("additionalProperties");
+        }
+    }
+    for (alias, name) in ALIASES {
+        let reference = format!("#/components/schemas/{name}");
+        document["components"]["schemas"][alias] = json!({ "$ref": reference, "deprecated": true });
+    }
+    strip_rustdoc(&mut document);
+
+    let mut text = serde_json::to_string_pretty(&document).expect(SERIALIZABLE);
+    text.push('\n');
+    text
+}
+
+/// Why serializing the document cannot fail.
+const SERIALIZABLE: &str = "the document contains only strings and numbers";
+
+/// Finds the schemas that others extend. As input they reject unknown fields, but a schema cannot
+/// express that without also forbidding the fields of its extensions.
+fn extended(document: &Value) -> Vec<String> {
+    let schemas = document.pointer("/components/schemas").and_then(Value::as_object);
+    let parts = schemas
+        .into_iter()
+        .flat_map(|all| all.values())
+        .filter_map(|schema| schema.get("allOf").and_then(Value::as_array));
+    let names = parts.flatten().filter_map(|part| part.get("$ref").and_then(Value::as_str));
+    names.filter_map(|name| name.strip_prefix('#')).map(str::to_owned).collect()
+}
+
+/// Removes Rust examples and rustdoc links from descriptions.
+fn strip_rustdoc(value: &mut Value) {
+    match value {
+        Value::Object(fields) => {
+            if let Some(Value::String(text)) = fields.get_mut("description") {
+                let prose = text.split("\n\n```").next().unwrap_or_default();
+                *text = prose.replace("[`", "`").replace("`]", "`");
+            }
+            fields.values_mut().for_each(strip_rustdoc);
+        }
+        Value::Array(values) => values.iter_mut().for_each(strip_rustdoc),
+        _ => {}
+    }
+}
+
+fn operations(item: &mut PathItem) -> impl Iterator<Item = &mut Operation> {
+    let all = [&mut item.get, &mut item.post, &mut item.put, &mut item.delete, &mut item.patch];
+    all.into_iter().flatten()
+}
+
+/// Prefixes the operation id with its resource and adds the error response. Any operation can be
+/// rejected because of its caller, its input or the current state.
+fn complete(operation: &mut Operation) {
+    let tag = operation.tags.iter().flatten().next().cloned().unwrap_or_default();
+    operation.operation_id = operation.operation_id.take().map(|id| format!("{tag}_{id}"));
+    let content = Content::new(Some(Ref::from_schema_name("Problem")));
+    let problem = ResponseBuilder::new()
+        .description("The request was rejected or failed.")
+        .content("application/problem+json", content);
+    operation.responses.responses.insert("default".into(), RefOr::T(problem.build()));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::derive_document;
+
+    #[test]
+    fn the_checked_in_document_matches_the_code() {
+        postrider_generated::assert_current(
+            "crates/postrider-http/openapi.json",
+            &derive_document(),
+        );
+    }
+}
