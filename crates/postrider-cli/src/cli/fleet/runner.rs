@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use futures_util::{StreamExt as _, stream};
+use futures_util::future::LocalBoxFuture;
+use futures_util::{FutureExt as _, StreamExt as _, stream};
 use indicatif::ProgressBar;
 use postrider::{Fleet, FleetList};
 use serde::Serialize;
@@ -79,13 +80,12 @@ pub(in crate::cli) async fn across<T>(
 ) -> Result<Report<T>, Failure> {
     let mut signals = Signals::new();
     let mut entries = vec![Entry::unfinished(Fleet::MAIN, context.database()?.place())];
-    let mut by_server = BTreeMap::<_, Vec<_>>::new();
     for listed in &list.databases {
-        let (host, port, _) = listed.address();
-        by_server.entry((host, port)).or_default().push((entries.len(), listed));
         entries.push(Entry::unfinished(listed.name(), listed.database().place()));
     }
-    let (progress, entries) = (Progress::new(entries.len()), RefCell::new(entries));
+    let progress = Progress::new(entries.len());
+    let entries = RefCell::new(entries);
+
     let visit = async |index: usize, context: Context| {
         let name = entries.borrow()[index].name.clone();
         progress.running.borrow_mut().insert(name.clone());
@@ -95,13 +95,10 @@ pub(in crate::cli) async fn across<T>(
         let result = result.map_err(|failure| failure.in_schema(&context.schema));
         entries.borrow_mut()[index].finish(result, notes);
     };
-    let visit = &visit;
+    let visit = |index, context| visit(index, context).boxed_local();
     let main = visit(0, context.in_main());
-    let others = stream::iter(by_server.values()).for_each_concurrent(SERVERS_AT_ONCE, |all| {
-        stream::iter(all).for_each_concurrent(DATABASES_AT_ONCE_PER_SERVER, |(index, listed)| {
-            visit(*index, context.in_database(listed))
-        })
-    });
+    let others = visit_listed(&list, context, &visit);
+
     let all = async {
         if work != Work::MainFirst {
             tokio::join!(main, others);
@@ -117,6 +114,7 @@ pub(in crate::cli) async fn across<T>(
             entry.finish(Err(skipped.code(code)), Vec::new());
         }
     };
+
     tokio::select! {
         () = Box::pin(all) => {}
         () = progress.log() => {}
@@ -125,6 +123,30 @@ pub(in crate::cli) async fn across<T>(
     progress.bar.finish_and_clear();
     let list_problems = list.problems.into_iter().map(Failure::from).collect();
     Ok(Report { entries: entries.into_inner(), list_problems })
+}
+
+/// Calls `visit` for each listed database, with its position in the list, counted from 1.
+///
+/// `visit` is `dyn` so that the streams are compiled once, and not for each command.
+async fn visit_listed<'a>(
+    list: &FleetList,
+    context: &Context,
+    visit: &dyn Fn(usize, Context) -> LocalBoxFuture<'a, ()>,
+) {
+    let mut by_server = BTreeMap::<_, Vec<_>>::new();
+    for (position, listed) in (1..).zip(&list.databases) {
+        let (host, port, _) = listed.address();
+        by_server.entry((host, port)).or_default().push((position, listed));
+    }
+
+    let servers = stream::iter(by_server.values());
+    let visits = servers.for_each_concurrent(SERVERS_AT_ONCE, |databases| {
+        stream::iter(databases)
+            .for_each_concurrent(DATABASES_AT_ONCE_PER_SERVER, |(position, listed)| {
+                visit(*position, context.in_database(listed))
+            })
+    });
+    visits.await;
 }
 
 /// Returns the result of a command in one database, and its notes.
