@@ -25,6 +25,7 @@ mod fleet;
 mod global;
 mod groups;
 mod held_keys;
+mod help;
 mod jobs;
 mod lanes;
 mod listen;
@@ -80,8 +81,8 @@ use crate::telemetry;
 
 const AFTER_HELP: &str = "\
 Start here:
-  postrider demo                                   see it in action, no setup required
-  postrider up                                     a development server with its own PostgreSQL
+  postrider demo      see it in action, no setup required
+  postrider up        a development server with its own PostgreSQL
   postrider types declare order.placed
   postrider subscriptions create mail --type 'order.*'
   postrider record order.placed order:42 --data '{\"amount\": 12}'
@@ -89,7 +90,7 @@ Start here:
 
 Commands find an `up` that runs in the same directory. For your own database:
   export DATABASE_URL=postgres://user:password@host/database
-  postrider migrate                                install the schema
+  postrider migrate   install the schema
 
 Exit codes: 0 success, 1 a negative result or a failed operation (including an
 invalid NDJSON line), 2 invalid usage, configuration or command-line input, 3
@@ -98,7 +99,7 @@ database unreachable, 4 event refused by a backlog limit.";
 /// Transactional outbox, event bus and delivery engine on PostgreSQL.
 #[derive(Debug, Parser)]
 #[command(name = "postrider", version, after_help = AFTER_HELP)]
-#[command(max_term_width = 100)]
+#[command(max_term_width = help::WIDTH_MAX)]
 struct Cli {
     #[command(flatten)]
     global: Global,
@@ -106,6 +107,7 @@ struct Cli {
     command: Command,
 }
 
+// A new command also needs a heading in `help.rs`.
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Run a demo shop that records events, kills a worker and loses nothing.
@@ -228,7 +230,7 @@ enum Command {
 pub fn main(pages: Pages) -> ExitCode {
     if std::env::args_os().len() == 1 {
         // Without arguments, show the help.
-        eprint!("{}", Cli::command().render_help());
+        eprint!("{}", help::command().render_help());
         return ExitCode::from(failure::USAGE);
     }
     // Registers the names of the sinks, so that arguments and files can use them.
@@ -302,7 +304,7 @@ fn parse(config: &Config) -> Result<clap::ArgMatches, Failure> {
     config.apply(Cli::command()).try_get_matches().map_err(|error| {
         if error.kind() == clap::error::ErrorKind::DisplayHelp {
             // The plain command's help names every variable and shows no secret as a default.
-            Cli::command().try_get_matches().err().unwrap_or(error).exit();
+            help::command().try_get_matches().err().unwrap_or(error).exit();
         }
         let error = usage::as_in_help(error);
         let failure = context::misplaced_url(&error, config).or_else(|| config.explain(&error));

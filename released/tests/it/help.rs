@@ -50,7 +50,7 @@ fn read(help: &str, command: &str, contract: &mut Contract) -> Vec<String> {
             _ if text.is_empty() => {}
             0 if text.ends_with(':') => heading = text,
             0 => needs(text, command, contract),
-            2 if heading == "Commands:" => {
+            2 if heading == "Commands:" || heading.ends_with(" commands:") => {
                 commands.extend(text.split(' ').next().map(str::to_owned));
             }
             2 if heading == "Arguments:" => {

@@ -66,7 +66,8 @@ pub(super) struct Args {
 pub(super) async fn run(command: Command, context: &Context) -> Result<ExitCode, Failure> {
     let Command::Move(args) = command;
     let fleet = context.fleet().ok_or_else(|| {
-        Failure::usage("a tenant moves within a fleet").hint("pass --fleet or --fleet-query")
+        Failure::usage("cannot move a tenant: no fleet is configured")
+            .hint("list the databases with --fleet or --fleet-query")
     })?;
     let (main, list) = (context.admin().await?, fleet.list(&context.database()?).await?);
     let (tenant, from, to) = (args.tenant.as_str(), args.from.as_deref(), args.to.as_str());

@@ -86,8 +86,10 @@ async fn commands() -> Vec<Vec<String>> {
     let (mut open, mut found) = (vec![Vec::<String>::new()], Vec::new());
     while let Some(path) = open.pop() {
         let help = run("", &[&path[..], &words("-h")].concat()).await.code(0).out;
-        let listed = help.split("Commands:\n").nth(1).and_then(|rest| rest.split("\n\n").next());
-        let names = listed.unwrap_or_default().lines().filter(|line| !line.starts_with("   "));
+        let lists = help.split("\n\n").filter_map(|paragraph| paragraph.split_once(":\n"));
+        let lists = lists.filter(|(heading, _)| heading.to_lowercase().ends_with("commands"));
+        let names =
+            lists.flat_map(|(_, list)| list.lines()).filter(|line| !line.starts_with("   "));
         for name in names.filter_map(|line| line.split_whitespace().next()) {
             let below = [&path[..], &words(name)].concat();
             if !LEFT_OUT.split(' ').any(|left| left == name || left == below.join("-")) {

@@ -4,10 +4,14 @@ use clap::{Arg, Command, CommandFactory as _};
 use postrider_generated::{Page, capitalized, code, codes, prose, sentence};
 
 use super::{by_heading, meaning};
-use crate::cli::{AFTER_HELP, Cli, config};
+use crate::cli::{AFTER_HELP, Cli, config, help};
+
+fn is_documented(command: &Command) -> bool {
+    !command.is_hide_set() && command.get_name() != "help"
+}
 
 fn subcommands(command: &Command) -> impl Iterator<Item = &Command> {
-    command.get_subcommands().filter(|below| !below.is_hide_set() && below.get_name() != "help")
+    command.get_subcommands().filter(|below| is_documented(below))
 }
 
 /// Returns the words that follow `postrider`.
@@ -15,12 +19,13 @@ fn full_name(command: &Command) -> &str {
     command.get_bin_name().unwrap().trim_start_matches("postrider ")
 }
 
-fn index(page: &mut Page, command: &Command) {
-    let rows = subcommands(command).map(|below| {
-        let link = format!("[`{}`](#{})", full_name(below), full_name(below).replace(' ', "-"));
-        [link, sentence(&below.get_about().unwrap().to_string())]
+fn index<'a>(page: &mut Page, heading: &str, commands: impl Iterator<Item = &'a Command>) {
+    let rows = commands.map(|command| {
+        let name = full_name(command);
+        let link = format!("[`{name}`](#{})", name.replace(' ', "-"));
+        [link, sentence(&command.get_about().unwrap().to_string())]
     });
-    page.table(["Command", "Purpose"], rows);
+    page.table([heading, "Purpose"], rows);
 }
 
 fn row(arg: &Arg) -> [String; 2] {
@@ -57,7 +62,7 @@ fn describe(page: &mut Page, command: &Command, parent: &Command, settings: &[Ar
         let usage = command.clone().render_usage().to_string().replace("Usage:", "");
         page.block("text", &Vec::from_iter(usage.lines().map(str::trim)).join("\n"));
     }
-    index(page, command);
+    index(page, "Command", subcommands(command));
     let inherited = || parent.get_arguments().filter(|arg| arg.is_global_set());
     let (shared, mut own): (Vec<&Arg>, Vec<&Arg>) = command
         .get_arguments()
@@ -97,7 +102,9 @@ fn the_page_has_every_command_and_flag() {
          the [global options](#global-options). Results go to standard output, and everything \
          else goes to standard error.",
     );
-    index(&mut page, &root);
+    for (heading, commands) in help::groups(&root) {
+        index(&mut page, heading, commands.into_iter().filter(|command| is_documented(command)));
+    }
     page.add("## Global options");
     let options = root.get_arguments().filter(|arg| !arg.is_hide_set());
     page.table(["Option", "Meaning"], options.map(row));
