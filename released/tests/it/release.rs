@@ -58,6 +58,9 @@ pub(crate) const RELEASES: [Release; 3] = [
     },
 ];
 
+/// The only release that runs on the current schema.
+pub(crate) const PREVIOUS: Release = RELEASES[RELEASES.len() - 1];
+
 /// The root of the repository.
 pub(crate) const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 

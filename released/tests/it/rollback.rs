@@ -1,5 +1,5 @@
-//! A deploy can be rolled back: a released binary works on the current schema, and alongside the
-//! current binary, whichever starts first.
+//! A deploy can be rolled back: the previous release works on the current schema, and alongside
+//! the current binary, whichever starts first.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,8 @@ use postrider_testkit::wait_until;
 
 use crate::programs::{Program, Running, TIMEOUT};
 use crate::receiver::Receiver;
-use crate::release::{RELEASES, Restored};
+use crate::release::{PREVIOUS, Restored};
+use crate::users::instance;
 
 /// How many events each program records.
 const EVENTS: usize = 50;
@@ -79,28 +80,37 @@ async fn share_the_work(first: Node, second: Node, receiver: &Receiver, owed: us
 }
 
 #[tokio::test]
-async fn a_released_binary_starts_on_the_current_schema_and_shares_the_work() {
-    for release in RELEASES {
-        let restored = Restored::migrated(release).await;
-        let Some(released) = restored.released_program() else { return };
-        let receiver = Receiver::start().await;
-        released.ok(&["endpoints", "update", "1", "--url", &receiver.url, "--at-once", "10"]).await;
-        let current = Node::start(restored.program(), "current").await;
-        let released = Node::start(released, "released").await;
-        share_the_work(current, released, &receiver, release.owed.len()).await;
-    }
+async fn the_previous_release_starts_on_the_current_schema_and_shares_the_work() {
+    let restored = Restored::migrated(PREVIOUS).await;
+    let Some(released) = restored.released_program() else { return };
+    let receiver = Receiver::start().await;
+    released.ok(&["endpoints", "update", "1", "--url", &receiver.url, "--at-once", "10"]).await;
+    let current = Node::start(restored.program(), "current").await;
+    let released = Node::start(released, "released").await;
+    share_the_work(current, released, &receiver, PREVIOUS.owed.len()).await;
 }
 
 #[tokio::test]
-async fn a_released_binary_keeps_running_while_the_current_one_migrates_and_starts() {
-    for release in RELEASES {
-        let restored = Restored::untouched(release).await;
-        let Some(released) = restored.released_program() else { return };
-        let receiver = Receiver::start().await;
-        released.ok(&["endpoints", "update", "1", "--url", &receiver.url, "--at-once", "10"]).await;
-        let released = Node::start(released, "released").await;
-        restored.program().ok(&["migrate"]).await;
-        let current = Node::start(restored.program(), "current").await;
-        share_the_work(released, current, &receiver, release.owed.len()).await;
-    }
+async fn the_previous_release_keeps_running_while_the_current_one_migrates_and_starts() {
+    let restored = Restored::untouched(PREVIOUS).await;
+    let Some(released) = restored.released_program() else { return };
+    let receiver = Receiver::start().await;
+    released.ok(&["endpoints", "update", "1", "--url", &receiver.url, "--at-once", "10"]).await;
+    let released = Node::start(released, "released").await;
+    restored.program().ok(&["migrate"]).await;
+    let current = Node::start(restored.program(), "current").await;
+    share_the_work(released, current, &receiver, PREVIOUS.owed.len()).await;
+}
+
+#[tokio::test]
+async fn the_previous_release_finds_nothing_to_migrate_and_no_fault_in_the_current_schema() {
+    let db = instance().await;
+    let Some(released) = Program::released(PREVIOUS, &db.url()) else { return };
+
+    released.ok(&["migrate"]).await.prints("up to date");
+    let serve = released.serve().await;
+    released.ok(&["doctor"]).await;
+    serve.stop().await;
+
+    Program::current(&db.url()).ok(&["migrate", "--status"]).await;
 }
