@@ -1,14 +1,23 @@
 // Prints the public items of the installed Node package as JSON, for `Contract::from_json`.
 
+import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
 
 const provides: [string, string][] = [];
 const requires: [string, string][] = [];
 
-const index = fileURLToPath(import.meta.resolve("postrider-client")).replace(/js$/, "d.ts");
+/** Returns the file with the types of an entry point, such as `.` or `./testing`. */
+function typesOf(entry: string): string {
+  const code = import.meta.resolve(`postrider-client${entry.slice(1)}`);
+  return fileURLToPath(code).replace(/js$/, "d.ts");
+}
+
+const manifest = JSON.parse(readFileSync("node_modules/postrider-client/package.json", "utf8"));
+const paths = typeof manifest.exports === "string" ? ["."] : Object.keys(manifest.exports);
+const entries = paths.filter((path) => !path.endsWith(".json"));
 const options = { strict: true, module: ts.ModuleKind.NodeNext, lib: ["lib.es2023.d.ts"] };
-const program = ts.createProgram([index], { ...options, types: ["node"] });
+const program = ts.createProgram(entries.map(typesOf), { ...options, types: ["node"] });
 const checker = program.getTypeChecker();
 
 /** Names the members of a union. Sorts nested literals, which TypeScript orders by first use. */
@@ -65,18 +74,32 @@ function calls(item: string, type: ts.Type): void {
   for (const call of type.getConstructSignatures()) signature(`new ${item}`, call);
 }
 
-const source = program.getSourceFile(index) as ts.SourceFile;
-for (const exported of checker.getExportsOfModule(checker.getSymbolAtLocation(source) as never)) {
-  const isAlias = exported.flags & ts.SymbolFlags.Alias;
-  const symbol = isAlias ? checker.getAliasedSymbol(exported) : exported;
-  const [{ name }, type] = [exported, checker.getDeclaredTypeOfSymbol(symbol)];
-  if (symbol.flags & ts.SymbolFlags.Value) calls(name, checker.getTypeOfSymbol(symbol));
+/** The interfaces that users write. They only read the others. */
+const WRITTEN = /^New|Options$|^(Fleet|JobScope|Logger|Policy)$/;
+
+function exported(name: string, entry: ts.Symbol): void {
+  const isAlias = entry.flags & ts.SymbolFlags.Alias;
+  const symbol = isAlias ? checker.getAliasedSymbol(entry) : entry;
+  const type = checker.getDeclaredTypeOfSymbol(symbol);
+  const isTypeOnly = entry.declarations?.some(ts.isTypeOnlyImportOrExportDeclaration);
+
+  if (symbol.flags & ts.SymbolFlags.Value && !isTypeOnly) {
+    calls(name, checker.getTypeOfSymbol(symbol));
+  }
   if (symbol.flags & ts.SymbolFlags.TypeAlias) input(name, type);
   if (type.isClassOrInterface()) {
-    // Users write these, and only read the others.
-    properties(name, type, /^New|Options$|^Logger$/.test(name));
+    properties(name, type, WRITTEN.test(entry.name));
     const bases = type.isClass() ? checker.getBaseTypes(type) : [];
     for (const base of bases) provides.push([name, `is ${base.symbol.name}`]);
+  }
+}
+
+for (const entry of entries) {
+  provides.push([entry, "can be imported"]);
+  const module = checker.getSymbolAtLocation(program.getSourceFile(typesOf(entry)) as ts.Node);
+  const prefix = entry === "." ? "" : `${entry}: `;
+  for (const symbol of module ? checker.getExportsOfModule(module) : []) {
+    exported(prefix + symbol.name, symbol);
   }
 }
 console.log(JSON.stringify({ provides, requires }));

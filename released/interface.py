@@ -1,19 +1,28 @@
 """Prints the public items of the importable Python package as JSON, for `Contract::from_json`."""
 
 import dis
+import importlib
+import importlib.util
 import inspect
 import json
 import re
+import subprocess
 import sys
 import types
 import typing
 from collections.abc import Callable
 
+import django
 import postrider_client
+from django.conf import settings
+from django.core import management
 
 Parameter = inspect.Parameter
 provides: list[tuple[str, str]] = []
 requires: list[tuple[str, str]] = []
+
+# Users get these from an `App`, and never construct them.
+DEFINITIONS = ("EventType", "JobKind")
 
 
 def alternatives(annotation: object) -> list[str]:
@@ -26,10 +35,22 @@ def alternatives(annotation: object) -> list[str]:
     return [re.sub(r"postrider_client\._\w+\.", "", inspect.formatannotation(annotation))]
 
 
+def options(item: str, declared: typing.Any) -> None:
+    """Describes the keyword arguments that a typed dictionary declares, which may be private."""
+    requires.extend((item, f"needs {name}") for name in declared.__required_keys__)
+    for name, annotation in inspect.get_annotations(declared).items():
+        provides.extend((item, f"takes {name}: {of}") for of in alternatives(annotation))
+
+
 def function(item: str, value: Callable[..., object]) -> None:
     provides.append((item, "is async" if inspect.iscoroutinefunction(value) else "is a function"))
     signature = inspect.signature(value)
     for position, (name, parameter) in enumerate(signature.parameters.items()):
+        if name.startswith("_"):
+            continue
+        if typing.get_origin(parameter.annotation) is typing.Unpack:
+            options(item, *typing.get_args(parameter.annotation))
+            continue
         if parameter.kind <= Parameter.POSITIONAL_OR_KEYWORD:
             provides.append((item, f"takes {name} as argument {position}"))
         if parameter.kind in (Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY):
@@ -51,10 +72,13 @@ def members(item: str, value: type) -> None:
     fields = provides if typing.is_typeddict(value) else requires
     for base in value.__mro__:
         for name, annotation in inspect.get_annotations(base).items():
+            if name.startswith("_"):
+                continue
             provides.append((f"{item}.{name}", "exists"))
             fields.extend((f"{item}.{name}", f"may be {of}") for of in alternatives(annotation))
+    special = ["__call__"] if item in DEFINITIONS else ["__call__", "__init__"]
     for name, member in inspect.getmembers(value):
-        if inspect.isfunction(member) and (name == "__init__" or not name.startswith("_")):
+        if inspect.isfunction(member) and (name in special or not name.startswith("_")):
             function(f"{item}.{name}", member)
         elif not name.startswith("_"):
             provides.append((f"{item}.{name}", "exists"))
@@ -68,7 +92,39 @@ def is_public(base: type) -> bool:
     return base.__module__ == "builtins" or base.__name__ in postrider_client.__all__
 
 
-for exported in postrider_client.__all__:
-    found = getattr(postrider_client, exported)
-    (members if inspect.isclass(found) else function)(exported, found)
+def exports(module: types.ModuleType, prefix: str = "") -> None:
+    for name in module.__all__:
+        found = getattr(module, name)
+        if inspect.isclass(found):
+            members(prefix + name, found)
+        elif inspect.isfunction(found):
+            function(prefix + name, found)
+        else:
+            members(prefix + name, type(found))
+
+
+def has(module: str) -> bool:
+    return importlib.util.find_spec(f"postrider_client.{module}") is not None
+
+
+def flags(item: str, help_text: str) -> None:
+    provides.extend((item, f"takes {flag}") for flag in re.findall(r"--[a-z-]+\w", help_text))
+
+
+exports(postrider_client)
+if has("testing"):
+    exports(importlib.import_module("postrider_client.testing"), "testing.")
+if has("__main__"):
+    command = [sys.executable, "-B", "-m", "postrider_client", "--help"]
+    flags("python -m postrider_client", subprocess.check_output(command, text=True))
+if has("django"):
+    settings.configure(INSTALLED_APPS=["postrider_client.django"])
+    django.setup()
+    exports(importlib.import_module("postrider_client.django"), "django.")
+    backend = importlib.import_module("postrider_client.django.tasks").PostriderBackend
+    provides.append(("django.tasks.PostriderBackend", f"is {backend.__base__.__name__}"))
+    for name, owner in management.get_commands().items():
+        if owner == "postrider_client.django":
+            parser = management.load_command_class(owner, name).create_parser("manage.py", name)
+            flags(f"manage.py {name}", parser.format_help())
 json.dump({"provides": provides, "requires": requires}, sys.stdout)

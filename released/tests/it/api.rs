@@ -178,8 +178,9 @@ fn requests_may_require_less_and_responses_may_contain_more() {
 #[tokio::test]
 async fn the_http_api_and_metrics_of_a_release_are_preserved() {
     for release in RELEASES {
+        let untouched = Restored::untouched(release).await;
+        let Some(released) = untouched.released_program() else { return };
         let restored = Restored::migrated(release).await;
-        let Some(released) = restored.released_program() else { return };
         let token = release.secret("token");
         let fetch = async |program| {
             let server = Server::start(&program).await;
@@ -203,8 +204,9 @@ async fn the_http_api_and_metrics_of_a_release_are_preserved() {
 #[tokio::test]
 async fn every_role_keeps_its_mcp_tools_and_their_arguments() {
     for release in since(43) {
+        let untouched = Restored::untouched(release).await;
+        let Some(released) = untouched.released_program() else { return };
         let restored = Restored::migrated(release).await;
-        let Some(released) = restored.released_program() else { return };
         for role in ["viewer", "operator"] {
             let now = tools(&restored.program(), role).await;
             tools(&released, role).await.assert_kept_by(&now, "show_job .id");

@@ -32,6 +32,8 @@ fn subjects(events: &[Value]) -> Vec<&str> {
 async fn owed_events_and_a_dead_workers_jobs_are_delivered_after_the_upgrade() {
     for release in RELEASES {
         let restored = Restored::migrated(release).await;
+        let running = "select id::text from postrider.job where state = 'running'";
+        let orphan = restored.texts(running).await.remove(0);
         let tail = restored.program().start(&["tail", "--subscription", "mail"]);
         let expected = pending(release, &["note:ü", "order:bytes"]);
         let mut events = tail.wait_for_documents(expected.len()).await;
@@ -50,7 +52,7 @@ async fn owed_events_and_a_dead_workers_jobs_are_delivered_after_the_upgrade() {
         let left = "select subject from postrider.event join postrider.owed using (seq)";
         assert!(restored.texts(left).await.is_empty());
         // The attempt that died with its worker counts.
-        let jobs = restored.program().ok(&["jobs", "show", "7", "--json"]).await.json();
+        let jobs = restored.program().ok(&["jobs", "show", &orphan, "--json"]).await.json();
         assert_eq!((&jobs["state"], &jobs["attempt"]), (&json!("completed"), &json!(2)), "{jobs}");
     }
 }

@@ -5,7 +5,7 @@ use crate::contract::Contract;
 use crate::release::{RELEASES, Restored};
 
 /// The documented functions.
-const FUNCTIONS: [&str; 12] = [
+const FUNCTIONS: [&str; 24] = [
     "record",
     "record_many",
     "enqueue",
@@ -18,6 +18,18 @@ const FUNCTIONS: [&str; 12] = [
     "rewatch",
     "make_partitions",
     "forget_inbox",
+    "job_status",
+    "cancel_job",
+    "save_step",
+    "close_group",
+    "group_status",
+    "complete_many",
+    "snapshot_piece",
+    "recorded",
+    "enqueued",
+    "advance_time",
+    "clear_work",
+    "require_test_database",
 ];
 
 /// Lists one fact about these functions per row. Overloads are distinguished by their required

@@ -74,7 +74,10 @@ async fn an_erased_event_stays_empty_and_keeps_its_receipt() {
     for release in since(FIRST) {
         let restored = Restored::migrated(release).await;
         let program = restored.program();
-        program.ok(&["erase", "--subject", "order:3", "--check"]).await;
+        // Later dumps have a parcel with this subject, from after the erasure.
+        if release.schema == FIRST {
+            program.ok(&["erase", "--subject", "order:3", "--check"]).await;
+        }
         program.run(&["erase", "--subject", "order:2", "--check"]).await.code(1);
         let event = program.ok(&["events", "show", "4", "--json"]).await.json()["event"].take();
         assert_eq!((&event["subject"], &event["data"]), (&json!("order:3"), &json!(null)));

@@ -1,14 +1,16 @@
 //! The command-line output that scripts depend on: JSON and exit codes.
 
+use std::path::Path;
+
 use serde_json::Value;
 
 use crate::contract::Contract;
 use crate::programs::{Program, run_to_end};
 use crate::receiver::Receiver;
-use crate::release::{RELEASES, Restored};
+use crate::release::{RELEASES, ROOT, Release, Restored};
 
 /// Read-only commands that work on the data of every release.
-const READ_COMMANDS: [&[&str]; 26] = [
+const READ_COMMANDS: [&[&str]; 25] = [
     &["types", "list"],
     &["types", "show", "payment.made"],
     &["types", "export", "--format", "asyncapi"],
@@ -21,7 +23,6 @@ const READ_COMMANDS: [&[&str]; 26] = [
     &["jobs", "list"],
     &["jobs", "show", "1"],
     &["jobs", "show", "20"],
-    &["jobs", "show", "41"],
     &["jobs", "kinds"],
     &["jobs", "bulk", "retry", "--all", "--dry-run"],
     &["keys", "list"],
@@ -38,7 +39,7 @@ const READ_COMMANDS: [&[&str]; 26] = [
 ];
 
 /// Read-only commands that came with schema 43.
-const READ_COMMANDS_43: [&[&str]; 12] = [
+const READ_COMMANDS_43: [&[&str]; 11] = [
     &["retention", "list"],
     &["backpressure", "list"],
     &["replays", "list"],
@@ -50,8 +51,41 @@ const READ_COMMANDS_43: [&[&str]; 12] = [
     &["jobs", "errors"],
     &["jobs", "counts"],
     &["subscriptions", "show", "ledger"],
-    &["deliveries", "show", "25"],
 ];
+
+/// Read-only commands that came with schema 56.
+const READ_COMMANDS_56: [&[&str]; 6] = [
+    &["groups", "list"],
+    &["groups", "show", "open"],
+    &["sources", "list"],
+    &["sources", "show", "crm"],
+    &["subscriptions", "show", "bulk"],
+    &["endpoints", "show", "5"],
+];
+
+/// Returns the read-only commands of a release. Some ids differ from one dump to the next.
+fn read_commands(release: Release) -> Vec<&'static [&'static str]> {
+    let mut commands = READ_COMMANDS.to_vec();
+    if release.schema >= 43 {
+        commands.extend(READ_COMMANDS_43);
+    }
+    if release.schema >= 56 {
+        commands.extend(READ_COMMANDS_56);
+    }
+
+    let by_id: &[&[&str]] = match release.schema {
+        26 => &[&["jobs", "show", "41"]],
+        43 => &[&["jobs", "show", "41"], &["deliveries", "show", "25"]],
+        _ => &[
+            &["jobs", "show", "21"],
+            &["jobs", "show", "60"],
+            &["jobs", "show", "62"],
+            &["deliveries", "show", "32"],
+        ],
+    };
+    commands.extend(by_id);
+    commands
+}
 
 /// Commands and their expected exit codes, run in this order on the data of every release.
 const CALLS: [(&[&str], i32); 31] = [
@@ -105,6 +139,20 @@ const CALLS_43: [(&[&str], i32); 13] = [
     (&["check"], 1),
 ];
 
+/// Calls that came with schema 56, run after the others.
+const CALLS_56: [(&[&str], i32); 10] = [
+    (&["groups", "show", "no-such"], 1),
+    (&["groups", "close", "open", "--event", "import.finished"], 0),
+    (&["groups", "close", "new", "--event", "no.such"], 1),
+    (&["jobs", "retry", "60", "--from-step", "no-such"], 1),
+    (&["sources", "create", "crm", "--preset", "github", "--secret", "taken"], 1),
+    (&["sources", "delete", "no-such"], 1),
+    (&["subscriptions", "create", "few", "--type", "click.made", "--batch", "1001"], 2),
+    (&["types", "list", "--in", "no-such"], 2),
+    (&["migrate", "--fleet", "no-such-file"], 2),
+    (&["testing", "advance", "1h"], 0),
+];
+
 /// Adds a document's fields and their types to the contract.
 fn fields(item: &str, value: &Value, contract: &mut Contract) {
     contract.provides(item, "exists");
@@ -130,12 +178,12 @@ fn fields(item: &str, value: &Value, contract: &mut Contract) {
 #[tokio::test]
 async fn json_output_keeps_its_released_fields() {
     for release in RELEASES {
+        let untouched = Restored::untouched(release).await;
+        let Some(released) = untouched.released_program() else { return };
         let restored = Restored::migrated(release).await;
-        let Some(released) = restored.released_program() else { return };
         let inspect = async |program: Program| {
             let mut contract = Contract::default();
-            let newer = READ_COMMANDS_43.into_iter().filter(|_| release.schema >= 43);
-            for words in READ_COMMANDS.into_iter().chain(newer) {
+            for words in read_commands(release) {
                 let document = program.ok(&[words, &["--json"]].concat()).await.json();
                 fields(&words.join(" "), &document, &mut contract);
             }
@@ -149,8 +197,9 @@ async fn json_output_keeps_its_released_fields() {
 #[tokio::test]
 async fn every_sink_of_a_release_takes_its_settings() {
     for release in RELEASES {
+        let untouched = Restored::untouched(release).await;
+        let Some(released) = untouched.released_program() else { return };
         let restored = Restored::migrated(release).await;
-        let Some(released) = restored.released_program() else { return };
         let inspect = async |program: Program| {
             let mut contract = Contract::default();
             let sinks = program.ok(&["subscriptions", "sinks", "--json"]).await.json();
@@ -177,11 +226,12 @@ async fn every_sink_of_a_release_takes_its_settings() {
 #[tokio::test]
 async fn valid_and_invalid_commands_keep_their_exit_codes() {
     for release in RELEASES {
-        let restored = [Restored::migrated(release).await, Restored::migrated(release).await];
+        let restored = [Restored::untouched(release).await, Restored::migrated(release).await];
         let call_all = async |program: Option<Program>| {
             let mut wrong = Vec::new();
-            let newer = CALLS_43.into_iter().filter(|_| release.schema >= 43);
-            for (words, code) in CALLS.into_iter().chain(newer) {
+            let since_43 = CALLS_43.into_iter().filter(|_| release.schema >= 43);
+            let since_56 = CALLS_56.into_iter().filter(|_| release.schema >= 56);
+            for (words, code) in CALLS.into_iter().chain(since_43).chain(since_56) {
                 let Some(program) = &program else { break };
                 let outcome = program.run(words).await;
                 if outcome.code != code {
@@ -225,5 +275,24 @@ async fn a_configuration_file_of_a_release_is_read_with_every_setting() {
         for (name, _) in text.lines().filter_map(|line| line.split_once(" = ")) {
             assert_eq!(source(name), Some(&Value::from("file")), "{name}");
         }
+    }
+}
+
+#[test]
+fn every_key_in_the_example_configuration_of_a_release_is_still_there() {
+    let keys = |root: &Path| {
+        let example = std::fs::read_to_string(root.join("deploy/postrider.example.toml")).unwrap();
+        let mut contract = Contract::default();
+        for (key, _) in example.lines().filter_map(|line| line.split_once(" = ")) {
+            let key = key.trim_start_matches("# ");
+            if !key.contains(' ') {
+                contract.provides(key, "exists");
+            }
+        }
+        contract
+    };
+    for release in RELEASES {
+        let Some(source) = release.prepared("source") else { return };
+        keys(&source).assert_kept_by(&keys(Path::new(ROOT)), "master_key");
     }
 }

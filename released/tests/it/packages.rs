@@ -1,28 +1,47 @@
 //! The Python and Node packages: their public items remain, programs written against a release run
-//! with today's packages, and the released packages work with today's server.
+//! with today's packages, and the released packages and worker protocol work with today's binary.
 
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
+use postrider_testkit::TestDatabase;
 use tokio::process::Command;
 
 use crate::contract::Contract;
+use crate::fleet::assert_works_in_fleet;
 use crate::http::Server;
 use crate::programs::{Program, run_to_end};
 use crate::release::{ROOT, Release, since};
 use crate::users::{assert_same_output, instance};
 
-/// The first release that has the packages.
-const FIRST: i32 = 43;
+/// The release that brought the packages, with workers over HTTP.
+const WORKERS: i32 = 43;
+/// The release that brought apps, steps, test helpers and the worker protocol.
+const APPS: i32 = 56;
 
-/// Returns the `clients` directory of a release, and today's.
-fn packages(release: Release) -> Option<[PathBuf; 2]> {
-    Some([&release.prepared("source")?, Path::new(ROOT)].map(|root| root.join("clients")))
+const PYTHON: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/ci-tools/bin/python3");
+
+fn release(schema: i32) -> Release {
+    since(schema).next().unwrap()
+}
+
+fn todays_packages() -> PathBuf {
+    Path::new(ROOT).join("clients")
+}
+
+/// Returns each prepared release since this schema, with its `clients` directory.
+fn released_packages(schema: i32) -> impl Iterator<Item = (Release, PathBuf)> {
+    since(schema).filter_map(|release| Some((release, release.prepared("source")?.join("clients"))))
+}
+
+/// Returns the `clients` directories of a release, of the later ones, and of today.
+fn packages_since(release: Release) -> impl Iterator<Item = PathBuf> {
+    released_packages(release.schema).map(|(_, clients)| clients).chain([todays_packages()])
 }
 
 /// Builds a command that runs `script` with the Python package in `clients`.
 fn python(clients: &Path, script: &Path) -> Command {
-    let mut python = Command::new(format!("{ROOT}/target/ci-tools/bin/python3"));
+    let mut python = Command::new(PYTHON);
     python.arg("-B").arg(script).env("PYTHONPATH", clients.join("python/src"));
     python
 }
@@ -99,45 +118,87 @@ async fn interface(command: Command) -> Contract {
 
 #[tokio::test]
 async fn the_python_package_keeps_its_public_items() {
-    for release in since(FIRST) {
-        let Some([then, now]) = packages(release) else { return };
-        let script = Path::new(ROOT).join("released/interface.py");
-        let (then, now) =
-            tokio::join!(interface(python(&then, &script)), interface(python(&now, &script)));
-        then.assert_kept_by(&now, "Recorder.record");
+    let script = Path::new(ROOT).join("released/interface.py");
+    let now = interface(python(&todays_packages(), &script)).await;
+    for (release, clients) in released_packages(WORKERS) {
+        let known = if release.schema >= APPS { "testing.Testing.run_due" } else { "Recorder" };
+        interface(python(&clients, &script)).await.assert_kept_by(&now, known);
     }
 }
 
 #[tokio::test]
 async fn the_node_package_keeps_its_public_items() {
-    for release in since(FIRST) {
-        let Some([then, now]) = packages(release) else { return };
-        let inspect = async |clients: &Path, name| {
-            let project = Project::with(clients, name).await;
-            interface(project.compile(&Path::new(ROOT).join("released/interface.mts")).await).await
-        };
-        let (then, now) = tokio::join!(inspect(&then, "items-then"), inspect(&now, "items-now"));
-        then.assert_kept_by(&now, "Recorder.record");
+    let inspect = async |clients: &Path| {
+        let project = Project::with(clients, "items").await;
+        interface(project.compile(&Path::new(ROOT).join("released/interface.mts")).await).await
+    };
+    let now = inspect(&todays_packages()).await;
+    for (release, clients) in released_packages(WORKERS) {
+        let known = if release.schema >= APPS { "./testing: Testing.runDue" } else { "Recorder" };
+        inspect(&clients).await.assert_kept_by(&now, known);
     }
 }
 
 #[tokio::test]
-async fn a_python_worker_of_a_release_works_with_its_package_and_with_todays() {
-    for release in since(FIRST) {
-        for clients in packages(release).into_iter().flatten() {
-            let worker = python(&clients, &release.file("worker.py"));
-            assert_works(release, "worker.py", worker).await;
-        }
+async fn a_python_worker_of_a_release_works_with_its_package_and_with_later_ones() {
+    let release = release(WORKERS);
+    for clients in packages_since(release) {
+        assert_works(release, "worker.py", python(&clients, &release.file("worker.py"))).await;
     }
 }
 
 #[tokio::test]
-async fn a_node_worker_of_a_release_works_with_its_package_and_with_todays() {
-    for release in since(FIRST) {
-        for clients in packages(release).into_iter().flatten() {
-            let project = Project::with(&clients, "worker").await;
-            let worker = project.compile(&release.file("worker.mts")).await;
-            assert_works(release, "worker.mts", worker).await;
-        }
+async fn a_node_worker_of_a_release_works_with_its_package_and_with_later_ones() {
+    let release = release(WORKERS);
+    for clients in packages_since(release) {
+        let project = Project::with(&clients, "worker").await;
+        let worker = project.compile(&release.file("worker.mts")).await;
+        assert_works(release, "worker.mts", worker).await;
     }
+}
+
+#[tokio::test]
+async fn a_python_app_of_a_release_works_with_its_package_and_with_later_ones() {
+    let release = release(APPS);
+    for clients in packages_since(release) {
+        assert_works_in_fleet(release, "app.py", python(&clients, &release.file("app.py"))).await;
+    }
+}
+
+#[tokio::test]
+async fn a_node_app_of_a_release_works_with_its_package_and_with_later_ones() {
+    let release = release(APPS);
+    for clients in packages_since(release) {
+        let project = Project::with(&clients, "app").await;
+        let app = project.compile(&release.file("app.mts")).await;
+        assert_works_in_fleet(release, "app.mts", app).await;
+    }
+}
+
+#[tokio::test]
+async fn a_test_for_the_pytest_plugin_of_a_release_passes_with_its_package_and_with_later_ones() {
+    let release = release(APPS);
+    let server = TestDatabase::create().await;
+    for clients in packages_since(release) {
+        // The package is not installed, so pytest cannot find the plugin by itself.
+        let manifest = std::fs::read_to_string(clients.join("python/pyproject.toml")).unwrap();
+        let entry = manifest.lines().find(|line| line.contains("pytest11.postrider = "));
+        let plugin = entry.unwrap().split('"').nth(1).unwrap();
+
+        let mut pytest = python(&clients, Path::new("-mpytest"));
+        pytest.args(["--disable-plugin-autoload", "-p", "no:cacheprovider", "-p", plugin]);
+        pytest.args(["-o", "postrider_app=app:app"]).arg(release.file("test_app.py"));
+        Program::current(&server.url()).set_environment(&mut pytest);
+        // The helpers never read the list.
+        pytest.env("FLEET_FILE", release.file("fleet.txt"));
+        run_to_end(pytest).await.code(0).prints("1 passed");
+    }
+}
+
+#[tokio::test]
+async fn a_worker_that_speaks_the_protocol_of_a_release_still_works() {
+    let release = release(APPS);
+    let mut worker = Command::new(PYTHON);
+    worker.arg(release.file("pipe.py"));
+    assert_works_in_fleet(release, "pipe.py", worker).await;
 }

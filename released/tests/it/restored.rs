@@ -46,7 +46,8 @@ settings = { url = "tls://broker.invalid", subject = "a", ca_file = "/no/such/fi
 async fn a_command_line_that_a_release_accepted_has_the_same_effect() {
     let mut accepted = [false; LINES.len()];
     for release in RELEASES {
-        let (then, now) = (Restored::migrated(release).await, Restored::migrated(release).await);
+        let then = Restored::untouched(release).await;
+        let now = Restored::migrated(release).await;
         let Some(released) = then.released_program() else { return };
         let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{}.toml", now.db.name()));
         std::fs::write(&file, FILE).unwrap();

@@ -132,8 +132,9 @@ fn a_changed_name_is_reported_and_an_addition_passes() {
 #[tokio::test]
 async fn a_client_generated_from_a_release_keeps_its_names() {
     for release in RELEASES {
+        let untouched = Restored::untouched(release).await;
+        let Some(released) = untouched.released_program() else { return };
         let restored = Restored::migrated(release).await;
-        let Some(released) = restored.released_program() else { return };
         let fetch = async |program| {
             let server = Server::start(&program).await;
             let document = server.json("/v1/openapi.json", &release.secret("token"), None).await;

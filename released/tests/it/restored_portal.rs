@@ -1,15 +1,17 @@
 //! What tenants wrote in the portal of a release stays in their portal, and no note of the operator
-//! gets there: whichever releases the database went through, and whichever still run beside it.
+//! gets there: whichever releases the database went through.
 
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use crate::http::Server;
 use crate::programs::Program;
-use crate::release::{RELEASES, Release, Restored};
+use crate::release::{PREVIOUS, RELEASES, Release, Restored};
 
 /// The last release whose portal showed and wrote an endpoint's `description`.
 const SHARED_UNTIL: i32 = 26;
+/// The release whose portal wrote the `label` instead.
+const LABELLED: i32 = 43;
 /// Nothing is sent there, since no event of the tenant is recorded.
 const URL: &str = "https://receiver.invalid/hook";
 
@@ -26,6 +28,12 @@ impl Portal {
         let link = program.ok(&["endpoints", "portal", "writer"]).await.out;
         let path = link[link.find("/portal/").unwrap()..].lines().next().unwrap().to_owned();
         Self { program, server, path }
+    }
+
+    /// Stops the server, because `migrate` refuses while an older release than the previous runs.
+    async fn close(self) -> Program {
+        self.server.running.stop().await;
+        self.program
     }
 
     /// Submits the endpoint form with one text, which must be form-encoded already.
@@ -93,12 +101,13 @@ async fn what_a_tenant_submitted_to_a_release_shows_after_the_upgrade_and_can_be
         let restored = Restored::untouched(release).await;
         let Some(released) = restored.released_program() else { return };
         let then = Portal::open(released).await;
-        let (input, length) = match release.schema <= SHARED_UNTIL {
-            true => ("description", 1024),
-            false => ("label", 255),
+        let (input, length) = match release.schema {
+            LABELLED => ("label", 255),
+            _ => ("description", 1024),
         };
         let text = "a".repeat(length);
         let id = then.tenant_creates(input, &text).await;
+        let released = then.close().await;
         let now = migrated(&restored).await;
         now.shows(&id, &text).await;
         let text = "b".repeat(length);
@@ -106,7 +115,9 @@ async fn what_a_tenant_submitted_to_a_release_shows_after_the_upgrade_and_can_be
         now.shows(&id, &text).await;
         // Neither the operator's note nor an edit by the release removes it.
         now.operator_sets(&id, "--description", "PRIVATE").await;
-        then.operator_sets(&id, "--at-once", "2").await;
+        if release.schema == PREVIOUS.schema {
+            released.ok(&["endpoints", "update", &id, "--at-once", "2"]).await;
+        }
         now.shows(&id, &text).await;
     }
 }
@@ -128,7 +139,8 @@ async fn the_migration_copies_only_descriptions_that_are_certainly_the_tenants()
         let between = Program::released(second, &restored.db.url()).unwrap();
         between.ok(&["migrate"]).await;
         let late = old.tenant_creates("description", "written-during-the-deploy").await;
-        if second.schema > SHARED_UNTIL {
+        old.close().await;
+        if second.schema == LABELLED {
             let between = Portal::open(between).await;
             between.submit(&format!("/{edited}/edit"), "label", "labelled-since").await;
             // A library writes without an audit entry.
@@ -137,6 +149,7 @@ async fn the_migration_copies_only_descriptions_that_are_certainly_the_tenants()
                 format!("update postrider.endpoint set description = 'PRIVATE-3' where id = {id}");
             restored.client.batch_execute(&note).await.unwrap();
             between.submit(&format!("/{id}/edit"), "label", "renamed").await;
+            between.close().await;
         }
 
         let now = migrated(&restored).await;
@@ -150,10 +163,12 @@ async fn the_migration_copies_only_descriptions_that_are_certainly_the_tenants()
 
 #[tokio::test]
 async fn a_note_without_an_audit_entry_stays_private_after_the_routing_history_was_trimmed() {
-    for release in RELEASES.into_iter().filter(|release| release.schema == 43) {
+    for release in RELEASES.into_iter().filter(|release| release.schema == LABELLED) {
         let restored = Restored::untouched(release).await;
         let Some(released) = restored.released_program() else { return };
-        let id = Portal::open(released).await.tenant_creates("label", "own").await;
+        let portal = Portal::open(released).await;
+        let id = portal.tenant_creates("label", "own").await;
+        portal.close().await;
         let note_and_trim = format!(
             "update postrider.endpoint set description = 'PRIVATE' where id = {id};
              select nextval('postrider.routing_history_id_seq');
@@ -162,31 +177,5 @@ async fn a_note_without_an_audit_entry_stays_private_after_the_routing_history_w
         );
         restored.client.batch_execute(&note_and_trim).await.unwrap();
         migrated(&restored).await.shows(&id, "own").await;
-    }
-}
-
-#[tokio::test]
-async fn a_release_that_still_serves_the_portal_passes_on_only_what_tenants_write() {
-    for release in sharing() {
-        let restored = Restored::migrated(release).await;
-        let Some(released) = restored.released_program() else { return };
-        let (old, now) = (Portal::open(released).await, Portal::open(restored.program()).await);
-        let id = old.tenant_creates("description", "first").await;
-        now.shows(&id, "first").await;
-        old.tenant_writes(&id, "first-and-second").await;
-        now.shows(&id, "first-and-second").await;
-        // The old form sends the note back as it was, as a browser changes it, or with an addition.
-        for text in ["+PRIVATE%0Anote", "PRIVATEnote", "PRIVATEnote+and+mine"] {
-            old.operator_sets(&id, "--description", " PRIVATE\nnote").await;
-            old.tenant_writes(&id, text).await;
-            now.shows(&id, "first-and-second").await;
-        }
-        let of_operator = old.operator_creates("PRIVATE").await;
-        now.shows(&of_operator, "").await;
-        old.tenant_writes(&of_operator, "replaced").await;
-        now.shows(&of_operator, "replaced").await;
-        old.tenant_writes(&of_operator, "").await;
-        let shown = now.program.ok(&["endpoints", "show", &of_operator, "--json"]).await.json();
-        assert!(shown["tenant_description"].is_null(), "{shown}");
     }
 }
