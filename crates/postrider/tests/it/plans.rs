@@ -167,6 +167,12 @@ const CASES: &[Case] = &[
     ),
 ];
 
+/// A statement, an index that it names, and another that may take its place from PostgreSQL 18 on.
+/// There a scan can skip over the values of an index's first column, which for the samples costs
+/// two buffers for each subscription.
+const SKIP_SCANS: [(&str, &str, &str); 1] =
+    [("subscription_sample_recent", "subscription_sample_age", "subscription_sample_pkey")];
+
 /// Statements that are not asked for each event or job, so that a plan for them proves nothing:
 /// changes of subscriptions, what a person asks, and the maintenance that reads a small table or
 /// the catalog.
@@ -471,6 +477,13 @@ impl Reads {
         }
     }
 
+    /// Returns whether the plan has the skip scan that may replace `index` in `statement`.
+    fn skips_instead(&self, statement: &str, index: &str) -> bool {
+        SKIP_SCANS.iter().any(|&(of, replaced, replacement)| {
+            of == statement && replaced == index && self.uses(replacement)
+        })
+    }
+
     fn uses(&self, index: &str) -> bool {
         let (start, end) = index.split_once('*').unwrap_or((index, ""));
         match index.contains('*') {
@@ -522,6 +535,9 @@ async fn check_with_and_without_scans(client: &Client, filled: bool) {
 /// Checks every case; `filled` tells whether the indexes must be used too.
 pub(crate) async fn check(client: &Client, filled: bool) {
     let statements = statements();
+    let version = "select current_setting('server_version_num')::int >= 180000";
+    let can_skip: bool = client.query_one(version, &[]).await.unwrap().get(0);
+
     let mut problems = Vec::new();
     for (name, arguments, indexes) in CASES {
         let (_, text, types) = statements.iter().find(|(known, ..)| known == name).expect(name);
@@ -530,8 +546,9 @@ pub(crate) async fn check(client: &Client, filled: bool) {
             let (reads, plan) = plan(client, text, types, &arguments, mode).await;
             let tables = reads.whole.iter().map(String::as_str).filter(|table| grows(table));
             let whole: Vec<_> = tables.chain(reads.whole_indexes.iter().copied()).collect();
-            let unused: Vec<_> =
-                indexes.iter().filter(|index| filled && !reads.uses(index)).collect();
+            let is_used =
+                |index: &str| reads.uses(index) || can_skip && reads.skips_instead(name, index);
+            let unused: Vec<_> = indexes.iter().filter(|index| filled && !is_used(index)).collect();
             if !whole.is_empty() || !unused.is_empty() {
                 let used = &reads.indexes;
                 problems.push(format!(
@@ -561,6 +578,7 @@ async fn on_filled_tables_every_hot_statement_uses_its_indexes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn right_after_a_migration_no_hot_statement_reads_a_growing_table_as_a_whole() {
     let fixture = Fixture::new().await;
     check_with_and_without_scans(&fixture.client, false).await;
