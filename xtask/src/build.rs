@@ -1,15 +1,16 @@
-//! Builds and lints the tests and binaries in one pass.
+//! The two builds of the workspace: a basic one that needs only Rust, and a full one that lints.
 //!
 //! Using Clippy as the compiler for workspace crates lets lints, tests and documentation share one
 //! build of the dependencies. Cargo replays cached diagnostics when nothing needs rebuilding, so no
 //! warning is lost.
 //!
-//! Every cargo command that shares these builds must be created with [`cargo`].
+//! Every cargo command that shares the full build must be created with [`cargo`].
 
 pub(crate) mod recorded;
+pub(crate) mod sharing;
 
 use crate::process::{self, run_and_read};
-use anyhow::ensure;
+use anyhow::{Context as _, ensure};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
@@ -21,6 +22,69 @@ const COMPILER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/build/compiler.
 
 /// All targets that the tests need.
 pub(crate) const EVERYTHING: &[&str] = &["--lib", "--bins", "--tests", "--examples"];
+
+/// The package whose tests run old programs. It needs all features of the libraries.
+pub(crate) const RELEASED: &str = "postrider-released";
+
+/// The variable that gives the demo and the basic tests the full build.
+const FULL_BUILD: &str = "POSTRIDER_FULL_BUILD";
+
+/// A way to compile the workspace.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Build {
+    /// The default features, with rustc.
+    Basic,
+    /// All features, with Clippy.
+    Full,
+}
+
+impl Build {
+    /// Returns the build of the demo and the basic tests.
+    pub(crate) fn chosen() -> Self {
+        let is_set = std::env::var_os(FULL_BUILD).is_some_and(|value| !value.is_empty());
+        if is_set { Self::Full } else { Self::Basic }
+    }
+
+    /// Creates a cargo command with the compiler of this build.
+    pub(crate) fn cargo<'a>(self, arguments: impl IntoIterator<Item = &'a str>) -> Command {
+        match self {
+            Self::Basic => process::cargo(arguments),
+            Self::Full => cargo(arguments),
+        }
+    }
+
+    /// Returns the options that select the packages of the basic tests. Together they decide the
+    /// features of each dependency, so every command of this build selects all of them.
+    pub(crate) fn packages(self) -> &'static [&'static str] {
+        match self {
+            Self::Basic => &["--workspace", "--exclude", RELEASED],
+            Self::Full => &["--workspace", "--exclude", RELEASED, "--all-features"],
+        }
+    }
+
+    /// Builds the `postrider` program as the tests need it, and returns its path.
+    ///
+    /// # Errors
+    ///
+    /// When it cannot be compiled.
+    pub(crate) async fn program(self) -> anyhow::Result<PathBuf> {
+        // Cargo enables the features of dev-dependencies only with a test or an example among the
+        // targets. This example is the smallest.
+        let targets = ["--bin=postrider", "--example=find"];
+        let mut build = self.cargo([&["build"], self.packages(), &targets].concat());
+        build.arg("--message-format=json-render-diagnostics");
+
+        let mut program = None;
+        run_and_read(build, |line| {
+            let message = serde_json::from_str(line).unwrap_or_default();
+            if let Some(built) = artifact(&message).filter(|built| built.is_program) {
+                program = Some(built.path);
+            }
+        })
+        .await?;
+        program.context("cargo built no program")
+    }
+}
 
 /// Creates a cargo command that compiles workspace crates with Clippy.
 pub(crate) fn cargo<'a>(arguments: impl IntoIterator<Item = &'a str>) -> Command {

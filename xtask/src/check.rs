@@ -1,8 +1,9 @@
 //! `cargo xtask check`: everything but the tests that must pass before a change is merged.
 //!
-//! All checks run even after a failure, the cheapest first.
+//! All checks run even after a failure. Those that need no build run beside it, because they
+//! often wait for downloads or use only one core.
 
-use crate::process::{Failed, announce, cargo, run as run_command, run_quietly};
+use crate::process::{Failed, announce, cargo, output, run as run_command, run_quietly};
 use crate::setup::{self, Purpose};
 use crate::{build, clients, compare, deploy, documentation, features, package, site, tidy};
 use anyhow::ensure;
@@ -18,32 +19,52 @@ const CRATES_MAX: [(&str, usize); 2] = [("tokio-postgres", 80), ("engine", 130)]
 /// # Errors
 ///
 /// The first failure, after all checks have run. A tool that cannot be installed or a compile error
-/// ends the run immediately.
+/// ends the checks that need it.
 pub(crate) async fn run() -> anyhow::Result<()> {
-    setup::run(Purpose::Everything, false).await?;
+    setup::run(Purpose::Quick, false).await?;
+    let (of_sources, of_build) = tokio::join!(check_sources(), check_build());
+    let mut failures = of_sources?;
+    failures.extend(of_build?);
+
+    announce(if failures.is_empty() { "all checks passed" } else { "these checks failed" });
+    for failure in &failures {
+        eprintln!("{failure:#}");
+    }
+    failures.first().map_or(Ok(()), |first| Err(Failed::reported(first)))
+}
+
+/// Installs all tools, and runs the checks that need no build. Returns their failures.
+async fn check_sources() -> anyhow::Result<Vec<anyhow::Error>> {
     let mut failures = Vec::new();
     check(&mut failures, run_command(cargo(["fmt", "--all", "--check"]))).await?;
     check(&mut failures, tidy::run()).await?;
+    check(&mut failures, build::sharing::check()).await?;
+    check(&mut failures, library_size()).await?;
+
+    setup::run(Purpose::Everything, false).await?;
     check(&mut failures, deploy::run()).await?;
     check(&mut failures, site::run(&[])).await?;
     check(&mut failures, package::lint()).await?;
     check(&mut failures, clients::lint()).await?;
     check(&mut failures, compare::lint()).await?;
-    check(&mut failures, library_size()).await?;
     check(&mut failures, dependencies()).await?;
+    Ok(failures)
+}
+
+/// Builds everything with Clippy, and runs the checks that reuse that build. Returns their
+/// failures.
+async fn check_build() -> anyhow::Result<Vec<anyhow::Error>> {
+    let mut failures = Vec::new();
     let built = build::run(&["build"], build::EVERYTHING).await?;
     check(&mut failures, async { built.without_warnings() }).await?;
+
     // Each of them uses one core.
     let artifacts = &built.artifacts;
     let (documented, chosen) =
         tokio::join!(documentation::run(artifacts), features::run(artifacts));
     check(&mut failures, async { documented }).await?;
     check(&mut failures, async { chosen }).await?;
-    announce(if failures.is_empty() { "all checks passed" } else { "these checks failed" });
-    for failure in &failures {
-        eprintln!("{failure:#}");
-    }
-    failures.first().map_or(Ok(()), |first| Err(Failed::reported(first)))
+    Ok(failures)
 }
 
 /// Waits for a check, and keeps its failure for the end.
@@ -68,7 +89,7 @@ async fn library_size() -> anyhow::Result<()> {
         let tree = ["tree", "--locked", "--package", "postrider", "--edges", "normal"];
         let mut tree = cargo(tree.into_iter().chain(["--prefix", "none"]));
         tree.args(["--no-default-features", "--features", feature]);
-        let listed = tidy::output(&mut tree).await?;
+        let listed = output(&mut tree).await?;
         let crates = distinct(&listed);
         announce(&format!("the library with `{feature}` alone: {crates} of {max} crates"));
         ensure!(crates <= max, "the library with only `{feature}` pulls in too many crates");

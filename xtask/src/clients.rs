@@ -3,10 +3,13 @@
 use crate::process::{command, run as run_command};
 use crate::setup::{NODE_CLIENT, PYTHON};
 
-/// The programs that use the Python package or compare it with a release.
-const PYTHON_PROGRAMS: [&str; 4] = [
-    "examples/python/consumer.py examples/python/worker.py examples/python/order_process.py",
+/// The Python package's tests, and the programs that use it or compare it with a release. They are
+/// in groups because mypy refuses two modules with the same name.
+const PYTHON_PROGRAMS: [&str; 5] = [
+    "clients/python/tests examples/python/consumer.py examples/python/worker.py \
+     examples/python/order_process.py",
     "released/interface.py released/43/client.py released/43/worker.py",
+    "released/56/app.py released/56/client.py released/56/pipe.py released/56/test_app.py",
     "crates/postrider/tests/it/conformance/worker.py",
     "crates/postrider-torture/workers/worker.py examples/django-shop",
 ];
@@ -29,10 +32,9 @@ async fn lint_python() -> anyhow::Result<()> {
         "ruff check --no-cache --config=clients/python/pyproject.toml",
         "mypy --strict --python-version=3.11 --cache-dir=target/mypy",
     ] {
-        // One group at a time, because mypy refuses two modules with the same name.
         for programs in PYTHON_PROGRAMS {
             let mut python = command(PYTHON, &["-m"]);
-            python.args(check.split(' ')).args(["clients/python/src", "clients/python/tests"]);
+            python.args(check.split(' ')).arg("clients/python/src");
             python.args(programs.split(' '));
             run_command(python).await?;
         }

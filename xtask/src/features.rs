@@ -7,13 +7,13 @@
 use crate::build::Artifact;
 use crate::build::recorded::Recorded;
 use crate::process::{announce, command, run_quietly};
-use crate::tidy;
+use crate::workspace;
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// The feature sets to check for each crate. Other features only add to code that these share.
-const FEATURE_SETS: [(&str, &[&str]); 3] = [
+const FEATURE_SETS: [(&str, &[&str]); 4] = [
     (
         "postrider",
         &[
@@ -29,7 +29,8 @@ const FEATURE_SETS: [(&str, &[&str]); 3] = [
         ],
     ),
     ("postrider-sinks", &["", "trial", "default", "kafka", "pubsub", "sns", "sqs"]),
-    ("postrider-cli", &[""]),
+    ("postrider-http", &[""]),
+    ("postrider-cli", &["", "default"]),
 ];
 
 /// Checks each feature set, using the libraries found in `artifacts`.
@@ -52,7 +53,7 @@ async fn check(artifacts: &[Artifact], name: &str, choices: &[&str]) -> anyhow::
     let library = artifacts.iter().find(is_library);
     let library = library.with_context(|| format!("{name} is not built"))?;
     let recorded = Recorded::of(&library.path)?;
-    let metadata = tidy::metadata().await?;
+    let metadata = workspace::metadata().await?;
     let packages = metadata["packages"].as_array().into_iter().flatten();
     let package = packages.into_iter().find(|package| package["name"] == name);
     let package = package.with_context(|| format!("{name} is not a workspace member"))?;

@@ -4,6 +4,7 @@ mod build;
 mod check;
 mod clients;
 mod compare;
+mod demo;
 mod deploy;
 mod documentation;
 mod features;
@@ -20,6 +21,7 @@ mod setup;
 mod site;
 mod test;
 mod tidy;
+mod workspace;
 
 use setup::Purpose;
 use std::path::Path;
@@ -31,16 +33,19 @@ Development tasks.
 Usage: cargo xtask TASK
 
 Tasks:
+  demo [OPTIONS]       build the program as the tests need it, and run `postrider demo`
   test [-- ARGUMENTS]  the basic tests, which need only Rust and PostgreSQL; takes the arguments
                        of `cargo test`
-  test --full          all tests: also browsers, brokers, other languages, old programs, torture
-                       and long runs. Installs their tools; `--anyway` continues if that fails
+  test --full          all tests: also browsers, brokers, other languages, old programs and
+                       torture. Installs their tools; `--anyway` continues if that fails, and
+                       `--without-basic` leaves out the basic tests
+  test --long          all tests, those that have two sizes at the larger one
   setup                install the tools that tests and checks need
   tidy                 check links, and the project rules that no other tool covers
   site [--serve]       build the manual as a site in target/site/html, or serve it while you edit;
                        HOST:PORT may follow
   quick                formatting, tidy, lints and unit tests; under a minute after a small change
-  check                all lints and checks; .ci/run adds both tiers of tests
+  check                all lints and checks; .ci/run adds the basic and the full tests
   released             prepare the released programs and sources for the compatibility tests
   mutants [NAMES]      break statements on purpose, and check that tests or torture runs notice
   compare [OPTIONS]    measure Postrider beside other PostgreSQL job queues; see --help
@@ -52,8 +57,8 @@ Tasks:
 
 Examples:
   cargo xtask test
-  cargo xtask test -- retry -- --nocapture
-  cargo xtask test --full -- -p postrider-sinks kafka";
+  cargo xtask test -- --test library retry -- --nocapture
+  cargo xtask test --full -- --test sinks kafka";
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> ExitCode {
@@ -73,6 +78,7 @@ async fn main() -> ExitCode {
         return fail(&error.into());
     }
     let result = match (task, rest) {
+        ("demo", rest) => demo::run(rest).await,
         ("test", rest) => test::run(rest).await,
         ("setup", []) => setup::run(Purpose::Everything, false).await,
         ("tidy", []) => tidy::run().await,

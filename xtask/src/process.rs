@@ -3,7 +3,7 @@
 //! Each command runs in its own process group. On Ctrl-C or SIGTERM the whole group is killed,
 //! including test binaries, and the task then stops the services it started.
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use postrider_embedded::broker_places;
@@ -102,9 +102,17 @@ pub(crate) fn announce(step: &str) {
 ///
 /// [`Failed`] when it does not succeed or is interrupted.
 pub(crate) async fn run(command: Command) -> anyhow::Result<()> {
-    let shown = show(&command);
-    announce(&shown);
-    succeeded(&shown, run_quietly(command).await?)
+    run_as(&show(&command), command).await
+}
+
+/// Runs a command whose arguments are too long to print, and announces it as `shown`.
+///
+/// # Errors
+///
+/// [`Failed`] when it does not succeed or is interrupted.
+pub(crate) async fn run_as(shown: &str, command: Command) -> anyhow::Result<()> {
+    announce(shown);
+    succeeded(shown, run_quietly(command).await?)
 }
 
 /// Announces and runs a command, passing each line of its standard output to `read`.
@@ -150,6 +158,20 @@ pub(crate) async fn run_until(
     .await
 }
 
+/// Runs a command and returns its standard output.
+///
+/// # Errors
+///
+/// If the command cannot be run or fails. The error includes its standard error.
+pub(crate) async fn output(command: &mut Command) -> anyhow::Result<String> {
+    let program = command.as_std().get_program().to_string_lossy().into_owned();
+    let output = command.output().await.with_context(|| format!("cannot run `{program}`"))?;
+    if !output.status.success() {
+        bail!("`{program}` failed: {}", String::from_utf8_lossy(&output.stderr));
+    }
+    Ok(String::from_utf8(output.stdout)?)
+}
+
 /// Converts an unsuccessful exit status into an error.
 fn succeeded(shown: &str, status: ExitStatus) -> anyhow::Result<()> {
     if status.success() {
@@ -173,9 +195,9 @@ async fn run_with(
     mut command: Command,
     wait: impl AsyncFnOnce(&mut Child) -> anyhow::Result<ExitStatus>,
 ) -> anyhow::Result<ExitStatus> {
-    let shown = show(&command);
-    let (mut interrupt, mut terminate) =
-        (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+    let shown = command.as_std().get_program().display().to_string();
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    let mut terminate = signal(SignalKind::terminate())?;
     command.process_group(0).stdin(Stdio::null()).kill_on_drop(true);
     let mut child = command.spawn().with_context(|| format!("cannot run `{shown}`"))?;
     tokio::select! {

@@ -10,8 +10,7 @@
 //! A part gets its name only when it is complete, and a lock keeps two runs apart. The tests only
 //! read, so they neither race nor spend their time limit on a build.
 
-use crate::process::{announce, cargo, command, run as run_command};
-use crate::tidy::output;
+use crate::process::{announce, cargo, command, output, run as run_command};
 use anyhow::{bail, ensure};
 use std::fs::{self, File, Permissions, TryLockError};
 use std::os::unix::fs::PermissionsExt as _;

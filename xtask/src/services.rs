@@ -11,13 +11,10 @@ use anyhow::bail;
 use postrider_embedded::{
     BrokerError, BrokerKind, PrivateBroker, PrivateServer, ServerOptions, StartError,
 };
-use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
 
 /// Where tests find PostgreSQL.
 const DATABASE_VARIABLE: &str = "POSTRIDER_TEST_DATABASE_URL";
-/// The port of a RabbitMQ installed as a system package.
-const RABBITMQ_PORT: u16 = 5672;
 /// A file system in memory, on Linux.
 const MEMORY: &str = "/dev/shm";
 /// The free space that the server for the tests may need, with room to spare.
@@ -34,8 +31,6 @@ struct Service {
 enum State {
     /// Running externally, and configured in the environment.
     Configured { location: String },
-    /// Running externally; tests need `variable` to find it.
-    Found { variable: (&'static str, String) },
     /// Started by this run, and stopped at its end.
     Started { version: String, variable: (&'static str, String), process: Process },
     /// Not installed. `how` holds the installation instructions.
@@ -119,17 +114,11 @@ fn server_options() -> ServerOptions {
     }
 }
 
-/// Starts a private broker. A RabbitMQ that is already running is reused, because starting one
-/// takes ten seconds.
+/// Starts a private broker, unless `variable` names one.
 async fn broker(kind: BrokerKind, variable: &'static str) -> anyhow::Result<Service> {
     let service = |state| Service { name: kind.name(), state };
     if is_set(variable) {
         return Ok(service(State::Configured { location: format!("the one in {variable}") }));
-    }
-    if kind == BrokerKind::Rabbitmq
-        && TcpStream::connect(("127.0.0.1", RABBITMQ_PORT)).await.is_ok()
-    {
-        return Ok(service(State::Found { variable: (variable, kind.url(RABBITMQ_PORT)) }));
     }
     match PrivateBroker::start(kind).await {
         Ok(broker) => Ok(service(State::Started {
@@ -150,11 +139,10 @@ fn is_set(variable: &str) -> bool {
 }
 
 impl Services {
-    /// Returns the environment variables that point tests to the services started or found.
+    /// Returns the environment variables that point tests to the services that this run started.
     pub(crate) fn environment(&self) -> impl Iterator<Item = (&'static str, &str)> {
         self.0.iter().filter_map(|service| match &service.state {
-            State::Started { variable: (name, value), .. }
-            | State::Found { variable: (name, value) } => Some((*name, value.as_str())),
+            State::Started { variable: (name, value), .. } => Some((*name, value.as_str())),
             State::Configured { .. } | State::Missing { .. } => None,
         })
     }
@@ -173,7 +161,7 @@ impl Services {
                 }
                 State::Started { process: Process::Broker(broker), .. } => broker.stop().await?,
                 State::Started { process: Process::Moto(mut child), .. } => child.kill().await?,
-                State::Configured { .. } | State::Found { .. } | State::Missing { .. } => {}
+                State::Configured { .. } | State::Missing { .. } => {}
             }
         }
         Ok(())
@@ -185,7 +173,6 @@ impl Service {
         let name = self.name;
         match &self.state {
             State::Configured { location } => format!("{name}: found, {location}"),
-            State::Found { variable: (_, location) } => format!("{name}: found at {location}"),
             State::Started { version, .. } => format!("{name}: started, {version}"),
             State::Missing { how } => {
                 format!("{name}: missing, so tests which need it fail; {how}")
@@ -209,9 +196,7 @@ mod tests {
     #[test]
     fn a_configured_service_needs_no_variable() {
         let configured = State::Configured { location: "elsewhere".to_owned() };
-        let found = State::Found { variable: ("WHERE", "here".to_owned()) };
-        let services = [configured, found].map(|state| Service { name: "Broker", state });
-        let services = Services(services.into());
-        assert_eq!(services.environment().collect::<Vec<_>>(), [("WHERE", "here")]);
+        let services = Services(vec![Service { name: "Broker", state: configured }]);
+        assert_eq!(services.environment().count(), 0);
     }
 }

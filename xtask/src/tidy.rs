@@ -13,8 +13,9 @@ mod rust;
 mod sql;
 mod text;
 
-use crate::process::{announce, cargo};
-use anyhow::{Context as _, bail};
+use crate::process::{announce, output};
+use crate::workspace::metadata;
+use anyhow::bail;
 use std::path::Path;
 use tokio::process::Command;
 
@@ -105,44 +106,6 @@ async fn files() -> anyhow::Result<(Vec<File>, Vec<String>)> {
         }
     }
     Ok((files, paths))
-}
-
-/// Returns the names of the packages that have a library.
-///
-/// # Errors
-///
-/// When `cargo metadata` fails.
-pub(crate) async fn libraries() -> anyhow::Result<Vec<String>> {
-    let metadata = metadata().await?;
-    let is_library = |target: &serde_json::Value| target["kind"][0] == "lib";
-    let packages = metadata["packages"].as_array().into_iter().flatten();
-    let with_library = packages
-        .filter(|package| package["targets"].as_array().into_iter().flatten().any(is_library));
-    Ok(with_library.filter_map(|package| package["name"].as_str().map(str::to_owned)).collect())
-}
-
-/// Returns the `cargo metadata` of the workspace packages.
-///
-/// # Errors
-///
-/// When `cargo metadata` fails.
-pub(crate) async fn metadata() -> anyhow::Result<serde_json::Value> {
-    let mut command = cargo(["metadata", "--no-deps", "--format-version", "1"]);
-    Ok(serde_json::from_str(&output(&mut command).await?)?)
-}
-
-/// Runs a command and returns its standard output.
-///
-/// # Errors
-///
-/// If the command cannot be run or fails. The error includes its standard error.
-pub(crate) async fn output(command: &mut Command) -> anyhow::Result<String> {
-    let program = command.as_std().get_program().to_string_lossy().into_owned();
-    let output = command.output().await.with_context(|| format!("cannot run `{program}`"))?;
-    if !output.status.success() {
-        bail!("`{program}` failed: {}", String::from_utf8_lossy(&output.stderr));
-    }
-    Ok(String::from_utf8(output.stdout)?)
 }
 
 #[cfg(test)]

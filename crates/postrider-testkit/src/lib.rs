@@ -40,6 +40,7 @@ mod proxy;
 mod server;
 mod sweeper;
 mod template;
+mod tier;
 mod url;
 mod wait;
 
@@ -47,4 +48,6 @@ pub use database::TestDatabase;
 pub use pooler::Pooler;
 pub use proxy::Proxy;
 pub use server::TestServer;
+#[doc(hidden)]
+pub use tier::by_tier;
 pub use wait::wait_until;

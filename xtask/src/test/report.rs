@@ -1,8 +1,10 @@
-//! Counts test results from cargo-nextest's report and the output of doc tests.
+//! Counts test results from cargo-nextest's report and the output of `cargo test`.
 //!
 //! Unparsable input is ignored, because exit codes decide whether the run passes.
 
+use crate::process::run_and_read;
 use std::fmt::{self, Display};
+use tokio::process::Command;
 
 /// The test results.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -15,6 +17,15 @@ pub(super) struct Report {
 }
 
 impl Report {
+    /// Runs `cargo test`, and adds its results.
+    pub(super) async fn run(&mut self, tests: Command) -> anyhow::Result<()> {
+        run_and_read(tests, |line| {
+            println!("{line}");
+            self.add_line(line);
+        })
+        .await
+    }
+
     /// Adds cargo-nextest's JUnit report.
     pub(super) fn add_junit(&mut self, junit: &str) {
         for case in junit.split("<testcase ").skip(1) {
@@ -32,7 +43,7 @@ impl Report {
     }
 
     /// Adds a line of `cargo test`, such as "test result: ok. 3 passed; 0 failed; 1 ignored; …".
-    pub(super) fn add_line(&mut self, line: &str) {
+    fn add_line(&mut self, line: &str) {
         let Some((_, counts)) = line.strip_prefix("test result: ").and_then(|l| l.split_once(". "))
         else {
             return;

@@ -3,7 +3,9 @@
 //! cargo-nextest accepts the same arguments but does not run doc tests. They run separately, unless
 //! the arguments select other targets.
 
+use crate::build::{Build, RELEASED};
 use crate::setup::{is_glob, may_select};
+use crate::workspace::TestTarget;
 
 /// `cargo test` options that take a value and also apply to doc tests.
 const WITH_VALUE: [&str; 7] =
@@ -23,14 +25,19 @@ const WITH_BROKERS: [&str; 2] = ["postrider-server", "postrider-sinks"];
 
 /// The packages whose features include Kafka, which needs more than Rust to build.
 const WITH_KAFKA: [&str; 3] = ["postrider-cli", "postrider-server", "postrider-sinks"];
-/// The package whose tests run old programs.
-pub(super) const RELEASED: &str = "postrider-released";
+
+/// The test programs that the basic tier leaves out: they need brokers, or old programs.
+pub(super) const OUTSIDE_BASIC: [&str; 2] = ["releases", "sinks"];
 
 /// The parsed arguments.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Selection {
     /// The selected packages; empty means all.
-    pub(super) packages: Vec<String>,
+    packages: Vec<String>,
+    /// The test programs selected with `--test`.
+    programs: Vec<String>,
+    /// All targets of the workspace that have tests.
+    targets: Vec<TestTarget>,
     /// The arguments before `--`, including packages.
     for_cargo: Vec<String>,
     /// The arguments after `--`.
@@ -45,7 +52,7 @@ pub(super) struct Selection {
 
 impl Selection {
     /// Parses the arguments. A leading `--` only separates them from the task name.
-    pub(super) fn of(arguments: &[String]) -> Self {
+    pub(super) fn of(arguments: &[String], targets: Vec<TestTarget>) -> Self {
         let arguments = match arguments.split_first() {
             Some((first, rest)) if first == "--" => rest,
             _ => arguments,
@@ -54,6 +61,7 @@ impl Selection {
         let mut selection = Self {
             for_cargo: parts.next().unwrap_or_default().to_vec(),
             for_programs: parts.next().unwrap_or_default().to_vec(),
+            targets,
             ..Self::default()
         };
         let mut rest = selection.for_cargo.clone().into_iter();
@@ -64,6 +72,9 @@ impl Selection {
             };
             if ["-p", "--package"].contains(&name) {
                 selection.packages.extend(value.or_else(|| rest.next()));
+            } else if name == "--test" {
+                selection.programs.extend(value.or_else(|| rest.next()));
+                selection.is_special = true;
             } else if WITH_VALUE.contains(&name) {
                 let value = value.or_else(|| rest.next());
                 selection.options.push(name.to_owned());
@@ -91,26 +102,63 @@ impl Selection {
         !self.is_special || self.is_doc_only()
     }
 
+    /// Returns the packages whose tests may run; empty means all.
+    pub(super) fn tested_packages(&self) -> Vec<String> {
+        if !self.packages.is_empty() || self.programs.iter().any(|name| is_glob(name)) {
+            return self.packages.clone();
+        }
+        let named = self.targets.iter().filter(|target| self.programs.contains(&target.name));
+        named.map(|target| target.package.clone()).collect()
+    }
+
     /// Returns whether a selected test may need a broker.
     pub(super) fn needs_brokers(&self) -> bool {
-        may_select(&self.packages, &WITH_BROKERS)
+        may_select(&self.tested_packages(), &WITH_BROKERS)
+    }
+
+    /// Returns a selected package or test program that the basic tier cannot run.
+    pub(super) fn named_outside_basic(&self) -> Option<&String> {
+        let package = self.packages.iter().find(|name| *name == RELEASED);
+        package.or(self.programs.iter().find(|name| OUTSIDE_BASIC.contains(&name.as_str())))
     }
 
     /// Returns the arguments for `cargo test` in the basic tier.
-    pub(super) fn for_basic(&self) -> Vec<&str> {
+    pub(super) fn for_basic(&self, build: Build) -> Vec<&str> {
         let mut arguments = vec!["--no-fail-fast"];
         if self.packages.is_empty() {
-            arguments.extend(["--workspace", "--exclude", RELEASED]);
+            arguments.extend(build.packages());
         } else if !may_select(&self.packages, &WITH_KAFKA) {
             // Without the program, nothing turns on the features that tests require.
             arguments.push("--all-features");
         }
+
         if !self.is_special {
-            arguments.push("--tests");
+            arguments.extend(self.basic_targets(build));
         }
-        let given = self.for_cargo.iter().map(String::as_str).chain(["--"]);
-        arguments.extend(given.chain(self.for_programs.iter().map(String::as_str)));
+
+        arguments.extend(self.for_cargo.iter().map(String::as_str));
+        arguments.push("--");
+        arguments.extend(self.for_programs.iter().map(String::as_str));
         arguments
+    }
+
+    /// Returns the options that select the targets of the basic tier.
+    fn basic_targets(&self, build: Build) -> Vec<&str> {
+        if build == Build::Basic || !self.packages.is_empty() {
+            // Cargo skips the sinks' tests, whose features are off.
+            return vec!["--tests"];
+        }
+
+        let mut options = vec!["--lib"];
+        for target in &self.targets {
+            match target.kind.as_str() {
+                _ if OUTSIDE_BASIC.contains(&target.name.as_str()) => {}
+                "bin" => options.extend(["--bin", &target.name]),
+                "test" => options.extend(["--test", &target.name]),
+                _ => {}
+            }
+        }
+        options
     }
 
     /// Returns the arguments for cargo-nextest.
@@ -142,7 +190,18 @@ mod tests {
     use super::*;
 
     fn selected(arguments: &[&str]) -> Selection {
-        Selection::of(&arguments.iter().map(ToString::to_string).collect::<Vec<_>>())
+        let targets = [
+            ["postrider", "lib", "postrider"],
+            ["postrider", "test", "library"],
+            ["postrider-sinks", "test", "sinks"],
+            ["xtask", "bin", "xtask"],
+        ];
+        let targets = targets.map(|target| {
+            let [package, kind, name] = target.map(str::to_owned);
+            TestTarget { package, kind, name }
+        });
+        let arguments: Vec<String> = arguments.iter().map(ToString::to_string).collect();
+        Selection::of(&arguments, targets.into())
     }
 
     fn doc(arguments: &[&str]) -> Option<String> {
@@ -160,10 +219,26 @@ mod tests {
 
     #[test]
     fn the_basic_tier_builds_neither_kafka_nor_old_programs() {
-        let basic = |arguments| selected(arguments).for_basic()[1..].join(" ");
+        let basic = |arguments| selected(arguments).for_basic(Build::Basic)[1..].join(" ");
         assert_eq!(basic(&["x"]), "--workspace --exclude postrider-released --tests x --");
         assert_eq!(basic(&["-p", "postrider"]), "--all-features --tests -p postrider --");
         assert_eq!(basic(&["-p", "postrider-cli", "--lib"]), "-p postrider-cli --lib --");
+    }
+
+    #[test]
+    fn the_full_build_gives_the_basic_tier_no_further_test_programs() {
+        let selection = selected(&[]);
+        let arguments = selection.for_basic(Build::Full).join(" ");
+        assert!(arguments.ends_with("--all-features --lib --test library --bin xtask --"));
+        assert_eq!(selected(&["--test=sinks"]).named_outside_basic().unwrap(), "sinks");
+    }
+
+    #[test]
+    fn a_test_program_is_built_with_the_workspace_but_needs_only_the_tools_of_its_package() {
+        let selection = selected(&["--test", "library", "retry"]);
+        assert_eq!(selection.for_nextest(), ["--workspace", "--test", "library", "retry", "--"]);
+        assert_eq!(selection.tested_packages(), ["postrider"]);
+        assert!(!selection.needs_brokers() && selected(&["--test", "sinks"]).needs_brokers());
     }
 
     #[test]
@@ -185,7 +260,7 @@ mod tests {
     #[test]
     fn selecting_a_target_skips_doc_tests() {
         assert!(selected(&["-p", "postrider", "--release", "retry"]).has_doc());
-        assert!(!selected(&["--test", "it", "-p", "postrider"]).has_doc());
+        assert!(!selected(&["--test", "library", "-p", "postrider"]).has_doc());
         assert!(selected(&["--doc"]).is_doc_only() && selected(&["--doc"]).has_doc());
     }
 
@@ -197,7 +272,7 @@ mod tests {
         for glob in ["postrider-*", "postrider-s?nks", "postrider-[s]erver"] {
             assert!(selected(&["-p", glob]).needs_brokers(), "{glob}");
         }
-        assert!(!selected(&["-p", "postrider", "--test", "it"]).needs_brokers());
+        assert!(!selected(&["-p", "postrider", "--test", "library"]).needs_brokers());
     }
 
     #[test]

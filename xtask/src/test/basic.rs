@@ -1,0 +1,48 @@
+//! The basic tier: `cargo test` without the tests marked `#[ignore]`.
+
+use super::report::Report;
+use super::selection::Selection;
+use crate::build::Build;
+use crate::process::{announce, run as run_command};
+use crate::services::Services;
+use crate::setup::{self, Purpose};
+use anyhow::bail;
+use tokio::process::Command;
+
+/// How many tests run at once. Most wait rather than compute, and more would need more connections
+/// than the server has.
+const THREADS: &str = "8";
+
+/// Sets up PostgreSQL, and builds the selected tests.
+pub(super) async fn prepare(selection: &Selection) -> anyhow::Result<()> {
+    if let Some(name) = selection.named_outside_basic() {
+        bail!("the tests of `{name}` need more than PostgreSQL; add --full after `test`");
+    }
+
+    announce("the basic tests: find PostgreSQL, build (minutes the first time), run");
+    setup::postgresql().await?;
+    if Build::chosen() == Build::Full {
+        setup::run(Purpose::Quick, false).await?;
+    }
+    if selection.is_doc_only() {
+        return Ok(());
+    }
+    run_command(cargo_test(selection, &["--no-run"])).await
+}
+
+/// Runs the selected tests, and adds their results to `report`.
+pub(super) async fn test(
+    selection: &Selection,
+    services: &Services,
+    report: &mut Report,
+) -> anyhow::Result<()> {
+    let mut tests = cargo_test(selection, &[]);
+    tests.envs(services.environment());
+    tests.env("RUST_TEST_THREADS", std::env::var("RUST_TEST_THREADS").unwrap_or(THREADS.into()));
+    report.run(tests).await
+}
+
+fn cargo_test(selection: &Selection, options: &[&str]) -> Command {
+    let build = Build::chosen();
+    build.cargo([&["test"], options, &selection.for_basic(build)].concat())
+}

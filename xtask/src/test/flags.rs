@@ -1,0 +1,80 @@
+//! The flags of `cargo xtask test` itself, which precede the arguments for cargo.
+
+use anyhow::ensure;
+
+const FULL: &str = "--full";
+const LONG: &str = "--long";
+const WITHOUT_BASIC: &str = "--without-basic";
+pub(super) const ANYWAY: &str = "--anyway";
+
+/// Which tests run. Each tier includes the one before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Tier {
+    /// The tests that need only Rust and PostgreSQL, and little time.
+    Basic,
+    /// All tests.
+    Full,
+    /// All tests, those that have two sizes at the larger one.
+    Long,
+}
+
+/// The parsed flags.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Flags {
+    pub(super) tier: Tier,
+    /// Leaves out the tests of the basic tier, for a caller that runs them separately.
+    pub(super) is_without_basic: bool,
+    /// Continues when a tool cannot be installed. Tests that need the tool fail.
+    pub(super) is_anyway: bool,
+}
+
+impl Flags {
+    /// Returns the flags at the start of `arguments`, and the remaining arguments.
+    pub(super) fn parse(arguments: &[String]) -> anyhow::Result<(Self, &[String])> {
+        let is_flag =
+            |argument: &&String| [FULL, LONG, WITHOUT_BASIC, ANYWAY].contains(&argument.as_str());
+        let (given, rest) = arguments.split_at(arguments.iter().take_while(is_flag).count());
+        if let Some(late) = rest.iter().find(is_flag) {
+            anyhow::bail!("put {late} right after `test`");
+        }
+
+        let has = |flag| given.iter().any(|argument| argument == flag);
+        let tier = if has(LONG) {
+            Tier::Long
+        } else if has(FULL) {
+            Tier::Full
+        } else {
+            Tier::Basic
+        };
+        let flags = Self { tier, is_without_basic: has(WITHOUT_BASIC), is_anyway: has(ANYWAY) };
+        ensure!(
+            tier != Tier::Basic || !flags.is_without_basic,
+            "{WITHOUT_BASIC} leaves no test to run; add {FULL} or {LONG}"
+        );
+        Ok((flags, rest))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parsed(arguments: &str) -> anyhow::Result<(Tier, usize)> {
+        let arguments: Vec<String> = arguments.split_whitespace().map(str::to_owned).collect();
+        Flags::parse(&arguments).map(|(flags, rest)| (flags.tier, rest.len()))
+    }
+
+    #[test]
+    fn the_highest_named_tier_runs() {
+        assert_eq!(parsed("-- retry").unwrap(), (Tier::Basic, 2));
+        assert_eq!(parsed("--full --without-basic").unwrap(), (Tier::Full, 0));
+        assert_eq!(parsed("--long --full retry").unwrap(), (Tier::Long, 1));
+    }
+
+    #[test]
+    fn flags_that_would_have_no_effect_are_refused() {
+        let refusal = |arguments| parsed(arguments).unwrap_err().to_string();
+        assert_eq!(refusal("-- retry --long"), "put --long right after `test`");
+        assert!(refusal("--without-basic").ends_with("add --full or --long"));
+    }
+}
