@@ -144,11 +144,11 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(57, "oldest_program", "0057_oldest_program"),
 ];
 
-/// The last migration recorded in the `migration` table. It is the version of the first released
-/// program, which rejects a schema with later rows in that table.
+/// The last migration that the runner records in the `migration` table. The first release rejects a
+/// schema with a later row there, so only a migration that locks it out adds one.
 const LAST_IN_TABLE: i32 = 26;
 
-/// The last migration recorded in `function_set.schema_version`.
+/// The last migration that the runner records in `function_set.schema_version`.
 const LAST_IN_SCHEMA_VERSION: i32 = 32;
 
 /// How long [`apply`] waits for locks held by other sessions.

@@ -197,7 +197,6 @@ async fn the_emulator_accepts_only_signatures_made_with_the_right_secret() {
     }
 }
 
-/// Older programs fail on an unknown name in the column `sink`.
 #[tokio::test]
 async fn a_subscription_is_stored_like_a_custom_one_with_its_secret_encrypted() {
     let outbox = Outbox::new().await;

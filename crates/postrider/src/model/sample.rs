@@ -10,7 +10,7 @@ pub(crate) struct Sample {
     pub(crate) recorded: i64,
     pub(crate) enqueued: i64,
     pub(crate) completed: i64,
-    /// The completed jobs that share a row with one that is counted. Older programs store none.
+    /// The completed jobs that share a row with one that is counted. Samples of 0.1.0 have none.
     pub(crate) batched: Option<i64>,
     pub(crate) failed: i64,
     pub(crate) owed: i64,

@@ -94,6 +94,7 @@ async fn an_older_engine_that_starts_during_a_migration_stops_it() {
     assert!(refused.to_string().ends_with("runs: late:1"), "{refused}");
 
     let script = migrate::print(&Schema::default());
-    engine.batch_execute(statements(&script)[57]).await.unwrap_err();
+    let refused = engine.batch_execute(statements(&script)[57]).await.unwrap_err();
+    assert!(format!("{refused:?}").contains("runs: late:1"), "{refused:?}");
     assert_eq!(schema_version(&engine).await, 56);
 }
