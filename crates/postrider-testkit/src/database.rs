@@ -28,7 +28,7 @@ impl TestDatabase {
     ///
     /// When there is no server, or it does not let us create a database.
     pub async fn create() -> Self {
-        Self::create_with(TestServer::shared().await, None).await
+        Self::create_on(&TestServer::shared().await).await
     }
 
     /// Creates an empty database on a specific server, given the URL of any database on it.
@@ -37,7 +37,7 @@ impl TestDatabase {
     ///
     /// When the server cannot be reached, or does not let us create a database.
     pub async fn create_on(server_url: &str) -> Self {
-        Self::create_with(server_url.to_owned(), None).await
+        Self::create_with(&connect(server_url).await, server_url.to_owned(), None).await
     }
 
     /// Copies a template database, which is much faster than preparing each one from scratch.
@@ -71,22 +71,22 @@ impl TestDatabase {
         F: AsyncFnOnce(String),
     {
         let server_url = TestServer::shared().await;
-        let template = template::ensure(&server_url, key, prepare).await;
-        Self::create_with(server_url, Some(&template)).await
+        let maintenance = connect(&server_url).await;
+        let template = template::ensure(&maintenance, &server_url, key, prepare).await;
+        Self::create_with(&maintenance, server_url, Some(&template)).await
     }
 
-    async fn create_with(server_url: String, template: Option<&str>) -> Self {
+    async fn create_with(maintenance: &Client, server_url: String, template: Option<&str>) -> Self {
         let name = format!("t_{:08x}{}", std::process::id(), &random_hex()[..8]);
-        let maintenance = connect(&server_url).await;
         let mut create = format!("create database {name}");
         if let Some(template) = template {
             create.push_str(&format!(" template {template}"));
             // Twice as fast as the default strategy, which copies pages through the WAL.
-            if template::returns_row(&maintenance, HAS_STRATEGIES).await {
+            if template::returns_row(maintenance, HAS_STRATEGIES).await {
                 create.push_str(" strategy file_copy");
             }
         }
-        execute(&maintenance, &create).await;
+        execute(maintenance, &create).await;
         Self { server_url, name, is_temporary: false }
     }
 

@@ -1,18 +1,15 @@
 //! Cleans up after tests on a thread of its own, because a test's runtime ends with the test.
 
-use std::sync::{LazyLock, mpsc};
-use tokio_postgres::NoTls;
+use std::sync::LazyLock;
+use tokio::sync::mpsc;
+use tokio_postgres::{Client, NoTls};
 
 /// Passes the URL of a server and a statement to the thread.
-static STATEMENTS: LazyLock<mpsc::Sender<(String, String)>> = LazyLock::new(|| {
-    let (sender, statements) = mpsc::channel::<(String, String)>();
+static STATEMENTS: LazyLock<mpsc::UnboundedSender<(String, String)>> = LazyLock::new(|| {
+    let (sender, statements) = mpsc::unbounded_channel();
     std::thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let runtime = runtime.expect("the operating system provides a runtime");
-        for (url, statement) in statements {
-            // The test may have stopped its server, and a leftover harms no other test.
-            let _ = runtime.block_on(execute(&url, &statement));
-        }
+        runtime.expect("the operating system provides a runtime").block_on(sweep(statements));
     });
     sender
 });
@@ -22,9 +19,28 @@ pub(crate) fn execute_later(server_url: String, statement: String) {
     let _ = STATEMENTS.send((server_url, statement));
 }
 
-async fn execute(url: &str, statement: &str) -> Result<(), tokio_postgres::Error> {
+/// Executes each statement, on the connection of the one before if that was for the same server.
+/// Failures are ignored: the test may have stopped its server, and a leftover harms no other test.
+async fn sweep(mut statements: mpsc::UnboundedReceiver<(String, String)>) {
+    let mut last: Option<(String, Client)> = None;
+    while let Some((url, statement)) = statements.recv().await {
+        let usable = last.take().filter(|(known, client)| *known == url && !client.is_closed());
+        let client = match usable {
+            Some((_, client)) => client,
+            None => {
+                let Ok(client) = connect(&url).await else { continue };
+                client
+            }
+        };
+
+        let _ = client.batch_execute(&statement).await;
+        last = Some((url, client));
+    }
+}
+
+async fn connect(url: &str) -> Result<Client, tokio_postgres::Error> {
     let (client, connection) = tokio_postgres::connect(url, NoTls).await?;
-    // The connection ends when the client is dropped.
-    let executed = async move { client.batch_execute(statement).await };
-    tokio::join!(executed, connection).0
+    // The task ends when the client is dropped.
+    tokio::spawn(connection);
+    Ok(client)
 }

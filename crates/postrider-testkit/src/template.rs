@@ -3,30 +3,38 @@
 //! A template is prepared under a temporary name and then renamed, so one with its final name is
 //! always complete. An advisory lock ensures that only one process does the work.
 
-use crate::database::{connect, execute};
+use crate::database::execute;
 use crate::url::with_database;
 use tokio_postgres::Client;
 
 /// Creates the template for `key` if it does not exist, and returns its name.
-pub(crate) async fn ensure<F>(server_url: &str, key: &str, prepare: F) -> String
+pub(crate) async fn ensure<F>(
+    maintenance: &Client,
+    server_url: &str,
+    key: &str,
+    prepare: F,
+) -> String
 where
     F: AsyncFnOnce(String),
 {
     let digest = digest(key);
     let name = format!("template_{digest:016x}");
+    if exists(maintenance, &name).await {
+        return name;
+    }
+
     // A session lock is released on disconnect, even if `prepare` panics.
-    let maintenance = connect(server_url).await;
     let lock = digest.cast_signed();
-    execute(&maintenance, &format!("select pg_advisory_lock('{lock}')")).await;
-    if !exists(&maintenance, &name).await {
+    execute(maintenance, &format!("select pg_advisory_lock('{lock}')")).await;
+    if !exists(maintenance, &name).await {
         let unfinished = format!("unfinished_{digest:016x}");
         let drop = format!("drop database if exists {unfinished} with (force)");
-        execute(&maintenance, &drop).await;
-        execute(&maintenance, &format!("create database {unfinished}")).await;
+        execute(maintenance, &drop).await;
+        execute(maintenance, &format!("create database {unfinished}")).await;
         prepare(with_database(server_url, &unfinished)).await;
-        finish(&maintenance, &unfinished, &name).await;
+        finish(maintenance, &unfinished, &name).await;
     }
-    execute(&maintenance, &format!("select pg_advisory_unlock('{lock}')")).await;
+    execute(maintenance, &format!("select pg_advisory_unlock('{lock}')")).await;
     name
 }
 

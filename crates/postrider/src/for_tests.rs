@@ -8,7 +8,7 @@ use tokio_postgres::types::Type;
 use crate::connect::Settings;
 use crate::migrate::{self, Index, Migration};
 use crate::sql::Statements;
-use crate::{Database, Error, Handle, Schema};
+use crate::{Database, EngineBuilder, Error, Handle, Schema};
 
 /// Returns the name, text and parameter types of every engine statement for `schema`.
 #[must_use]
@@ -57,6 +57,14 @@ pub async fn migrate_index(
     let migration =
         Migration { version: migrate::version() + 1, name: "of_a_test", text: "", indexes };
     migrate::apply_migrations(client, schema, &[migration], migrate::PATIENCE, progress).await
+}
+
+/// Skips the checks of privileges and sequences at the engine's start, which cost a short test
+/// more than its own statements do.
+#[must_use]
+pub fn without_database_checks(mut engine: EngineBuilder) -> EngineBuilder {
+    engine.checks_database = false;
+    engine
 }
 
 /// Counts one of its leases as time in which `engine` reached the database, so that it may expire

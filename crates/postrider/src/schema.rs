@@ -2,6 +2,8 @@
 //!
 //! The name is always quoted in SQL. Two schemas in one database never share a key or a channel.
 
+use std::borrow::Cow;
+
 use crate::{Error, ErrorKind};
 
 /// The first key of the advisory locks that mark connections as belonging to a process. It is the
@@ -91,8 +93,11 @@ impl Schema {
             ("{mark_class}", MARK_CLASS.to_string()),
         ];
         let mut text = String::with_capacity(template.len() * 2);
-        let template = template.replace("$$", &self.body_quote());
-        let mut rest = template.as_str();
+        let template = match self.body_quote().as_str() {
+            "$$" => Cow::Borrowed(template),
+            quote => Cow::Owned(template.replace("$$", quote)),
+        };
+        let mut rest = template.as_ref();
         while let Some(start) = rest.find('{') {
             let (before, from) = rest.split_at(start);
             text.push_str(before);

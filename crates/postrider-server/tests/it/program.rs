@@ -3,8 +3,9 @@
 //! On a migrated database it logs in as an `operator`, unless the manual gives the command to the
 //! owner. So every test of a command, a route or a page also shows that this role may use it.
 
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::process::Stdio;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
@@ -20,6 +21,12 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The role of the kind `operator`, and its password.
 pub(crate) const OPERATOR: &str = "operator_of_tests";
+
+/// The key of the template: another schema, another template.
+static TEMPLATE: LazyLock<String> = LazyLock::new(|| {
+    let hasher = BuildHasherDefault::<DefaultHasher>::new();
+    format!("{OPERATOR} {}", hasher.hash_one(migrate::print(&Schema::default())))
+});
 
 /// A database of its own, and the binary pointed at it.
 pub(crate) struct Program {
@@ -85,8 +92,7 @@ impl Ended {
 impl Program {
     /// On a database with a current schema.
     pub(crate) async fn migrated() -> Self {
-        let key = format!("{OPERATOR} {}", migrate::print(&Schema::default()));
-        let db = TestDatabase::create_from_template(&key, async |url: String| {
+        let db = TestDatabase::create_from_template(&TEMPLATE, async |url: String| {
             let (database, schema) = (Database::new(&url).unwrap(), Schema::default());
             let mut client = database.connect().await.unwrap();
             migrate::apply(&mut client, &schema).await.unwrap();

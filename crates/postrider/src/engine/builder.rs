@@ -45,6 +45,8 @@ pub struct EngineBuilder {
     drain_limit: Duration,
     waiters_max: usize,
     maintains: bool,
+    /// Whether the start checks privileges and sequences. Only tests turn it off.
+    pub(crate) checks_database: bool,
     migrate: bool,
     poll_only: bool,
     problem: Option<Error>,
@@ -80,6 +82,7 @@ impl EngineBuilder {
             drain_limit: Duration::from_secs(20),
             waiters_max: 64,
             maintains: true,
+            checks_database: true,
             migrate: false,
             poll_only: false,
             problem: None,

@@ -76,7 +76,7 @@ async fn an_engine_counts_undelivered_events_once_and_accepts_again_at_nine_tent
     fixture.subscription("two", &["a"]).await;
     let admin = fixture.admin().await;
     admin.limit_backlog(BacklogScope::Type, "a", 20).await.unwrap();
-    let engine = fixture.engine().start().await.unwrap();
+    let engine = fixture.whole_engine().start().await.unwrap();
     fixture.record_many("a", "s", 20).await;
     fixture.wait_fanned_out().await;
     fixture.wait_count(REFUSING, 1).await;

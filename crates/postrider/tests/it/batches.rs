@@ -54,7 +54,7 @@ async fn with_backlog(subscriptions: &[Subscription], count: i32) -> Fixture {
 
 /// Runs a relay until nothing is owed.
 async fn fan_out(fixture: &Fixture) {
-    let relay = fixture.engine().without_maintenance().start().await.unwrap();
+    let relay = fixture.engine().start().await.unwrap();
     fixture.wait_fanned_out().await;
     relay.shutdown().await;
 }

@@ -36,7 +36,7 @@ async fn skewed_by(offset: &str) {
     fixture.wait_count(waits, 1).await;
     // Its lease is neither over early nor minutes long, and the rescue of a process with the right
     // clock leaves it alone.
-    let keeper = fixture.engine().lease(Duration::from_secs(2)).without_relay();
+    let keeper = fixture.whole_engine().lease(Duration::from_secs(2)).without_relay();
     let keeper = keeper.start().await.unwrap();
     let renewed = "select count(*) from postrider.session where name = 'skewed'
         and ended_at is null and expires_at > started_at + interval '9 seconds'
@@ -73,7 +73,7 @@ async fn an_application_with_a_wrong_clock_records_with_the_time_of_the_database
         fixture.declare(&["a.b"]).await;
         let seen = crate::support::Seen::default();
         let subscription = crate::support::eager("s", &["a.b"], 1);
-        let engine = fixture.engine().subscribe(subscription, seen.handler());
+        let engine = fixture.whole_engine().subscribe(subscription, seen.handler());
         let engine = engine.start().await.unwrap();
         let mut application = Process::start_with_clock(&fixture, "records", offset);
         assert!(application.wait().success());

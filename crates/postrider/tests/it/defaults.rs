@@ -231,7 +231,7 @@ async fn a_handler_in_a_transaction_may_be_silent_as_long_as_its_job_and_keeps_t
     set(&fixture, &["statement_timeout = '7s'"]).await;
     let policy = postrider::Policy { timeout_ms: 100_000, ..postrider::Policy::default() };
     let engine = fixture
-        .engine()
+        .whole_engine()
         .queue("default", 4)
         .declare(event_type("a.b"))
         .subscribe_in_transaction(

@@ -22,7 +22,7 @@ async fn an_event_reaches_every_subscriber_once_and_its_job_is_kept_as_completed
         }
     };
     let engine = fixture
-        .engine()
+        .whole_engine()
         .declare(event_type("order.placed"))
         .subscribe(Subscription::new("a", ["order.*"]).unwrap(), handler(&seen))
         .subscribe(Subscription::new("b", ["**", "order.placed"]).unwrap(), handler(&seen))

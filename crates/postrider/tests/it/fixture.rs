@@ -1,14 +1,24 @@
 //! Common fixtures: a migrated database, events and counts.
 
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use postrider::admin::Admin;
-use postrider::{Database, Engine, EngineBuilder, EventType, NewEvent, Recorder, Schema, migrate};
+use postrider::{
+    Database, Engine, EngineBuilder, EventType, NewEvent, Recorder, Schema, for_tests, migrate,
+};
 use postrider_testkit::TestDatabase;
 use tokio_postgres::Client;
 
 /// How long a test waits for what should come within moments on a busy machine.
 pub const PATIENCE: Duration = Duration::from_secs(120);
+
+/// The key of the template: another schema, another template.
+static TEMPLATE: LazyLock<String> = LazyLock::new(|| {
+    let hasher = BuildHasherDefault::<DefaultHasher>::new();
+    format!("postrider {}", hasher.hash_one(migrate::print(&Schema::default())))
+});
 
 /// A migrated database of its own.
 pub struct Fixture {
@@ -20,9 +30,7 @@ pub struct Fixture {
 impl Fixture {
     /// Makes one from a template that is migrated once.
     pub async fn new() -> Self {
-        // The text of the schema is the key: another schema, another template.
-        let key = format!("postrider {}", migrate::print(&Schema::default()));
-        let db = TestDatabase::create_from_template(&key, async |url: String| {
+        let db = TestDatabase::create_from_template(&TEMPLATE, async |url: String| {
             let database = Database::new(&url).unwrap();
             let mut client = database.connect().await.unwrap();
             migrate::apply(&mut client, &Schema::default()).await.unwrap();
@@ -54,8 +62,14 @@ impl Fixture {
         }
     }
 
-    /// A builder of an engine on this database that looks often.
+    /// A builder of an engine on this database that looks often. It skips what costs a short test
+    /// most: the checks of the database at its start, and maintenance unless the test calls it.
     pub fn engine(&self) -> EngineBuilder {
+        for_tests::without_database_checks(self.whole_engine().without_maintenance())
+    }
+
+    /// A builder like [`Self::engine`] that skips nothing.
+    pub fn whole_engine(&self) -> EngineBuilder {
         Engine::builder(self.database()).poll_interval(Duration::from_millis(100))
     }
 

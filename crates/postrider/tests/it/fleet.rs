@@ -51,7 +51,7 @@ impl Stage {
     }
 
     fn engine(&self) -> EngineBuilder {
-        self.main.engine().fleet(fleet()).lease(LEASE).declare(event_type("order.placed"))
+        self.main.whole_engine().fleet(fleet()).lease(LEASE).declare(event_type("order.placed"))
     }
 
     async fn until(&self, holds: impl Fn(&FleetOverview) -> bool) -> FleetOverview {

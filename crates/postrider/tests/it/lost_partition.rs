@@ -24,7 +24,7 @@ async fn an_owed_event_whose_partition_is_gone_is_poisoned_with_the_reason_and_b
     fixture.sql(&drop_partition_of("lost")).await;
     fixture.record("a.b", "kept").await;
     let retry_wait = Duration::from_millis(10);
-    let engine = fixture.engine().relay_retry_wait(retry_wait).start().await.unwrap();
+    let engine = fixture.whole_engine().relay_retry_wait(retry_wait).start().await.unwrap();
     fixture.wait_count("select count(*) from postrider.job", 1).await;
     let poisoned = "select count(*) from postrider.fanout_failure where poisoned_at is not null";
     fixture.wait_count(poisoned, 1).await;
@@ -39,13 +39,14 @@ async fn a_job_whose_event_is_gone_is_discarded_with_the_reason_and_others_are_h
     let (handler, mut got) = collector();
     let subscription = || Subscription::new("s", ["**"]).unwrap();
     // The first engine fans out only, so that the job waits while its event goes.
-    let relay = fixture.engine().declare(event_type("a.b")).start().await.unwrap();
+    let relay = fixture.whole_engine().declare(event_type("a.b")).start().await.unwrap();
     fixture.subscription("s", &["a.b"]).await;
     fixture.record("a.b", "lost").await;
     fixture.wait_count("select count(*) from postrider.job", 1).await;
     relay.shutdown().await;
     fixture.sql(&drop_partition_of("lost")).await;
-    let engine = fixture.engine().declare(event_type("a.b")).subscribe(subscription(), handler);
+    let engine =
+        fixture.whole_engine().declare(event_type("a.b")).subscribe(subscription(), handler);
     let engine = engine.start().await.unwrap();
     let kept = fixture.record("a.b", "kept").await;
     assert_eq!(got.next().await.event.id, kept);

@@ -9,7 +9,7 @@ use crate::fixture::{Fixture, PATIENCE};
 
 pub const DAY: Duration = Duration::from_secs(86_400);
 
-/// An engine that fans nothing out and handles nothing: it only maintains.
+/// An engine that fans nothing out and handles nothing: it only maintains, when asked to.
 pub async fn keeper(fixture: &Fixture) -> Handle {
     // Tests insert rows with numbers of their own.
     fixture.sql("select postrider.repair_move()").await;

@@ -59,7 +59,7 @@ async fn events_of_any_age_are_delivered_without_locking_every_partition() {
     fixture.sql("rollback").await;
 
     let (handler, mut got) = collector();
-    let engine = fixture.engine().declare(event_type("a.b"));
+    let engine = fixture.whole_engine().declare(event_type("a.b"));
     let engine = engine.subscribe(Subscription::new("s", ["**"]).unwrap(), handler);
     let engine = engine.start().await.unwrap();
     let mut ages: Vec<u8> = Vec::new();

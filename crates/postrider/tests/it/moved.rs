@@ -36,14 +36,15 @@ async fn sequences_that_are_behind_stop_an_engine_until_migrate_has_advanced_the
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     let (seen, subscription) = (Seen::default(), || eager("s", &["a.b"], 1));
-    let engine = fixture.engine().subscribe(subscription(), seen.handler()).start().await.unwrap();
+    let engine =
+        fixture.whole_engine().subscribe(subscription(), seen.handler()).start().await.unwrap();
     fixture.record_many("a.b", "x", 3).await;
     seen.wait_for(3).await;
     engine.shutdown().await;
     assert_eq!(repair(&mut fixture).await, [""; 0]);
 
     fixture.sql(REPLICATED).await;
-    let refused = fixture.engine().start().await.err().unwrap();
+    let refused = fixture.whole_engine().start().await.err().unwrap();
     assert_eq!(refused.kind(), ErrorKind::Schema);
     let found = "sequences are behind their tables, as after a move: \
                  event_seq, job_id_seq, subscription_id_seq";
@@ -53,7 +54,8 @@ async fn sequences_that_are_behind_stop_an_engine_until_migrate_has_advanced_the
     let repairs = repair(&mut fixture).await;
     assert_eq!(repairs[0], "advanced the sequence postrider.event_seq to 3");
     assert_eq!(findings(&fixture, "move").await, []);
-    let engine = fixture.engine().subscribe(subscription(), seen.handler()).start().await.unwrap();
+    let engine =
+        fixture.whole_engine().subscribe(subscription(), seen.handler()).start().await.unwrap();
     fixture.record("a.b", "y").await;
     seen.wait_for(4).await;
     engine.shutdown().await;
@@ -80,7 +82,7 @@ async fn a_new_endpoint_does_not_get_the_id_and_the_deliveries_of_a_deleted_one(
 #[tokio::test(flavor = "multi_thread")]
 async fn only_a_checkpoint_from_another_server_is_discarded() {
     let mut fixture = Fixture::new().await;
-    fixture.engine().start().await.unwrap().shutdown().await;
+    fixture.whole_engine().start().await.unwrap().shutdown().await;
     let kept = "select count(floor) from postrider.session";
     for (ahead, left) in [(0, 1), (1_000_000_000, 0)] {
         let checkpoint = format!(
@@ -132,11 +134,11 @@ async fn emptied_tables_get_their_rows_back_and_unlisted_triggers_are_replaced()
 async fn a_single_emptied_table_is_named_and_repaired() {
     let mut fixture = Fixture::new().await;
     fixture.sql("truncate postrider.routing").await;
-    let refused = fixture.engine().start().await.err().unwrap();
+    let refused = fixture.whole_engine().start().await.err().unwrap();
     assert_eq!(refused.to_string(), "tables that need a row are empty: routing");
     fixture.sql("truncate postrider.function_set").await;
     repair(&mut fixture).await;
-    fixture.engine().start().await.unwrap().shutdown().await;
+    fixture.whole_engine().start().await.unwrap().shutdown().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -26,7 +26,7 @@ async fn with_the_wake_up_off_writers_never_notify_and_an_engine_that_looks_find
     let fixture = Fixture::new().await;
     let seen = Seen::default();
     let engine = fixture
-        .engine()
+        .whole_engine()
         .poll_only()
         .declare(event_type("a.b"))
         .subscribe(eager("s", &["a.b"], 3), seen.handler())
@@ -97,7 +97,7 @@ async fn with_a_full_queue_writers_and_the_engine_go_on_and_the_doctor_warned_be
     let (fixture, seen) = (Fixture::on(&server).await, Seen::default());
     // With a kind of jobs, whoever takes the wake lock has something to say.
     fixture.kinds(&["mail"]).await;
-    let engine = fixture.engine().declare(event_type("a.b"));
+    let engine = fixture.whole_engine().declare(event_type("a.b"));
     let engine = engine.subscribe(eager("s", &["a.b"], 3), seen.handler()).start().await.unwrap();
     let leader = held(&fixture, "duty").await;
     let _stray = stray(&fixture).await;

@@ -135,6 +135,7 @@ impl ByHand {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn claim_and_settle_touch_as_much_at_the_end_as_at_the_beginning_and_after_it() {
     let (fixture, subscription) = with_jobs(8_100).await;
     let holder = held_snapshot(&fixture).await;
@@ -194,6 +195,7 @@ async fn the_engine_does_not_walk_over_what_it_finished_again_and_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "full tier: takes long"]
 async fn the_relay_does_not_walk_over_what_it_fanned_out_again_and_again() {
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;

@@ -186,7 +186,7 @@ async fn nothing_starts_after_the_lease_has_run_out_until_it_is_renewed() {
     fixture.declare(&["a.b"]).await;
     let seen = Seen::default();
     let engine = fixture
-        .engine()
+        .whole_engine()
         .lease(Duration::from_secs(1))
         .subscribe(eager("s", &["a.b"], 1), seen.handler())
         .start()

@@ -147,11 +147,9 @@ async fn a_retention_that_was_changed_holds_at_the_next_round() {
     let engine = keeper(&fixture).await;
     engine.advance_clock(9 * DAY);
     let longer = "update postrider.setting set event_retention = '20 days'";
-    // The engine's own first round may have run under the default.
     fixture.client.batch_execute(longer).await.unwrap();
-    let before = fixture.count(&today_of("event")).await;
     engine.maintain().await.unwrap();
-    assert_eq!(fixture.count(&today_of("event")).await, before);
+    assert_eq!(fixture.count(&today_of("event")).await, 1);
     let shorter = "update postrider.setting set event_retention = '1 hour'";
     fixture.client.batch_execute(shorter).await.unwrap();
     until_dropped(&fixture, &engine, "event").await;

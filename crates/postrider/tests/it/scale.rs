@@ -25,7 +25,7 @@ fn memory_mib() -> usize {
 async fn ten_thousand_types_and_a_thousand_subscriptions_are_declared_fanned_out_and_listed() {
     let mut fixture = Fixture::new().await;
     let seen = Seen::default();
-    let mut builder = fixture.engine();
+    let mut builder = fixture.whole_engine();
     for n in 0..TYPES {
         let name = format!("area{}.thing{n}.changed", n % SUBSCRIPTIONS);
         builder = builder.declare(EventType::new(&name).unwrap());
@@ -67,7 +67,7 @@ async fn a_writer_that_stays_open_is_waited_for_without_a_busy_loop_and_others_p
     fixture.declare(&["a.b"]).await;
     let started = Instant::now();
     let engine = fixture
-        .engine()
+        .whole_engine()
         .poll_interval(std::time::Duration::from_secs(1))
         .subscribe(eager("s", &["a.b"], 3), async |_: Delivery| ())
         .start()

@@ -48,7 +48,7 @@ async fn what_a_handler_has_locked_in_its_transaction_is_free_when_its_process_i
         where relation = 'stock'::regclass and mode = 'RowExclusiveLock'";
     fixture.wait_count(locked, 1).await;
     proxy.blackhole();
-    let healthy = fixture.engine().start().await.unwrap();
+    let healthy = fixture.whole_engine().start().await.unwrap();
     fixture.expire("silent").await;
     let change = fixture.client.batch_execute("update stock set number = number - 2");
     tokio::time::timeout(PATIENCE, change).await.expect("the row is free").unwrap();
@@ -74,8 +74,12 @@ async fn the_leadership_of_a_relay_goes_on_when_its_process_is_given_up() {
     .await;
     proxy.blackhole();
     let seen = Seen::default();
-    let healthy =
-        fixture.engine().subscribe(eager("s", &["a.b"], 5), seen.handler()).start().await.unwrap();
+    let healthy = fixture
+        .whole_engine()
+        .subscribe(eager("s", &["a.b"], 5), seen.handler())
+        .start()
+        .await
+        .unwrap();
     fixture.expire("silent").await;
     wait_until("another relay is the leader", PATIENCE, async || {
         leader().await.filter(|now| *now != before).map(|_| ()).ok_or("not yet".to_owned())

@@ -36,7 +36,7 @@ async fn an_engine_goes_on_after_its_schema_was_dropped_and_restored() {
     let mut fixture = Fixture::new().await;
     let seen = Seen::default();
     let engine = fixture
-        .engine()
+        .whole_engine()
         .declare(event_type("a.b"))
         .subscribe(eager("s", &["a.b"], 3), seen.handler())
         .start()
@@ -67,7 +67,7 @@ async fn a_job_that_a_restore_shows_as_running_in_a_live_session_runs_again() {
     let mut fixture = Fixture::new().await;
     let seen = Seen::default();
     let engine = fixture
-        .engine()
+        .whole_engine()
         .poll_interval(std::time::Duration::from_millis(20))
         .declare(event_type("a.b"))
         .subscribe(eager("s", &["a.b"], 1), seen.handler())
@@ -103,7 +103,7 @@ async fn a_result_from_before_a_restore_does_not_settle_the_job_that_gets_its_id
         let _ = started.send(job.lease);
         std::future::pending::<()>()
     };
-    let engine = fixture.engine().handle(Kind::named("k").unwrap(), handler);
+    let engine = fixture.whole_engine().handle(Kind::named("k").unwrap(), handler);
     let _engine = engine.start().await.unwrap();
     fixture.sql("select postrider.enqueue('k')").await;
     let old = leases.recv().await.unwrap();
@@ -124,7 +124,7 @@ async fn a_changed_result_type_costs_one_connection_and_causes_no_failure() {
     let mut fixture = Fixture::new().await;
     let seen = Seen::default();
     let engine = fixture
-        .engine()
+        .whole_engine()
         .declare(event_type("a.b"))
         .subscribe(eager("s", &["a.b"], 3), seen.handler())
         .start()

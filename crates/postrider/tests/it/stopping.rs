@@ -20,7 +20,7 @@ async fn a_stop_ends_the_relay_first_and_waits_for_handlers_while_the_lease_is_r
     let mut fixture = Fixture::new().await;
     let (seen, gate) = (Seen::default(), Gate::closed());
     let engine = fixture
-        .engine()
+        .whole_engine()
         .drain_limit(PATIENCE)
         .declare(event_type("a.b"))
         .subscribe(eager("s", &["a.b"], 3), seen.then(gate.handler()))
@@ -53,7 +53,7 @@ async fn a_blocked_relay_does_not_delay_the_drain_and_its_late_jobs_keep_their_a
     let (seen, gate) = (Seen::default(), Gate::closed());
     // Coalescing leaves every event to a batch, which waits for the database without a limit.
     let engine = fixture
-        .engine()
+        .whole_engine()
         .lease(PATIENCE)
         .drain_limit(Duration::from_millis(50))
         .declare(event_type("a.b"))
@@ -81,7 +81,7 @@ async fn what_is_unfinished_after_the_drain_limit_goes_back_not_failed_and_not_l
     let fixture = Fixture::new().await;
     let (seen, gate) = (Seen::default(), Gate::closed());
     let engine = fixture
-        .engine()
+        .whole_engine()
         .drain_limit(Duration::from_millis(50))
         .declare(event_type("a.b"))
         .subscribe(eager("s", &["a.b"], 1), seen.then(gate.handler()))
@@ -99,8 +99,12 @@ async fn what_is_unfinished_after_the_drain_limit_goes_back_not_failed_and_not_l
     assert_eq!(fixture.count("select count(*) from postrider.lease").await, 0);
     // The next process runs them, although the policy permits one attempt only.
     let next = Seen::default();
-    let engine =
-        fixture.engine().subscribe(eager("s", &["a.b"], 1), next.handler()).start().await.unwrap();
+    let engine = fixture
+        .whole_engine()
+        .subscribe(eager("s", &["a.b"], 1), next.handler())
+        .start()
+        .await
+        .unwrap();
     fixture.wait_finished().await;
     engine.shutdown().await;
     assert_eq!(next.subjects("s"), ["x1", "x2", "x3"]);
@@ -119,7 +123,7 @@ async fn a_handler_that_blocks_its_thread_does_not_hold_up_the_stop() {
         }
     });
     let engine = fixture
-        .engine()
+        .whole_engine()
         .drain_limit(Duration::from_millis(50))
         .declare(event_type("a.b"))
         .subscribe(eager("s", &["a.b"], 1), handler)
@@ -142,7 +146,7 @@ async fn a_relay_under_continuous_load_stops_on_request() {
     fixture.declare(&["a.b"]).await;
     fixture.subscription("s", &["a.b"]).await;
     fixture.record_many("a.b", "x", 5000).await;
-    let engine = fixture.engine().relay_batch(1).start().await.unwrap();
+    let engine = fixture.whole_engine().relay_batch(1).start().await.unwrap();
     let some = "select (count(*) > 0)::int::bigint from postrider.job";
     fixture.wait_count(some, 1).await;
     engine.shutdown().await;
@@ -193,11 +197,12 @@ async fn two_versions_of_the_code_side_by_side_lose_nothing() {
     let old_code = || Subscription::new("s", ["a.*", "b.*"]).unwrap();
     let new_code = || Subscription::new("s", ["b.*", "c.*"]).unwrap().version(2);
     let start_old = || {
-        let builder = fixture.engine().declare(event_type("a.x")).declare(event_type("b.x"));
+        let builder = fixture.whole_engine().declare(event_type("a.x")).declare(event_type("b.x"));
         builder.declare(event_type("c.x")).subscribe(old_code(), old_seen.handler()).start()
     };
     let old = start_old().await.unwrap();
-    let new = fixture.engine().subscribe(new_code(), new_seen.handler()).start().await.unwrap();
+    let new =
+        fixture.whole_engine().subscribe(new_code(), new_seen.handler()).start().await.unwrap();
     assert_eq!(fixture.texts(GLOBS).await, ["2 {b.*,c.*} {b.*,c.*,a.*}"]);
     // Another process of the old version starts, as in a rollback: it changes nothing.
     let again = start_old().await.unwrap();
@@ -224,7 +229,7 @@ async fn two_versions_of_the_code_side_by_side_lose_nothing() {
 async fn a_newer_schema_refuses_old_programs_at_start_and_leaves_those_that_run_at_work() {
     let mut fixture = Fixture::new().await;
     let seen = Seen::default();
-    let old = || fixture.engine().declare(event_type("a.b"));
+    let old = || fixture.whole_engine().declare(event_type("a.b"));
     let engine = old().subscribe(eager("s", &["a.b"], 3), seen.handler()).start().await.unwrap();
     let newcomer = old();
     fixture.record("a.b", "before").await;

@@ -21,7 +21,7 @@ async fn engines_add_up_lag_needs_no_worker_and_a_partial_sample_leaves_a_gap() 
     let admin = fixture.admin().await;
     for _ in 0..2 {
         let kind = Kind::<serde_json::Value>::named("s").unwrap();
-        let engine = fixture.engine().without_maintenance().handle(kind, async |_: Job<_>| ());
+        let engine = fixture.engine().handle(kind, async |_: Job<_>| ());
         let engine = engine.start().await.unwrap();
         fixture.sql("select postrider.enqueue('s', '1') from generate_series(1, 90)").await;
         fixture.wait_finished().await;

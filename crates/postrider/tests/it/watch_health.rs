@@ -211,7 +211,8 @@ async fn a_column_that_returns_with_a_type_of_its_own_runs_none_of_its_casts() {
 async fn a_slow_check_does_not_renew_an_alert_that_maintain_would_clear() {
     let fixture = watched().await;
     fixture.sql("alter table orders disable trigger all").await;
-    let (admin, engine) = (fixture.admin().await, keeper(&fixture).await);
+    let admin = fixture.admin().await;
+    let engine = fixture.whole_engine().without_relay().start().await.unwrap();
     // The engine's own check reads this table after the watches.
     let holder = fixture.database().connect().await.unwrap();
     holder.batch_execute("begin; lock table postrider.adoption_row").await.unwrap();

@@ -72,8 +72,10 @@ impl EngineBuilder {
         if self.poll_only || self.sessions.is_some() {
             store = store.unnamed_statements();
         }
-        store.check_privileges("engine").await?;
-        store.check_not_moved().await?;
+        if self.checks_database {
+            store.check_privileges("engine").await?;
+            store.check_not_moved().await?;
+        }
         if let Some(main) = main {
             store.clock = main.clock.clone();
             Box::pin(store.join_fleet(main)).await?;

@@ -22,7 +22,7 @@ async fn declarations(of: &Fixture) -> Vec<String> {
 async fn the_first_event_of_a_new_database_reaches_the_subscribers_of_programs_that_are_down() {
     let stage = Stage::new(1).await;
     let billing = Subscription::new("billing", ["order.*"]).unwrap().batch(10);
-    let other = stage.main.engine().declare(event_type("order.paid"));
+    let other = stage.main.whole_engine().declare(event_type("order.paid"));
     let other = other.handle(Kind::named("report").unwrap(), async |_: Job<Value>| ());
     let other = other.periodic(Periodic::new("leap", "report", "0 0 29 2 *").unwrap());
     other.subscribe(billing, async |_: Delivery| ()).declare_only().await.unwrap();

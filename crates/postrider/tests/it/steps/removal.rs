@@ -24,7 +24,7 @@ async fn retention_keeps_only_the_steps_of_stored_jobs_and_unfinished_groups() {
         select enqueue_many('[{"kind": "k", "group": "slow"}, {"kind": "k", "group": "g"}]');
         select record('b', 'x', '7'), close_group('slow', 'a'), close_group('g', 'a')"#;
     assert_eq!(fixture.after(work, handler).await, ["pending 0", "completed 1 7"]);
-    let engine = fixture.engine().without_maintenance().start().await.unwrap();
+    let engine = fixture.engine().start().await.unwrap();
     let tables = ["job_step", "job_group", "group_member", "listed_event", "event"];
     let counts = tables.map(|table| format!("(select count(*) from {table})")).join(", ");
     for (hours, expected) in [(1, "(5,2,2,1,2)"), (240, "(3,1,1,0,0)")] {
@@ -69,7 +69,8 @@ async fn an_erasure_reaches_the_event_of_a_job_that_is_discarded_meanwhile() {
         let fixture = declared().await;
         fixture.subscription("s", &["a"]).await;
         let erase = |place: &str| {
-            format!("erase(null, 'x', null, {deletes}, false, null, null, 'cli', {place}, null)")
+            let selection = format!("null, 'x', null, {deletes}, false");
+            format!("erase({selection}, null, null, 'cli', {place}, null, false)")
         };
         fixture.sql(r#"select record('b', 'y'), enqueue('k', '"secret"', key => 'x')"#).await;
         fixture.sql(&format!("create table run as select * from {}", erase("null"))).await;
