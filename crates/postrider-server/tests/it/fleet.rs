@@ -157,7 +157,7 @@ async fn torture_loses_repeats_and_reorders_nothing() {
         world.serve().await;
     }
     world.progress(&[0, 1]).await;
-    let rounds = std::env::var("POSTRIDER_IT_FLEET_ROUNDS").map_or(1, |text| text.parse().unwrap());
+    let rounds = postrider_testkit::by_tier(1, 5);
     for _ in 0..rounds {
         use Fault::{FreezeProcess, Join, KillProcess, KillServer, Leave};
         let mut faults = vec![Join, Leave, KillProcess, FreezeProcess, KillServer];

@@ -395,7 +395,7 @@ async fn kept_events_are_deleted_only_under_the_routing_lock() {
         create trigger is_locked before delete on postrider.event_default
           for each row execute function is_locked();";
     fixture.client.batch_execute(sql).await.unwrap();
-    let engine = fixture.engine().start().await.unwrap();
+    let engine = fixture.whole_engine().start().await.unwrap();
     wait_until("the kept event is forgotten", PATIENCE, async || {
         let found = fixture.count("select count(*) from postrider.event").await;
         (found == 0).then_some(()).ok_or("it is there".to_owned())

@@ -123,7 +123,6 @@ async fn samples_become_rates_and_thin_out_with_age() {
     let hour = Duration::from_secs(3_600);
     let rates = admin.rates(hour, Duration::from_secs(10)).await.unwrap();
     let recorded: f64 = rates.iter().filter_map(|rate| rate.recorded_per_s).sum();
-    // One of the samples may be the engine's own, which splits the span.
     assert!(recorded > 0.0, "{rates:?}");
     assert_eq!(rates.last().unwrap().owed, 600);
     // An hour of them, three hours ago, and one that is over a week old.

@@ -1,6 +1,6 @@
 //! Ordering by key while relays and workers are killed, verified from the handlers' records.
 //!
-//! Three relays and four workers, with 600 events over 60 keys by default.
+//! Three relays and four workers, with 600 events, or 6,000 in the long tier.
 //! `POSTRIDER_IT_ORDER_EVENTS=100000` runs the full size. There is one key per ten events, up to
 //! 10,000 keys.
 
@@ -78,7 +78,8 @@ const RECORD: &str = "
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "full tier: takes long"]
 async fn each_key_is_handled_in_order_whoever_is_killed_meanwhile() {
-    let events: usize = std::env::var(EVENTS).map_or(600, |count| count.parse().unwrap());
+    let by_default = postrider_testkit::by_tier(600, 6_000);
+    let events: usize = std::env::var(EVENTS).map_or(by_default, |count| count.parse().unwrap());
     let (keys, writers) = (i32::try_from((events / 10).min(KEYS_MAX)).unwrap(), 4);
     let fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;

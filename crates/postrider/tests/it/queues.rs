@@ -169,7 +169,7 @@ async fn the_jobs_of_a_deleted_subscription_are_cancelled_the_running_ones_too()
     fixture.wait_fanned_out().await;
     fixture.sql("update postrider.subscription set deleted_at = now()").await;
     // Its housekeeping runs when an engine starts.
-    let other = fixture.engine().without_relay().start().await.unwrap();
+    let other = fixture.whole_engine().without_relay().start().await.unwrap();
     fixture.wait_finished().await;
     other.shutdown().await;
     engine.shutdown().await;

@@ -121,14 +121,10 @@ async fn an_event_whose_count_of_fan_outs_cannot_grow_holds_up_no_relay() {
     engine.shutdown().await;
 }
 
-/// Sets how often to reschedule. The full 40,000 take minutes; an everyday run does a
-/// part of it.
-const SNOOZES_VARIABLE: &str = "POSTRIDER_IT_SNOOZES";
-
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "full tier: takes long"]
 async fn thousands_of_snoozes_use_no_attempt_and_overflow_nothing() {
-    let times: i64 = std::env::var(SNOOZES_VARIABLE).map_or(3_000, |times| times.parse().unwrap());
+    let times: i64 = postrider_testkit::by_tier(3_000, 40_000);
     let mut fixture = Fixture::new().await;
     fixture.declare(&["a.b"]).await;
     fixture.subscription("s", &["a.b"]).await;

@@ -64,7 +64,6 @@ async fn samples_are_merged_without_loss_expire_and_go_with_their_subscription()
     let engine = keeper(&fixture).await;
     engine.maintain().await.unwrap();
     let rows = "select count(*) from postrider.subscription_sample where subscription_id > 0";
-    // The engine's own housekeeping may be the one that merges.
     let is_thinned = format!(
         "select (({rows}) < 200 and min(at) > now() - interval '3 days')::int::bigint
          from postrider.subscription_sample"
