@@ -59,7 +59,7 @@ impl PrivateBroker {
         let log = directory.join("output.log");
         let output = std::fs::File::create(&log)?;
         let mut command = Command::new("/bin/sh");
-        command.args(["-c", WATCHDOG, "sh"]).arg(program);
+        command.args(["-c", WATCHDOG, "sh"]).args(kind.launcher()).arg(program);
         kind.configure(&mut command, port, &directory)?;
         let child = command
             .current_dir(&directory)

@@ -55,6 +55,15 @@ impl BrokerKind {
         (self == Self::Rabbitmq).then_some("/usr/lib/rabbitmq/bin/rabbitmq-server")
     }
 
+    /// Returns the command to put before the broker's binary, if it needs one.
+    pub(super) fn launcher(self) -> &'static [&'static str] {
+        match self {
+            // If RabbitMQ started Erlang's port mapper itself, that would leave the process group.
+            Self::Rabbitmq => &["/bin/sh", "-c", r#"epmd & exec "$0""#],
+            _ => &[],
+        }
+    }
+
     /// Returns installation instructions.
     pub(super) fn install_hint(self) -> &'static str {
         match self {
@@ -115,6 +124,7 @@ impl BrokerKind {
                 // Use a private Erlang port mapper; a shared one would outlive the broker.
                 command
                     .env("HOME", directory)
+                    .env("ERL_EPMD_ADDRESS", "127.0.0.1")
                     .env("ERL_EPMD_PORT", free_port()?.to_string())
                     // Erlang spins while it waits, which makes it crawl on a busy machine.
                     .env("ERL_FLAGS", "+sbwt none +sbwtdcpu none +sbwtdio none")
