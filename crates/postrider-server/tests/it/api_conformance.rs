@@ -50,7 +50,8 @@ async fn every_response_matches_the_openapi_document() {
     let mut command = schemathesis();
     command.current_dir(&place).kill_on_drop(true).args(["run", "openapi.json"]);
     command.args(["--url", &served.url, "--header", &format!("Authorization: Bearer {token}")]);
-    command.args(["--checks", CHECKS, "--phases", "examples,fuzzing", "--max-examples", "10"]);
+    command.args(["--checks", CHECKS, "--phases", "examples,fuzzing"]);
+    command.args(["--max-examples", postrider_testkit::by_tier("3", "20")]);
     command.args(["--seed", "1", "--request-timeout", "30", "--suppress-health-check", "all"]);
     let output = command.output().await;
     std::fs::remove_dir_all(&place).unwrap();

@@ -171,7 +171,8 @@ async fn random_globs_and_types_match_alike_in_the_process_and_in_postgres() {
     // The cases come from a fixed seed, so a failure can be seen again.
     let mut runner = TestRunner::deterministic();
     let (mut globs, mut names, mut expected) = (Vec::new(), Vec::new(), Vec::new());
-    for _ in 0..5_000 {
+    let pairs = postrider_testkit::by_tier(1_000, 20_000);
+    for _ in 0..pairs {
         let (glob, name) = pair.new_tree(&mut runner).unwrap().current();
         let (glob, name) = (glob.join("."), name.join("."));
         let parsed = Glob::parse(glob.as_str()).unwrap();
@@ -181,7 +182,8 @@ async fn random_globs_and_types_match_alike_in_the_process_and_in_postgres() {
         names.push(name);
         expected.push(matches);
     }
-    assert!(expected.iter().filter(|matches| **matches).count() > 200, "hardly any pair matches");
+    let matching = expected.iter().filter(|matches| **matches).count();
+    assert!(matching > pairs / 25, "hardly any pair matches");
     let sql = "select n ~ g as found, g, n from unnest($1::text[],
         $2::text[]) with ordinality u(g, n, place)
         order by place";

@@ -7,7 +7,6 @@ use serde_json::Value;
 
 use crate::fixture::Fixture;
 
-const SHAPES: u64 = 12;
 const STATEMENTS: usize = 60;
 
 /// Types whose texts hold no spaces, with some values of each.
@@ -169,7 +168,7 @@ async fn events_are_what_logical_decoding_says_was_changed() {
     fixture.sql("set search_path = public").await;
     fixture.sql("select pg_create_logical_replication_slot('witness', 'test_decoding')").await;
     let mut all = 0;
-    for seed in 0..SHAPES {
+    for seed in 0..postrider_testkit::by_tier(6, 48) {
         let chance = &mut Chance(seed);
         let shape = Shape::new(seed, chance);
         fixture.sql(&shape.made()).await;
@@ -199,6 +198,6 @@ async fn events_are_what_logical_decoding_says_was_changed() {
         assert_eq!(events, changes, "seed {seed}: {}", shape.made());
         all += events.len();
     }
-    assert!(all > 200, "only {all} changes were compared");
+    assert!(all > 100, "only {all} changes were compared");
     server.stop().await.unwrap();
 }
