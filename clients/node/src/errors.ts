@@ -8,6 +8,9 @@ interface Details extends ErrorOptions {
 
 /** A refusal by Postrider. */
 export class PostriderError extends Error {
+  /** Each class states its name, because a minifier renames it. */
+  static override readonly name: string = "PostriderError";
+
   /** The SQLSTATE or HTTP status. */
   readonly code: string | undefined;
   /** The invalid argument. */
@@ -24,37 +27,59 @@ export class PostriderError extends Error {
 }
 
 /** An argument is invalid, or a payload violates its type's schema. */
-export class InvalidError extends PostriderError {}
+export class InvalidError extends PostriderError {
+  static override readonly name: string = "InvalidError";
+}
 
 /** The event type is not declared. */
-export class UndeclaredTypeError extends PostriderError {}
+export class UndeclaredTypeError extends PostriderError {
+  static override readonly name: string = "UndeclaredTypeError";
+}
 
 /** The job kind is not declared. */
-export class UndeclaredKindError extends PostriderError {}
+export class UndeclaredKindError extends PostriderError {
+  static override readonly name: string = "UndeclaredKindError";
+}
 
 /** The payload exceeds the limit. */
-export class TooLargeError extends PostriderError {}
+export class TooLargeError extends PostriderError {
+  static override readonly name: string = "TooLargeError";
+}
 
 /** The event id was recorded with different content. */
-export class IdTakenError extends PostriderError {}
+export class IdTakenError extends PostriderError {
+  static override readonly name: string = "IdTakenError";
+}
 
 /** The backlog of the tenant or type is at its limit. Retry the transaction later. */
-export class BackpressureError extends PostriderError {}
+export class BackpressureError extends PostriderError {
+  static override readonly name: string = "BackpressureError";
+}
 
 /** The event is older than the inbox's retention, so it may have been applied already. */
-export class ForgottenError extends PostriderError {}
+export class ForgottenError extends PostriderError {
+  static override readonly name: string = "ForgottenError";
+}
 
 /** Postrider's schema is missing from this database. */
-export class SchemaError extends PostriderError {}
+export class SchemaError extends PostriderError {
+  static override readonly name: string = "SchemaError";
+}
 
 /** The server rejected a request, and repeating it would not help. */
-export class RejectedError extends PostriderError {}
+export class RejectedError extends PostriderError {
+  static override readonly name: string = "RejectedError";
+}
 
 /** The job's lease was lost, so another worker has the job or has settled it. */
-export class StaleError extends PostriderError {}
+export class StaleError extends PostriderError {
+  static override readonly name: string = "StaleError";
+}
 
 /** The engine could not start, or ended with a failure. */
-export class EngineError extends PostriderError {}
+export class EngineError extends PostriderError {
+  static override readonly name: string = "EngineError";
+}
 
 /** By SQLSTATE, or else by its class: the first two characters. */
 const BY_CODE: Record<string, typeof PostriderError> = {

@@ -1,3 +1,5 @@
+import { markEndOfPackage } from "./location.js";
+
 export { App, type AppOptions, type RunOptions } from "./app.js";
 export type {
   EventType,
@@ -46,3 +48,6 @@ export type { Logger } from "./report.js";
 export type { RunningBatch, RunningDelivery, RunningJob } from "./running.js";
 export type { StepOptions, Steps, Stored, WaitOptions } from "./steps.js";
 export { type HandlerOptions, Worker, type WorkerOptions } from "./worker.js";
+
+// In a bundle, the code from the first import to this line is the package's.
+markEndOfPackage();

@@ -1,10 +1,10 @@
 // The session of a worker over HTTP, which holds all its jobs while the worker renews it.
 
-import { createRequire } from "node:module";
 import { Worker as Thread } from "node:worker_threads";
 import type { Attempt } from "./attempt.js";
 import { RejectedError } from "./errors.js";
 import type { Api } from "./http.js";
+import { packageVersion } from "./location.js";
 import type { Logger } from "./report.js";
 import { pause } from "./wait.js";
 
@@ -46,14 +46,6 @@ const STAND_IN = `import("node:worker_threads").then(async ({ parentPort, worker
 
 function nowMs(): bigint {
   return process.hrtime.bigint() / 1_000_000n;
-}
-
-function client(): string {
-  try {
-    return `${createRequire(import.meta.url)("postrider-client/package.json").version} over HTTP`;
-  } catch {
-    return "unknown, over HTTP";
-  }
 }
 
 export interface Terms {
@@ -136,7 +128,8 @@ export class Presence {
 
   async #open(worker: object): Promise<string> {
     Atomics.store(this.#times, RENEWED_AT, nowMs());
-    const body = { ...worker, client: client(), lease_ms: this.#terms.leaseMs };
+    const client = `${packageVersion()} over HTTP`;
+    const body = { ...worker, client, lease_ms: this.#terms.leaseMs };
     const { id } = await this.#api.send<{ id: string }>("POST", "workers", body);
     this.#id = id;
     this.#thread?.postMessage(this.#api.request(`workers/${id}/renew`));

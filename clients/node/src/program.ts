@@ -1,11 +1,11 @@
 // Finds the `postrider` program, and starts it for a database.
 
 import { type ChildProcessByStdio, execFile, spawn } from "node:child_process";
-import { createRequire } from "node:module";
 import { join } from "node:path";
 import type { Readable, Writable } from "node:stream";
 import { EngineError } from "./errors.js";
 import { type Fleet, variablesOf } from "./fleet.js";
+import { ownPath, requireFrom } from "./location.js";
 
 export type Child = ChildProcessByStdio<Writable, Readable, null>;
 
@@ -16,12 +16,13 @@ export interface Target {
 }
 
 /** Prefers the program of this project to one on the PATH. */
-function findProgram(): string {
+export function findProgram(): string {
   if (process.env.POSTRIDER_PROGRAM) return process.env.POSTRIDER_PROGRAM;
-  // The second is for bundlers, which move this file.
-  for (const from of [import.meta.url, join(process.cwd(), "package.json")]) {
+
+  // The second is for a bundle outside its project.
+  for (const from of [ownPath() ?? "", join(process.cwd(), "package.json")]) {
     try {
-      return createRequire(from).resolve("postrider-server/bin/postrider");
+      return requireFrom(from).resolve("postrider-server/bin/postrider");
     } catch {
       // Not installed there.
     }
@@ -29,7 +30,7 @@ function findProgram(): string {
   return "postrider";
 }
 
-function variables(database: Target): NodeJS.ProcessEnv {
+export function variables(database: Target): NodeJS.ProcessEnv {
   // The URL stays out of the arguments, which every user of the machine can read.
   const url = database.url ? { DATABASE_URL: database.url } : {};
   return {

@@ -1,20 +1,56 @@
 // Points DATABASE_URL to a new, migrated database on the same server, until this process ends.
 //
-// Load it before the application: with `node --import`, or in vitest's `setupFiles`.
+// Load it before the application: with `node --import`, or in `setupFiles` of vitest or Jest.
+// Loading blocks until the database exists. A top-level `await` would rule out `require`, and would
+// not hold up the imports that follow this one.
 
-import type { Socket } from "node:net";
-import { createInterface } from "node:readline";
+import { MessageChannel, receiveMessageOnPort, Worker as Thread } from "node:worker_threads";
 import { fleetVariables } from "./fleet.js";
-import { exited, notStarted, startProgram } from "./program.js";
+import { exited, findProgram, notStarted, variables } from "./program.js";
 
-const schema = process.env.POSTRIDER_SCHEMA || "postrider";
-const child = startProgram({ url: undefined, schema }, ["testing", "database"]);
+type Report =
+  { url: string } | { startError: string } | { exitCode: number | null; signal: string | null };
 
-process.env.DATABASE_URL = await new Promise<string>((resolve, reject) => {
-  createInterface(child.stdout).once("line", resolve);
-  child.on("error", (error) => reject(notStarted(error)));
-  child.on("close", (code, signal) => reject(exited(code, signal)));
-});
+/**
+ * Starts the program, and reports its first line or its end. The program drops the database when
+ * this thread has gone, and with it the pipe. It is a text so that it survives bundlers.
+ */
+const LENDER = `
+  const { port, reported, program, env } = process.getBuiltinModule("worker_threads").workerData;
+  const { spawn } = process.getBuiltinModule("child_process");
+  const { createInterface } = process.getBuiltinModule("readline");
+
+  function report(message) {
+    port.postMessage(message);
+    Atomics.store(reported, 0, 1);
+    Atomics.notify(reported, 0);
+  }
+  process.on("uncaughtException", (error) => report({ startError: error.message }));
+
+  const options = { env, detached: true, stdio: ["pipe", "pipe", "inherit"] };
+  const child = spawn(program, ["testing", "database"], options);
+  child.on("close", (exitCode, signal) => report({ exitCode, signal }));
+  createInterface(child.stdout).once("line", (url) => report({ url }));
+`;
+
+function borrowDatabase(schema: string): string {
+  const { port1: reports, port2: port } = new MessageChannel();
+  const reported = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  const env = variables({ url: undefined, schema });
+  const workerData = { port, reported, program: findProgram(), env };
+
+  // Without the process's options, the thread does not preload this module again.
+  const isolated = { eval: true, execArgv: [], env: {} };
+  new Thread(LENDER, { ...isolated, workerData, transferList: [port] }).unref();
+
+  Atomics.wait(reported, 0, 0);
+  const report: Report = receiveMessageOnPort(reports)?.message;
+  reports.close();
+
+  if ("url" in report) return report.url;
+  if ("startError" in report) throw notStarted(new Error(report.startError));
+  throw exited(report.exitCode, report.signal);
+}
+
+process.env.DATABASE_URL = borrowDatabase(process.env.POSTRIDER_SCHEMA || "postrider");
 for (const name of fleetVariables()) delete process.env[name];
-// The program drops the database when this process has gone, and with it the pipe.
-for (const handle of [child, child.stdin as Socket, child.stdout as Socket]) handle.unref();
