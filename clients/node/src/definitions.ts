@@ -3,7 +3,7 @@
 import type { Transaction } from "./drivers.js";
 import { DAY, milliseconds } from "./duration.js";
 import { invalid } from "./errors.js";
-import { checkStored, type StandardSchema } from "./payloads.js";
+import { type StandardSchema, toStore } from "./payloads.js";
 import type {
   Cancellation,
   Enqueued,
@@ -117,8 +117,8 @@ export class JobKind<Input = unknown> {
     tx: Transaction,
     ...[args, options]: Payload<Input, JobOptions>
   ): Promise<Enqueued> {
-    await checkStored(this.schema, args, "arguments");
-    return this.#recorder.enqueue(tx, this.name, args, options);
+    const [stored] = await toStore(this.schema, [args], "arguments");
+    return this.#recorder.enqueue(tx, this.name, stored, options);
   }
 
   /** Enqueues up to 10,000 jobs with the same options, in one statement. */
@@ -127,8 +127,8 @@ export class JobKind<Input = unknown> {
     all: readonly Input[],
     options?: JobOptions,
   ): Promise<Enqueued[]> {
-    for (const args of this.schema ? all : []) await checkStored(this.schema, args, "arguments");
-    const jobs = all.map((args) => ({ ...options, kind: this.name, arguments: args }));
+    const stored = await toStore(this.schema, all, "arguments");
+    const jobs = stored.map((args) => ({ ...options, kind: this.name, arguments: args }));
     return this.#recorder.enqueueMany(tx, jobs);
   }
 
@@ -161,7 +161,7 @@ export class EventType<Input = unknown, Output = Input> {
     subject: string,
     ...[data, options]: Payload<Input, EventOptions>
   ): Promise<string> {
-    await checkStored(this.schema, data, "data");
-    return this.#recorder.record(tx, this.name, subject, data, options);
+    const [stored] = await toStore(this.schema, [data], "data");
+    return this.#recorder.record(tx, this.name, subject, stored, options);
   }
 }

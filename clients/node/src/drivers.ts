@@ -18,7 +18,7 @@ export type Transaction =
   | { unsafe(text: string, values: string[]): PromiseLike<unknown> }
   | { executeQuery(query: never): PromiseLike<unknown> };
 
-type Rows = [{ output: unknown }];
+type Rows = [object];
 
 /** Quotes a schema name, and escapes whatever a driver could take for a placeholder. */
 export function quote(schema = "postrider"): string {
@@ -74,8 +74,12 @@ export async function run<T>(tx: Transaction, expression: string, input?: unknow
   try {
     const result = (await send(tx, expression, document)) as Rows | { rows: Rows };
     const [row] = "rows" in result ? result.rows : result;
+
+    // A driver may rename the only column, as postgres.js does with a `transform`.
+    const output = "output" in row ? row.output : Object.values(row)[0];
+
     // A plugin of Kysely parses whatever looks like JSON.
-    return typeof row.output === "string" ? JSON.parse(row.output) : (row.output as T);
+    return typeof output === "string" ? JSON.parse(output) : (output as T);
   } catch (error) {
     throw translate(error, Array.isArray(input) && input.length > 1);
   }

@@ -1,8 +1,10 @@
 // Records events and enqueues jobs in the caller's transaction. The database validates them.
 
+import { isDate, isUint8Array } from "node:util/types";
 import { quote, run, runExact, type Transaction } from "./drivers.js";
 import { milliseconds } from "./duration.js";
 import { invalid } from "./errors.js";
+import { written } from "./json.js";
 
 export interface EventOptions {
   /** The ordering key; defaults to the subject. */
@@ -89,15 +91,16 @@ const DURATIONS = new Set(["delay", "uniqueFor", "debounce", "debounceMax"]);
 /** Converts an option to the form that the batch functions read. */
 function convert(name: string, value: unknown): unknown {
   if (value === undefined || value === null) return value;
+  if (name === "arguments" || name === "data") return written(value, name);
   if (name.endsWith("Ms")) return `${milliseconds(name, value as number)} milliseconds`;
   if (DURATIONS.has(name) && typeof value === "number") {
     throw invalid(name, `is called ${name}Ms, and takes milliseconds`);
   }
-  if (name === "runAt" && !(value instanceof Date && Number.isFinite(value.getTime()))) {
+  if (name === "runAt" && !(isDate(value) && Number.isFinite(value.getTime()))) {
     throw invalid(name, "must be a valid Date");
   }
   if (name !== "body") return value;
-  if (!(value instanceof Uint8Array)) throw invalid(name, "must be a Buffer or Uint8Array");
+  if (!isUint8Array(value)) throw invalid(name, "must be a Buffer or Uint8Array");
   return Buffer.from(value).toString("hex");
 }
 

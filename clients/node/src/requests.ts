@@ -2,8 +2,9 @@
 //
 // An invalid line would end the engine and all its jobs, so what goes into a line is checked first.
 
+import { isDate } from "node:util/types";
 import { invalid } from "./errors.js";
-import { stringify } from "./json.js";
+import { stringifyResult } from "./json.js";
 
 /** A line may have 16 MiB, which includes the other fields. */
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024 - 4096;
@@ -69,13 +70,13 @@ export function checkedText(field: string, text: string, bytesMax: number): stri
 }
 
 export function checkedTime(field: string, time: Date): string {
-  const year = time instanceof Date ? time.getUTCFullYear() : 0;
+  const year = isDate(time) ? time.getUTCFullYear() : 0;
   if (year >= 1 && year <= 9999) return time.toISOString();
   throw invalid(field, "must be a valid Date in the years 1 to 9999");
 }
 
 export function checkedJson(field: string, value: unknown, bytesMax = OUTPUT_BYTES_MAX): string {
-  const text = stringify(value);
+  const text = stringifyResult(value, field);
   if (Buffer.byteLength(text) <= bytesMax) return text;
   throw invalid(field, `is longer than ${bytesMax} bytes`);
 }

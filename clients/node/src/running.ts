@@ -13,6 +13,7 @@ import {
   toEvent,
 } from "./messages.js";
 import { Interrupted } from "./outcomes.js";
+import { completedOutput } from "./report.js";
 import type { LineId, Requests } from "./requests.js";
 import type { Steps } from "./steps.js";
 
@@ -144,7 +145,7 @@ export class Run {
     if (this.checkpoints?.suspension) throw this.checkpoints.suspension;
     const call = `complete(
       (input ->> 'id')::bigint, (input ->> 'token')::bigint, input -> 'output')`;
-    await this.callHeld(tx, call, { output: output ?? undefined });
+    await this.callHeld(tx, call, { output: completedOutput(output) });
     this.isInTransaction = true;
   }
 

@@ -54,7 +54,8 @@ export const DRIVERS: Record<string, (url?: string) => Driver> = {
     return { pool, begin: (work) => pool.transaction().execute(work), close: () => pool.destroy() };
   },
   "an adapter"(connectionString = mainUrl) {
-    const sql = postgres(connectionString);
+    // It renames the columns of the result.
+    const sql = postgres(connectionString, { transform: postgres.pascal });
     const adapted = (tx: Pick<typeof sql, "unsafe">) => ({
       query: (text: string, values: string[]) => tx.unsafe(text, values),
     });

@@ -3,9 +3,12 @@
 import "./app.js";
 import "./batches.js";
 import "./drivers.js";
+import "./errors.js";
 import "./fleet.js";
 import "./order-process.js";
 import "./recorder.js";
 import "./steps.js";
 import "./testing.js";
+import "./toolchains.js";
+import "./values.js";
 import "./worker.js";

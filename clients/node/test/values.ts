@@ -1,0 +1,191 @@
+// A value arrives as it was sent, or is refused when it is sent.
+
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { runInNewContext } from "node:vm";
+import fc from "fast-check";
+import type pg from "pg";
+import { z } from "zod";
+import { App, ExactNumber, InvalidError, parse, type RunningJob, stringify } from "../src/index.js";
+import { anyModel, anySample, type Sample } from "./generated.js";
+import { project } from "./project.js";
+import { until } from "./server.js";
+
+const IS_LONG = Boolean(process.env.POSTRIDER_TEST_LONG);
+const SEED = 20_270_101;
+
+type Handler = (job: RunningJob, db: pg.Pool) => unknown;
+
+function runs(quick: number) {
+  return { seed: SEED, numRuns: IS_LONG ? quick * 20 : quick };
+}
+
+/** Starts an app whose jobs each call the function at the index in their arguments. */
+async function handling(t: TestContext, handlers: Handler[]) {
+  const { app, db, has } = project(t);
+  const policy = { maxAttempts: 1 };
+  const kind = app.job<number>("call", policy, (job) => handlers[job.arguments]?.(job, db));
+  await app.start();
+
+  const jobs = await kind.enqueueMany(db, [...handlers.keys()]);
+  await has("select count(*)::int from job_history", [[jobs.length]]);
+  return Promise.all(jobs.map(({ id }) => kind.status(db, id)));
+}
+
+test("JSON is read as it was written, or is not written", () => {
+  const property = fc.property(anySample, ({ sent, arrives, isRefused }) => {
+    if (isRefused) assert.throws(() => stringify(sent), InvalidError);
+    else assert.deepEqual(parse(stringify(sent)), arrives);
+  });
+  fc.assert(property, runs(500));
+});
+
+test("arguments and payloads arrive as they were sent, or are refused", async (t) => {
+  const { app, db } = project(t);
+  const arrived = new Map<string, unknown>();
+  const expected = new Map<string, unknown>();
+
+  const type = app.event("value.sent");
+  const kind = app.job("value", (job) => void arrived.set(`job ${job.key}`, job.arguments));
+  app.subscription("values", type, ({ event }) => void arrived.set(event.subject, event.data));
+  await app.start();
+
+  const samples = fc.sample(anySample, runs(60));
+  for (const [index, { sent, arrives, isRefused }] of samples.entries()) {
+    const calls = [
+      () => kind.enqueue(db, sent, { key: `${index}` }),
+      () => type.record(db, `event ${index}`, sent),
+    ];
+
+    for (const call of calls) await (isRefused ? assert.rejects(call, InvalidError) : call());
+    if (!isRefused) expected.set(`job ${index}`, arrives).set(`event ${index}`, arrives);
+  }
+
+  await until(() => arrived.size, expected.size);
+  assert.deepEqual(arrived, expected);
+});
+
+test("outputs, progress and the results of steps are the same on every run", async (t) => {
+  const { app, db, has } = project(t);
+  const isStorable = ({ isRefused }: Sample) => !isRefused;
+  const samples = fc.sample(anySample.filter(isStorable), runs(30));
+  const results = samples.map((): unknown[] => []);
+  const fitsProgress = (value: unknown) => stringify(value).length < 200;
+
+  const kind = app.job<number>("value", { backoff: [1] }, async (job) => {
+    const { sent } = samples[job.arguments] as Sample;
+    results[job.arguments]?.push(await job.step("value", () => sent));
+    if (job.attempt === 1) throw new Error("once more");
+
+    if (fitsProgress(sent)) {
+      await job.reportProgress(sent);
+      results[job.arguments]?.push((await kind.status(db, job.id))?.progress);
+    }
+    return sent;
+  });
+  await app.start();
+
+  const jobs = await kind.enqueueMany(db, [...samples.keys()]);
+  await has("select count(*)::int from job_history", [[jobs.length]]);
+
+  for (const [index, { sent, arrives }] of samples.entries()) {
+    const status = await kind.status(db, jobs[index]?.id ?? 0);
+    assert.deepEqual(status?.output, arrives);
+    assert.deepEqual(results[index], Array(fitsProgress(sent) ? 3 : 2).fill(arrives));
+  }
+});
+
+test("a handler gets what its schema makes of the sent value, or it is refused", async (t) => {
+  const { app, db } = project(t);
+  const models = fc.sample(anyModel, runs(60));
+  const arrived = new Map<number, unknown>();
+  const expected = new Map<number, unknown>();
+
+  // One kind for all models: the key of the payload chooses the model.
+  const fields = models.map(({ schema }, index) => [index, z.object({ value: schema }).optional()]);
+  const all: z.ZodType<Record<string, unknown>> = z.object(Object.fromEntries(fields));
+  const kind = app.job("model", { arguments: all }, (job) => {
+    for (const [index, value] of Object.entries(job.arguments)) arrived.set(Number(index), value);
+  });
+  await app.start();
+
+  for (const [index, { schema, sent, isRefused }] of models.entries()) {
+    const enqueued = kind.enqueue(db, { [index]: { value: sent } });
+    await (isRefused ? assert.rejects(enqueued, InvalidError, `model ${index}`) : enqueued);
+    if (!isRefused) expected.set(index, { value: schema.parse(sent) });
+  }
+
+  await until(() => arrived.size, expected.size);
+  assert.deepEqual(arrived, expected);
+});
+
+test("text that `jsonb` refuses does not fail a job whose work is done", async (t) => {
+  async function completing(job: RunningJob, db: pg.Pool, output: unknown): Promise<void> {
+    const tx = await db.connect();
+    try {
+      await tx.query("begin");
+      await job.complete(tx, output);
+      await tx.query("commit");
+    } finally {
+      tx.release(true);
+    }
+  }
+
+  const handlers = ["\0", "\\\0", "\ud83d", "a\ude00"].flatMap((text): Handler[] => [
+    () => text,
+    (job) => job.reportProgress({ [text]: 1 }),
+    (job, db) => completing(job, db, [text]),
+  ]);
+
+  for (const status of await handling(t, handlers)) {
+    assert.equal(status?.state, "completed", `${status?.error}`);
+  }
+});
+
+test("a step may return a response or errors", async (t) => {
+  const [status] = await handling(t, [
+    async ({ step }) => [
+      await step("call", () => new Response("", { status: 201, statusText: "Created" })),
+      await step("all", () => Promise.allSettled([Promise.reject(new RangeError("no"))])),
+    ],
+  ]);
+
+  assert.deepEqual(status?.output, [
+    { ok: true, status: 201, statusText: "Created" },
+    [{ status: "rejected", reason: { name: "RangeError", message: "no" } }],
+  ]);
+});
+
+test("a payload is taken at the call, and a schema may be random", async () => {
+  const sent: number[] = [];
+  const db = {
+    async query(_: string, [document = ""]: string[]) {
+      sent.push(JSON.parse(document)[0].arguments.n);
+      return [{ output: "[]" }];
+    },
+  };
+
+  let calls = 0;
+  const schema = z.object({ n: z.number(), at: z.coerce.date().transform(() => calls++) });
+  const app = new App();
+  const checked = app.job("checked", { arguments: schema }, () => {});
+  const plain = app.job("plain", () => {});
+
+  const shared = { n: 0, at: new Date(0) };
+  const enqueued = [checked, plain, checked].map((kind) => {
+    shared.n++;
+    return kind.enqueue(db, shared);
+  });
+  await Promise.all(enqueued);
+
+  assert.deepEqual(sent.sort(), [1, 2, 3]);
+});
+
+test("a refusal names the place and a remedy", () => {
+  const order = { lines: [{ price: new ExactNumber("1.50") }, { tags: new Set() }] };
+  const expected = { field: "value.lines.1.tags", message: /Set.*\[\.\.\.set]/ };
+
+  assert.throws(() => stringify(order), expected);
+  assert.throws(() => stringify(runInNewContext("({ a: new Map([[1, 2]]) })")), InvalidError);
+  assert.equal(stringify(runInNewContext("({ a: {} })")), '{"a":{}}');
+});
