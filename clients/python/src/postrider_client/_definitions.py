@@ -4,12 +4,13 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Generic, Literal, TypedDict, TypeVar, Unpack
 from uuid import UUID
 
+from ._arrival import checked_payload
 from ._drivers import AsyncConnection, Connection
 from ._duration import DAY, Duration, seconds
 from ._errors import invalid
-from ._json import Encode, dumps, loads
+from ._json import Encode, exact_float
 from ._messages import Job
-from ._models import Parser, unchanged
+from ._models import Parser
 from ._recorder import (
     AsyncRecorder,
     Enqueued,
@@ -108,19 +109,25 @@ def declaration(name: str, options: Mapping[str, Any]) -> dict[str, Any]:
 
 
 class Definition:
-    def __init__(self, name: str, parse: Parser, schema: str, encode: Encode | None) -> None:
+    def __init__(
+        self,
+        name: str,
+        parse: Parser,
+        schema: str,
+        encode: Encode | None,
+        parse_float: Callable[[str], object] = exact_float,
+    ) -> None:
         self.name, self._parse, self._encode = name, parse, encode
+        self._parse_float = parse_float
         self._recorder = Recorder(schema=schema, encode=encode)
         self._async_recorder = AsyncRecorder(schema=schema, encode=encode)
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.name!r})"
 
-    def _checked(self, value: object, place: str) -> object:
-        """Refuses a payload that the handler could not parse."""
-        if self._parse is not unchanged:
-            self._parse({} if value is None else loads(dumps(value, encode=self._encode)), place)
-        return value
+    def _checked(self, value: object, place: Literal["arguments", "data"]) -> object:
+        """Refuses a payload that the handler could not parse, or would get as something else."""
+        return checked_payload(self._parse, value, place, self._encode, self._parse_float)
 
 
 class JobKind(Definition, Generic[T, R]):

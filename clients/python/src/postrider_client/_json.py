@@ -2,6 +2,7 @@
 
 import dataclasses
 import json
+import re
 from collections.abc import Callable, Mapping
 from datetime import date, time, timedelta
 from decimal import Decimal
@@ -13,21 +14,39 @@ from ._errors import InvalidError
 
 Encode = Callable[[Any], object]
 
+# `json` cannot write text verbatim, so this string keeps its place. No payload can guess it.
+PLACEHOLDER = uuid4().hex
+STRING_OR_LARGE_FLOAT = re.compile(r'"(?:[^"\\]|\\.)*+"|(\d(?:\.\d+)?e\+\d+)')
+# What `json` makes of a key that is no string. One class for the first character is much faster.
+CONVERTED_KEY = re.compile(r'"[-0-9tfn](?:[-+.e0-9]*|rue|alse|ull)": ')
+# The group matches NUL and half a surrogate pair.
+ESCAPE = re.compile(r"\\(?:ud[89ab]..\\ud[c-f]..|(u0000|ud[89a-f]..)|.)")
+
+
+@dataclasses.dataclass(frozen=True, slots=True)
+class Verbatim:
+    """JSON that is already written."""
+
+    text: str
+
 
 def dumps(value: object, *, encode: Encode | None = None) -> str:
     """Like `json.dumps`, but also writes the usual types of a dataclass or a pydantic model.
 
     `encode` converts any other value, or raises `TypeError`.
     """
-    # `json` cannot write a number verbatim, so a decimal is first written as a marked string.
-    marker = ""
+    verbatim: list[str] = []
 
     def convert(value: Any) -> object:
-        nonlocal marker
         match value:
+            case Verbatim():
+                verbatim.append(value.text)
+                return PLACEHOLDER
             case Decimal():
-                marker = marker or uuid4().hex
-                return f"{marker}{value}" if value.is_finite() else float(value)
+                if not value.is_finite():
+                    return float(value)
+                verbatim.append(str(value))
+                return PLACEHOLDER
             case UUID():
                 return str(value)
             case date() | time():
@@ -53,17 +72,45 @@ def dumps(value: object, *, encode: Encode | None = None) -> str:
 
     try:
         text = json.dumps(value, default=convert, allow_nan=False)
+        if CONVERTED_KEY.search(text):
+            json.loads(text, object_pairs_hook=refuse_repeated_keys)
     except (TypeError, ValueError, RecursionError) as error:
         raise InvalidError(f"cannot write JSON: {error}") from error
-    if not marker:
+
+    if "e+" in text:
+        text = STRING_OR_LARGE_FLOAT.sub(without_exponent, text)
+    if not verbatim:
         return text
-    first, *marked = text.split(f'"{marker}')
-    return first + "".join(part.replace('"', "", 1) for part in marked)
+
+    first, *rest = text.split(f'"{PLACEHOLDER}"')
+    return first + "".join(map(str.__add__, verbatim, rest))
+
+
+def refuse_repeated_keys(pairs: list[tuple[str, object]]) -> None:
+    if len(dict(pairs)) < len(pairs):
+        raise ValueError('two keys of a dictionary are the same text, as 1 and "1" are')
+
+
+def without_exponent(match: re.Match[str]) -> str:
+    """PostgreSQL turns 1e+16 into an integer, but keeps a written fraction."""
+    return f"{Decimal(match[1]):f}.0" if match[1] else match[0]
+
+
+def storable_output(output: object, encode: Encode | None) -> object:
+    """Returns a job's output, or a note if it has text that would abort the transaction."""
+    text = dumps(output, encode=encode)
+    if any(ESCAPE.findall(text)):
+        return {"output_not_stored": "PostgreSQL cannot store NUL or half a surrogate pair"}
+    return Verbatim(text)
 
 
 def exact_float(text: str) -> float | Decimal:
-    number, exact = float(text), Decimal(text)
-    return number if Decimal(repr(number)) == exact else exact
+    number = float(text)
+    if (shortest := repr(number)) == text:
+        return number
+
+    exact = Decimal(text)
+    return number if Decimal(shortest) == exact else exact
 
 
 def exact_int(text: str) -> int | Decimal:

@@ -3,9 +3,9 @@
 Unknown keys are ignored, so that a newer producer can add fields.
 """
 
+import contextlib
 import dataclasses
-import inspect
-import typing
+import json
 from collections import abc
 from collections.abc import Callable
 from datetime import date, datetime, time, timedelta
@@ -15,7 +15,19 @@ from types import NoneType, UnionType
 from typing import Any, Literal, TypeVar, Union, get_args, get_origin
 from uuid import UUID
 
+from ._annotations import (
+    field_types,
+    first_parameter_type,
+    has_fields,
+    is_alias,
+    is_required,
+    members,
+    type_variables,
+    unwrapped,
+)
 from ._errors import InvalidError, invalid
+from ._json import dumps, loads
+from ._pydantic import readable
 
 Parser = Callable[[Any, str], Any]
 """Takes a JSON value and the name of its place."""
@@ -52,53 +64,87 @@ def mismatch(place: str, expected: object) -> InvalidError:
     return invalid(place, f"must be {name}")
 
 
+@dataclasses.dataclass(frozen=True, slots=True)
+class TypedParser:
+    """A parser, and the type that it reads."""
+
+    model: Any
+    parse: Parser
+
+    def __call__(self, value: Any, place: str) -> Any:
+        return self.parse(value, place)
+
+
 def annotated_parser(handler: Callable[..., object]) -> Parser:
     """Returns the parser for the `T` of a handler that takes a `Job[T]` or `Delivery[T]`."""
-    try:
-        parameter = next(iter(inspect.signature(handler).parameters.values()))
-    except (StopIteration, TypeError, ValueError):
-        raise invalid("handler", "must be a function that takes the job or delivery") from None
-    model = parameter.annotation
-    if isinstance(model, str):
+    arguments = get_args(first_parameter_type(handler))
+    parse = parser(*arguments) if len(arguments) == 1 else unchanged
+    if parse is unchanged or NoneType not in members(*arguments):
+        return parse
+
+    def parse_optional(value: Any, place: str) -> Any:
+        """A job without arguments has `{}`, which is None unless it fits another type."""
         try:
-            model = eval(model, getattr(inspect.unwrap(handler), "__globals__", {}))
-        except NameError as error:
-            raise invalid("handler", f"{error}; define it at module level, above") from None
-    return parser(*get_args(model)) if len(get_args(model)) == 1 else unchanged
+            return parse(value, place)
+        except InvalidError:
+            if value != {}:
+                raise
+            return None
+
+    return TypedParser(arguments[0], parse_optional)
 
 
-def parser(model: Any, known: dict[Any, Parser] | None = None) -> Parser:
-    """Returns the parser for a type. `known` holds enclosing classes and their type variables."""
-    known = {} if known is None else known
+def parser(model: Any) -> Parser:
+    """Returns the parser for a type, which is `unchanged` if the type allows any JSON."""
+    parse = part_parser(model, {})
+    return parse if parse is unchanged else TypedParser(model, parse)
+
+
+def part_parser(model: Any, known: dict[Any, Parser]) -> Parser:
+    """`known` holds the enclosing classes and aliases, and their type variables."""
+    if is_alias(model):
+        return known.get(model) or alias_parser(model, known)
+
+    model = unwrapped(model)
     origin, arguments = get_origin(model) or model, get_args(model)
     if model in (Any, object) or isinstance(model, TypeVar):
         return known.get(model, unchanged)
-    if origin in (typing.Annotated, typing.Required, typing.NotRequired):
-        return parser(arguments[0], known)
-    if isinstance(model, typing.NewType):
-        return parser(model.__supertype__, known)
     if origin in (Union, UnionType):
-        return union_parser([parser(each, known) for each in arguments], model)
+        return union_parser([part_parser(each, known) for each in arguments], model)
     if origin is Literal:
         return choice_parser(arguments)
-    if model is None or model in SCALARS:
-        return scalar_parser(model or NoneType)
+    if origin in SCALARS:
+        return scalar_parser(model)
     if isinstance(model, type) and issubclass(model, Enum):
         return choice_parser(tuple(model))
+
     if hasattr(model, "model_validate"):
         return pydantic_parser(model)
-    if dataclasses.is_dataclass(origin) or hasattr(origin, "__required_keys__"):
+    if has_fields(origin):
         return known.get(model) or class_parser(model, known)
+
     if origin in (dict, abc.Mapping):
         keys, values = arguments or (Any, Any)
         if not is_key(keys):
             raise invalid("model", f"the keys of {model} must be str or int, as JSON needs")
-        return mapping_parser(parser(keys, known), parser(values, known))
+        return mapping_parser(part_parser(keys, known), part_parser(values, known))
     if origin is tuple and arguments and arguments[-1] is not ...:
-        return tuple_parser([parser(each, known) for each in arguments])
+        return tuple_parser([part_parser(each, known) for each in arguments])
     if origin in COLLECTIONS:
-        return list_parser(COLLECTIONS[origin], parser(arguments[0] if arguments else Any, known))
+        item = part_parser(arguments[0] if arguments else Any, known)
+        return list_parser(COLLECTIONS[origin], item)
+
     raise invalid("model", f"cannot read {model} from JSON; use another type, or a pydantic model")
+
+
+def alias_parser(alias: Any, known: dict[Any, Parser]) -> Parser:
+    """An alias may refer to itself, so its parser is known before it is made."""
+
+    def recurse(value: Any, place: str) -> Any:
+        return parse(value, place)
+
+    parse = part_parser(unwrapped(alias), known | {alias: recurse})
+    return parse
 
 
 def is_key(model: Any) -> bool:
@@ -140,6 +186,29 @@ def fidelity(result: Any, value: Any) -> int:
     return len(getattr(result, "model_fields_set", result))
 
 
+def is_written_as(result: Any, value: Any) -> bool:
+    """Says whether writing the result gives this JSON again, with the same types of numbers."""
+    try:
+        again, given = (
+            json.dumps(each, sort_keys=True, default=float)
+            for each in (loads(dumps(result)), value)
+        )
+    except (TypeError, ValueError):
+        return False
+    return again == given
+
+
+def best_reading(results: list[Any], value: Any) -> Any:
+    """Chooses among the members of a union that could read a value."""
+    scores = [fidelity(result, value) for result in results]
+    best = [result for result, score in zip(results, scores, strict=True) if score == max(scores)]
+    if len(best) == 1:
+        return best[0]
+
+    # A `datetime` reads a date too, but would not have written it.
+    return next((result for result in best if is_written_as(result, value)), best[0])
+
+
 def union_parser(members: list[Parser], model: object) -> Parser:
     def parse(value: Any, place: str) -> Any:
         errors, results = [], []
@@ -149,7 +218,7 @@ def union_parser(members: list[Parser], model: object) -> Parser:
             except InvalidError as error:
                 errors.append(error)
         if results:
-            return max(results, key=lambda result: fidelity(result, value))
+            return best_reading(results, value) if results[1:] else results[0]
         # A member that failed further inside is the one that was meant.
         raise next((each for each in errors if each.field != place), mismatch(place, str(model)))
 
@@ -159,7 +228,7 @@ def union_parser(members: list[Parser], model: object) -> Parser:
 def pydantic_parser(model: Any) -> Parser:
     def parse(value: Any, place: str) -> Any:
         try:
-            return model.model_validate(value, strict=False)
+            return model.model_validate(readable(model, value), strict=False)
         except ValueError as error:
             if not hasattr(error, "errors"):
                 raise
@@ -172,28 +241,23 @@ def pydantic_parser(model: Any) -> Parser:
 def class_parser(alias: Any, known: dict[Any, Parser]) -> Parser:
     """Parses a dataclass or a `TypedDict`, which may be generic."""
     model = get_origin(alias) or alias
-    variables = zip(getattr(model, "__parameters__", ()), get_args(alias), strict=False)
-    known = known | {variable: parser(given, known) for variable, given in variables}
-    fields: dict[str, Parser] = {}
-    try:
-        hints = typing.get_type_hints(model, localns={model.__name__: model}, include_extras=True)
-    except NameError as error:
-        raise invalid("model", f"in {model.__name__}, {error}; define it above") from None
+    variables = type_variables(alias).items()
+    known = known | {variable: part_parser(given, known) for variable, given in variables}
+
+    types = field_types(model)
     if dataclasses.is_dataclass(model):
         own = [each for each in dataclasses.fields(model) if each.init]
-        hints = {each.name: hints[each.name] for each in own}
         missing = dataclasses.MISSING
+        names = [each.name for each in own]
         required = [each.name for each in own if each.default is each.default_factory is missing]
+        computed_names = [each.name for each in dataclasses.fields(model) if not each.init]
     else:
-        # Python's own set misses the markers of annotations that are strings.
-        marked = {name: get_origin(hint) for name, hint in hints.items()}
-        required = [
-            name
-            for name, marker in marked.items()
-            if marker is typing.Required
-            or (marker is not typing.NotRequired and name in model.__required_keys__)
-        ]
+        names, computed_names = list(types), []
+        required = [name for name in names if is_required(model, name)]
+
     build: Callable[..., object] = model
+    fields: dict[str, Parser] = {}
+    computed: dict[str, Parser] = {}
 
     def parse(value: Any, place: str) -> Any:
         if not isinstance(value, dict):
@@ -201,12 +265,27 @@ def class_parser(alias: Any, known: dict[Any, Parser]) -> Parser:
         for name in required:
             if name not in value:
                 raise invalid(f"{place}.{name}", "is missing")
+
         given = (name for name in fields if name in value)
-        return build(**{name: fields[name](value[name], f"{place}.{name}") for name in given})
+        result = build(**{name: fields[name](value[name], f"{place}.{name}") for name in given})
+        if computed:
+            restore(result, computed, value)
+        return result
 
     known[alias] = parse
-    fields.update({name: parser(hint, known) for name, hint in hints.items()})
+    fields.update({name: part_parser(types[name], known) for name in names})
+    for name in computed_names:
+        with contextlib.suppress(InvalidError):  # It may have any type.
+            computed[name] = part_parser(types[name], known)
     return parse
+
+
+def restore(result: object, computed: dict[str, Parser], value: dict[str, Any]) -> None:
+    """Gives fields with `init=False` their stored value, where the class has made another."""
+    for name in computed.keys() & value.keys():
+        if not is_written_as(getattr(result, name, ...), value[name]):
+            with contextlib.suppress(InvalidError):
+                object.__setattr__(result, name, computed[name](value[name], name))
 
 
 def mapping_parser(keys: Parser, values: Parser) -> Parser:
