@@ -163,16 +163,28 @@ def test_djangos_test_database_has_the_declarations(django: Project) -> None:
         "shop/tests.py",
         """
         from django.test import TestCase, TransactionTestCase
+        from postrider_client import InvalidError
+        from postrider_client.django import app
+        from postrider_client.testing import Testing
+        from .models import Order
         from .views import place_order
 
         class RolledBack(TestCase):
             def test_order(self):
                 place_order(None)
+                with self.assertRaisesMessage(InvalidError, "transaction=True"):
+                    Testing(app).run_due()
+
+            async def test_order_async(self):
+                await Order.objects.acreate()
+                with self.assertRaisesMessage(InvalidError, "transaction=True"):
+                    await Testing(app).run_due_async()
 
         class Committed(TransactionTestCase):
             def test_order(self):
                 place_order(None)
+                self.assertEqual(len(Testing(app).run_due()), 1)
         """,
     )
-    assert "Ran 2 tests" in django.run("manage.py", "test", "--noinput")
+    assert "Ran 3 tests" in django.run("manage.py", "test", "--noinput")
     assert django.rows("select count(*) from job") == [(0,)]

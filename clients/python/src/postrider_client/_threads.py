@@ -1,8 +1,12 @@
 """Threads for handlers. Unlike those of an executor, a stuck one cannot keep the process alive."""
 
+import logging
 import threading
 from collections.abc import Callable
 from queue import SimpleQueue
+
+# What a framework has to release in each thread before it ends.
+CLEANUPS: list[Callable[[], object]] = []
 
 
 class Threads:
@@ -34,6 +38,9 @@ class Threads:
     def _run(self) -> None:
         while task := self._tasks.get():
             is_reused = task[0]()
+            if not is_reused:
+                clean_up()
+
             # Before `then`, because that may bring the next job.
             with self._lock:
                 self._idle += is_reused
@@ -41,4 +48,14 @@ class Threads:
             if not is_reused:
                 return
             del task
+
         self._tasks.put(None)
+        clean_up()
+
+
+def clean_up() -> None:
+    for cleanup in CLEANUPS:
+        try:
+            cleanup()
+        except Exception:  # The job must still be answered.
+            logging.getLogger("postrider_client").exception("cannot clean up a handler's thread")

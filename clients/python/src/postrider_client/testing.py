@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from datetime import datetime
-from typing import Any, Generic, Literal, TypeVar, overload
+from typing import Any, Generic, Literal, Protocol, TypeVar, overload, runtime_checkable
 
 from . import _drivers
 from ._app import App
@@ -50,6 +50,14 @@ class Run:
     """A `Suspended` if the job now sleeps or waits."""
 
 
+@runtime_checkable
+class KnowsConnections(Protocol):
+    """An app that knows the test's connections, as Django's does."""
+
+    def _require_commit(self) -> None: ...
+    async def _require_commit_async(self) -> None: ...
+
+
 @contextlib.contextmanager
 def temporary_database(
     server_url: str | None = None, *, schema: str | None = None
@@ -85,13 +93,21 @@ class Testing:
 
         Only committed events and jobs count. Then raises the first error of a handler.
         """
+        if isinstance(self.app, KnowsConnections):
+            self.app._require_commit()
+
         # A thread of its own works whether or not this one has a running event loop.
         with ThreadPoolExecutor(1) as thread:
-            running = self.run_due_async(raise_errors=raise_errors)
+            running = self._run_due(raise_errors)
             return thread.submit(lambda: asyncio.run(running)).result()
 
     async def run_due_async(self, *, raise_errors: bool = True) -> list[Run]:
         """Like `run_due`, with async handlers on the caller's event loop."""
+        if isinstance(self.app, KnowsConnections):
+            await self.app._require_commit_async()
+        return await self._run_due(raise_errors)
+
+    async def _run_due(self, raise_errors: bool) -> list[Run]:
         runs: list[Run] = []
 
         def note(call: Call) -> None:

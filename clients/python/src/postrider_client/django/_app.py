@@ -1,48 +1,19 @@
 """The `App` of a Django project, which takes its database from the settings."""
 
-from collections.abc import AsyncIterator, Iterator
 from dataclasses import replace
-from urllib.parse import quote, urlencode
 
-from asgiref.sync import ThreadSensitiveContext, sync_to_async
-from django.core.exceptions import ImproperlyConfigured
-from django.db import close_old_connections, connections, reset_queries
+from asgiref.sync import sync_to_async
+from django.db import connections
+from django.db.backends.base.base import BaseDatabaseWrapper
 
 from .._app import App, RunOptions
 from .._errors import InvalidError
-from .._messages import Delivery, Job
 from .._program import Program
 from .._session import Session
-from ._aliases import DATABASE, SETTINGS, alias_of, use_alias
-
-# The keys of OPTIONS that are for Django or the driver, and not for libpq.
-DRIVER_OPTIONS = {
-    "assume_role",
-    "autocommit",
-    "client_encoding",
-    "context",
-    "cursor_factory",
-    "isolation_level",
-    "pool",
-    "prepare_threshold",
-    "row_factory",
-    "server_side_binding",
-}
-
-
-def database_url(alias: str) -> str:
-    connection = connections[alias]
-    if connection.vendor != "postgresql":
-        raise ImproperlyConfigured(f"Postrider needs PostgreSQL in DATABASES[{alias!r}]")
-    given = connection.settings_dict
-    parameters = {k: v for k, v in given["OPTIONS"].items() if k not in DRIVER_OPTIONS}
-    if role := given["OPTIONS"].get("assume_role"):
-        escaped = role.replace("\\", "\\\\").replace(" ", "\\ ")
-        parameters["options"] = f"{parameters.get('options', '')} -c role={escaped}".strip()
-    for key in ("NAME", "USER", "PASSWORD", "HOST", "PORT"):
-        if given[key]:
-            parameters["dbname" if key == "NAME" else key.lower()] = given[key]
-    return f"postgresql://?{urlencode(parameters, quote_via=quote)}"
+from .._threads import CLEANUPS
+from . import _request
+from ._aliases import DATABASE, SETTINGS
+from ._connection import database_url
 
 
 class DjangoApp(App):
@@ -65,32 +36,34 @@ class DjangoApp(App):
             )
         return super()._session(options, owns_process=owns_process)
 
+    def _require_commit(self) -> None:
+        """Fails a test whose rows the engine and the handlers cannot see."""
+        for connection in connections.all(initialized_only=True):
+            if has_uncommitted_rows(connection):
+                raise InvalidError(
+                    f"handlers cannot see the rows that this test has written in "
+                    f"{connection.alias!r}, because its transaction is still open",
+                    hint="Mark the test with @pytest.mark.django_db(transaction=True), or use "
+                    "TransactionTestCase. Run the handlers outside `atomic`.",
+                )
+
+    async def _require_commit_async(self) -> None:
+        await sync_to_async(self._require_commit)()
+
+
+def has_uncommitted_rows(connection: BaseDatabaseWrapper) -> bool:
+    is_open = connection.vendor == "postgresql" and connection.connection is not None
+    if not is_open or connection.get_autocommit():
+        return False
+
+    with connection.cursor() as cursor:
+        cursor.execute("select pg_current_xact_id_if_assigned() is not null")
+        return bool(cursor.fetchone()[0])
+
 
 app = DjangoApp(schema=SETTINGS.get("SCHEMA"), fleet=SETTINGS.get("FLEET"))
-
-
-@app.around
-def like_a_request(message: Job | Delivery) -> Iterator[None]:
-    """Drops broken and expired connections, and returns the others to their pool."""
-    alias = alias_of(message.database)
-    reset_queries()
-    close_old_connections()
-    try:
-        with use_alias(alias):
-            yield
-    finally:
-        # Otherwise each thread could keep a connection to each database of a fleet.
-        for connection in connections.all(initialized_only=True) if alias != DATABASE else ():
-            if connection.alias == alias:
-                connection.close()
-        close_old_connections()
-
-
-@app.around
-async def like_an_async_request(_: Job | Delivery) -> AsyncIterator[None]:
-    """Gives the handler's queries a thread of their own, whose connections end with it."""
-    async with ThreadSensitiveContext():
-        try:
-            yield
-        finally:
-            await sync_to_async(connections.close_all)()
+app.around(_request.like_a_request)
+app.around(_request.like_an_async_request)
+app._hooks.context = _request.context_without_locals
+app._hooks.run_coroutine = _request.run_coroutine
+CLEANUPS.append(connections.close_all)

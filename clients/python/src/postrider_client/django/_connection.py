@@ -1,0 +1,57 @@
+"""Tells the engine how Django connects to a database."""
+
+import os
+import re
+from typing import Any
+from urllib.parse import quote, urlencode
+
+from django.core.exceptions import ImproperlyConfigured
+from django.db import connections
+
+# The arguments that are for psycopg, and not for libpq.
+DRIVER_ARGUMENTS = {
+    "async",
+    "async_",
+    "autocommit",
+    "client_encoding",
+    "connection_factory",
+    "context",
+    "cursor_factory",
+    "prepare_threshold",
+    "row_factory",
+}
+
+
+def database_url(alias: str) -> str:
+    connection = connections[alias]
+    if connection.vendor != "postgresql":
+        raise ImproperlyConfigured(f"Postrider needs PostgreSQL in DATABASES[{alias!r}]")
+
+    # A database backend can override this method, for example to add a token.
+    parameters = libpq_parameters(connection.get_connection_params())
+
+    if role := connection.settings_dict["OPTIONS"].get("assume_role"):
+        options = parameters.get("options", os.environ.get("PGOPTIONS", ""))
+        escaped = re.sub(r"[\\\s]", r"\\\g<0>", role)
+        parameters["options"] = f"{options} -c role={escaped}".lstrip()
+
+    return f"postgresql://?{urlencode(parameters, quote_via=quote)}"
+
+
+def libpq_parameters(arguments: dict[str, Any]) -> dict[str, Any]:
+    """Reads the arguments of `connect` as psycopg and psycopg2 do."""
+    parameters = {
+        "dbname" if name == "database" else name: value
+        for name, value in arguments.items()
+        if value is not None and name not in DRIVER_ARGUMENTS
+    }
+
+    if "conninfo" in parameters:
+        from psycopg.conninfo import conninfo_to_dict
+
+        return conninfo_to_dict(parameters.pop("conninfo")) | parameters
+    if "dsn" in parameters:
+        from psycopg2.extensions import parse_dsn  # type: ignore[import-untyped, unused-ignore]
+
+        return {**parse_dsn(parameters.pop("dsn")), **parameters}
+    return parameters
