@@ -24,11 +24,14 @@ import { checkSchema, checkStored, type StandardSchema, validated } from "./payl
 import type { Target } from "./program.js";
 import { Recorder } from "./recorder.js";
 import type { Logger } from "./report.js";
+import type { Handler } from "./run.js";
 import type { RunningBatch, RunningBatchOf, RunningDelivery, RunningJob } from "./running.js";
-import { type Handler, Session, type Work } from "./session.js";
-import { runUntilSignal } from "./signals.js";
+import { Session, type Work } from "./session.js";
+import { runUntilSignal, SharedSignals } from "./signals.js";
 
 const SILENT: Logger = { warn() {}, error() {} };
+/** How long the application may clean up after a signal, while work of its jobs may go on. */
+const EXIT_WITHIN_MS = 3_000;
 
 export interface AppOptions {
   /** Defaults to DATABASE_URL. */
@@ -58,6 +61,8 @@ export interface RunOptions {
   stuckAfterMs?: number;
   /** The worker's name in the panel; host and process id by default. */
   name?: string;
+  /** Called when the declarations are stored, and the worker takes jobs. */
+  onReady?: () => void;
 }
 
 /** An event type, or a glob such as `order.*`. */
@@ -100,6 +105,7 @@ export class App {
   readonly #periodic = new Map<string, { declared: object; check(): Promise<void> }>();
   readonly #handled = new Map<string, Handled>();
   readonly #hooks: Hook[] = [];
+  readonly #sessions = new Set<Session>();
   /** What stops each worker that runs, and its end. */
   readonly #workers = new Map<AbortController, Promise<void>>();
 
@@ -155,7 +161,7 @@ export class App {
     const [options, handle] = split<KindOptions<unknown, unknown>, JobHandler<unknown>>(rest);
     const { arguments: schema, ...policy } = options;
     checkSchema("arguments", schema);
-    const handler: JobHandler<unknown> = !schema
+    const call: JobHandler<unknown> = !schema
       ? handle
       : async (job) => {
           job.arguments = await validated(schema, job.arguments, "arguments");
@@ -164,7 +170,7 @@ export class App {
     this.#add(this.#handled, name, {
       section: "kinds",
       declared: declaration(name, policy),
-      handler,
+      handler: { call, written: handle },
     });
     return new JobKind(name, schema, this.#recorder);
   }
@@ -184,11 +190,11 @@ export class App {
   subscription(name: string, types: Source | readonly Source[], ...rest: unknown[]): void {
     const [options, handle] = split<SubscriptionOptions<unknown>, EventHandler<unknown>>(rest);
     const { parse, ...subscription } = subscribed(name, types, options);
-    const handler: EventHandler<unknown> = async (delivery) => {
+    const call: EventHandler<unknown> = async (delivery) => {
       await parse(delivery);
       return handle(delivery);
     };
-    this.#add(this.#handled, name, { ...subscription, handler });
+    this.#add(this.#handled, name, { ...subscription, handler: { call, written: handle } });
   }
 
   /** Like `subscription`, but the handler is called once with up to `batch` deliveries. */
@@ -202,11 +208,12 @@ export class App {
     const [options, handle] = split<SubscriptionOptions<unknown>, BatchHandler<unknown>>(rest);
     checkBatch(options.batch);
     const { parse, ...subscription } = subscribed(name, types, options);
-    const handler = async (batch: RunningBatchOf) => {
+    const call = async (batch: RunningBatchOf) => {
       await batch.prepare(parse);
       batch.signal.throwIfAborted();
       if (batch.deliveries.length > 0) await handle(batch);
     };
+    const handler = { call, written: handle };
     this.#add(this.#handled, name, { ...subscription, handler, takesBatch: true });
   }
 
@@ -236,21 +243,29 @@ export class App {
   }
 
   /**
-   * Works until SIGTERM, Ctrl-C or `stop`. A second signal ends the process. So does a handler that
-   * is still running then, because its job will start elsewhere.
+   * Works until SIGTERM, Ctrl-C or `stop`. A signal over a second later ends the process.
+   * So does a handler that is still running then, because its job will start elsewhere.
    */
   run(options: RunOptions = {}): Promise<void> {
     const stopped = new AbortController();
+    let wasSignalled = false;
+
     const exit = (session: Session, error: unknown) => {
-      if (session.running.size === 0) return;
-      if (error) this.#logger.error(`${error}`);
-      this.#logger.error(
-        `exiting while these still run: ${[...session.running.values()].join(", ")}`,
-      );
-      process.exit(error ? 1 : 0);
+      if (session.running.size > 0) {
+        if (error) this.#logger.error(`${error}`);
+        this.#logger.error(`exiting while these still run: ${namesOfRunning(session)}`);
+        process.exit(error ? 1 : 0);
+      }
+
+      // A handler that has thrown at its interruption may have left timers or requests behind.
+      if (wasSignalled && session.hasCutJobs) this.#exitSoon();
     };
+
     const serve = () => this.#work(options, stopped, { ownsProcess: true, onEnd: exit });
-    return runUntilSignal(serve, () => stopped.abort());
+    return runUntilSignal(serve, () => {
+      wasSignalled = true;
+      stopped.abort();
+    });
   }
 
   /**
@@ -263,26 +278,58 @@ export class App {
 
   /**
    * Starts to work beside a server, until `stop`. If the engine ends before, the process gets a
-   * SIGTERM, so that it can be restarted.
+   * SIGTERM, so that it can be restarted. A signal that the application does not handle ends the
+   * process only after a graceful stop.
    */
   async start(options: RunOptions = {}): Promise<void> {
     const stopped = new AbortController();
+    const signals = new SharedSignals(() => this.stop());
+
+    const onEnd = (session: Session) => {
+      if (session.running.size === 0) return;
+
+      this.#logger.error(`these still run after the worker has ended: ${namesOfRunning(session)}`);
+      if (signals.wasReceived || !stopped.signal.aborted) this.#exitSoon();
+    };
+
     let ended = Promise.resolve();
     await new Promise<void>((onReady, reject) => {
-      ended = this.#work(options, stopped, { ownsProcess: true, onReady });
+      ended = this.#work(options, stopped, { ownsProcess: true, onReady, onEnd });
+      ended = ended.finally(() => signals.close());
       ended.then(onReady, reject);
     });
+
     const terminate = (why: unknown = "the engine was stopped") => {
       this.#logger.error(`the worker has ended: ${why}`);
-      if (!stopped.signal.aborted) process.kill(process.pid, "SIGTERM");
+      if (!stopped.signal.aborted) signals.terminate();
     };
-    ended.then(() => stopped.signal.aborted || terminate(), terminate);
+
+    // systemd signals the engine too. A second SIGTERM would cut the application's own shutdown.
+    ended.then(() => stopped.signal.aborted || signals.wasReceived || terminate(), terminate);
+  }
+
+  /**
+   * Takes no further jobs, and stops once the running ones have ended, however long they take.
+   * Then `run` and `serve` return, and a worker from `start` sends its process a SIGTERM.
+   */
+  retire(): void {
+    for (const session of this.#sessions) session.retire();
   }
 
   /** Stops gracefully, and resolves once that is done. A handler must not wait for that. */
   async stop(): Promise<void> {
     for (const stopped of this.#workers.keys()) stopped.abort();
     await Promise.allSettled(this.#workers.values());
+  }
+
+  /** Ends the process unless it ends by itself, so that nothing works on for a returned job. */
+  #exitSoon(): void {
+    const exit = () => {
+      this.#logger.warn("exiting, because the work of interrupted jobs may still go on");
+      process.exit();
+    };
+
+    setTimeout(exit, EXIT_WITHIN_MS).unref();
   }
 
   #withFleet(): Target {
@@ -311,7 +358,7 @@ export class App {
 
   async #serve(options: RunOptions, stopped: AbortSignal, role: Role): Promise<void> {
     const { relay = true, sinks = false, migrate = true, concurrency, queues, ...more } = options;
-    const { graceMs = 20_000, stuckAfterMs = 600_000, name, ...rest } = more;
+    const { graceMs = 20_000, stuckAfterMs = 600_000, name, onReady, ...rest } = more;
     rejectUnknown(rest);
     const settings = {
       name: name ?? `${hostname()}:${process.pid} node`,
@@ -332,16 +379,23 @@ export class App {
     };
     const flags = Object.entries(wanted).flatMap(([flag, isWanted]) => (isWanted ? [flag] : []));
     const session = await this.#session(flags, handled, settings, {
-      onReady: role.onReady,
+      onReady() {
+        role.onReady?.();
+        onReady?.();
+      },
+      stuckAfterMs,
       database: this.#withFleet(),
     });
     if (stopped.aborted) session.stop();
     stopped.addEventListener("abort", () => session.stop());
-    await session.ended.catch((error) => {
+
+    this.#sessions.add(session);
+    const end = (error: unknown) => {
+      this.#sessions.delete(session);
       role.onEnd?.(session, error);
-      throw error;
-    });
-    role.onEnd?.(session, undefined);
+      if (error) throw error;
+    };
+    await session.ended.then(end, end);
   }
 
   #handledIn(queues: string[]): Handled[] {
@@ -384,6 +438,10 @@ interface Role {
   ownsProcess: boolean;
   onReady?: () => void;
   onEnd?: (session: Session, error: unknown) => void;
+}
+
+function namesOfRunning(session: Session): string {
+  return [...session.running.values()].join(", ");
 }
 
 /** Returns a subscription's declaration, and a function that parses a payload in place. */

@@ -7,6 +7,7 @@ import type { BatchOf } from "./batch.js";
 import type { Delivery } from "./messages.js";
 import { Discard, Interrupted, Retry, Snooze } from "./outcomes.js";
 import { describe, failure, type Logger, outputJson } from "./report.js";
+import { Scope, stolenMsMax } from "./scope.js";
 
 export const STOPPING = "the worker is stopping";
 
@@ -71,18 +72,31 @@ export class Attempt {
       interrupted.abort(new Interrupted(reason));
     };
     for (const attempt of attempts) attempt.#interruptBatch = interrupt;
-    const timer = setTimeout(interrupt, timeoutMs, `timed out after ${timeoutMs} ms`).unref();
-    const { batch, ended } = start(interrupted.signal);
+
+    const scope = new Scope(name, logger);
+    const timeOut = () => interrupt(`timed out after ${timeoutMs} ms`);
+    const timer = setTimeout(() => scope.postpone(stolenMsMax(), timeOut), timeoutMs).unref();
+
+    let fault: Error | undefined;
+    const fail = (error: Error) => {
+      logger.warn(`${name} failed, so each runs alone: ${describe(error)}`);
+      fault ??= error;
+      interrupted.abort(new Interrupted(error.message));
+    };
+
+    const { batch, ended } = scope.run(() => start(interrupted.signal), fail);
     let shared: Outcome | undefined;
     try {
       await ended;
-      shared = { action: "acknowledge" };
+      if (!fault) shared = { action: "acknowledge" };
     } catch (thrown) {
       if (thrown instanceof Snooze) shared = snoozed(thrown);
       else if (!interrupted.signal.aborted)
         logger.warn(`${name} failed, so each runs alone: ${describe(thrown)}`);
     }
     clearTimeout(timer);
+    scope.end();
+
     const alone: Attempt[] = [];
     for (const [index, attempt] of attempts.entries()) {
       attempt.#interruptBatch = undefined;
@@ -115,17 +129,30 @@ export class Attempt {
   async run(answer: (outcome: Outcome) => void): Promise<void> {
     const { name, timeoutMs, handle } = this.leased;
     const { logger, storeOutputs } = this.#context;
-    this.#timer = setTimeout(() => this.#timeOut(answer), timeoutMs);
+
+    const scope = new Scope(name, logger);
+    const timeOut = () => this.#isOver || this.#timeOut(answer);
+    this.#timer = setTimeout(() => scope.postpone(stolenMsMax(), timeOut), timeoutMs);
+
+    let fault: Error | undefined;
+    const fail = (error: Error) => {
+      logger.error(describe(error));
+      fault ??= error;
+      this.interrupt(error.message);
+    };
+
     let outcome: Outcome = { action: "acknowledge" };
     try {
       this.#interrupted.signal.throwIfAborted();
-      const output = await handle(this.#interrupted.signal);
+      const output = await scope.run(() => handle(this.#interrupted.signal), fail);
       if (storeOutputs && output !== undefined)
         outcome.outputJson = outputJson(name, output, logger);
     } catch (thrown) {
       outcome = this.#outcome(thrown);
     }
-    if (this.end()) answer(outcome);
+
+    scope.end();
+    if (this.end()) answer(fault ? { action: "refuse", fields: failure(fault) } : outcome);
   }
 
   #timeOut(answer: (outcome: Outcome) => void): void {

@@ -21,9 +21,16 @@ export interface Request {
   since?: string | undefined;
 }
 
+export interface Finished {
+  result: "finished";
+  output: unknown;
+  /** For a step of an earlier run: how many of the job's steps finished before it. */
+  order?: number;
+}
+
 export type Reply = { type: "reply"; call: number } & (
   | { result: "run" | "suspended" }
-  | { result: "finished"; output: unknown }
+  | Finished
   | { result: "failed"; error: string; permanent: boolean }
 );
 

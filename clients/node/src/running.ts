@@ -1,9 +1,8 @@
 // The jobs and deliveries that an app's handlers receive.
 
 import { BatchOf } from "./batch.js";
-import { Checkpoints } from "./checkpoints.js";
-import { runInTransaction, type Transaction } from "./drivers.js";
-import { type Database, type DatabaseFields, onlyInDatabase, toDatabase } from "./fleet.js";
+import type { Transaction } from "./drivers.js";
+import type { Database, DatabaseFields } from "./fleet.js";
 import {
   type Batch,
   type Delivery,
@@ -12,9 +11,8 @@ import {
   type Job,
   toEvent,
 } from "./messages.js";
-import { Interrupted } from "./outcomes.js";
-import { completedOutput } from "./report.js";
-import type { LineId, Requests } from "./requests.js";
+import type { LineId } from "./requests.js";
+import type { Run } from "./run.js";
 import type { Steps } from "./steps.js";
 
 interface Completable {
@@ -77,98 +75,10 @@ export interface BatchLine extends Pick<Line, "id" | "job_id" | "database" | "to
   deliveries: DeliveryLine[];
 }
 
-function jobIdOf(line: Line | BatchLine): number {
+export type WorkLine = JobLine | DeliveryLine | BatchLine;
+
+export function jobIdOf(line: Line | BatchLine): number {
   return line.job_id ?? (line.id as number);
-}
-
-/** One call of a handler, as the worker sees it. */
-export class Run {
-  readonly id: LineId;
-  readonly name: string;
-  readonly message: Job | Delivery;
-  readonly batch: RunningBatchOf | undefined;
-  readonly #line: Line | BatchLine;
-  readonly #schema: string;
-  readonly #mainUrl: string;
-  #database: Database | undefined;
-  readonly #requests: Requests;
-  /** Made on demand, because it costs more than the rest of a short job. */
-  #controller: AbortController | undefined;
-  /** Made by the first step. */
-  checkpoints: Checkpoints | undefined;
-  interruption: Interrupted | undefined;
-  /** Whether the handler and its hooks have ended. */
-  hasEnded = false;
-  isInTransaction = false;
-
-  constructor(
-    line: JobLine | DeliveryLine | BatchLine,
-    schema: string,
-    mainUrl: string,
-    requests: Requests,
-  ) {
-    this.id = line.id;
-    this.name = line.type === "job" ? line.kind : line.subscription;
-    if (line.type === "batch") {
-      this.batch = new RunningBatchOf(line, this);
-      this.message = this.batch.first;
-    } else {
-      this.message = line.type === "job" ? new JobOf(line, this) : new DeliveryOf(line, this);
-    }
-    this.#line = line;
-    this.#schema = schema;
-    this.#mainUrl = mainUrl;
-    this.#requests = requests;
-  }
-
-  get database(): Database {
-    this.#database ??= toDatabase(this.#line.database, this.#mainUrl);
-    return this.#database;
-  }
-
-  get controller(): AbortController {
-    this.#controller ??= new AbortController();
-    return this.#controller;
-  }
-
-  get steps(): Checkpoints {
-    this.checkpoints ??= new Checkpoints(this, this.#requests);
-    return this.checkpoints;
-  }
-
-  interrupt(reason: string): void {
-    this.interruption ??= new Interrupted(reason);
-    this.controller.abort(this.interruption);
-  }
-
-  async complete(tx: Transaction, output: unknown): Promise<void> {
-    if (this.checkpoints?.suspension) throw this.checkpoints.suspension;
-    const call = `complete(
-      (input ->> 'id')::bigint, (input ->> 'token')::bigint, input -> 'output')`;
-    await this.callHeld(tx, call, { output: completedOutput(output) });
-    this.isInTransaction = true;
-  }
-
-  async completeMany(tx: Transaction, ids: number[]): Promise<void> {
-    const call = `complete_many(
-      array(select jsonb_array_elements_text(input -> 'ids')::bigint), (input ->> 'token')::bigint)`;
-    await this.callHeld(tx, call, { ids });
-    this.isInTransaction = true;
-  }
-
-  /** Calls a SQL function in the job's database. Its input also has the job's `id` and `token`. */
-  callHeld(tx: Transaction, call: string, input: object, opened?: string): Promise<unknown> {
-    const { token, database } = this.#line;
-    const plain = `(select true from ${this.#schema}.${call})`;
-    const expression = database ? onlyInDatabase(this.#schema, plain) : plain;
-    const held = { id: jobIdOf(this.#line), token, database: database?.name };
-    return runInTransaction(tx, expression, { ...input, ...held }, opened);
-  }
-
-  toString(): string {
-    const more = this.batch ? this.batch.all.length - 1 : 0;
-    return `job ${this.id} of ${this.name}${more > 0 ? ` with ${more} more` : ""}`;
-  }
 }
 
 export class RunningBatchOf extends BatchOf implements RunningBatch {
@@ -238,11 +148,11 @@ class MessageOf {
   }
 
   get isSuspended(): boolean {
-    return this.#run.checkpoints?.suspension !== undefined;
+    return this.#run.isSuspended;
   }
 }
 
-class JobOf extends MessageOf implements RunningJob {
+export class JobOf extends MessageOf implements RunningJob {
   id: number;
   kind: string;
   arguments: unknown;
@@ -261,7 +171,7 @@ class JobOf extends MessageOf implements RunningJob {
   }
 }
 
-class DeliveryOf extends MessageOf implements RunningDelivery {
+export class DeliveryOf extends MessageOf implements RunningDelivery {
   subscription: string;
   event: Event;
   isReplay: boolean;

@@ -3,21 +3,22 @@
 // The engine keeps the lease alive, also while a handler blocks the event loop.
 // `docs/reference/worker-protocol.md` describes the lines.
 
+import { answerLine } from "./answer.js";
 import { quote } from "./drivers.js";
 import { EngineError } from "./errors.js";
-import { type Hook, within } from "./hooks.js";
+import type { Hook } from "./hooks.js";
 import { parse } from "./json.js";
-import { Interrupted, Snooze } from "./outcomes.js";
+import { Interrupted } from "./outcomes.js";
 import { type Child, exited, notStarted, startProgram, type Target } from "./program.js";
-import { cut, describe, type Failure, failure, type Logger, outputJson } from "./report.js";
+import type { Logger } from "./report.js";
 import { type LineId, type Reply, Requests } from "./requests.js";
-import { type BatchLine, type DeliveryLine, type JobLine, Run } from "./running.js";
+import { type Ending, type Handler, Run, type Shared } from "./run.js";
+import type { WorkLine } from "./running.js";
+import { loopClock, Scope, type StrayEvent, stolenMsMax } from "./scope.js";
 import { waitForAll } from "./wait.js";
 
-/** The time that handlers get to end after the engine was killed. */
+/** The time that handlers get to end after the engine was killed, or after an uncaught error. */
 const CLEANUP_MS = 5_000;
-/** For all errors of a batch. A line may have 16 MiB, and JSON writes a byte as up to six. */
-const ERRORS_BYTES_MAX = 2_500_000;
 const ENGINE_ENDED = "the engine has ended";
 const REASONS: Record<string, string> = {
   timeout: "it timed out",
@@ -26,16 +27,14 @@ const REASONS: Record<string, string> = {
   lease_lost: "its lease was lost",
 };
 
+type Interrupt = { type: "interrupt"; id: LineId; reason: string };
+
 type Line =
-  | JobLine
-  | DeliveryLine
-  | BatchLine
+  | WorkLine
   | Reply
-  | { type: "interrupt"; id: LineId; reason: string }
+  | Interrupt
   | { type: "ready" }
   | { type: "error"; message: string; hint: string | null };
-
-export type Handler = (message: never) => unknown;
 
 /** What a session runs. */
 export interface Work {
@@ -45,34 +44,64 @@ export interface Work {
   handlers: ReadonlyMap<string, Handler>;
   hooks: readonly Hook[];
   logger: Logger;
+  stuckAfterMs?: number;
   onReady?: (() => void) | undefined;
 }
 
 export class Session {
+  /** The calls that have not ended. */
   readonly running = new Map<LineId, Run>();
   /** Settles when the engine has ended. */
   readonly ended: Promise<void>;
+  /** Whether a handler was interrupted because the worker stops. */
+  hasCutJobs = false;
+
   readonly #work: Work;
-  readonly #schema: string;
-  readonly #mainUrl: string;
+  readonly #shared: Shared;
   readonly #child: Child;
-  readonly #requests = new Requests((line) => this.#send(line));
+  readonly #stolenMsMax: number;
+  readonly #unanswered = new Set<Run>();
+  /** The calls that were interrupted before they had their time. */
+  readonly #starved = new WeakSet<Run>();
+  /** The calls that an uncaught error has left waiting, probably for ever. */
+  readonly #broken = new WeakSet<Run>();
+  #state: "working" | "retiring" | "stopping" | "ended" = "working";
   #unsent = "";
   #partial = "";
+  #loopBlockedAtReadMs = loopClock.blockedMs;
   #fail: (error: unknown) => void = () => {};
+  #failure: Error | undefined;
   #onIdle: (() => void) | undefined;
 
   constructor(work: Work) {
     this.#work = work;
-    this.#schema = quote(work.database.schema);
-    this.#mainUrl = work.database.url || process.env.DATABASE_URL || "";
+    this.#stolenMsMax = stolenMsMax(work.stuckAfterMs);
+    this.#shared = {
+      ...work,
+      schema: quote(work.database.schema),
+      mainUrl: work.database.url || process.env.DATABASE_URL || "",
+      requests: new Requests((line) => this.#send(line, Scope.current())),
+      onStrayError: (run, event) => this.#takeStrayError(run, event),
+    };
+
     const child = startProgram(work.database, ["pipe", ...work.flags]);
     this.#child = child;
+    const stopClock = loopClock.start();
+    process.on("exit", this.#answerAtExit);
+
     this.ended = new Promise<void>((resolve, reject) => {
       this.#fail = reject;
       child.on("error", (error) => reject(notStarted(error)));
-      child.on("close", (code, signal) => (code === 0 ? resolve() : reject(exited(code, signal))));
-    }).finally(() => this.#cleanUp());
+      child.on("close", (code, signal) => {
+        const failure = code === 0 ? this.#failure : exited(code, signal);
+        return failure ? reject(failure) : resolve();
+      });
+    }).finally(() => {
+      stopClock();
+      process.off("exit", this.#answerAtExit);
+      return this.#cleanUp();
+    });
+
     // If the engine has exited, `close` says why.
     child.stdin.on("error", () => {});
     child.stdout.setEncoding("utf8").on("data", (chunk: string) => this.#read(chunk));
@@ -81,30 +110,47 @@ export class Session {
 
   /** Begins a graceful stop. */
   stop(): void {
+    if (this.#state === "stopping" || this.#state === "ended") return;
+
+    this.#state = "stopping";
     this.#send('{"type":"stop"}');
+  }
+
+  /** Takes no further jobs, and stops when the running ones have ended in their own time. */
+  retire(): void {
+    if (this.#state !== "working") return;
+
+    this.#state = "retiring";
+    this.#send('{"type":"quiet"}');
+    this.#afterAnswer();
   }
 
   /** Interrupts the handlers that a killed engine has left. */
   async #cleanUp(): Promise<void> {
+    this.#state = "ended";
     this.#child.stdin.end();
-    this.#requests.end(new Interrupted(ENGINE_ENDED));
+
     const runs = [...this.running.values()].filter((run) => !run.interruption);
+    for (const run of runs) this.#interrupt(run, ENGINE_ENDED, true);
+    this.#shared.requests.end(new Interrupted(ENGINE_ENDED));
     if (runs.length === 0) return;
+
     const idle = new Promise<void>((resolve) => {
       this.#onIdle = resolve;
     });
-    for (const run of runs) this.#interrupt(run, ENGINE_ENDED);
     await waitForAll([idle], CLEANUP_MS);
   }
 
-  /** Sends the lines of one turn of the event loop together. */
-  #send(line: string): void {
+  /** Sends the lines of one turn of the event loop together, unless their job makes turns long. */
+  #send(line: string, scope?: Scope): void {
     if (!this.#unsent) setImmediate(() => this.#flush());
     this.#unsent += `${line}\n`;
+
+    if (scope?.hasBlocked) this.#flush();
   }
 
   #flush(): void {
-    if (this.#child.stdin.writable) this.#child.stdin.write(this.#unsent);
+    if (this.#unsent && this.#child.stdin.writable) this.#child.stdin.write(this.#unsent);
     this.#unsent = "";
   }
 
@@ -112,92 +158,152 @@ export class Session {
     const end = chunk.lastIndexOf("\n");
     const lines = end < 0 ? "" : this.#partial + chunk.slice(0, end);
     this.#partial = (end < 0 ? this.#partial : "") + chunk.slice(end + 1);
+
+    // The timeouts of these jobs have been running while the lines waited to be read.
+    loopClock.update();
+    const loopBlockedMs = Math.max(this.#loopBlockedAtReadMs, loopClock.blockedAtPauseMs);
+    this.#loopBlockedAtReadMs = loopClock.blockedMs;
+
     try {
-      for (const line of parse(`[${lines.replaceAll("\n", ",")}]`) as Line[]) this.#take(line);
+      for (const line of parse(`[${lines.replaceAll("\n", ",")}]`) as Line[]) {
+        if (line.type === "ready") this.#takeReady();
+        else if (line.type === "error") this.#takeError(line.message, line.hint);
+        // One job gets as far as it can, and is answered, before the next may block the loop.
+        else setImmediate(() => this.#take(line, loopBlockedMs));
+      }
     } catch (error) {
       this.#fail(error);
     }
   }
 
-  #take(line: Line): void {
-    if (line.type === "job" || line.type === "delivery" || line.type === "batch") {
-      void this.#run(new Run(line, this.#schema, this.#mainUrl, this.#requests));
-    } else if (line.type === "reply") {
-      this.#requests.take(line);
+  #takeReady(): void {
+    const names = [...this.#work.handlers.keys()].join(", ");
+    this.#work.logger.info?.(`handling ${names || "no jobs"}`);
+    this.#work.onReady?.();
+  }
+
+  #takeError(message: string, hint: string | null): void {
+    this.#fail(new EngineError(message, { hint: hint ?? undefined }));
+  }
+
+  #take(line: WorkLine | Reply | Interrupt, loopBlockedMs: number): void {
+    if (this.#state === "ended") return;
+
+    if (line.type === "reply") {
+      this.#shared.requests.take(line);
     } else if (line.type === "interrupt") {
       const run = this.running.get(line.id);
-      if (run) this.#interrupt(run, REASONS[line.reason] ?? line.reason);
-    } else if (line.type === "ready") {
-      const names = [...this.#work.handlers.keys()].join(", ");
-      this.#work.logger.info?.(`handling ${names || "no jobs"}`);
-      this.#work.onReady?.();
-    } else if (line.type === "error") {
-      this.#fail(new EngineError(line.message, { hint: line.hint ?? undefined }));
+      if (run) this.#takeInterrupt(run, line.reason);
+    } else if (line.type === "job" || line.type === "delivery" || line.type === "batch") {
+      this.#run(line, loopBlockedMs).catch(this.#fail);
     }
   }
 
-  #interrupt(run: Run, reason: string): void {
-    this.#work.logger.warn(`${run} is interrupted: ${reason}`);
-    run.interrupt(reason);
-  }
+  #takeInterrupt(run: Run, reason: string): void {
+    if (run.fault) this.#expectEnd(run, reason === "shutdown" ? 0 : CLEANUP_MS);
+    if (reason === "shutdown") this.hasCutJobs = true;
 
-  async #run(run: Run): Promise<void> {
-    const { handlers, hooks } = this.#work;
-    const handler = handlers.get(run.name) as Handler;
-    this.running.set(run.id, run);
-    const given = (run.batch ?? run.message) as never;
-    let result: unknown;
-    let hasThrown = false;
-    try {
-      result = await within(hooks, run.message, () => handler(given));
-    } catch (thrown) {
-      result = thrown;
-      hasThrown = true;
+    if (reason !== "timeout") {
+      this.#interrupt(run, REASONS[reason] ?? reason, reason !== "cancelled");
+      return;
     }
-    run.hasEnded = true;
-    if (run.checkpoints) {
-      const errors = await run.checkpoints.drain();
-      // A job that runs again repeats these calls.
-      for (const error of hasThrown || run.checkpoints.suspension ? [] : errors) {
-        this.#work.logger.warn(`${run} did not await a call that failed: ${describe(error)}`);
-      }
-    }
-    this.running.delete(run.id);
-    this.#send(this.#answer(run, result, hasThrown));
-    if (this.running.size === 0) this.#onIdle?.();
-  }
 
-  #answer(run: Run, result: unknown, hasThrown: boolean): string {
-    const isSuspended = run.checkpoints?.suspension !== undefined;
-    if (!isSuspended && !hasThrown) return this.#done(run, result);
-    const outcome = isSuspended ? { type: "snoozed" } : this.#unfinished(run, result);
-    return JSON.stringify({ ...outcome, ...this.#fields(run) });
-  }
+    run.scope.postpone(this.#stolenMsMax, (hadItsTime) => {
+      if (hadItsTime) return this.#interrupt(run, REASONS[reason] as string, false);
 
-  #done(run: Run, output: unknown): string {
-    const head = JSON.stringify({ type: "done", ...this.#fields(run) });
-    if (output === undefined || run.batch) return head;
-    return `${head.slice(0, -1)},"output":${outputJson(`${run}`, output, this.#work.logger)}}`;
-  }
-
-  /** Returns what every answer has. */
-  #fields(run: Run): object {
-    const [{ batch }, fields] = [run, { id: run.id, in_transaction: run.isInTransaction }];
-    if (!batch?.failures.size) return fields;
-    const bytesMax = Math.floor(ERRORS_BYTES_MAX / batch.failures.size);
-    const except = [...batch.failures].map(([delivery, thrown]) => {
-      const id = batch.idOf(delivery);
-      const answer = this.#unfinished(run, thrown, `job ${id} of ${run.name}`);
-      return { ...answer, id, error: answer.error && cut(answer.error, bytesMax) };
+      this.#starved.add(run);
+      this.#interrupt(run, "other code has blocked the event loop for too long", true);
     });
-    return { ...fields, except };
   }
 
-  /** Returns the answer for an error of the call, or of one of its deliveries. */
-  #unfinished(run: Run, thrown: unknown, name = `${run}`): { type: string } & Partial<Failure> {
-    if (thrown instanceof Snooze) return { type: "snoozed", delay_ms: thrown.delayMs };
-    const details = failure(thrown);
-    if (!run.interruption) this.#work.logger.error(`${name} failed: ${details.error}`);
-    return { type: "failed", ...details };
+  #interrupt(run: Run, reason: string, willContinue: boolean): void {
+    if (run.interruption) return;
+
+    this.#work.logger.warn(`${run} is interrupted: ${reason}`);
+    run.interrupt(reason, willContinue);
   }
+
+  async #run(line: WorkLine, loopBlockedMs: number): Promise<void> {
+    const run = new Run(line, this.#shared, loopBlockedMs);
+    this.#unanswered.add(run);
+
+    // The engine would soon take a job that has waited so long for a stuck one.
+    if (run.scope.stolenMs > this.#stolenMsMax) return this.#answer(run, undefined);
+
+    this.running.set(run.id, run);
+    const ending = await run.perform();
+    this.running.delete(run.id);
+
+    const isGivenBack = "thrown" in ending && this.#starved.has(run) && !run.fault;
+    this.#answer(run, isGivenBack ? undefined : ending);
+    this.#afterAnswer();
+  }
+
+  #answer(run: Run, ending: Ending | undefined): void {
+    if (!this.#unanswered.delete(run)) return;
+
+    this.#send(answerLine(run, ending, this.#work.logger), run.scope);
+  }
+
+  #afterAnswer(): void {
+    if (this.running.size === 0) {
+      this.#onIdle?.();
+      if (this.#state === "retiring") this.stop();
+    } else if (this.#state === "stopping") {
+      this.#failBroken();
+    }
+  }
+
+  #takeStrayError(run: Run, event: StrayEvent): void {
+    // The callback that threw may be the one that should have woken the handler.
+    if (event === "uncaughtException" || run.interruption) this.#expectEnd(run, CLEANUP_MS);
+
+    this.#interrupt(run, run.fault?.message ?? event, false);
+  }
+
+  /** Stops the worker unless a failed call ends in time, because nothing else can end it. */
+  #expectEnd(run: Run, timeMs: number): void {
+    const giveUp = () => {
+      if (!this.#unanswered.has(run) || this.#state === "ended") return;
+
+      this.#work.logger.error(`${run} does not end after its error, which stops the worker`);
+      this.#broken.add(run);
+      this.stop();
+      this.#failBroken(timeMs === 0);
+    };
+
+    setTimeout(giveUp, timeMs).unref();
+  }
+
+  /** Answers broken calls last, so that they start elsewhere only when the worker is ending. */
+  #failBroken(isLastChance = false): void {
+    const runs = [...this.#unanswered];
+    if (!isLastChance && !runs.every((run) => this.#broken.has(run))) return;
+
+    for (const run of runs.filter((each) => this.#broken.has(each))) {
+      this.#failure ??= new EngineError(
+        `${run} did not end after its error, so the worker stopped`,
+      );
+      this.#answer(run, { thrown: run.fault });
+    }
+  }
+
+  /** Fails a job that calls `process.exit`. The others use no attempt, nor do any at a stop. */
+  readonly #answerAtExit = (code: number): void => {
+    const scope = Scope.current();
+    const guilty = [...this.#unanswered].find((run) => run.scope === scope);
+
+    if (guilty) {
+      const thrown = new Error(`${guilty} ended the worker's process with the exit code ${code}`);
+      this.#answer(guilty, { thrown });
+    }
+
+    if (guilty || this.#state === "stopping") {
+      // The engine would otherwise refill the slots that these answers free.
+      this.#unsent = `{"type":"stop"}\n${this.#unsent}`;
+      for (const run of this.#unanswered) this.#answer(run, run.fault && { thrown: run.fault });
+    }
+
+    this.#flush();
+  };
 }

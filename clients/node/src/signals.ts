@@ -1,18 +1,126 @@
-// Runs a worker as the process's main task.
+// Turns signals into one graceful stop, and ends a process that would work on after it.
 
+import { readFileSync } from "node:fs";
 import { constants } from "node:os";
 
-/** Calls `stop` on SIGTERM or Ctrl-C. A second signal ends the process. */
-export async function runUntilSignal(serve: () => Promise<void>, stop: () => void): Promise<void> {
-  let signals = 0;
-  const onSignal = (name: NodeJS.Signals) => {
-    if (++signals > 1) process.exit(128 + constants.signals[name]);
+const SIGNALS = ["SIGINT", "SIGTERM"] as const;
+/** npm and other wrappers pass on a signal that their child has already received. */
+const REPEATS_WITHIN_MS = 1_000;
+const PARENT_CHECK_MS = 500;
+
+/** Calls `stop` on SIGTERM or Ctrl-C. Another signal, a second or more later, calls `force`. */
+export async function runUntilSignal(
+  serve: () => Promise<void>,
+  stop: () => void,
+  force: (signal: NodeJS.Signals) => void = exitFor,
+): Promise<void> {
+  let repeatsOver: Promise<void> | undefined;
+  let mayForce = false;
+
+  const onSignal = (signal: NodeJS.Signals) => {
+    if (mayForce) force(signal);
+    if (repeatsOver) return;
+
+    repeatsOver = afterRepeats().then(() => {
+      mayForce = true;
+    });
     stop();
   };
-  process.on("SIGINT", onSignal).on("SIGTERM", onSignal);
+
+  const stopListening = () => {
+    for (const signal of SIGNALS) process.off(signal, onSignal);
+  };
+
+  for (const signal of SIGNALS) process.on(signal, onSignal);
+  const stopWatching = watchNpmShell(() => repeatsOver ?? onSignal("SIGTERM"));
+
   try {
     await serve();
   } finally {
-    process.off("SIGINT", onSignal).off("SIGTERM", onSignal);
+    stopWatching();
+
+    // A repeat must not kill the process while the application cleans up.
+    if (repeatsOver) void repeatsOver.then(stopListening);
+    else stopListening();
   }
+}
+
+/** Resolves when a signal can no longer be a repeat, without keeping the process alive. */
+function afterRepeats(): Promise<void> {
+  return new Promise((resolve) => {
+    // If the event loop was blocked, Node delivers the signals of that time after the timer.
+    setTimeout(() => setImmediate(resolve), REPEATS_WITHIN_MS).unref();
+  });
+}
+
+export function exitFor(signal: NodeJS.Signals): never {
+  process.exit(128 + constants.signals[signal]);
+}
+
+/**
+ * Calls `onEnd` if the shell dies in which npm runs this process as its script. npm passes SIGTERM
+ * only to that shell, and dash does not pass it on. Returns a function that ends the watch.
+ */
+function watchNpmShell(onEnd: () => void): () => void {
+  const shell = process.ppid;
+  if (!isNpmShell(shell)) return () => {};
+
+  const timer = setInterval(() => process.ppid === shell || onEnd(), PARENT_CHECK_MS).unref();
+  return () => clearInterval(timer);
+}
+
+function isNpmShell(pid: number): boolean {
+  const script = process.env.npm_lifecycle_script;
+  // A script that starts something in the background means it to outlive the shell.
+  if (!script || /(?<![&>])&(?!&)/.test(script)) return false;
+
+  try {
+    const [, flag, command] = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
+    return flag === "-c" && command?.startsWith(script) === true;
+  } catch {
+    return false;
+  }
+}
+
+/** The signals of a process that a worker shares with an application, such as a web server. */
+export class SharedSignals {
+  /** Whether the process has been asked to end. */
+  wasReceived = false;
+
+  readonly #stop: () => Promise<void>;
+  readonly #stopWatching = watchNpmShell(() => this.terminate());
+
+  constructor(stop: () => Promise<void>) {
+    this.#stop = stop;
+
+    // First and once, so that a listener which ends the process only if it is alone still does.
+    for (const signal of SIGNALS) process.prependOnceListener(signal, this.#onSignal);
+  }
+
+  close(): void {
+    this.#stopWatching();
+    for (const signal of SIGNALS) process.off(signal, this.#onSignal);
+  }
+
+  /** Asks the process to end. */
+  terminate(): void {
+    this.#stopWatching();
+    raise("SIGTERM");
+  }
+
+  /** Leaves the signal to the application. If that would die of it, the worker stops first. */
+  readonly #onSignal = (signal: NodeJS.Signals): void => {
+    this.wasReceived = true;
+    if (process.listenerCount(signal) > 0) return;
+
+    this.close();
+    void runUntilSignal(this.#stop, () => {}).then(() => exitFor(signal));
+  };
+}
+
+/** Sends this process a signal. A container's first process gets only those that it handles. */
+function raise(signal: NodeJS.Signals): void {
+  if (process.pid === 1 && process.listenerCount(signal) === 0) exitFor(signal);
+
+  process.kill(process.pid, signal);
 }

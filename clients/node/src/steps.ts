@@ -65,12 +65,13 @@ export interface Steps {
   ) => Promise<Stored<Awaited<T>>>;
   /**
    * Returns once the time has passed since the first call with this name.
-   * @throws {Suspended} until then. The handler will run again.
+   * Until then it ends the run, and the handler will run again.
+   * @throws {Suspended} unless a `catch` would get that, and nothing must be freed.
    */
   readonly sleep: (name: string, durationMs: number) => Promise<void>;
   /**
    * Returns the oldest such event that the job has not had yet, or null after the timeout.
-   * @throws {Suspended} until then. The handler will run again.
+   * Until then it ends the run, as `sleep` does.
    */
   readonly waitForEvent: <Data = unknown>(
     name: string,

@@ -31,6 +31,7 @@ import {
 } from "./messages.js";
 import { Presence } from "./presence.js";
 import type { Logger } from "./report.js";
+import { loopClock } from "./scope.js";
 import { runUntilSignal } from "./signals.js";
 import { refusedSteps } from "./steps.js";
 import { backoff, pause } from "./wait.js";
@@ -200,7 +201,7 @@ export class Worker {
     return this;
   }
 
-  /** Works until SIGTERM, Ctrl-C or `stop`. A second signal ends the process. */
+  /** Works until SIGTERM, Ctrl-C or `stop`. A signal over a second later ends the process. */
   run(): Promise<void> {
     return runUntilSignal(
       () => this.serve(),
@@ -224,6 +225,7 @@ export class Worker {
     if (logger === console) console.error(handling);
     else logger.info?.(handling);
     this.#presence.keep();
+    const stopClock = loopClock.start();
     const pulls = this.#sources.map((source) => this.#pull(source));
     for (const pull of pulls) pull.catch(() => this.stop());
     // The timer keeps the process alive, even if every handler waits for something that does not.
@@ -239,12 +241,13 @@ export class Worker {
       logger.warn(`${attempt.leased.name} did not end in time, and will run again`);
       attempt.end();
     }
+    stopClock();
     this.#answers.abandon();
     await this.#leave();
     await Promise.all(pulls);
   }
 
-  /** Ends the session, which hands out its jobs again: at once, or when their handlers have ended. */
+  /** Ends the session, which returns its jobs: at once, or when their handlers have ended. */
   async #leave(): Promise<void> {
     const isRunning = () => this.#sources.some(({ running }) => running > 0);
     if (this.#presence.held.size === 0 || !isRunning()) return this.#presence.close();
@@ -408,7 +411,7 @@ export class Worker {
   }
 }
 
-/** How many jobs to pull. A pull need not wait for the last outcomes to be stored, but stays close. */
+/** How many jobs to pull. A pull need not wait for the last outcomes, but stays close. */
 function free({ concurrency, running, held, batch }: Source): number {
   const room = 2 * concurrency - Math.ceil(held / (batch?.size ?? 1));
   const slots = Math.min(concurrency - running, room);

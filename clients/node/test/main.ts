@@ -2,13 +2,18 @@
 
 import "./app.js";
 import "./batches.js";
+import "./command.js";
 import "./drivers.js";
 import "./errors.js";
 import "./fleet.js";
+import "./interruptions.js";
+import "./neighbours.js";
 import "./order-process.js";
 import "./recorder.js";
 import "./steps.js";
+import "./stopping.js";
 import "./testing.js";
 import "./toolchains.js";
+import "./unwinding.js";
 import "./values.js";
 import "./worker.js";

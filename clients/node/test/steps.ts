@@ -122,7 +122,7 @@ test("steps", async (t) => {
   await t.test("discard their job if a result cannot be stored", async (t) => {
     const { begin, close } = DRIVERS.pg?.() ?? assert.fail();
     t.after(close);
-    const results = [new Map(), never, "\0", "\ud800", "x".repeat(300_000), "é".repeat(2 ** 23)];
+    const results = [new Map(), never, "x".repeat(300_000), "é".repeat(2 ** 23)];
     const ids = results.flatMap((result) => [
       start(({ step }) => step("odd", () => result), 2),
       start(
@@ -188,60 +188,127 @@ test("steps", async (t) => {
     assert.deepEqual((await ends(id)).output, [2, true, null, { day: "2027-01-02" }]);
   });
 
-  await t.test("suspend their job quietly, whatever the handler does then", async () => {
+  await t.test("suspend their job, unseen by a catch, and leave nothing held", async () => {
     logged.length = 0;
-    const refused: unknown[] = [];
+    const seen: string[] = [];
+    const note = (what: string) => () => void seen.push(what);
+    const locked = (work: () => Promise<unknown>) => work().finally(note("unlocked"));
+
     const ids = [
       await start((job) => job.sleep("nap", HOUR)),
       await start((job) => void job.sleep("nap", HOUR)),
-      await start((job) => job.sleep("nap", HOUR).catch(() => assert.fail("wrapped"))),
-      await start(async (job) => {
-        const note = (error: unknown) => refused.push(error instanceof Suspended);
-        await job.sleep("nap", HOUR).catch(note);
-        await job.step("next", never).catch(note);
-        await job.complete(db).catch(note);
+      await start((job) => job.sleep("nap", HOUR).catch(note("caught"))),
+      await start((job) => job.sleep("nap", HOUR).finally(note("freed"))),
+      await start(async function compensates(job) {
+        try {
+          await job.sleep("nap", HOUR);
+        } catch {
+          seen.push("caught");
+        }
       }),
+      await start(async (job) => {
+        // A `catch` that names the error gets it, and can do nothing more.
+        for (const call of [() => job.sleep("nap", HOUR), () => job.step("next", never)]) {
+          await call().catch((error) => seen.push(`${error instanceof Suspended}`));
+        }
+        await job.complete(db).catch((error) => seen.push(`${error instanceof Suspended}`));
+      }),
+      await start((job) =>
+        locked(async () => {
+          try {
+            await job.sleep("nap", HOUR);
+          } catch {
+            seen.push("caught under the lock");
+          }
+        }),
+      ),
     ];
+
     for (const id of ids) {
       await waitsIn(id, "nap");
       assert.equal((await status(id)).attempt, 0);
       assert.equal(await work.cancel(db, id), "cancelled");
     }
-    assert.deepEqual([refused, logged], [[true, true, true], []]);
+
+    assert.equal(`${seen.sort()}`, "caught under the lock,freed,true,true,true,unlocked");
+    assert.match(logged.join("\n"), /^the `catch` around \S+steps.js:\d+ gets the error Susp.*$/);
+  });
+
+  await t.test("fail at a sleep or wait that cannot work, even if that is caught", async () => {
+    const mistakes: [RegExp, (job: RunningJob) => Promise<unknown>][] = [
+      [
+        /`second` begins while `first` is open.*\n.*steps.js/,
+        ({ sleep, waitForEvent }) =>
+          Promise.race([
+            sleep("first", HOUR),
+            waitForEvent("second", packed, "x", { timeoutMs: HOUR }),
+          ]),
+      ],
+      [
+        /`second` begins while `first` is open/,
+        ({ sleep, step }) =>
+          Promise.allSettled([
+            sleep("first", 0),
+            step("between", () => {}).then(() => sleep("second", HOUR)),
+          ]),
+      ],
+      [/`nap` is inside the step `outer`/, (job) => job.step("outer", () => job.sleep("nap", 0))],
+      [
+        /`nap` would suspend the job even if it lost its race/,
+        (job) => Promise.race([job.step("work", () => {}), job.sleep("nap", HOUR)]),
+      ],
+    ];
+
+    for (const [message, mistake] of mistakes) {
+      const id = await start((job) => mistake(job).catch(() => {}));
+      assert.match(`${(await ends(id, "discarded")).error}`, message);
+    }
+  });
+
+  await t.test("keep the winner of a race", async () => {
+    const [winners, won] = [[] as string[], gate()];
+    const id = await start(async ({ step, attempt }) => {
+      const slow = step("slow", () => won.opened.then(() => "slow"));
+      winners.push(await Promise.race([slow, step("quick", () => "quick")]));
+      won.open();
+      assert.equal(attempt, 2);
+    }, 2);
+
+    await ends(id);
+    assert.deepEqual(winners, ["quick", "quick"]);
   });
 
   await t.test("that outlast their handler hold up its answer", async () => {
-    const stops = [
-      (job: RunningJob) => job.sleep("nap", HOUR),
-      (job: RunningJob) => job.step("fails", never),
-    ];
-    for (const stop of stops) {
-      const [slow, left] = [gate(), [] as RunningJob[]];
-      const id = await start((job) =>
-        Promise.all([job.step("slow", () => slow.opened), stop(job)]).finally(() => left.push(job)),
-      );
-      await until(() => left.length, 1);
-      // An early answer would be settled before this later one.
-      await ends(await start(() => {}));
-      const { state } = await status(id);
-      slow.open();
-      assert.equal(state, "running");
-      await has(`select from job where id = ${id} and state = 'running'`, []);
-      assert.deepEqual(await rows(`select from job_step where job_id = ${id} and name = 'slow'`), [
-        [],
-      ]);
-      for (const job of left)
-        await assert.rejects(job.reportProgress(1), /handler has ended|suspended/);
-    }
-    await ends(await start((job) => void job.step("forgotten", never)));
-    assert.match(`${logged.at(-1)}`, /did not await a call that failed/);
-    const forgetsOne = async (job: RunningJob) => {
+    const [slow, left] = [gate(), [] as RunningJob[]];
+    const id = await start((job) =>
+      Promise.all([
+        job.sleep("nap", HOUR),
+        job.step("slow", () => slow.opened),
+        job.step("fails", never),
+      ]).finally(() => left.push(job)),
+    );
+    await until(() => left.length, 1);
+
+    // An early answer would be settled before this later one.
+    await ends(await start(() => {}));
+    const { state } = await status(id);
+    slow.open();
+    assert.equal(state, "running");
+
+    // The sleep does not hide the failure.
+    assert.match(`${(await ends(id, "discarded")).error}`, /must not run\n +in the step `fails`/);
+    assert.deepEqual(await rows(`select name from job_step where job_id = ${id}`), [["slow"]]);
+    for (const job of left) await assert.rejects(job.reportProgress(1), /handler has ended/);
+  });
+
+  await t.test("fail their job if nothing awaits their failure", async () => {
+    const id = await start(async (job) => {
       void job.step("early", () => assert.fail("lost"));
       await job.step("caught", never).catch(() => {});
       await job.step("later", () => {});
-    };
-    await ends(await start(forgetsOne));
-    assert.match(`${logged.at(-1)}`, /did not await a call that failed: .*lost/);
+    });
+
+    assert.match(`${(await ends(id, "discarded")).error}`, /lost\n +in the step `early`/);
   });
 
   await t.test("report progress, and do not begin after an interruption", async () => {
@@ -308,7 +375,7 @@ test("open and later requests end with a killed engine", async (t) => {
     const engine = execFileSync("pgrep", ["-n", "-P", `${process.pid}`, "-f", " pipe "]);
     process.kill(Number.parseInt(`${engine}`, 10), "SIGKILL");
     for (const call of [step("open", never), running])
-      await call.catch((error) => errors.push(error));
+      await call.catch((error) => error instanceof Interrupted && errors.push(error));
   });
   await app.declare();
   await kind.enqueue(db);

@@ -1,0 +1,68 @@
+// Loads the app, and runs its worker in this process.
+
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { App } from "../app.js";
+import { type Options, UsageError } from "./options.js";
+import { isSupervised, READY } from "./supervisor.js";
+
+export async function work(options: Options): Promise<void> {
+  const app = await load(options);
+
+  if (options.declareOnly) return app.declare({ migrate: options.run.migrate ?? true });
+  if (!isSupervised) return app.run(options.run);
+
+  // The supervisor disconnects to stop this process, and also by dying.
+  if (!process.connected) return;
+  process.on("disconnect", () => void app.stop());
+
+  retireAtLimits(app, options);
+  const onReady = () => process.send?.(READY, () => {});
+  await app.run({ ...options.run, onReady });
+}
+
+async function load({ file, exportName }: Options): Promise<App> {
+  const path = resolve(file);
+  if (!existsSync(path)) throw new UsageError(`cannot find ${path}; name the module's file`);
+
+  // What a CommonJS module exports is the default export here.
+  const module = await import(pathToFileURL(path).href);
+  const candidates = [module, module.default].flatMap((exported) =>
+    exportName ? [exported?.[exportName]] : [exported?.app, exported?.default],
+  );
+
+  const app = candidates.find(isApp);
+  if (!app) throw new UsageError(`${file} exports no App called ${exportName ?? "app"}`);
+
+  return app;
+}
+
+/** Needs no `instanceof`, because the app may be bundled with a copy of the package. */
+function isApp(value: Partial<App> | undefined): value is App {
+  return typeof value?.run === "function" && typeof value.retire === "function";
+}
+
+function retireAtLimits(app: App, { maxJobs, maxMemory }: Options): void {
+  if (!maxJobs && !maxMemory) return;
+
+  let jobs = 0;
+  let isRetiring = false;
+  const retire = (reason: string) => {
+    if (!isRetiring) console.error(`replacing the worker process ${process.pid}: ${reason}`);
+    isRetiring = true;
+    app.retire();
+  };
+
+  app.around(async (_, next) => {
+    if (++jobs === maxJobs) retire(`it has taken ${jobs} jobs`);
+
+    try {
+      await next();
+    } finally {
+      // Only after a job, so that a limit below an idle process's size causes no endless restarts.
+      const bytes = maxMemory ? process.memoryUsage.rss() : 0;
+      if (maxMemory && bytes > maxMemory) retire(`it uses ${Math.ceil(bytes / 2 ** 20)} MiB`);
+    }
+  });
+}

@@ -1,0 +1,258 @@
+// One call of an app's handler, from the engine's line to its outcome.
+
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { Checkpoints } from "./checkpoints.js";
+import { runInTransaction, type Transaction } from "./drivers.js";
+import { type Database, onlyInDatabase, toDatabase } from "./fleet.js";
+import { type Hook, within } from "./hooks.js";
+import type { Delivery, Job } from "./messages.js";
+import { Interrupted, Suspended } from "./outcomes.js";
+import { completedOutput, describe, type Logger } from "./report.js";
+import type { LineId, Requests } from "./requests.js";
+import { DeliveryOf, JobOf, jobIdOf, RunningBatchOf, type WorkLine } from "./running.js";
+import { Scope, type StrayEvent } from "./scope.js";
+import { awaitHandler, pathOf } from "./unwinding.js";
+import type { Uses } from "./watched.js";
+
+export interface Handler {
+  /** Parses the payload, and calls `written`. */
+  call(message: never): unknown;
+  /** The application's own function. */
+  written: object;
+}
+
+/** What the runs of a session share. */
+export interface Shared {
+  schema: string;
+  mainUrl: string;
+  handlers: ReadonlyMap<string, Handler>;
+  hooks: readonly Hook[];
+  logger: Logger;
+  requests: Requests;
+  onStrayError(run: Run, event: StrayEvent): void;
+}
+
+export type Ending = { output: unknown } | { thrown: unknown };
+
+/** The places of which the log has warned. */
+const warnedCatches = new Set<string>();
+
+export class Run {
+  readonly id: LineId;
+  readonly name: string;
+  readonly message: Job | Delivery;
+  readonly batch: RunningBatchOf | undefined;
+  readonly scope: Scope;
+
+  /** Made by the first step. */
+  checkpoints: Checkpoints | undefined;
+  interruption: Interrupted | undefined;
+  /** Whether the interruption is no failure, so that the job will go on in another run. */
+  willContinue = false;
+  /** Fails the attempt, whatever the handler does. */
+  fault: Error | undefined;
+  /** Whether the handler and its hooks have ended. */
+  hasEnded = false;
+  hasThrown = false;
+  isInTransaction = false;
+
+  readonly #line: WorkLine;
+  readonly #shared: Shared;
+  #database: Database | undefined;
+  /** Made on demand, because it costs more than the rest of a short job. */
+  #controller: AbortController | undefined;
+  #hasHandlerSettled = false;
+  #leave: ((halt: Error) => void) | undefined;
+
+  constructor(line: WorkLine, shared: Shared, loopBlockedAtStartMs: number) {
+    this.id = line.id;
+    this.name = line.type === "job" ? line.kind : line.subscription;
+    this.#line = line;
+    this.#shared = shared;
+
+    if (line.type === "batch") {
+      this.batch = new RunningBatchOf(line, this);
+      this.message = this.batch.first;
+    } else {
+      this.message = line.type === "job" ? new JobOf(line, this) : new DeliveryOf(line, this);
+    }
+
+    this.scope = new Scope(`${this}`, shared.logger, loopBlockedAtStartMs);
+  }
+
+  get database(): Database {
+    this.#database ??= toDatabase(this.#line.database, this.#shared.mainUrl);
+    return this.#database;
+  }
+
+  get controller(): AbortController {
+    this.#controller ??= new AbortController();
+    return this.#controller;
+  }
+
+  get steps(): Checkpoints {
+    this.checkpoints ??= new Checkpoints(this, this.#shared.requests);
+    return this.checkpoints;
+  }
+
+  get isSuspended(): boolean {
+    return this.checkpoints?.halt instanceof Suspended;
+  }
+
+  /** Calls the handler within its hooks, and waits for its steps too. */
+  async perform(): Promise<Ending> {
+    let ending: Ending;
+    try {
+      const call = () => within(this.#shared.hooks, this.message, () => this.#callHandler());
+      ending = { output: await this.scope.run(call, (error, event) => this.#fail(error, event)) };
+    } catch (thrown) {
+      ending = { thrown };
+    }
+
+    this.hasEnded = true;
+    if (this.checkpoints) await this.#drain(this.checkpoints);
+    this.scope.end();
+
+    return this.fault && "output" in ending ? { thrown: this.fault } : ending;
+  }
+
+  interrupt(reason: string, willContinue: boolean): void {
+    if (this.interruption) return;
+
+    this.interruption = new Interrupted(reason);
+    this.willContinue = willContinue;
+    this.checkpoints?.wake();
+    this.scope.enter(() => this.controller.abort(this.interruption));
+  }
+
+  /** Ends the run while the handler still waits, unless it must get the error. Returns which. */
+  leaveHandler(halt: Error, uses: Uses): boolean {
+    const { caughtAt, hasCleanup } = pathOf(
+      halt,
+      uses,
+      this.#handler.written,
+      this.#hasHandlerSettled,
+    );
+    if (caughtAt === undefined) return false;
+
+    if (!hasCleanup) {
+      this.#leave?.(halt);
+      return true;
+    }
+
+    const warning =
+      `the \`catch\` around ${caughtAt} gets the error ${halt.name}, since \`${this.name}\` may ` +
+      "have something to free there. That is no failure: begin the `catch` with " +
+      "`if (error instanceof Suspended || error instanceof Interrupted) throw error`";
+    if (!warnedCatches.has(warning)) this.#shared.logger.warn(warning);
+    warnedCatches.add(warning);
+    return false;
+  }
+
+  async complete(tx: Transaction, output: unknown): Promise<void> {
+    const stop = this.checkpoints?.halt ?? this.fault;
+    if (stop) throw stop;
+
+    const call = `complete(
+      (input ->> 'id')::bigint, (input ->> 'token')::bigint, input -> 'output')`;
+    await this.callHeld(tx, call, { output: completedOutput(output) });
+    this.isInTransaction = true;
+  }
+
+  async completeMany(tx: Transaction, ids: number[]): Promise<void> {
+    if (this.fault) throw this.fault;
+
+    const call = `complete_many(
+      array(select jsonb_array_elements_text(input -> 'ids')::bigint),
+      (input ->> 'token')::bigint)`;
+    await this.callHeld(tx, call, { ids });
+    this.isInTransaction = true;
+  }
+
+  /** Calls a SQL function in the job's database. Its input also has the job's `id` and `token`. */
+  callHeld(tx: Transaction, call: string, input: object, opened?: string): Promise<unknown> {
+    const { token, database } = this.#line;
+    const { schema } = this.#shared;
+    const plain = `(select true from ${schema}.${call})`;
+    const expression = database ? onlyInDatabase(schema, plain) : plain;
+    const held = { id: jobIdOf(this.#line), token, database: database?.name };
+
+    return runInTransaction(tx, expression, { ...input, ...held }, opened);
+  }
+
+  toString(): string {
+    const more = this.batch ? this.batch.all.length - 1 : 0;
+    return `job ${this.id} of ${this.name}${more > 0 ? ` with ${more} more` : ""}`;
+  }
+
+  get #handler(): Handler {
+    return this.#shared.handlers.get(this.name) as Handler;
+  }
+
+  /** Ends as the attempt does, so that hooks also see the errors that the handler has not. */
+  async #callHandler(): Promise<unknown> {
+    let ending: Ending;
+    try {
+      ending = { output: await this.#untilHandlerEnds() };
+    } catch (thrown) {
+      ending = { thrown };
+    }
+
+    this.hasThrown = "thrown" in ending;
+    if (this.checkpoints) await this.#drain(this.checkpoints);
+
+    // Node reports a rejection that the handler's last lines have left only after this turn.
+    // But the next job may block the event loop as this one did, and would delay the answer.
+    if (!this.scope.hasBlocked) await nextTurn();
+    this.hasThrown = false;
+
+    const stop = this.checkpoints?.halt ?? this.fault;
+    if (stop) throw stop;
+    if ("thrown" in ending) throw ending.thrown;
+    return ending.output;
+  }
+
+  #untilHandlerEnds(): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      this.#leave = reject;
+
+      const settle = (end: (value: unknown) => void) => (value: unknown) => {
+        this.#hasHandlerSettled = true;
+        end(value);
+      };
+      const result = this.#handler.call((this.batch ?? this.message) as never);
+      awaitHandler(result).then(settle(resolve), settle(reject));
+    });
+  }
+
+  async #drain(checkpoints: Checkpoints): Promise<void> {
+    const failures = await checkpoints.drain();
+
+    // A job that runs again repeats these calls.
+    if (this.hasThrown || checkpoints.halt) return;
+
+    for (const { name, error } of failures) {
+      if (name === "") {
+        this.#shared.logger.warn(`${this} did not await a call that failed: ${describe(error)}`);
+      } else {
+        this.fault ??= error instanceof Error ? error : new Error(describe(error));
+      }
+    }
+  }
+
+  #fail(error: Error, event: StrayEvent): void {
+    // A branch that nothing awaits any more has passed on the end of the run.
+    const isKnown = [this.checkpoints?.halt, this.interruption, this.fault].includes(
+      error.cause as Error,
+    );
+    if (error.cause !== undefined && isKnown) return;
+
+    if (this.fault || this.checkpoints?.halt) {
+      this.#shared.logger.error(describe(error));
+      return;
+    }
+
+    this.fault = error;
+    this.#shared.onStrayError(this, event);
+  }
+}

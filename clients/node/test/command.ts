@@ -1,0 +1,112 @@
+// The command `postrider-worker`.
+
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { parseOptions } from "../src/command/options.js";
+import { PACKAGE, workshop } from "./processes.js";
+
+const COMMAND = fileURLToPath(new URL("../src/command.js", import.meta.url));
+const INDEX = JSON.stringify(fileURLToPath(JSON.parse(PACKAGE)));
+
+const shop = (version: number) => `
+  const { once } = require("node:events");
+  const app = new (require(${INDEX}).App)();
+
+  app.job("pid", () => process.pid);
+  app.job("version", () => ${version});
+  app.job("crashes", { maxAttempts: 1 }, () => process.kill(process.pid, "SIGKILL"));
+  app.job("slow", async () => {
+    const told = once(process, "SIGWINCH");
+    console.log("slow has started");
+    await told;
+  });
+
+  setInterval(() => {}, 1000);
+  module.exports = { app };`;
+
+test("the command reads its options", () => {
+  const words =
+    "jobs.js:shop --queue a --queue b=2 --concurrency 3 --grace 1.5 --max-memory 1.5GiB";
+  const { file, exportName, run, maxMemory } = parseOptions(words.split(" ")) ?? assert.fail();
+  assert.deepEqual([file, exportName, maxMemory], ["jobs.js", "shop", 1.5 * 2 ** 30]);
+  assert.deepEqual([run.queues, run.graceMs], [{ a: 3, b: 2 }, 1_500]);
+
+  for (const mistake of [
+    "--max-memory 512",
+    "--processes 0",
+    "--grace soon",
+    "--queue a=",
+    "--x",
+  ]) {
+    const [flag = ""] = mistake.split(" ");
+    assert.throws(() => parseOptions(["jobs.js", ...mistake.split(" ")]), RegExp(flag));
+  }
+});
+
+test("the command", async (t) => {
+  const { write, start, enqueue, fate, rows } = workshop(t);
+  write("shop.cjs", shop(1));
+
+  const command = (test: TestContext, words: string) =>
+    start(test, process.execPath, COMMAND, ...words.split(" "));
+
+  async function outputOf(kind: string): Promise<unknown> {
+    const id = await enqueue(kind);
+    await fate(id, "completed");
+    return (await rows(`select output from job_status(${id})`))[0]?.[0];
+  }
+
+  await t.test("reports a mistake once", async (t) => {
+    write("empty.mjs", "export default {};");
+    const ended = await command(t, "empty.mjs --processes 3").ended;
+
+    assert.match(
+      ended,
+      /^2: error: empty.mjs exports no App called app\n.* before it was ready\n$/,
+    );
+  });
+
+  await t.test("replaces a process that crashes, and drains all at Ctrl-C", async (t) => {
+    const worker = command(t, "shop.cjs --processes 2 --grace 600");
+    await worker.says("handling", 2);
+    await enqueue("crashes");
+    await worker.says("was killed by SIGKILL; starting another");
+    await worker.says("handling", 3);
+
+    const slow = await enqueue("slow");
+    await worker.says("slow has started");
+    process.kill(-worker.pid, "SIGINT");
+    process.kill(-worker.pid, "SIGWINCH");
+
+    assert.match(await worker.ended, /^0: /);
+    assert.equal(await fate(slow, "completed"), "1");
+  });
+
+  await t.test("replaces a process at its limit, without cutting a job", async (t) => {
+    const worker = command(t, "shop.cjs --max-jobs 2 --grace 0");
+    const slow = await enqueue("slow");
+    await worker.says("slow has started");
+    const first = await outputOf("pid");
+    await worker.says("it has taken 2 jobs");
+
+    process.kill(-worker.pid, "SIGWINCH");
+    assert.equal(await fate(slow, "completed"), "1");
+    assert.notEqual(await outputOf("pid"), first);
+  });
+
+  await t.test("reloads, minds the memory, and ends with its supervisor", async (t) => {
+    const worker = command(t, "shop.cjs --reload --max-memory 1MiB");
+    await worker.says("handling");
+    write("shop.cjs", "a mistake");
+    await worker.says("waiting for a change of the code");
+
+    write("shop.cjs", shop(2));
+    assert.equal(await outputOf("version"), 2);
+    await worker.says("it uses");
+    await worker.says("handling", 3);
+
+    worker.child.kill("SIGKILL");
+    await worker.ended;
+  });
+});

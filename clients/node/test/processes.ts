@@ -1,0 +1,65 @@
+// What the tests of workers in processes of their own share.
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import { project } from "./project.js";
+import { until } from "./server.js";
+
+export const PACKAGE = JSON.stringify(new URL("../src/index.js", import.meta.url));
+
+/** A schema, and a folder from which to start workers for it. */
+export function workshop(t: TestContext) {
+  const own = project(t);
+  const folder = mkdtempSync(join(tmpdir(), "postrider-workers-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+
+  const write = (file: string, text: string) => writeFileSync(join(folder, file), text);
+
+  /** Starts a process group, which ends with the given test. */
+  function start(test: TestContext, program: string, ...words: string[]) {
+    const env = { ...process.env, POSTRIDER_SCHEMA: own.schema };
+    const child = spawn(program, words, { env, cwd: folder, detached: true });
+    const pid = child.pid as number;
+
+    let [output, isClosed] = ["", false];
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.on("data", (chunk) => {
+        output += chunk;
+      });
+    }
+
+    // The engine shares the standard error, so it has ended too.
+    const ended = once(child, "close").then(([code, signal]) => {
+      isClosed = true;
+      return `${code ?? signal}: ${output}`;
+    });
+
+    test.after(async () => {
+      if (!isClosed) process.kill(-pid, "SIGKILL");
+      await ended;
+    });
+
+    const says = (text: string, times = 1) =>
+      until(() => output.split(text).length > times || output, true);
+
+    return { child, pid, ended, says };
+  }
+
+  async function enqueue(kind: string, given: unknown = {}): Promise<number> {
+    const text = "select job_id::int from enqueue($1, $2)";
+    return (await own.db.query(text, [kind, JSON.stringify(given)])).rows[0].job_id;
+  }
+
+  /** Returns a job's state, its attempts and the first line of its error, once it does not run. */
+  async function fate(id: number, state: string): Promise<string> {
+    await own.has(`select state::text from job_status(${id})`, [[state]]);
+    const text = `select attempt, split_part(error, e'\\n', 1) from job_status(${id})`;
+    return (await own.rows(text)).flat().join(" ").trim();
+  }
+
+  return { ...own, write, start, enqueue, fate };
+}

@@ -1,0 +1,112 @@
+// One stop drains once, and nothing works on after it.
+
+import assert from "node:assert/strict";
+import { execFileSync, spawnSync } from "node:child_process";
+import { type TestContext, test } from "node:test";
+import { PACKAGE, workshop } from "./processes.js";
+import { until } from "./server.js";
+
+const SHOP = `
+  import { once } from "node:events";
+  import { createServer } from "node:http";
+  import { App } from ${PACKAGE};
+
+  const [mode] = process.argv.slice(2);
+  const app = new App();
+
+  app.job("slow", { maxAttempts: 1 }, async ({ signal }) => {
+    const told = once(process, "SIGUSR2", { signal });
+    if (mode === "leaves") setInterval(() => {}, 1000);
+    console.log("slow has started");
+    await told;
+  });
+
+  // A wrapper passes on the signal that this process has got.
+  if (mode === "repeats") {
+    process.once("SIGINT", () => {
+      process.once("SIGTERM", () => setImmediate(console.log, "repeated"));
+      process.kill(process.pid, "SIGTERM");
+    });
+  }
+
+  if (mode === "server" || mode === "polite-server") {
+    const server = createServer().listen(0, "127.0.0.1");
+    if (mode === "polite-server") {
+      process.once("SIGTERM", () => console.log("closing"));
+      process.once("SIGHUP", () => app.stop().then(() => server.close()));
+    }
+    await app.start({ graceMs: 600_000 });
+  } else {
+    await app.run({ graceMs: mode === "leaves" ? 0 : 600_000 });
+  }`;
+
+const childOf = (pid: number) => Number.parseInt(`${execFileSync("pgrep", ["-P", `${pid}`])}`, 10);
+
+test("a stop", async (t) => {
+  const { write, start, enqueue, fate } = workshop(t);
+  write("shop.mjs", SHOP);
+
+  async function startBusy(test: TestContext, program: string, ...words: string[]) {
+    const worker = start(test, program, ...words);
+    await worker.says("handling");
+    const id = await enqueue("slow");
+    await worker.says("slow has started");
+
+    return { worker, id };
+  }
+
+  await t.test("that arrives twice lets the job finish", async (t) => {
+    const { worker, id } = await startBusy(t, process.execPath, "shop.mjs", "repeats");
+    process.kill(-worker.pid, "SIGINT");
+    await worker.says("repeated");
+    worker.child.kill("SIGUSR2");
+
+    assert.match(await worker.ended, /^0: /);
+    assert.equal(await fate(id, "completed"), "1");
+  });
+
+  await t.test("reaches the worker if it kills only npm's shell", async (t) => {
+    if (process.platform !== "linux") return t.skip("only Linux shows the shell's command");
+
+    const script = `"${process.execPath}" shop.mjs; true`;
+    const words = [`npm_lifecycle_script=${script}`, "sh", "-c", script];
+    const { worker, id } = await startBusy(t, "env", ...words);
+    const node = childOf(worker.pid);
+    worker.child.kill("SIGTERM");
+    process.kill(node, "SIGUSR2");
+
+    await worker.ended;
+    assert.equal(await fate(id, "completed"), "1");
+  });
+
+  await t.test("that a web server does not handle lets the job finish", async (t) => {
+    const { worker, id } = await startBusy(t, process.execPath, "shop.mjs", "server");
+    worker.child.kill("SIGTERM");
+    worker.child.kill("SIGUSR2");
+
+    assert.match(await worker.ended, /^143: /);
+    assert.equal(await fate(id, "completed"), "1");
+  });
+
+  await t.test("of all processes signals a web server only once", async (t) => {
+    const { worker, id } = await startBusy(t, process.execPath, "shop.mjs", "polite-server");
+    const engine = childOf(worker.pid);
+    worker.child.kill("SIGTERM");
+    await worker.says("closing");
+    process.kill(engine, "SIGTERM");
+    worker.child.kill("SIGUSR2");
+
+    await fate(id, "completed");
+    await until(() => spawnSync("pgrep", ["-P", `${worker.pid}`]).status, 1);
+    worker.child.kill("SIGHUP");
+    assert.match(await worker.ended, /^0: /);
+  });
+
+  await t.test("ends the work that an interrupted handler has left behind", async (t) => {
+    const { worker, id } = await startBusy(t, process.execPath, "shop.mjs", "leaves");
+    worker.child.kill("SIGTERM");
+
+    assert.match(await worker.ended, /^0: .*exiting, because the work of interrupted jobs/s);
+    assert.equal(await fate(id, "pending"), "0");
+  });
+});
