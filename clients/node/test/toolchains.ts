@@ -193,6 +193,11 @@ describe("the packed package", () => {
     });
   }
 
+  test("has the command `postrider-worker`", async () => {
+    const installed = join(await createShop(root), "node_modules/postrider-client");
+    await shell(`node ${manifestIn(installed).bin["postrider-worker"]} --help`, installed);
+  });
+
   suite("with the quick tools", QUICK, linkQuickTools);
   if (process.env.POSTRIDER_TEST_LONG) suite("with the other tools", LONG, installLongTools);
 });
