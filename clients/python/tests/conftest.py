@@ -4,9 +4,11 @@ Those that let time pass need the word `test` in the database's name.
 """
 
 import asyncio
+import contextlib
 import inspect
 import json
 import os
+import signal
 import subprocess
 import sys
 import textwrap
@@ -88,22 +90,28 @@ class Project:
         (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
         (self.folder / name).write_text(textwrap.dedent(text))
 
-    def start(self, *arguments: str) -> "subprocess.Popen[str]":
+    def start(self, *arguments: str, **settings: str) -> "subprocess.Popen[str]":
         source = str(Path(__file__).parent.parent / "src")
         variables = os.environ | {"PYTHONPATH": source, "POSTRIDER_SCHEMA": self.schema}
         process = subprocess.Popen(
             [sys.executable, "-Bu", *arguments],
             cwd=self.folder,
-            env=variables,
+            env=variables | settings,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             text=True,
+            start_new_session=True,
         )
         self.processes.append(process)
         return process
 
     def run(self, *arguments: str, code: int = 0) -> str:
         return finished(self.start(*arguments), code)
+
+    def end_processes(self) -> None:
+        for process in self.processes:
+            with process, contextlib.suppress(ProcessLookupError, PermissionError):
+                os.killpg(process.pid, signal.SIGKILL)
 
     def rows(self, query: str) -> list[tuple[Any, ...]]:
         return self.db.execute(query).fetchall()
@@ -144,10 +152,20 @@ def project(tmp_path: Path) -> Iterator[Project]:
         db.execute(f"set search_path = {schema}")
         project = Project(tmp_path, db, schema)
         yield project
-        for process in project.processes:
-            with process:
-                process.kill()
+        project.end_processes()
         db.execute(f"drop schema if exists {schema} cascade")
+
+
+@pytest.fixture
+def quick_project(tmp_path: Path, server: Server) -> Iterator[Project]:
+    """A project in the server's schema, which saves a migration. Its job kinds must be new."""
+    project = Project(tmp_path, server.db, SCHEMA)
+    yield project
+    project.end_processes()
+
+
+def engine_of(worker: "subprocess.Popen[str]") -> int:
+    return int(subprocess.check_output(["pgrep", "-P", str(worker.pid)]))
 
 
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:

@@ -4,7 +4,6 @@ import asyncio
 import contextlib
 import os
 import signal
-import subprocess
 import threading
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import dataclass
@@ -15,7 +14,7 @@ from typing import Any
 import asyncpg
 import psycopg
 import pytest
-from conftest import DATABASE_URL, PATIENCE, Project, finished, said, until
+from conftest import DATABASE_URL, PATIENCE, Project, engine_of, finished, said, until
 from postrider_client import (
     App,
     Delivery,
@@ -72,7 +71,7 @@ async def test_definitions_declare_type_and_parse(project: Project) -> None:
         with pytest.raises(InvalidError, match=r"arguments\.day: must be date"):
             ship.enqueue(db, Order(1, "soon"))  # type: ignore[arg-type]
         Recorder(schema=project.schema).enqueue(db, "ship", {"id": 1})
-        error = "postrider_client._errors.InvalidError: arguments.day: is missing"
+        error = "InvalidError: arguments.day: is missing"
         await until(lambda: (error,) in project.rows(FIRST_LINES))
     policy = "select name, queue, timeout_ms, lane_by::text from subscription where name = 'ship'"
     assert project.rows(policy) == [("ship", "slow", 90_000, "subscription")]
@@ -284,10 +283,6 @@ def start_shop(project: Project, kind: str, *flags: str, arguments: str = "{}") 
     return worker
 
 
-def engine_of(worker: Any) -> int:
-    return int(subprocess.check_output(["pgrep", "-P", str(worker.pid)]))
-
-
 def test_a_handler_that_outlasts_a_stop_uses_no_attempt(project: Project) -> None:
     worker = start_shop(project, "thread", "--grace=0")
     said(worker, "started")
@@ -312,9 +307,9 @@ def test_the_worker_ends_with_a_killed_engine(project: Project) -> None:
     assert "the engine was killed by signal 9" in finished(worker, 1)
 
 
-def test_a_worker_whose_loop_stays_blocked_is_killed(project: Project) -> None:
+def test_a_worker_whose_loop_stays_blocked_exits(project: Project) -> None:
     worker = start_shop(project, "blocked", "--stuck-after=0.1")
-    assert "the handler of `blocked` was interrupted" in finished(worker, -signal.SIGKILL)
+    assert "the handler of `blocked` was interrupted" in finished(worker, 1)
     # On a busy machine, earlier attempts can time out before they begin.
     error = "the handler took longer than 500 ms, and did not stop"
     assert any(stored.startswith(error) for _, stored in project.rows(ATTEMPTS))

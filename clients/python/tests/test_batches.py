@@ -233,7 +233,7 @@ async def test_a_payload_that_does_not_fit_is_left_out(topic: Topic) -> None:
     async def handle(batch: Batch[Item]) -> None:
         calls.append([each.event.data for each in batch.deliveries])
 
-    error = "postrider_client._errors.InvalidError: data.n: is missing"
+    error = "InvalidError: data.n: is missing"
     async with topic.handling("app", handle, ["{}", '{"n": 1}', '{"n": 2}']):
         await topic.has(("discarded", 2, error), DONE, DONE)
     assert calls == [[Item(1), Item(2)]]

@@ -186,9 +186,28 @@ async def test_a_step_commits_and_rolls_back_with_every_driver(server: Server) -
         assert status and events == [(status.output, 2)]
 
 
+async def test_a_later_run_gets_a_result_as_it_was_written(server: Server) -> None:
+    app, seen = App(schema=SCHEMA), list[str]()
+    value = {"zoe": 1e16, "al": "\0\ud800"}
+
+    @app.job("steps.text")
+    def text(job: Job[bool]) -> None:
+        with psycopg.connect(DATABASE_URL) as db:
+            seen.append(
+                repr(job.step("a", lambda: value, connection=db if job.arguments else None))
+            )
+        if job.attempt == 1:
+            raise Retry("again", delay=0)
+
+    testing = declared(app)
+    text.enqueue_many(server.db, [False, True])
+    await testing.run_due_async(raise_errors=False)
+    assert seen == [repr(value)] * 4
+
+
 async def test_a_result_that_cannot_be_stored_discards_its_job(server: Server) -> None:
     app = App(schema=SCHEMA)
-    values = [object(), "\0", "\ud800", "x" * 300_000, "x" * 2**24]
+    values = [object(), "x" * 300_000, "x" * 2**24]
 
     @app.job("steps.unfit")
     def unfit(job: Job[tuple[int, bool]]) -> None:

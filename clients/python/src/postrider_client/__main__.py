@@ -1,11 +1,14 @@
 """Runs the worker of an app: `python -m postrider_client shop.jobs:app`."""
 
 import argparse
-import importlib
+import importlib.util
 import sys
+from collections.abc import Iterator
+from functools import partial
+from pathlib import Path
 
 from ._app import App
-from ._command import add_options, run_options
+from ._command import add_options, work
 from ._errors import PostriderError
 
 
@@ -17,21 +20,36 @@ def main() -> None:
     add_options(parser)
     parsed = parser.parse_args()
     module, _, name = parsed.app.partition(":")
+    load = partial(load_app, parser, module, name or "app")
+
     try:
-        app = getattr(importlib.import_module(module), name or "app", None)
+        if parsed.declare_only:
+            load().declare(migrate=parsed.migrate is None)
+        else:
+            work(vars(parsed), load, folders_of(module))
+    except PostriderError as error:
+        sys.exit(f"error: {error}")
+
+
+def load_app(parser: argparse.ArgumentParser, module: str, name: str) -> App:
+    try:
+        app = getattr(importlib.import_module(module), name, None)
     except ModuleNotFoundError as error:
         if not f"{module}.".startswith(f"{error.name}."):
             raise
         parser.error(f"cannot find the module {module}; name it as you would import it")
+
     if not isinstance(app, App):
-        parser.error(f"{module} has no App called {name or 'app'}")
-    try:
-        if parsed.declare_only:
-            app.declare(migrate=parsed.migrate is None)
-        else:
-            app.run(**run_options(vars(parsed)))
-    except PostriderError as error:
-        sys.exit(f"error: {error}")
+        parser.error(f"{module} has no App called {name}")
+    return app
+
+
+def folders_of(module: str) -> Iterator[Path]:
+    """Yields the folders of a module's outermost package, without importing it."""
+    if spec := importlib.util.find_spec(module.partition(".")[0]):
+        yield from map(Path, spec.submodule_search_locations or ())
+        if spec.origin and spec.has_location:
+            yield Path(spec.origin).parent
 
 
 if __name__ == "__main__":

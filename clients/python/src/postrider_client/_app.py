@@ -4,11 +4,10 @@ import asyncio
 import contextlib
 import functools
 import inspect
-import logging
 import os
 import signal
 import socket
-import sys
+import threading
 from collections.abc import AsyncIterator, Callable, Mapping
 from typing import Any, Literal, TypedDict, TypeVar, Unpack, overload
 
@@ -33,7 +32,8 @@ from ._messages import Batch, Delivery, Job
 from ._models import annotated_parser, parser, unchanged
 from ._program import Program
 from ._session import Session, Work
-from ._signals import run_until_signal
+from ._signals import exit_despite_threads, exit_now, exit_soon, noticing_signals, run_until_signal
+from ._supervised import Supervised
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -87,6 +87,7 @@ class App:
         self._handlers: dict[str, Handler] = {}
         self._hooks = Hooks()
         self._sessions: set[Session] = set()
+        self._supervised: Supervised | None = None
 
     @overload
     def event(
@@ -125,7 +126,7 @@ class App:
         version: int = 1,
     ) -> EventType[Any]:
         """Declares an event type. Only an `external` one can reach customers' endpoints."""
-        defined = EventType[Any](name, parser(model), self.schema, self._encode)
+        defined = EventType[Any](name, parser(model), self.schema, self._encode, self._parse_float)
         exposure = "external" if external else "internal"
         fields = {"description": description, "schema": json_schema, "check": check}
         self._declare("types", {"name": name, "exposure": exposure, "version": version, **fields})
@@ -146,7 +147,7 @@ class App:
 
             handler = Handler.of(function, None if parse is unchanged else prepare)
             self._handle("kinds", declared, handler)
-            kind = JobKind[T, R](name, parse, self.schema, self._encode)
+            kind = JobKind[T, R](name, parse, self.schema, self._encode, self._parse_float)
             functools.update_wrapper(kind, function, updated=[])
             kind.function = function
             return kind
@@ -236,19 +237,20 @@ class App:
         So does a handler that is still running then, because its job will start elsewhere.
         """
         session = self._session(options, owns_process=True)
+        threads = threading.enumerate()
 
-        async def serve() -> None:
-            try:
-                await self._serve(session, options)
-            except Exception as error:
-                if session.running:
-                    log.error("%s", error)
-                    exit_now(1, session)
-                raise
-            if session.running:
-                exit_now(0, session)
+        def abandon(error: BaseException | None) -> None:
+            if calls := list(session.running.copy().values()):
+                if error:
+                    log.error("%s", error if isinstance(error, Exception) else repr(error))
+                exit_now(1 if error else 0, calls)
 
-        run_until_signal(serve, session.stop)
+        session.on_abandon = lambda: abandon(session.error)
+        try:
+            run_until_signal(lambda: self._serve(session, options), session.stop, abandon)
+        finally:
+            if session.has_given_back:
+                exit_despite_threads(1 if session.error else 0, threads)
 
     async def serve(self, **options: Unpack[RunOptions]) -> None:
         """Works until `stop` or cancellation, and leaves signals and the process to the caller.
@@ -262,27 +264,39 @@ class App:
         """Works beside the body of an `async with`, such as a web server's lifespan.
 
         If the engine ends meanwhile, the process gets a SIGTERM, so that it can be restarted.
+        A handler that outlasts the worker ends the process, because its job will start elsewhere.
         """
         session = self._session(options, owns_process=True)
-        serving = asyncio.create_task(self._serve(session, options))
-        ready = asyncio.create_task(session.ready.wait())
+        threads = threading.enumerate()
+
+        def abandon() -> None:
+            calls = session.running.copy().values()
+            exit_soon(1, lambda: [call for call in calls if call.is_working()])
 
         def terminate(_: object) -> None:
-            if not session.was_stopped and not serving.cancelled():
+            # systemd signals the engine too, and the server must not get its stop twice.
+            if not session.was_stopped and not serving.cancelled() and not signals:
                 why = serving.exception() or "the engine was stopped"
                 log.error("stopping this process, because its worker has ended: %s", why)
                 os.kill(os.getpid(), signal.SIGTERM)
 
-        try:
-            await asyncio.wait([serving, ready], return_when=asyncio.FIRST_COMPLETED)
-            if serving.done():
-                serving.result()
-            serving.add_done_callback(terminate)
-            yield
-        finally:
-            ready.cancel()
-            session.stop()
-            await serving
+        session.on_abandon = abandon
+        serving = asyncio.create_task(self._serve(session, options))
+        ready = asyncio.create_task(session.ready.wait())
+
+        with noticing_signals() as signals:
+            try:
+                await asyncio.wait([serving, ready], return_when=asyncio.FIRST_COMPLETED)
+                if serving.done():
+                    serving.result()
+                serving.add_done_callback(terminate)
+                yield
+            finally:
+                ready.cancel()
+                session.stop()
+                await serving
+                if session.has_given_back:
+                    exit_despite_threads(1, threads)
 
     def stop(self) -> None:
         """Begins a graceful stop. Any thread or handler may call this."""
@@ -338,13 +352,14 @@ class App:
         reject_unknown(options, RunOptions)
         queues = options.get("queues") or {}
         handlers = self._handlers_of(queues)
+        stuck_after = seconds("stuck_after", options.get("stuck_after", 600))
         start = self._start_line(
             handlers,
             name=options.get("name") or f"{socket.gethostname()}:{os.getpid()} python",
             concurrency=options.get("concurrency", 10),
             queues={queue: limit for queue, limit in queues.items() if limit is not None},
             grace_ms=round(seconds("grace", options.get("grace", 20), 0, DAY) * 1000),
-            stuck_after_ms=round(seconds("stuck_after", options.get("stuck_after", 600)) * 1000),
+            stuck_after_ms=round(stuck_after * 1000),
         )
         wanted = {
             "--migrate": options.get("migrate", True),
@@ -353,8 +368,18 @@ class App:
             "--kill-stuck-parent": owns_process,
         }
         flags = [flag for flag, is_wanted in wanted.items() if is_wanted]
-        program, hooks = self._program(), self._hooks
-        return Work(program, flags, start, handlers, hooks, self._parse_float, self._encode)
+        return Work(
+            self._program(),
+            flags,
+            start,
+            handlers,
+            self._hooks,
+            self._parse_float,
+            self._encode,
+            on_end=self._supervised.on_end if self._supervised else None,
+            on_ready=self._supervised.on_ready if self._supervised else None,
+            stuck_after=stuck_after,
+        )
 
     async def _serve(self, session: Session, options: RunOptions) -> None:
         log_by_default()
@@ -374,13 +399,3 @@ def named(name: object) -> str:
     if not isinstance(name, str):
         raise invalid("name", 'must come first, as in @app.job("mail.receipt")')
     return name
-
-
-def exit_now(code: int, session: Session) -> None:
-    log.error(
-        "exiting while these still run: %s", ", ".join(map(str, session.running.copy().values()))
-    )
-    logging.shutdown()
-    with contextlib.suppress(OSError, ValueError):
-        sys.stdout.flush()
-    os._exit(code)

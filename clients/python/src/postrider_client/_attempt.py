@@ -8,9 +8,9 @@ import asyncio
 from dataclasses import dataclass
 from typing import Any, Literal, NamedTuple
 
-from ._call import STOPS, Call
+from ._call import Call
 from ._messages import Delivery
-from ._outcomes import Snooze
+from ._outcomes import STOPS, Snooze
 
 STOPPING = "the worker is stopping"
 
@@ -54,6 +54,8 @@ class Attempt:
             return DONE
         if isinstance(error, Snooze):
             return Outcome("snooze", {"delay_ms": round(error.delay * 1000)})
+        if self.call.was_crowded_out(error):
+            return RETURNED
         if self.interruption and isinstance(error, STOPS):
             return self.stopped()
         return Outcome("refuse", self.call.failure(error, of))

@@ -2,25 +2,27 @@
 
 import asyncio
 import contextlib
+import contextvars
 import inspect
 import logging
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
-from concurrent import futures
+import threading
+import time
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterator
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, TypeVar
 
 from ._errors import InvalidError, invalid
 from ._fleet import MAIN
 from ._json import Encode, dumps
+from ._loop import BLOCK_LOGGED, BLOCK_MIN, CURRENT, Usage, Watch, Watched, is_ctrl_c
 from ._messages import Batch, Delivery, Job
-from ._outcomes import Discard, Interrupted, Retry, Unstorable
-from ._report import cut, describe
+from ._outcomes import Discard, Retry, Snooze, Unstorable
+from ._report import cut, describe, leaves
 
 log = logging.getLogger("postrider_client")
 
 OUTPUT_BYTES_MAX = 256 * 1024
-# What a handler raises when it obeys an interruption.
-STOPS = (Interrupted, asyncio.CancelledError, futures.CancelledError)
 
 Hook = TypeVar("Hook", bound=Callable[[Job | Delivery], Iterator[None] | AsyncIterator[None]])
 
@@ -34,12 +36,20 @@ def log_by_default() -> None:
         log.setLevel(log.level or logging.INFO)
 
 
+def run_on_loop(coroutine: Coroutine[Any, Any, object], loop: asyncio.AbstractEventLoop) -> object:
+    return asyncio.run_coroutine_threadsafe(coroutine, loop).result()
+
+
 class Hooks:
     """The hooks around handlers, from the outermost to the innermost."""
 
     def __init__(self) -> None:
         self.all: list[Callable[[Any], Any]] = []
         self.synchronous: list[Callable[[Any], Any]] = []
+        self.context: Callable[[], contextvars.Context] = contextvars.copy_context
+        """Makes the context that each handler gets a copy of."""
+        self.run_coroutine = run_on_loop
+        """Runs on the event loop a coroutine that a handler returned in its thread."""
 
     def add(self, hook: Callable[[Any], Any]) -> None:
         if inspect.isasyncgenfunction(hook):
@@ -77,6 +87,13 @@ def name_of(message: Job | Delivery) -> str:
     return f"event {where}{message.event.id} of {message.subscription}"
 
 
+def unwrapped(error: BaseException) -> BaseException:
+    """Returns the outcome that the tasks of a group have chosen, or else the error itself."""
+    first, *others = leaves(error)
+    is_unanimous = all(type(other) is type(first) for other in others)
+    return first if is_unanimous and isinstance(first, Discard | Retry | Snooze) else error
+
+
 class Call:
     """Either method runs the handler, and leaves its result in `output` or `error`.
 
@@ -85,14 +102,15 @@ class Call:
 
     __slots__ = (
         "_hooks",
-        "_loop",
         "_task",
         "batch",
         "error",
         "handler",
         "has_ended",
+        "is_crowded_out",
         "message",
         "output",
+        "usage",
     )
 
     def __init__(
@@ -100,11 +118,14 @@ class Call:
         handler: Handler,
         given: Job | Delivery | Batch,
         hooks: Hooks,
-        loop: asyncio.AbstractEventLoop,
+        watch: Watch,
     ) -> None:
-        self.handler, self._hooks, self._loop = handler, hooks, loop
+        self.handler, self._hooks = handler, hooks
         self.batch = given if isinstance(given, Batch) else None
         self.message = given._first if isinstance(given, Batch) else given
+        self.usage = Usage(watch, partial(name_of, self.message))
+        self.is_crowded_out = False
+        """Whether the call was ended before it had its time, because others blocked the loop."""
         self.has_ended = False
         self.output: object = None
         self.error: BaseException | None = None
@@ -120,16 +141,40 @@ class Call:
             log.warning("%s is interrupted: %s", self, reason)
             self.message.interrupted.set()
             with contextlib.suppress(RuntimeError):  # The loop is closed.
-                self._loop.call_soon_threadsafe(self._cancel)
+                self.usage.watch.loop.call_soon_threadsafe(self._cancel)
+
+    def is_working(self) -> bool:
+        """Returns whether the handler runs, or any work that it has given to an executor."""
+        return not self.has_ended or bool(self.usage.work)
+
+    def time_left(self, timeout: float) -> float:
+        """Returns what remains of a timeout, without the time in which others blocked the loop."""
+        if not self.handler.is_async and self._task is None:
+            return 0
+        left = timeout + self.usage.lost() - (time.monotonic() - self.usage.began)
+        return left if left >= BLOCK_MIN else 0
+
+    def was_crowded_out(self, error: BaseException) -> bool:
+        """Returns whether a timeout, also one of the handler's own, is the fault of others."""
+        if self.is_crowded_out:
+            return True
+
+        usage, is_timeout = self.usage, isinstance(error, TimeoutError)
+        if not is_timeout or not self.handler.is_async or usage.blocked:
+            return False
+        return usage.lost() > max(BLOCK_MIN, (time.monotonic() - usage.began) / 2)
 
     def _cancel(self) -> None:
         lease = self.message._lease
-        for task in {self._task, *(lease.opened.tasks() if lease and lease.opened else ())}:
-            if task and task.get_loop() is self._loop:
+        for task in {self._task, *(lease.opened.flow.tasks() if lease and lease.opened else ())}:
+            if task and task.get_loop() is self.usage.watch.loop:
                 task.cancel()
 
     def run(self) -> bool:
         """Returns whether the handler succeeded."""
+        if lease := self.message._lease:
+            lease.thread = threading.get_ident()
+
         try:
             with contextlib.ExitStack() as hooks:
                 for hook in self._hooks.synchronous:
@@ -138,12 +183,11 @@ class Call:
                 output = self._begin()
                 # A lambda or a decorator can return a coroutine too.
                 if inspect.isawaitable(output):
-                    output = asyncio.run_coroutine_threadsafe(
-                        self._end(output), self._loop
-                    ).result()
+                    ending = Watched(self._end(output), self.usage)
+                    output = self._hooks.run_coroutine(ending, self.usage.watch.loop)
                 self.output = output
         except BaseException as error:
-            self.error = error
+            self.error = unwrapped(error)
         self.has_ended = True
         return self.error is None
 
@@ -161,20 +205,28 @@ class Call:
                         await hooks.enter_async_context(context)
                 hooks.push(self._keep_error)
                 self.output = await self._end(self._begin())
-        except (KeyboardInterrupt, GeneratorExit):
-            raise
         except BaseException as error:
-            self.error = error
+            is_closed = isinstance(error, GeneratorExit) and not self.usage.watch.loop.is_running()
+            if is_closed or is_ctrl_c(error):
+                raise
+            self.error = unwrapped(error)
         finally:
             self.has_ended = True
 
     def _keep_error(self, _: object, error: BaseException | None, __: object) -> None:
         """A hook may replace the handler's error, but one that only logs it must not lose it."""
-        self.error = error
+        self.error = None if error is None else unwrapped(error)
+
+    def describe(self, error: BaseException) -> str:
+        """Describes an error for the job's history, and says if the job has blocked the loop."""
+        first, newline, rest = describe(error).partition("\n")
+        if self.usage.blocked >= BLOCK_LOGGED:
+            first += f" ({self} blocked the event loop for {self.usage.blocked:.1f} s)"
+        return first + newline + rest
 
     def failure(self, error: BaseException, of: Delivery | None = None) -> dict[str, Any]:
         """Logs an error of the call or of one delivery, and returns what the engine needs of it."""
-        text, name = describe(error), name_of(of) if of else self
+        text, name = self.describe(error), name_of(of) if of else self
         if isinstance(error, Retry | Discard):
             log.error("%s failed: %s", name, text)
         else:
@@ -216,8 +268,22 @@ class Call:
         self._task = task = asyncio.current_task()
         if task and self.message.interrupted.is_set():
             task.cancel()
+
+        outer = CURRENT.get()
+        CURRENT.set(self.usage)
         try:
             return await output
         finally:
             # The hooks must be able to clean up.
             self._task = None
+            CURRENT.set(outer)
+            if self.usage.watch.loop.is_running():
+                await self._finish_work()
+
+    async def _finish_work(self) -> None:
+        if self.usage.has_tasks:
+            # Lets a task that the handler has only just created begin its step.
+            await asyncio.sleep(0)
+        if self.message.interrupted.is_set():
+            # The job starts nowhere else while a thread works for it.
+            await self.usage.finish_work()

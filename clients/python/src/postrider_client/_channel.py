@@ -2,20 +2,18 @@
 
 The engine knows a request only by its job's id. One that followed the job's answer could count for
 the next attempt, so the channel closes before that answer. Closing ends every open request.
-
-A handler can end while steps still run, as when one member of a `gather` raises. The answer waits
-for them, so that their results are stored, and the job never runs twice at once.
 """
 
 import asyncio
 import contextlib
 import itertools
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from queue import SimpleQueue
 from typing import Any
 
 from ._errors import StepError
+from ._flow import Flow
 from ._outcomes import Interrupted, Suspended, Unstorable
 
 Reply = dict[str, Any]
@@ -23,7 +21,6 @@ Waiter = SimpleQueue[Reply] | asyncio.Future[Reply]
 
 # Shared by all jobs, so that a late reply matches no request of a later attempt.
 CALLS = itertools.count(1)
-ENDED = "the job's handler has ended; finish all steps before it does"
 
 
 class Channel:
@@ -34,46 +31,11 @@ class Channel:
         self._lock = threading.Lock()
         self._open: dict[int, Waiter] = {}
         self._closed_because: str | None = None
-        self._steps: dict[str, asyncio.Task[Any] | None] = {}
-        self._answer: Callable[[], None] | None = None
-        self._has_ended = False
+        self.flow = Flow()
         self.is_suspended = False
 
-    @contextlib.contextmanager
-    def running(self, name: str, task: asyncio.Task[Any] | None = None) -> Iterator[None]:
-        """Surrounds a step."""
-        with self._lock:
-            if self._has_ended:
-                raise Interrupted(ENDED)
-            if name in self._steps:
-                raise StepError(f"step `{name}`: is already running; give each step its own name")
-            self._steps[name] = task
-        try:
-            yield
-        finally:
-            with self._lock:
-                del self._steps[name]
-                answer = None if self._steps else self._answer
-            if answer:
-                answer()
-
-    def defers(self, answer: Callable[[], None]) -> bool:
-        """Refuses new steps. Returns whether any still run; the last of them calls `answer`."""
-        with self._lock:
-            self._has_ended, self._answer = True, answer if self._steps else None
-            return bool(self._steps)
-
-    def tasks(self) -> list[asyncio.Task[Any] | None]:
-        """Returns the tasks of the running steps."""
-        with self._lock:
-            return list(self._steps.values())
-
     def ask(self, request: str) -> Reply:
-        if is_on_event_loop():
-            raise RuntimeError(
-                "this call would block the event loop: await `step_async`, `sleep_async`, "
-                "`wait_for_event_async` or `report_progress_async`"
-            )
+        refuse_on_event_loop()
         waiter: SimpleQueue[Reply] = SimpleQueue()
         self._send(request, waiter)
         return checked(waiter.get())
@@ -107,12 +69,15 @@ class Channel:
             self._write(f'{request[:-1]},"id":{self._id_json},"call":{call}}}')
 
 
-def is_on_event_loop() -> bool:
+def refuse_on_event_loop() -> None:
     try:
         asyncio.get_running_loop()
     except RuntimeError:
-        return False
-    return True
+        return
+    raise RuntimeError(
+        "this call would block the event loop: await `step_async`, `sleep_async`, "
+        "`wait_for_event_async` or `report_progress_async`"
+    )
 
 
 def checked(reply: Reply) -> Reply:

@@ -1,9 +1,32 @@
-"""The options of a worker on the command line."""
+"""The worker command: its options, and the processes that it runs."""
 
 import argparse
+import re
+import sys
+from collections.abc import Callable, Iterable
+from pathlib import Path
 from typing import Any, cast
 
-from ._app import RunOptions
+from ._app import App, RunOptions
+from ._call import log_by_default
+from ._reload import Sources
+from ._supervised import Supervised, supervisor_socket
+from ._supervisor import Supervisor
+
+UNITS = {"kb": 10**3, "mb": 10**6, "gb": 10**9, "kib": 2**10, "mib": 2**20, "gib": 2**30}
+
+
+def count(text: str) -> int:
+    if not text.isdecimal() or int(text) < 1:
+        raise argparse.ArgumentTypeError(f"must be a whole number from 1, got {text!r}")
+    return int(text)
+
+
+def size(text: str) -> int:
+    parts = re.fullmatch(r"(\d+(?:\.\d+)?) ?([a-z]+)", text.lower())
+    if not parts or not (result := round(float(parts[1]) * UNITS.get(parts[2], 0))):
+        raise argparse.ArgumentTypeError(f"must be a size such as 512MiB or 2GiB, got {text!r}")
+    return result
 
 
 def queue(text: str) -> tuple[str, int | None]:
@@ -27,9 +50,30 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     add("--stuck-after", "time for an interrupted handler (600)", type=float, metavar="SECONDS")
     add("--name", "the worker's name in the panel (host and process id)")
 
+    add(
+        "--processes", "run this many processes, and replace any that ends", type=count, metavar="N"
+    )
+    add("--max-jobs", "replace a process after this many jobs", type=count, metavar="N")
+    add("--max-memory", "replace a process above this, such as 512MiB", type=size, metavar="SIZE")
+    add("--reload", "restart when a Python file changes; for development", action="store_true")
+
 
 def run_options(parsed: dict[str, Any]) -> RunOptions:
     options = {key: parsed[key] for key in RunOptions.__optional_keys__ if parsed[key] is not None}
     if "queues" in options:
         options["queues"] = dict(options["queues"])
     return cast(RunOptions, options)
+
+
+def work(parsed: dict[str, Any], load: Callable[[], App], folders: Iterable[Path]) -> None:
+    """Runs the app here, or supervises processes that do. `folders` may hold its code."""
+    link = supervisor_socket()
+    if not link and any(parsed[key] for key in ("processes", "max_jobs", "max_memory", "reload")):
+        log_by_default()
+        sources = Sources([Path.cwd(), *folders]) if parsed["reload"] else None
+        sys.exit(Supervisor(parsed["processes"] or 1, sources).run())
+
+    app = load()
+    if link:
+        app._supervised = Supervised(link, app._sessions, parsed["max_jobs"], parsed["max_memory"])
+    app.run(**run_options(parsed))

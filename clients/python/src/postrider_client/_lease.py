@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from ._channel import Channel
 from ._drivers import Call
 from ._fleet import MAIN
-from ._json import Encode
+from ._json import Encode, storable_output
 from ._outcomes import Interrupted
 
 HELD = "(input ->> 'job')::bigint, (input ->> 'token')::bigint"
@@ -41,6 +41,10 @@ class Lease:
     write: Callable[[str], None]
     """Sends a line to the engine."""
     is_used: bool = False
+    is_cut: bool = False
+    """Whether an interruption has stopped a step or wait, so that the job's work is not done."""
+    thread: int | None = None
+    """The identity of the handler's own thread, if it has one."""
     opened: Channel | None = None
     closed_because: str | None = None
 
@@ -65,7 +69,7 @@ class Lease:
             self.opened.close(reason)
 
     def completion(self, output: object) -> Call:
-        fields = {} if output is None else {"output": output}
+        fields = {} if output is None else {"output": storable_output(output, self.encode)}
         return self._call(f"complete({HELD}, input -> 'output')", **fields)
 
     def completion_of(self, job_ids: list[int]) -> Call:
@@ -74,9 +78,9 @@ class Lease:
 
     def saving(self, name: str, result: str, duration: float) -> Call:
         """Stores a step. `result` is the text of its JSON."""
-        step = "input ->> 'name', (input ->> 'result')::jsonb, (input ->> 'duration')::interval"
+        step = "input ->> 'name', input ->> 'result', (input ->> 'duration')::interval"
         fields = {"name": name, "result": result, "duration": f"{duration:f} seconds"}
-        return self._call(f"save_step({HELD}, {step})", **fields)
+        return self._call(f"save_step_text({HELD}, {step})", **fields)
 
     def _call(self, function: str, **fields: object) -> Call:
         sql = f"(select true from {self.schema}.{function})"

@@ -1,7 +1,8 @@
 """The events and jobs that handlers receive."""
 
+import contextlib
 import threading
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, overload
@@ -21,9 +22,9 @@ from ._errors import invalid
 from ._fleet import Database
 from ._json import loads
 from ._lease import Lease
-from ._outcomes import Interrupted, Suspended
+from ._outcomes import STOPS, Interrupted, Suspended
 from ._recorder import type_name
-from ._steps import Step
+from ._steps import Step, wait, wait_async
 
 if TYPE_CHECKING:
     # `typing` supports defaults only from Python 3.13.
@@ -126,8 +127,8 @@ class Message:
         stored in that transaction, so the function's writes happen exactly once. Commit right
         afterwards.
         """
-        step = Step(self._lease_for_new_step(), name, function, model)
-        return step.run(connection, self.raise_if_interrupted)
+        with self._new_step() as lease:
+            return Step(lease, name, function, model).run(connection, self.raise_if_interrupted)
 
     @overload
     async def step_async(
@@ -156,20 +157,17 @@ class Message:
         model: Any = Any,
     ) -> Any:
         """Like `step`, in a coroutine. It awaits the function's result if that is awaitable."""
-        step = Step(self._lease_for_new_step(), name, function, model)
-        return await step.run_async(connection, self.raise_if_interrupted)
+        with self._new_step() as lease:
+            step = Step(lease, name, function, model)
+            return await step.run_async(connection, self.raise_if_interrupted)
 
     def sleep(self, name: str, duration: Duration) -> None:
         """Raises `Suspended` until `duration` has passed since the first call with this name."""
-        request = _requests.sleep(name, duration)
-        if lease := self._lease_for_new_step():
-            lease.channel.ask(request)
+        self._wait(name, _requests.sleep(name, duration))
 
     async def sleep_async(self, name: str, duration: Duration) -> None:
         """Like `sleep`, in a coroutine."""
-        request = _requests.sleep(name, duration)
-        if lease := self._lease_for_new_step():
-            await lease.channel.ask_async(request)
+        await self._wait_async(name, _requests.sleep(name, duration))
 
     @overload
     def wait_for_event(
@@ -200,8 +198,7 @@ class Message:
         returns None after the timeout.
         """
         request = _requests.wait(name, type_name(type), subject, timeout, since)
-        lease = self._lease_for_new_step()
-        return awaited(lease.channel.ask(request), type) if lease else None
+        return awaited(self._wait(name, request), type)
 
     @overload
     async def wait_for_event_async(
@@ -228,8 +225,7 @@ class Message:
     ) -> Event | None:
         """Like `wait_for_event`, in a coroutine."""
         request = _requests.wait(name, type_name(type), subject, timeout, since)
-        lease = self._lease_for_new_step()
-        return awaited(await lease.channel.ask_async(request), type) if lease else None
+        return awaited(await self._wait_async(name, request), type)
 
     def report_progress(self, value: object) -> None:
         """Stores up to 1 KiB of JSON, for `Recorder.job_status` and operators."""
@@ -255,16 +251,38 @@ class Message:
             raise RuntimeError("the job is completed: report progress before `complete`")
         return self._lease_for_steps()
 
-    def _lease_for_new_step(self) -> Lease | None:
-        self.raise_if_interrupted()
-        return self._lease_for_steps()
+    @contextlib.contextmanager
+    def _new_step(self) -> Iterator[Lease | None]:
+        """Surrounds a step or wait, and notes if an interruption stops it."""
+        try:
+            self.raise_if_interrupted()
+            yield self._lease_for_steps()
+        except STOPS:
+            if self._lease and self.interrupted.is_set():
+                self._lease.is_cut = True
+            raise
+
+    def _wait(self, name: str, request: str) -> Reply | None:
+        with self._new_step() as lease:
+            return wait(lease, name, request, self.raise_if_interrupted) if lease else None
+
+    async def _wait_async(self, name: str, request: str) -> Reply | None:
+        with self._new_step() as lease:
+            if lease is None:
+                return None
+            return await wait_async(lease, name, request, self.raise_if_interrupted)
 
     def _held_alone(self) -> Lease:
         if isinstance(self, Delivery) and self.batch:
             raise RuntimeError("this delivery is part of a batch: use the batch's `complete`")
+
         lease = self._held()
         if lease.opened and lease.opened.is_suspended:
             raise Suspended
+        if lease.opened and lease.opened.flow.mistake:
+            raise lease.opened.flow.mistake
+        if lease.is_cut:
+            raise Interrupted
         return lease
 
     def _held(self) -> Lease:
@@ -395,8 +413,8 @@ def to_event(fields: dict[str, Any]) -> Event:
     )
 
 
-def awaited(reply: Reply, type: "EventType[Any] | str") -> Event | None:
-    if reply["output"] is None:
+def awaited(reply: Reply | None, type: "EventType[Any] | str") -> Event | None:
+    if reply is None or reply["output"] is None:
         return None
     event = to_event(reply["output"])
     if not isinstance(type, str):

@@ -1,5 +1,8 @@
 """The exceptions with which a handler chooses its outcome."""
 
+import asyncio
+from concurrent import futures
+
 from ._duration import Duration, seconds
 
 
@@ -36,3 +39,7 @@ class Suspended(BaseException):
 
 class Unstorable(Discard):
     """A step's result cannot be stored. Discards the job even from within an exception group."""
+
+
+# What a handler raises when it obeys an interruption.
+STOPS = (Interrupted, asyncio.CancelledError, futures.CancelledError)

@@ -71,7 +71,7 @@ class Presence:
     def leave(self) -> None:
         """Ends the session: at once, or when its handlers or the process have ended. It blocks."""
         if not (calls := [each.call for each in self.held if not each.call.has_ended]):
-            self._close()
+            self.close()
             return
 
         def linger() -> None:
@@ -79,13 +79,13 @@ class Presence:
             while time.monotonic() < until and not all(call.has_ended for call in calls):
                 self._keep_alive()
                 time.sleep(TICK)
-            atexit.unregister(self._close)
-            self._close()
+            atexit.unregister(self.close)
+            self.close()
 
-        atexit.register(self._close)
+        atexit.register(self.close)
         threading.Thread(target=linger, name="postrider", daemon=True).start()
 
-    def _close(self) -> None:
+    def close(self) -> None:
         """Returns the jobs that are still held, without using their attempts."""
         session, self._id = self._id, None
         if session:

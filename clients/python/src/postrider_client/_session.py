@@ -6,37 +6,40 @@ Two threads serve the pipes, so a blocked event loop holds up only the handlers 
 
 import asyncio
 import contextlib
-import contextvars
 import io
 import json
 import re
+import signal
 import threading
+import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
 from queue import SimpleQueue
 from typing import IO, Any, TypeVar, cast
 
-from ._call import STOPS, Call, Handler, Hooks, log
-from ._channel import ENDED, Reply, Waiter, wake
+from ._call import Call, Handler, Hooks, log
+from ._channel import Reply, Waiter, wake
 from ._drivers import quote
 from ._errors import EngineError
 from ._fleet import Database, to_database
+from ._flow import ENDED
 from ._json import Encode, loads
 from ._lease import Lease
+from ._loop import Watch, Watched
 from ._messages import Batch, Delivery, Job, to_delivery, to_job
-from ._outcomes import Snooze, Suspended
+from ._outcomes import Interrupted
 from ._program import Program, failure
-from ._report import cut, describe
 from ._threads import Threads
+from ._verdict import answer_line
 
 M = TypeVar("M", Job, Delivery)
 
 READ_BYTES = 256 * 1024
-# For all errors of a batch. A line may have 16 MiB, and JSON writes a byte as up to six.
-ERRORS_BYTES_MAX = 2_500_000
 # The seconds that handlers get to end after the engine was killed.
 CLEANUP = 5
+# How often a call that goes on after its timeout is checked, in seconds.
+CHECK_EVERY = 0.1
 REASONS = {
     "timeout": "it timed out",
     "cancelled": "it was cancelled",
@@ -60,6 +63,8 @@ class Work:
     encode: Encode | None
     on_end: Callable[[Call], None] | None = None
     """Learns of each call that has ended, in its thread."""
+    on_ready: Callable[[], None] | None = None
+    stuck_after: float = 600
 
 
 class Session:
@@ -70,21 +75,32 @@ class Session:
         self._main = Database(url=work.program.variables().get("DATABASE_URL", ""))
         self._threads = Threads()
         self._tasks: set[asyncio.Task[None]] = set()
+        self._unstarted: dict[Call, bool] = {}
         self._replies: list[tuple[Waiter, Reply]] = []
-        self._error: BaseException | None = None
-        self._is_over = False
-        self._ended, self._idle = asyncio.Event(), asyncio.Event()
+        self._is_over = self._is_retiring = False
+        self._ended, self._idle = asyncio.Event(), threading.Event()
         self.ready = asyncio.Event()
         self.was_stopped = False
+        self.has_given_back = False
+        """Whether the stop has interrupted a job."""
+        self.error: BaseException | None = None
         self.running: dict[int | str, Call] = {}
+        self.on_abandon: Callable[[], None] | None = None
+        """Learns that handlers outlast the engine. It is called even if one blocks the loop."""
 
     def stop(self) -> None:
         """Begins a graceful stop. Any thread or signal handler may call this."""
         self.was_stopped = True
         self._outbox.put('{"type":"stop"}')
 
+    def retire(self) -> None:
+        """Takes no more jobs, and stops after the running ones. Call it from `Work.on_end`."""
+        self._is_retiring = True
+        self._outbox.put('{"type":"quiet"}')
+
     async def serve(self) -> None:
-        self._loop, self._context = asyncio.get_running_loop(), contextvars.copy_context()
+        self._loop, self._context = asyncio.get_running_loop(), self._work.hooks.context()
+        self._watch = Watch.of_running_loop()
         self._process = process = self._work.program.start("pipe", *self._work.flags)
         for target, stream in [(self._write, process.stdin), (self._read, process.stdout)]:
             threading.Thread(target=target, args=[stream], name="postrider", daemon=True).start()
@@ -97,12 +113,9 @@ class Session:
                 await self._ended.wait()
             finally:
                 # Also after a second cancellation, which allows no more waiting.
-                has_interrupted = self._hang_up()
-            if has_interrupted and self.running:
-                with contextlib.suppress(TimeoutError):
-                    await asyncio.wait_for(self._idle.wait(), CLEANUP)
-        if self._error:
-            raise self._error
+                self._hang_up()
+        if self.error:
+            raise self.error
 
     def _hang_up(self) -> bool:
         """Closes the engine's input. Returns whether that interrupts a handler."""
@@ -135,15 +148,22 @@ class Session:
         try:
             with stream:
                 self._read_lines(cast(io.BufferedReader, stream))
-            if not self._error and self._process.wait():
-                self._error = failure(self._process.returncode)
+            # A stop that goes to all processes can reach the engine before it handles signals.
+            if not self.error and self._process.wait() not in (0, -signal.SIGTERM):
+                self.error = failure(self._process.returncode)
         except BaseException as error:
-            self._error = error
+            self.error = error
+
+        if self._hang_up() and self.running:
+            self._idle.wait(CLEANUP)
+        if self.running and self.on_abandon:
+            self.on_abandon()
+
         self._on_loop(self._ended.set)
         self._process.wait()
 
     def _read_lines(self, stream: io.BufferedReader) -> None:
-        while not self._error and (chunk := stream.read1(READ_BYTES)):
+        while not self.error and (chunk := stream.read1(READ_BYTES)):
             if not chunk.endswith(b"\n"):
                 chunk += stream.readline()
             # What follows the last line break was cut off by the engine's death.
@@ -178,9 +198,10 @@ class Session:
             case "job" | "delivery" | "batch" if not self._is_over:
                 name = fields["kind" if fields["type"] == "job" else "subscription"]
                 handler = self._work.handlers[name]
-                call = Call(handler, self._given(fields), self._work.hooks, self._loop)
+                call = Call(handler, self._given(fields), self._work.hooks, self._watch)
                 self.running[fields["id"]] = call
                 if handler.is_async:
+                    self._unstarted[call] = True
                     return call
                 work = partial(self._context.copy().run, call.run)
                 self._threads.submit(work, partial(self._answer, call))
@@ -189,13 +210,43 @@ class Session:
                 if channel and (waiter := channel.take(fields)):
                     self._replies.append((waiter, fields))
             case "interrupt" if running := self.running.get(fields["id"]):
-                running.interrupt(REASONS.get(fields["reason"], fields["reason"]))
+                self._interrupt(running, fields["reason"])
             case "ready":
                 log.info("handling %s", ", ".join(self._work.handlers) or "no jobs")
                 self._on_loop(self.ready.set)
+                if self._work.on_ready:
+                    self._work.on_ready()
             case "error":
-                self._error = EngineError(fields["message"], hint=fields["hint"])
+                self.error = EngineError(fields["message"], hint=fields["hint"])
         return None
+
+    def _interrupt(self, call: Call, reason: str) -> None:
+        self.has_given_back |= reason == "shutdown"
+        timeout = time.monotonic() - call.usage.began
+
+        if self._unstarted.pop(call, False):
+            # The event loop is blocked, and its answer could come too late.
+            call.interrupt("the event loop was blocked before it began")
+            call.error, call.is_crowded_out, call.has_ended = Interrupted(), True, True
+            self._answer(call)
+        elif reason == "timeout" and call.time_left(timeout):
+            extend = partial(self._extend, call, timeout)
+            threading.Thread(target=extend, name="postrider", daemon=True).start()
+        else:
+            call.interrupt(REASONS.get(reason, reason))
+
+    def _extend(self, call: Call, timeout: float) -> None:
+        """Gives a call the time that others took by blocking the loop, while the engine waits."""
+        until = time.monotonic() + self._work.stuck_after / 2
+        while (left := call.time_left(timeout)) and not call.has_ended:
+            if self.was_stopped or time.monotonic() >= until:
+                call.is_crowded_out = True
+                call.interrupt("other jobs block the event loop")
+                return
+            time.sleep(min(left, CHECK_EVERY))
+
+        if not call.has_ended:
+            call.interrupt(REASONS["timeout"])
 
     def _given(self, fields: dict[str, Any]) -> Job | Delivery | Batch:
         if fields["type"] == "job":
@@ -222,55 +273,38 @@ class Session:
     def _start(self, calls: list[Call]) -> None:
         for call in calls:
             # The loop keeps only a weak reference to a task.
-            self._tasks.add(self._loop.create_task(self._run(call)))
+            self._tasks.add(self._loop.create_task(Watched(self._run(call), call.usage)))
 
     async def _run(self, call: Call) -> None:
-        await call.run_async()
-        self._answer(call)
+        # The reader may have given the job back.
+        if self._unstarted.pop(call, False):
+            await call.run_async()
+            if isinstance(call.error, asyncio.CancelledError):
+                await self._after_cancellation(call)
+            self._answer(call)
         self._tasks.discard(cast("asyncio.Task[None]", asyncio.current_task()))
+
+    async def _after_cancellation(self, call: Call) -> None:
+        """A loop that closes cancels all its tasks, the worker's too. That is no job's fault."""
+        if not call.message.interrupted.is_set():
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.sleep(0)
+            call.is_crowded_out = self.was_stopped
 
     def _answer(self, call: Call) -> None:
         lease = call.message._held()
-        if lease.opened and lease.opened.defers(partial(self._answer, call)):
+        if lease.opened and lease.opened.flow.defers(partial(self._answer, call)):
             return
+
         lease.close(ENDED)
-        if lease.opened and lease.opened.is_suspended:
-            # Whatever the handler made of it. The engine chooses the delay.
-            call.output, call.error = None, Suspended()
-            line = f'{{"type":"snoozed","id":{lease.id_json},"delay_ms":0}}'
-        elif call.error is None and call.output is None and not lease.is_used and not call.batch:
-            line = f'{{"type":"done","id":{lease.id_json}}}'
-        else:
-            fields = {"id": lease.id, "in_transaction": lease.is_used}
-            line = self._outcome(call, fields)
+        line = answer_line(call, self._work.encode)
         if self._work.on_end:
             self._work.on_end(call)
+
         # Before the answer, after which the engine may send the job again.
         del self.running[lease.id]
         self._outbox.put(line)
+        if self._is_retiring and not self.running:
+            self.stop()
         if self._is_over and not self.running:
-            self._on_loop(self._idle.set)
-
-    def _outcome(self, call: Call, fields: dict[str, Any]) -> str:
-        if call.batch and (failures := call.batch.failures):
-            fields["except"] = [
-                {"id": each._held().id, **unfinished(call, error, each)} for each, error in failures
-            ]
-            for entry in fields["except"]:
-                if "error" in entry:
-                    entry["error"] = cut(entry["error"], ERRORS_BYTES_MAX // len(failures))
-        if call.error is not None:
-            return json.dumps({**fields, **unfinished(call, call.error)})
-        head = json.dumps({**fields, "type": "done"})
-        if call.batch:
-            return head
-        return f'{head[:-1]},"output":{call.output_json(self._work.encode)}}}'
-
-
-def unfinished(call: Call, error: BaseException, of: Delivery | None = None) -> dict[str, Any]:
-    """Returns the answer for an error of the call, or of one of its deliveries."""
-    if isinstance(error, Snooze):
-        return {"type": "snoozed", "delay_ms": round(error.delay * 1000)}
-    if isinstance(error, STOPS) and call.message.interrupted.is_set():
-        return {"type": "failed", "error": describe(error)}
-    return {"type": "failed", **call.failure(error, of)}
+            self._idle.set()

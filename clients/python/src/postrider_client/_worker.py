@@ -20,17 +20,18 @@ from typing import Any, Literal, TypeVar
 
 from ._answers import RECEIPTS_MAX, Answers
 from ._attempt import DONE, RETURNED, STOPPING, Attempt, Outcome
-from ._call import STOPS, Call, Handler, Hook, Hooks, log, log_by_default
+from ._call import Call, Handler, Hook, Hooks, log, log_by_default
 from ._definitions import check_batch
 from ._duration import DAY, HOUR, Duration, seconds
 from ._errors import RejectedError, invalid
 from ._fleet import database_behind
 from ._http import Api, UnavailableError, backoff
 from ._json import copied, exact_float, loads
+from ._loop import Watch, Watched
 from ._messages import Batch, Delivery, Job, to_delivery, to_job
-from ._outcomes import Snooze
+from ._outcomes import STOPS, Snooze
 from ._presence import Presence
-from ._signals import run_until_signal
+from ._signals import exit_now, run_until_signal
 from ._threads import Threads
 
 JobHandler = TypeVar("JobHandler", bound=Callable[[Job], object])
@@ -158,8 +159,19 @@ class Worker:
         return hook
 
     def run(self) -> None:
-        """Works until SIGTERM, Ctrl-C or `stop`. A second signal ends the process."""
-        run_until_signal(self.serve, self.stop)
+        """Works until SIGTERM, Ctrl-C or `stop`. A second signal ends the process.
+
+        So does a coroutine that is still running then, because the event loop would wait for it.
+        """
+
+        async def serve() -> None:
+            await self.serve()
+            calls = {each.call for each in self._presence.held if not each.call.has_ended}
+            if any(call.handler.is_async for call in calls):
+                self._presence.close()
+                exit_now(0, calls)
+
+        run_until_signal(serve, self.stop)
 
     async def serve(self) -> None:
         """Works until `stop` or cancellation, then waits for the running handlers.
@@ -264,7 +276,7 @@ class Worker:
             for delivery in deliveries:
                 delivery._is_pulled, delivery.database = True, self._database
             given = Batch(deliveries) if source.handler.takes_batch else deliveries[0]
-        return Call(source.handler, given, self._hooks, asyncio.get_running_loop())
+        return Call(source.handler, given, self._hooks, Watch.of_running_loop())
 
     def _hold(self, source: Source, session: str, pulled: list[dict[str, Any]]) -> None:
         """Takes the jobs of one call."""
@@ -292,15 +304,20 @@ class Worker:
             if first.pulled.get("is_last_attempt") and not first.is_in_lane:
                 # Nothing could start beside this attempt, so its timeout need not wait.
                 patience = min(self._stuck_after, CLEANUP)
+
+        first.call.usage.begin()
         if len(attempts) == 1:
-            first.timer = loop.call_later(timeout, self._time_out, source, first, timeout, patience)
+            self._at_timeout(
+                first, timeout, partial(self._time_out, source, first, timeout, patience)
+            )
         else:
             # This ends only the call. Its attempts go on alone.
-            first.timer = loop.call_later(timeout, first.call.interrupt, "it timed out")
+            self._at_timeout(first, timeout, partial(first.call.interrupt, "it timed out"))
+
         source.running += 1
         if source.handler.is_async:
             # The loop keeps only a weak reference to a task.
-            task = loop.create_task(self._run(source, attempts))
+            task = loop.create_task(Watched(self._run(source, attempts), first.call.usage))
             self._tasks.add(task)
             task.add_done_callback(self._tasks.discard)
             return
@@ -314,6 +331,18 @@ class Worker:
     async def _run(self, source: Source, attempts: list[Attempt]) -> None:
         await attempts[0].call.run_async()
         self._end(source, attempts)
+
+    def _at_timeout(self, attempt: Attempt, timeout: float, then: Callable[[], None]) -> None:
+        """The time in which other handlers block the event loop does not count."""
+        loop = asyncio.get_running_loop()
+
+        def check() -> None:
+            if left := attempt.call.time_left(timeout):
+                attempt.timer = loop.call_later(left, check)
+            else:
+                then()
+
+        attempt.timer = loop.call_later(timeout, check)
 
     def _time_out(
         self, source: Source, attempt: Attempt, timeout: float, patience: float | None

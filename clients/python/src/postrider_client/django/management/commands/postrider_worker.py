@@ -1,10 +1,12 @@
 """`manage.py postrider_worker`"""
 
+import sys
+from pathlib import Path
 from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 from django.db import connections
-from postrider_client._command import add_options, run_options
+from postrider_client._command import add_options, work
 from postrider_client._errors import PostriderError
 from postrider_client.django import app
 
@@ -19,6 +21,7 @@ class Command(BaseCommand):
         # The event loop may not use the connections that the start-up opened in its thread.
         connections.close_all()
         try:
-            app.run(**run_options(options))
+            project = [Path(sys.argv[0]).parent] if sys.argv[0].endswith("manage.py") else []
+            work(options, lambda: app, project)
         except PostriderError as error:
             raise CommandError(str(error)) from error

@@ -1,0 +1,66 @@
+"""Decides the outcome of a call that has ended, and writes the answer for the engine."""
+
+import json
+from typing import Any
+
+from ._call import Call, log
+from ._json import Encode
+from ._messages import Delivery
+from ._outcomes import STOPS, Interrupted, Snooze, Suspended
+from ._report import cut
+
+# For all errors of a batch. A line may have 16 MiB, and JSON writes a byte as up to six.
+ERRORS_BYTES_MAX = 2_500_000
+
+
+def answer_line(call: Call, encode: Encode | None) -> str:
+    lease = call.message._held()
+    if lease.opened and lease.opened.is_suspended:
+        # Whatever the handler made of it. The engine chooses the delay.
+        call.output, call.error = None, Suspended()
+        return f'{{"type":"snoozed","id":{lease.id_json},"delay_ms":0}}'
+
+    if (error := hidden_error(call)) is not None:
+        call.output, call.error = None, error
+    if call.error is None and call.output is None and not lease.is_used and not call.batch:
+        return f'{{"type":"done","id":{lease.id_json}}}'
+
+    fields: dict[str, Any] = {"id": lease.id, "in_transaction": lease.is_used}
+    if call.batch and (failures := call.batch.failures):
+        fields["except"] = [
+            {"id": each._held().id, **unfinished(call, error, each)} for each, error in failures
+        ]
+        for entry in fields["except"]:
+            if "error" in entry:
+                entry["error"] = cut(entry["error"], ERRORS_BYTES_MAX // len(failures))
+
+    if call.error is not None:
+        return json.dumps({**fields, **unfinished(call, call.error)})
+    head = json.dumps({**fields, "type": "done"})
+    return head if call.batch else f'{head[:-1]},"output":{call.output_json(encode)}}}'
+
+
+def hidden_error(call: Call) -> BaseException | None:
+    """Returns why a step was not done, if the handler has caught that or never looked."""
+    lease = call.message._held()
+    flow = lease.opened.flow if lease.opened else None
+
+    if flow and flow.mistake:
+        return flow.mistake
+    if lease.is_cut and not isinstance(call.error, STOPS):
+        interrupted = Interrupted("a step was stopped, so the job's work is not done")
+        interrupted.__context__ = call.error
+        return interrupted
+    return flow.unseen_failure() if flow and call.error is None else None
+
+
+def unfinished(call: Call, error: BaseException, of: Delivery | None = None) -> dict[str, Any]:
+    """Returns the answer for an error of the call, or of one of its deliveries."""
+    if isinstance(error, Snooze):
+        return {"type": "snoozed", "delay_ms": round(error.delay * 1000)}
+    if call.was_crowded_out(error):
+        log.warning("%s did not get its time on the event loop, and uses no attempt", call)
+        return {"type": "snoozed", "delay_ms": 0}
+    if isinstance(error, STOPS) and call.message.interrupted.is_set():
+        return {"type": "failed", "error": call.describe(error)}
+    return {"type": "failed", **call.failure(error, of)}

@@ -1,0 +1,125 @@
+"""The worker command with several processes, their limits, and reloading."""
+
+import argparse
+import os
+import signal
+import subprocess
+from pathlib import Path
+
+import pytest
+from conftest import Project, finished, said
+from postrider_client._command import size
+from postrider_client._reload import python_files
+
+SHOP = """
+    import os, sys, time
+    from postrider_client import App
+    app, kept = App(), []
+
+    @app.job(os.environ["KIND"])
+    def handle(job):
+        if job.arguments == "grow":
+            kept.append(b"x" * 150 * 2**20)
+        sys.stdout.write(f"version 1 ran in {os.getpid()}\\n")
+        while job.arguments == "long" and not os.path.exists("gate"):
+            time.sleep(0.01)
+        if job.arguments == "long":
+            assert not any(each.was_stopped for each in app._sessions)
+        while job.arguments == "drain" and not all(each.was_stopped for each in app._sessions):
+            time.sleep(0.01)
+"""
+
+
+class Command:
+    def __init__(self, project: Project, kind: str, *flags: str) -> None:
+        self.project, self.kind = project, kind
+        project.write("shop.py", SHOP)
+        command = ["-m", "postrider_client", "shop", "--no-migrate", "--no-relay", *flags]
+        self.process: subprocess.Popen[str] = project.start(*command, KIND=kind)
+        self.says("handling")
+
+    def says(self, words: str) -> str:
+        return said(self.process, words)
+
+    def run_job(self, arguments: str = "") -> int:
+        """Returns the id of the process that runs it."""
+        self.project.rows(f"""select enqueue('{self.kind}', '"{arguments}"')""")
+        return int(self.says("ran in").split()[-1])
+
+    def outcomes(self) -> list[tuple[object, ...]]:
+        own = f"subscription_id = (select id from subscription where name = '{self.kind}')"
+        return self.project.rows(f"select state::text, attempt from job_history where {own}")
+
+
+def test_a_crashed_process_is_replaced_and_ctrl_c_drains_all(quick_project: Project) -> None:
+    command = Command(quick_project, "processes.two", "--processes=2", "--concurrency=1")
+    children = ["pgrep", "-P", str(command.process.pid)]
+    command.says("handling")
+
+    crashed = int(subprocess.check_output(children).split()[0])
+    os.kill(crashed, signal.SIGKILL)
+    command.says(f"the worker process {crashed} was killed by signal 9; starting another in")
+    command.says("handling")
+    assert len({crashed, command.run_job("drain"), command.run_job("drain")}) == 3
+
+    os.killpg(command.process.pid, signal.SIGINT)
+    finished(command.process)
+    assert command.outcomes() == [("completed", 1)] * 2
+
+
+def test_a_process_is_replaced_at_its_limits_and_ends_with_its_supervisor(
+    quick_project: Project,
+) -> None:
+    flags = ["--max-jobs=2", "--max-memory=140MiB"]
+    command = Command(quick_project, "processes.limits", *flags)
+    first = command.run_job("long")
+    assert command.run_job() == command.run_job() == first
+    command.says(f"{first}, because it has run 2 jobs")
+    (quick_project.folder / "gate").touch()
+    command.says("handling")
+
+    second = command.run_job("grow")
+    command.says(f"{second}, because it uses")
+    command.says("handling")
+    assert len({first, second, command.run_job("drain")}) == 3
+
+    command.process.kill()
+    finished(command.process, -signal.SIGKILL)
+    assert command.outcomes() == [("completed", 1)] * 5
+
+
+def test_a_change_reloads_the_code_also_after_a_mistake(quick_project: Project) -> None:
+    command = Command(quick_project, "processes.reload", "--reload")
+
+    def save(code: str) -> None:
+        quick_project.write("draft", code)
+        (quick_project.folder / "draft").replace(quick_project.folder / "shop.py")
+
+    save("def (")
+    command.says("waiting for a change")
+    save(SHOP.replace("version 1", "version 2"))
+    command.says("handling")
+
+    quick_project.rows("select enqueue('processes.reload')")
+    command.says("version 2 ran")
+    command.process.terminate()
+    finished(command.process)
+
+
+def test_a_command_that_cannot_start_says_so_once(quick_project: Project) -> None:
+    output = quick_project.run("-m", "postrider_client", "missing", "--processes=3", code=2)
+    assert output.count("cannot find the module missing") == 1
+
+
+def test_only_the_applications_files_are_watched(tmp_path: Path) -> None:
+    for name in ["a/b.py", "a/b.txt", "a/.#b.py", ".git/c.py", "env/pyvenv.cfg", "env/lib/d.py"]:
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).touch()
+    assert list(python_files(tmp_path)) == [tmp_path / "a/b.py"]
+
+
+def test_a_size_needs_a_unit() -> None:
+    assert [size(text) for text in ("512MiB", "1.5 GiB", "2gb")] == [2**29, 3 * 2**29, 2 * 10**9]
+    for text in ("512", "0MiB", "-1GiB", "1 miles"):
+        with pytest.raises(argparse.ArgumentTypeError, match="such as 512MiB"):
+            size(text)
