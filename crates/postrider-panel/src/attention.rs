@@ -114,7 +114,7 @@ fn row(frame: &Frame, concern: &Concern) -> Markup {
             (display::truncate(&concern.found, 300))
             @if let Some(at) = concern.raised_at {
                 " " span .since { "alert raised " (time(at, frame.now)) } }
-            @if let Some(error) = &concern.error { code { (display::truncate(error, 200)) } }
+            @if let Some(error) = &concern.error { code { (display::error_line(error, 200)) } }
         }
         div .acts {
             @if frame.may_act { (action(frame, concern)) }

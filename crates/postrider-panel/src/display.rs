@@ -102,6 +102,11 @@ pub(super) fn truncate(text: &str, max: usize) -> String {
     }
 }
 
+/// Returns the first line of an error, truncated to `max` characters. The rest is its stack.
+pub(super) fn error_line(error: &str, max: usize) -> String {
+    truncate(error.trim_start().lines().next().unwrap_or_default(), max)
+}
+
 /// Pretty-prints JSON, keeping numbers exactly as written.
 pub(super) fn indented(json: &str) -> String {
     let (mut text, mut depth, mut in_string, mut escaped) = (String::new(), 0_usize, false, false);

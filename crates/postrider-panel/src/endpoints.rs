@@ -308,7 +308,7 @@ fn list(ctx: &EndpointContext, params: &Params, found: &Page<Endpoint>) -> Marku
             html! { span {
                 (state(endpoint.state.as_str()))
                 @if let Some(error) = error {
-                    span .sub .bad-text { (display::truncate(error, 100)) }
+                    span .sub .bad-text { (display::error_line(error, 100)) }
                 }
             } },
             types(endpoint, 2),

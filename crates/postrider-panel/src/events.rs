@@ -149,7 +149,7 @@ fn list(frame: &Frame, params: &Params, found: &Page<EventSummary>) -> Markup {
             span .sub { (frame.seq(event.seq)) } },
             html! { span { (display::truncate(&event.subject, 80)) }
             @if let Some(error) = &event.last_error {
-                span .sub .bad-text { (display::truncate(error, 120)) } } },
+                span .sub .bad-text { (display::error_line(error, 120)) } } },
             state(event.state.as_str()),
             html! { span { (event.tenant) } },
             time(event.occurred_at, frame.now),

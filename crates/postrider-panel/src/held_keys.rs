@@ -58,7 +58,7 @@ fn list(frame: &Frame, held: &[HeldKey], urls: &HashMap<i64, String>, shared: &[
             @if !key.tenant.is_empty() && !key.key.is_empty() { ", tenant " (key.tenant) } } },
             state(key.held.as_str()),
             html! { span {
-            (display::truncate(key.reason.as_deref().unwrap_or_default(), 200))
+            (display::error_line(key.reason.as_deref().unwrap_or_default(), 200))
             @if let Some(id) = key.job_id {
                 span .sub { a href=(format!("/jobs/{id}")) { "Job " (frame.id(id)) } } } } },
             html! { (display::count(key.waiting)) },

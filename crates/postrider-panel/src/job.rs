@@ -23,7 +23,7 @@ use super::{FlashQuery, display, flash, subscriptions};
 
 /// The number of recent attempts shown.
 const ATTEMPTS_SHOWN: usize = 50;
-/// The number of characters shown from an error.
+/// The number of characters shown from an error's first line.
 const ERROR_SHOWN: usize = 2_000;
 
 fn missing(id: i64) -> Problem {
@@ -70,6 +70,7 @@ fn view(
         }
         section #waiting data-live { @if let Some(waiting) = waiting {
             (wait(frame, job, waiting)) } }
+        section #error data-live { (stack(job)) }
         section #progress data-live { (steps::progress(frame, stored)) }
         section #steps data-live { (steps::timeline(frame, of, &stored.steps, can_retry(job))) }
         section #attempts data-live { (attempts(frame, job)) }
@@ -141,14 +142,40 @@ fn actions(frame: &Frame, job: &JobDetail, waiting: Option<&Waiting>) -> Markup 
     }
 }
 
+/// Shows the job's error in full if it has more lines than the one in the list of attempts.
+fn stack(job: &JobDetail) -> Markup {
+    html! {
+        @if let Some(error) = job.summary.unresolved_error().filter(|error| has_stack(error)) {
+            div .head { h2 { "Error" } }
+            div .paper .pad { pre tabindex="0" { (error) } }
+        }
+    }
+}
+
+fn has_stack(error: &str) -> bool {
+    error.trim().contains('\n')
+}
+
+/// Shows the first line of an attempt's error. It opens to a stack that is not yet among `shown`.
+fn attempt_error<'a>(error: &'a str, shown: &mut Vec<&'a str>) -> Markup {
+    let line = html! { code .bad-text { (display::error_line(error, ERROR_SHOWN)) } };
+    if !has_stack(error) || shown.contains(&error) {
+        return line;
+    }
+    shown.push(error);
+    let stack = error.trim().split_once('\n').map(|(_, stack)| stack).unwrap_or_default();
+    html! { details { summary { (line) } pre tabindex="0" { (stack) } } }
+}
+
 fn attempts(frame: &Frame, job: &JobDetail) -> Markup {
     let mut table = Table::new(&["Attempt", "Outcome", "Error", "Started", "Duration", "Worker"]);
+    let mut shown = Vec::from_iter(job.summary.unresolved_error());
     for attempt in job.attempts.iter().rev().take(ATTEMPTS_SHOWN) {
         table.row([
             html! { (attempt.attempt) },
             state(&attempt.outcome),
             html! { @if let Some(error) = &attempt.error {
-            code .bad-text { (display::truncate(error, ERROR_SHOWN)) } } },
+            (attempt_error(error, &mut shown)) } },
             time_or_none(attempt.started_at, frame.now),
             html! { (took(attempt)) },
             html! { (attempt.worker.as_deref().unwrap_or_default()) },

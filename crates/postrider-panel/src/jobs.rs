@@ -229,7 +229,7 @@ fn row(frame: &Frame, job: &JobSummary, data: &PageData) -> [Markup; 5] {
         html! {
             (preview::view(job, data.arguments.get(&job.id).map(String::as_str)))
             @if let Some(error) = job.unresolved_error() {
-                span .sub .bad-text { (display::truncate(error, 140)) }
+                span .sub .bad-text { (display::error_line(error, 140)) }
             }
         },
         html! { span { (job.attempt) "\u{a0}of\u{a0}" (job.attempts_max) } },

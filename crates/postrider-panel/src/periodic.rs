@@ -102,7 +102,7 @@ fn last(frame: &Frame, info: &PeriodicInfo) -> Markup {
             @if let Some(found) = info.last_state { (state(found.as_str())) }
             span .sub { (time_or_none(info.last_finished_at.or(info.last_tick_at), frame.now)) }
             @if let Some(error) = &info.last_error {
-                span .sub .bad-text { (display::truncate(error, 160)) } }
+                span .sub .bad-text { (display::error_line(error, 160)) } }
         } }
     }
 }

@@ -146,7 +146,7 @@ fn status(info: &SubscriptionInfo, attention: &Attention) -> Markup {
     });
     html! { span {
         (state(word))
-        @if let Some(cause) = cause { span .sub { (display::truncate(cause, 100)) } }
+        @if let Some(cause) = cause { span .sub { (display::error_line(cause, 100)) } }
     } }
 }
 

@@ -8,7 +8,7 @@ use postrider::admin::{Alert, AlertLimits, Attention, Concern, SubscriptionInfo}
 
 use super::context::Context;
 use super::failure::Failure;
-use super::output::{Output, Table, safe, short, time, time_or_none};
+use super::output::{Output, Table, error_line, safe, time, time_or_none};
 
 const LIST_HELP: &str = "\
 Running engines check every ten seconds and raise one alert per cause. An alert
@@ -112,7 +112,7 @@ pub(super) fn concerns_of(subscriptions: &[SubscriptionInfo], attention: &Attent
 
 fn concerns(title: &str, concerns: &[&Concern]) -> String {
     let line = |concern: &&Concern| match &concern.error {
-        Some(error) => format!("  {}: {}\n", safe(&concern.found), safe(&short(error, 200))),
+        Some(error) => format!("  {}: {}\n", safe(&concern.found), safe(&error_line(error, 200))),
         None => format!("  {}\n", safe(&concern.found)),
     };
     let lines: String = concerns.iter().map(line).collect();

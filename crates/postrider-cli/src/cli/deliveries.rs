@@ -18,7 +18,7 @@ use super::context::Context;
 use super::events::{parse_since, print_outcome};
 use super::failure::Failure;
 use super::fleet;
-use super::output::{Output, Table, counted, short, time};
+use super::output::{Output, Table, counted, error_line, short, time};
 use super::webhooks::WebhookArgs;
 
 const LIST_HELP: &str = "\
@@ -174,7 +174,7 @@ fn table(
             delivered.event_type.clone().unwrap_or_default(),
             short(delivered.subject.as_deref().unwrap_or_default(), 40),
             when.unwrap_or_default(),
-            short(delivered.last_error.as_deref().unwrap_or_default(), 60),
+            error_line(delivered.last_error.as_deref().unwrap_or_default(), 60),
         ]);
     }
     let mut text = table.render(empty);

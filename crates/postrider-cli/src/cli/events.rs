@@ -17,7 +17,7 @@ use time::OffsetDateTime;
 use super::context::{self, Context};
 use super::failure::Failure;
 use super::fleet;
-use super::output::{Output, Table, safe, short, time, time_or_none};
+use super::output::{Output, Table, error_line, safe, short, time, time_or_none};
 
 const LIST_HELP: &str = "\
 Examples:
@@ -162,7 +162,7 @@ fn table(page: &Page<EventSummary>, empty: &str, output: Output) -> String {
             event.tenant.clone(),
             event.state.to_string(),
             event.attempts.map(|attempts| attempts.to_string()).unwrap_or_default(),
-            short(event.last_error.as_deref().unwrap_or_default(), 60),
+            error_line(event.last_error.as_deref().unwrap_or_default(), 60),
             event.id.map(|id| id.to_string()).unwrap_or_default(),
         ]);
     }

@@ -13,7 +13,7 @@ use time::OffsetDateTime;
 
 use super::context::Context;
 use super::failure::Failure;
-use super::output::{Table, short, span, time_or_none};
+use super::output::{Table, error_line, short, span, time_or_none};
 
 const LIST_HELP: &str = "\
 The jobs of a held key wait. A key is `parked` or `blocked` when its first
@@ -216,7 +216,7 @@ async fn list(
                 time_or_none(key.until.filter(|at| *at > now)),
                 key.waiting.to_string(),
                 key.job_id.map(|id| id.to_string()).unwrap_or_default(),
-                key.reason.clone().unwrap_or_default(),
+                error_line(key.reason.as_deref().unwrap_or_default(), 500),
             ]);
         }
         let mut text = table.render("no held keys");

@@ -17,7 +17,7 @@ use serde::Serialize;
 use super::context::Context;
 use super::events::print_outcome;
 use super::failure::Failure;
-use super::output::{Output, Table, safe, short, span, time, time_or_none};
+use super::output::{Output, Table, error_line, error_lines, safe, span, time, time_or_none};
 
 const SHOW_HELP: &str = "Example:\n  postrider jobs show 4711";
 
@@ -178,7 +178,7 @@ fn render(Shown { detail, waiting, stored }: &Shown, output: Output) -> String {
         ("stop requested", time_or_none(job.cancel_requested_at)),
         ("worker", safe(job.worker.as_deref().unwrap_or_default())),
         ("output", safe(detail.output.as_deref().map_or("", serde_json::value::RawValue::get))),
-        ("error", safe(job.unresolved_error().unwrap_or_default())),
+        ("error", error_lines(job.unresolved_error())),
     ]);
     if !stored.steps.is_empty() {
         text.push('\n');
@@ -198,7 +198,7 @@ fn render(Shown { detail, waiting, stored }: &Shown, output: Output) -> String {
             took.unwrap_or_default(),
             attempt.outcome.clone(),
             attempt.worker.clone().unwrap_or_default(),
-            short(attempt.error.as_deref().unwrap_or_default(), 200),
+            error_line(attempt.error.as_deref().unwrap_or_default(), 200),
         ]);
     }
     text.push('\n');

@@ -121,12 +121,13 @@ impl Output {
         self.paint(Tone::of_word(word), word)
     }
 
-    /// Formats `name  value` lines, omitting empty values.
+    /// Formats `name  value` lines, omitting empty values. A value's further lines are indented.
     pub(super) fn fields(self, fields: &[(&str, String)]) -> String {
         let shown: Vec<_> = fields.iter().filter(|(_, value)| !value.is_empty()).collect();
         let width = shown.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
         let line = |(name, value): &&(&str, String)| {
             let padded = format!("{name:<width$}");
+            let value = value.replace('\n', &format!("\n{:width$}  ", ""));
             format!("{}  {value}\n", self.paint(Tone::Faint, &padded))
         };
         shown.iter().map(line).collect()
@@ -255,6 +256,16 @@ pub(super) fn short(text: &str, columns: usize) -> String {
     }
     let kept: String = text.chars().take(columns.saturating_sub(1)).collect();
     format!("{kept}…")
+}
+
+/// Returns the first line of an error, truncated to `columns`. The rest is its stack.
+pub(super) fn error_line(error: &str, columns: usize) -> String {
+    short(error.trim_start().lines().next().unwrap_or_default(), columns)
+}
+
+/// Escapes an error for a field, in which it keeps its lines.
+pub(super) fn error_lines(error: Option<&str>) -> String {
+    lines_for_terminal(error.unwrap_or_default().trim())
 }
 
 /// Formats a timestamp in UTC, to the second.

@@ -15,7 +15,7 @@ use super::context::Context;
 use super::events::print_outcome;
 use super::failure::Failure;
 use super::fields::{self, Flags};
-use super::output::{Output, Table, safe, short, time_or_none};
+use super::output::{Output, Table, error_line, error_lines, time_or_none};
 
 const DECLARE_HELP: &str = "\
 A cron expression has five fields (minute, hour, day of month, month, day of
@@ -163,7 +163,7 @@ async fn list(context: &Context) -> Result<ExitCode, Failure> {
                 time_or_none(info.last_tick_at),
                 info.last_state.map(|state| state.as_str().to_owned()).unwrap_or_default(),
                 info.last_job_id.map(|id| id.to_string()).unwrap_or_default(),
-                short(info.last_error.as_deref().unwrap_or_default(), 60),
+                error_line(info.last_error.as_deref().unwrap_or_default(), 60),
             ]);
         }
         table.render("no periodic jobs yet; see: postrider periodic declare --help")
@@ -192,7 +192,7 @@ fn render(info: &PeriodicInfo, output: Output) -> String {
         ("last job", info.last_job_id.map(|id| id.to_string()).unwrap_or_default()),
         ("state", info.last_state.map(|state| output.word(state.as_str())).unwrap_or_default()),
         ("ended", time_or_none(info.last_finished_at)),
-        ("error", safe(info.last_error.as_deref().unwrap_or_default())),
+        ("error", error_lines(info.last_error.as_deref())),
     ];
     fields::render(output, &[("periodic", info.name.clone())], &info.values(), &status)
 }

@@ -124,7 +124,7 @@ fn table(ctx: &EndpointContext, id: i64, log: &Log) -> Markup {
                     span .bad-text[status >= 300] { (status) }
                     @if let Some(took) = item.took_ms { "\u{a0}in\u{a0}" (display::span(took)) }
                 } @else if let Some(error) = &item.last_error {
-                    span .bad-text { (display::truncate(error, 100)) }
+                    span .bad-text { (display::error_line(error, 100)) }
                 }
             } },
             html! { span { (item.attempt) } },

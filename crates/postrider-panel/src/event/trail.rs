@@ -124,7 +124,7 @@ fn progress(frame: &Frame, job: &TrailJob) -> Markup {
             @if job.state == JobView::Discarded { " It will not be retried automatically." }
         }
         @if let Some(error) = &job.last_error {
-            span .sub .bad-text { (display::truncate(error, 300)) }
+            span .sub .bad-text { (display::error_line(error, 300)) }
         }
     }
 }

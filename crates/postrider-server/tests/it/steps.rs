@@ -209,3 +209,24 @@ async fn a_masked_result_withholds_the_errors_that_may_quote_it() {
         assert!(!text(&served, path, &viewer).await.contains(EMAIL), "{path}");
     }
 }
+
+#[tokio::test]
+async fn lists_show_the_first_line_of_an_error_and_the_job_shows_its_stack_once() {
+    let (served, mut worker) = Worker::start(json!({})).await;
+    let program = &served.program;
+    let error = "KeyError: email\n  in address\n  in mail";
+    worker.send(json!({ "type": "failed", "id": 1, "error": error, "delay_ms": 0 })).await;
+    worker.line("job", 2).await;
+    worker
+        .end(program, json!({ "type": "failed", "id": 1, "error": error, "permanent": true }))
+        .await;
+
+    for list in [program.ok(&["jobs", "list"]).await.out, text(&served, "/jobs", "").await] {
+        assert!(list.contains("KeyError: email") && !list.contains("in address"), "{list}");
+    }
+    for shown in [program.ok(&["jobs", "show", "1"]).await.out, text(&served, "/jobs/1", "").await]
+    {
+        let frames = shown.lines().filter(|line| line.trim() == "in address");
+        assert_eq!((frames.count(), shown.matches("in address").count()), (1, 1), "{shown}");
+    }
+}

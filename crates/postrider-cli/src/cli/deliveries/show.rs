@@ -7,7 +7,7 @@ use postrider::webhook::{AttemptReport, Endpoints};
 use crate::cli::context::Context;
 use crate::cli::failure::Failure;
 use crate::cli::jobs::WithWait;
-use crate::cli::output::{Output, Table, safe, short, span, time_or_none};
+use crate::cli::output::{Output, Table, error_line, error_lines, safe, short, span, time_or_none};
 
 /// The number of characters shown from a payload or response body.
 const BODY_SHOWN: usize = 2_000;
@@ -41,7 +41,11 @@ fn fields(detail: &JobDetail, url: &str, next: &str, output: Output) -> String {
         ("state", output.word(job.state.as_str())),
         (
             "error",
-            if job.state == JobView::Completed { String::new() } else { text(&job.last_error) },
+            if job.state == JobView::Completed {
+                String::new()
+            } else {
+                error_lines(job.last_error.as_deref())
+            },
         ),
         ("waiting", safe(next)),
         ("endpoint", text(&detail.key)),
@@ -70,7 +74,7 @@ fn attempts(detail: &JobDetail, output: Output) -> String {
             status.map(|status| status.to_string()).unwrap_or_default(),
             report.as_ref().map(|report| span(report.took_ms)).unwrap_or_default(),
             time_or_none(attempt.started_at),
-            short(attempt.error.as_deref().unwrap_or_default(), 200),
+            error_line(attempt.error.as_deref().unwrap_or_default(), 200),
         ]);
         latest = report.or(latest);
     }

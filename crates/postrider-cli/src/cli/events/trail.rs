@@ -2,7 +2,7 @@
 
 use postrider::admin::{EventTrail, NoJobReason, Recipient, WaitReason};
 
-use crate::cli::output::{Output, Table, counted, safe, short, time_or_none};
+use crate::cli::output::{Output, Table, counted, error_line, safe, short, time_or_none};
 
 /// Renders the recipients. Those that subscribe to other events are only counted, unless `all`.
 pub(super) fn render(trail: &EventTrail, all: bool, output: Output) -> String {
@@ -76,7 +76,7 @@ fn details(one: &Recipient) -> Vec<String> {
         one.replay_id.map(|id| format!("sent by replay {id}")),
         one.why.as_ref().map(|why| why.sentence.clone()),
         one.coalesced_into.map(|seq| format!("coalesced into the job of event {seq}")),
-        error.map(|error| format!("error: {}", short(error, 500))),
+        error.map(|error| format!("error: {}", error_line(error, 500))),
         job.and_then(|job| job.waiting.as_ref()).map(ToString::to_string),
         try_now.map(|command| format!("to try now: postrider {command}")),
         retry,

@@ -19,7 +19,7 @@ use crate::cli::failure::Failure;
 use crate::cli::fields::Flags;
 use crate::cli::files::json_argument;
 use crate::cli::ndjson::{self, Item};
-use crate::cli::output::safe;
+use crate::cli::output::{error_line, safe};
 
 const AFTER_HELP: &str = "\
 This command is for experiments and scripts. A service enqueues jobs in its own
@@ -158,7 +158,8 @@ async fn wait_for(
         }
         Some(state) => {
             let error = waited.error.as_deref().unwrap_or("no reason given");
-            let message = format!("job {id} was {}: {}", state.as_str(), safe(error));
+            let message =
+                format!("job {id} was {}: {}", state.as_str(), safe(&error_line(error, 500)));
             Err(Failure::operation(message).hint(see))
         }
         None => {

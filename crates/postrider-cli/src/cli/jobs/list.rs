@@ -9,7 +9,7 @@ use postrider::admin::{Admin, JobFilter, JobSearch, JobSummary, JobView, Page};
 use super::{WithWait, parse_id, tries};
 use crate::cli::context::Context;
 use crate::cli::failure::Failure;
-use crate::cli::output::{Output, Table, short, time};
+use crate::cli::output::{Output, Table, error_line, short, time};
 
 /// The maximum number of jobs that one search reads.
 const SCAN_MAX: i64 = 200_000;
@@ -149,7 +149,7 @@ fn table(page: &Page<WithWait<JobSummary>>, empty: &str, output: Output) -> Stri
             job.event_type.clone().unwrap_or_default(),
             short(job.subject.as_deref().unwrap_or_default(), 40),
             job.tenant.clone(),
-            match (job.unresolved_error(), waiting) {
+            match (job.unresolved_error().map(|error| error_line(error, 200)).as_deref(), waiting) {
                 (Some(error), Some(waiting)) => format!("{error} ({waiting})"),
                 (None, Some(waiting)) => waiting.to_string(),
                 (error, None) => error.unwrap_or_default().to_owned(),
