@@ -309,6 +309,7 @@ CREATE TABLE job (
   attempts_before integer,
   batch_size smallint,
   batch job_batch,
+  crashes smallint,
   CONSTRAINT job_pkey PRIMARY KEY (id),
   CONSTRAINT a_delivery_has_an_event CHECK (origin = 'enqueue'::job_origin OR event_seq IS NOT NULL),
   CONSTRAINT a_lease_iff_running CHECK ((state = 'running'::job_state) = (lease_token IS NOT NULL)),
@@ -891,6 +892,7 @@ CREATE TABLE job_step (
   type text COLLATE "C",
   subject text,
   output jsonb,
+  output_text text,
   CONSTRAINT a_step_is_stored_once PRIMARY KEY (job_id, name),
   CONSTRAINT only_a_wait_is_unfinished CHECK (finished_at IS NOT NULL OR due_at IS NOT NULL)
 );

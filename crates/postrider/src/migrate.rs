@@ -142,6 +142,8 @@ const MIGRATIONS: &[Migration<'static>] = &[
     migration!(55, "tenant_moves", "0055_tenant_moves"),
     migration!(56, "subscription_samples", "0056_subscription_samples"),
     migration!(57, "oldest_program", "0057_oldest_program"),
+    migration!(58, "crashes", "0058_crashes"),
+    migration!(59, "step_text", "0059_step_text"),
 ];
 
 /// The last migration that the runner records in the `migration` table. The first release rejects a
@@ -216,11 +218,11 @@ const REPAIR: &str = include_str!("../sql/migrate/repair.sql");
 
 /// The revision of [`FUNCTIONS`]. Increment it with every change, so that an older program does not
 /// restore its own functions.
-const FUNCTIONS_REVISION: i32 = 40;
+const FUNCTIONS_REVISION: i32 = 41;
 
 /// The [`crate::schema::fnv1a`] hash of [`FUNCTIONS`] at this revision.
 #[cfg(test)]
-const FUNCTIONS_HASH: u64 = 0xf0bc_dc17_ded3_1e8f;
+const FUNCTIONS_HASH: u64 = 0x4f27_6cfb_6c87_b79e;
 
 /// The last released migration. Released migrations never change; update this with each release.
 #[cfg(test)]
@@ -283,6 +285,13 @@ pub async fn status(client: &Client, schema: &Schema) -> Result<Status, Error> {
         }
         std::cmp::Ordering::Equal => Status::Current,
     })
+}
+
+/// Returns false for a role that could only fail to migrate, such as an engine's.
+#[cfg(feature = "engine")]
+pub(crate) async fn may_apply(client: &Client, schema: &Schema) -> Result<bool, Error> {
+    let text = schema.render(include_str!("../sql/migrate/may_migrate.sql"));
+    Ok(only_row(client, &text).await?.try_get(0)?)
 }
 
 /// Rejects a schema that is missing, outdated or too new for this program.

@@ -289,7 +289,7 @@ statements! {
     step_list: ["job_step/step_list"] (INT8, INT8);
     step_load: ["job_step/step_load"] (INT8, INT8);
     step_progress: ["job_step/step_progress"] (INT8, INT8, JSONB);
-    step_save: ["job_step/step_save"] (INT8, INT8, TEXT, JSONB, INT8);
+    step_save: ["job_step/step_save"] (INT8, INT8, TEXT, TEXT, INT8);
     steps_reset: ["job_step/steps_reset"] (INT8, TEXT);
     wait_begin: ["job_step/wait_begin"] (INT8, INT8, TEXT, INT8, TEXT, TEXT, TIMESTAMPTZ, INT8);
     waits_wake: ["job_step/waits_wake"] (INT8);

@@ -141,6 +141,7 @@ with listed(role, kind, name, privileges) as (values
   ('engine', 'function', 'load_steps', 'execute'),
   ('engine', 'function', 'report_progress', 'execute'),
   ('engine', 'function', 'save_step', 'execute'),
+  ('engine', 'function', 'save_step_text', 'execute'),
   ('engine', 'function', 'wake_waits', 'execute'),
   ('operator', 'table', 'access_key', 'select'),
   ('operator', 'table', 'access_token', 'select, insert, update'),

@@ -58,12 +58,10 @@ begin
 end
 $$;
 
--- Public API: stores the result of a running job's step in the transaction that did the step's work.
--- `token` is the lease token that came with the job, and `duration` is how long the step took.
-create or replace function {schema}.save_step(
-  job_id bigint, token bigint, name text, output jsonb default null, duration interval default null)
-  returns void language plpgsql security definer
-  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+-- Stores a finished step. `output_text` is null if the text of `output` is what later runs should get.
+create or replace function {schema}.store_step(
+  job_id bigint, token bigint, name text, output jsonb, duration interval, output_text text)
+  returns void language plpgsql as $$
 declare
   job_tenant text := {schema}.hold_job($1, $2);
   at timestamptz := clock_timestamp();
@@ -73,17 +71,65 @@ begin
     perform {schema}.check_json('output', $4, null);
   end if;
   size := coalesce(octet_length($4::text), 0);
+  -- An escape takes six bytes for one. Only blanks can make the text longer than that.
+  if octet_length($6) > 6 * size + 1024 then
+    perform {schema}.check_size('output', octet_length($6), null);
+  end if;
   perform {schema}.check_step($1, $3, size);
-  insert into {schema}.job_step as s (job_id, name, tenant, started_at, finished_at, check_at, bytes, output)
-    values ($1, $3, job_tenant, at - least(greatest($5, '0'), '1 day'), at, {schema}.next_step_check(at), size, $4)
+  insert into {schema}.job_step as s (job_id, name, tenant, started_at, finished_at, check_at, bytes, output, output_text)
+    values ($1, $3, job_tenant, at - least(greatest($5, '0'), '1 day'), at, {schema}.next_step_check(at), size, $4, $6)
     -- A deployment may have turned a wait into this step.
     on conflict on constraint a_step_is_stored_once do update
-      set (finished_at, bytes, output, due_at, type, subject, subject_hash) = (at, size, $4, null, null, null, null)
+      set (finished_at, bytes, output, output_text, due_at, type, subject, subject_hash)
+        = (at, size, $4, $6, null, null, null, null)
       where s.finished_at is null;
   if not found then
     perform {schema}.refuse('PR002', 'name', format('name: the step %s has already finished', to_json($3)),
       'Give each step of a job its own name.');
   end if;
+end
+$$;
+
+-- Converts JSON text to jsonb, with U+FFFD for what that cannot hold: U+0000 and half a surrogate pair.
+create or replace function {schema}.lossy_jsonb(json_text text) returns jsonb language plpgsql immutable as $$
+declare
+  -- Stands for a backslash that must stay. Valid JSON has no such character.
+  mask constant text := chr(1);
+  masked text;
+begin
+  if $1 !~* E'\\\\u(0000|d[89a-f])' then
+    return $1::jsonb;
+  end if;
+  perform $1::json;
+  masked := replace($1, E'\\\\', mask || mask);
+  masked := regexp_replace(masked, E'\\\\(ud[89ab]..)\\\\(ud[c-f]..)', mask || E'\\1' || mask || E'\\2', 'gi');
+  masked := regexp_replace(masked, E'\\\\u(?:0000|d[89a-f]..)', E'\\\\ufffd', 'gi');
+  return replace(masked, mask, E'\\')::jsonb;
+end
+$$;
+
+-- Public API: stores the result of a running job's step in the transaction that did the step's work.
+-- `token` is the lease token that came with the job, and `duration` is how long the step took.
+create or replace function {schema}.save_step(
+  job_id bigint, token bigint, name text, output jsonb default null, duration interval default null)
+  returns void language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+begin
+  perform {schema}.store_step($1, $2, $3, $4, $5, null);
+end
+$$;
+
+-- Public API: like `save_step`, for a result that is given as the text of its JSON. Later runs get
+-- exactly that text, whereas jsonb reorders keys, rewrites numbers and refuses U+0000.
+create or replace function {schema}.save_step_text(
+  job_id bigint, token bigint, name text, output text, duration interval default null)
+  returns void language plpgsql security definer
+  set search_path = pg_catalog, pg_temp set enable_seqscan = off set jit = off as $$
+declare
+  parsed jsonb := {schema}.lossy_jsonb($4);
+begin
+  perform {schema}.store_step($1, $2, $3, parsed, $5,
+    case when not {schema}.is_short(parsed) then $4 else nullif($4, parsed::text) end);
 end
 $$;
 

@@ -27,4 +27,14 @@ where not case n.kind
   when 'table' then has_table_privilege(r.oid, n.oid, p.privilege)
   when 'sequence' then has_sequence_privilege(r.oid, n.oid, p.privilege)
   else has_function_privilege(r.oid, n.oid, p.privilege) end
+union
+-- The libraries call `save_step_text` where they called `save_step`, under a role that may have only that.
+select format('grant execute on %s to %I', n.object, r.rolname)
+from pg_proc earlier
+cross join aclexplode(earlier.proacl) a
+join pg_roles r on r.oid = a.grantee
+join pg_proc p on p.proname = 'save_step_text' and p.pronamespace = earlier.pronamespace
+join needed n on n.kind = 'function' and n.oid = p.oid
+where earlier.proname = 'save_step' and earlier.pronamespace = to_regnamespace({schema_literal})
+  and not has_function_privilege(r.oid, p.oid, 'execute')
 order by statement

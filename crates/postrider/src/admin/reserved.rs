@@ -10,7 +10,7 @@ use crate::Invalid;
 const NAMES: [&str; 3] = ["webhook.alert", "webhook.delivery", "webhook.fanout"];
 
 /// Returns whether a name is reserved.
-pub(super) fn is_reserved(name: &str) -> bool {
+pub(crate) fn is_reserved(name: &str) -> bool {
     NAMES.contains(&name)
 }
 

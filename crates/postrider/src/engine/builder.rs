@@ -418,7 +418,8 @@ impl EngineBuilder {
         self
     }
 
-    /// Migrates the schema at start. Otherwise a missing or outdated schema is an error.
+    /// Migrates the schema at start. Otherwise a missing or outdated schema is an error, as it is
+    /// under a role that does not own the schema's tables.
     #[must_use]
     pub fn migrate_on_start(mut self) -> Self {
         self.migrate = true;

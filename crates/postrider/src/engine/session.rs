@@ -10,14 +10,16 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use postrider_core::{SinkType, Subscription};
+use postrider_core::{SinkKind, SinkType, Subscription};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use tracing::Instrument as _;
 use uuid::Uuid;
 
-use super::claim::{Capacity, Handover, Holdings, Permits, ProcessLimits, Scheduler, Takers};
+use super::claim::{
+    Capacity, Handover, Holdings, Isolation, Permits, ProcessLimits, Scheduler, Takers,
+};
 use super::consume::{Concurrent, Consumer, Sinks, Supervision};
 use super::lease::neighbours::Presence;
 use super::lease::{Connectivity, Heartbeat, Phase, SessionStatus};
@@ -25,6 +27,7 @@ use super::settle::Settler;
 use super::signals::{Part, Signals};
 use super::worker::Worker;
 use crate::Error;
+use crate::admin::reserved;
 use crate::model::session::NewSession;
 use crate::store::Store;
 
@@ -40,6 +43,14 @@ pub(super) struct Declared {
     pub(super) consumer: Arc<dyn Consumer>,
     /// Whether each attempt holds a pooled connection.
     pub(super) holds_connection: bool,
+}
+
+impl Declared {
+    /// Whether its jobs run the application's code, which may crash the process.
+    fn runs_application_code(&self) -> bool {
+        self.subscription.sink == SinkKind::Handler
+            && !reserved::is_reserved(&self.subscription.name)
+    }
 }
 
 /// What every session of an engine does.
@@ -66,6 +77,8 @@ pub(super) struct Config {
     pub(super) ids: Option<Vec<i32>>,
     /// The limits that queues share with the other databases of a fleet.
     pub(super) process_limits: ProcessLimits,
+    /// Shared with the engines for the other databases of a fleet.
+    pub(super) isolation: Arc<Isolation>,
 }
 
 impl Config {
@@ -178,8 +191,14 @@ impl Sessions {
         let settler = Settler::new(self.store.clone(), session.id, Arc::clone(&self.signals));
         let settling = tokio::spawn(settler.run(to_settle).in_current_span());
         let (signals, running) = (Arc::clone(&self.signals), watch::Sender::new(()));
-        let supervision =
-            Supervision { status: status.clone(), signals, finished, running, process_limit: None };
+        let supervision = Supervision {
+            status: status.clone(),
+            signals,
+            finished,
+            running,
+            process_limit: None,
+            isolation: None,
+        };
         let worker = self.worker(session, supervision);
         self.handover.open(Arc::clone(&worker.holdings), worker.takers.clone());
         let Config { poll, drain_limit, .. } = self.config;
@@ -246,14 +265,16 @@ impl Sessions {
                 Capacity::with_permits(limit, scheduler.queues().of(queue), permits)
             });
             let (declared, consumer) = (&own.subscription, Arc::clone(&own.consumer));
-            let supervision = Supervision { process_limit, ..supervision.clone() };
+            let isolation = own.runs_application_code().then(|| Arc::clone(&config.isolation));
+            let supervision = Supervision { process_limit, isolation, ..supervision.clone() };
             let taker = Concurrent::new(declared, consumer, Arc::clone(capacity), supervision);
             takers.insert(*id, Arc::new(taker));
         }
         let (store, types) = (self.store.clone(), config.sinks.clone());
         let sinks =
             Sinks::new(store, (session.id, supervision.clone()), types, config.function_slots);
-        Worker { scheduler, holdings, takers, sinks, supervision }
+        let isolation = Arc::clone(&config.isolation);
+        Worker { scheduler, holdings, takers, sinks, supervision, isolation }
     }
 }
 

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::claim::{Handover, Holdings, Scheduler, Takers};
+use super::claim::{Handover, Holdings, Isolation, Scheduler, Takers};
 use super::consume::{STOP_GRACE, Sinks, Supervision};
 use super::lease::Phase;
 use super::signals::Part;
@@ -24,6 +24,7 @@ pub(super) struct Worker {
     pub(super) takers: Takers,
     pub(super) sinks: Sinks,
     pub(super) supervision: Supervision,
+    pub(super) isolation: Arc<Isolation>,
 }
 
 impl Worker {
@@ -82,6 +83,9 @@ impl Worker {
         if has_changed || !matches!(followed, Ok(false)) {
             self.scheduler.invalidate();
         }
+
+        // A job that reserves the process during this round waits for the jobs that it brings.
+        let _round = (!self.isolation.is_reserved()).then(|| self.isolation.enter());
         // Sinks that cannot be brought up to date hold up no handler.
         let again_in = self.scheduler.round(&self.takers).await?;
         followed.map(|_| again_in)

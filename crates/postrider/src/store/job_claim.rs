@@ -42,6 +42,8 @@ pub(crate) struct Claimed {
     pub(crate) batch: Option<BatchRow>,
     /// Whether a batch handler must get the job in a call of its own, as after a failure.
     pub(crate) runs_alone: bool,
+    /// How many of its latest runs ended with their process.
+    pub(crate) crashes: i16,
 }
 
 /// A batch as it was claimed.

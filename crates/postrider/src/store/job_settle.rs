@@ -29,6 +29,19 @@ pub(crate) struct PendingAgain {
     pub(crate) report: Option<Box<RawValue>>,
     /// The lane to block because this job failed permanently.
     pub(crate) blocks: Option<i64>,
+    /// Whether the run ended with its worker.
+    pub(crate) has_crashed: bool,
+}
+
+impl PendingAgain {
+    /// Returns the outcome as `settle_pending` takes it.
+    fn outcome_name(&self) -> &'static str {
+        match self.outcome {
+            AttemptOutcome::Retry if self.has_crashed => "crash retry",
+            AttemptOutcome::Released if self.has_crashed => "crash released",
+            outcome => outcome.as_str(),
+        }
+    }
 }
 
 /// A running job that ends without success.
@@ -126,7 +139,7 @@ impl Store {
         let ids: Vec<i64> = back.iter().map(|job| job.lease.job_id).collect();
         let tokens: Vec<i64> = back.iter().map(|job| job.lease.token).collect();
         let delays: Vec<i64> = back.iter().map(|job| job.delay_us).collect();
-        let outcomes: Vec<&str> = back.iter().map(|job| job.outcome.as_str()).collect();
+        let outcomes: Vec<&str> = back.iter().map(PendingAgain::outcome_name).collect();
         let errors: Vec<Option<&str>> = back.iter().map(|job| job.error.as_deref()).collect();
         let (reports, shift) =
             (reports(back.iter().map(|job| job.report.as_deref())), self.clock.shift());

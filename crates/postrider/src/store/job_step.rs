@@ -1,8 +1,7 @@
 //! Table `job_step`: the steps, waits and progress of running jobs.
 //!
-//! A call with a lease fails with [`crate::ErrorKind::Stale`] once that is lost.
+//! A call with a lease fails with [`ErrorKind::Stale`] once that is lost.
 
-use std::collections::HashMap;
 use std::time::Duration;
 
 use serde_json::value::RawValue;
@@ -11,7 +10,7 @@ use tokio_postgres::types::Json;
 use super::{Param, Store, check_time, micros};
 use crate::model::duration::bounded;
 use crate::model::wait::Wait;
-use crate::{Error, JobLease};
+use crate::{Error, ErrorKind, JobLease};
 
 /// The state of a sleep or wait.
 pub(crate) enum Waited {
@@ -40,15 +39,20 @@ pub(crate) struct Woken {
 }
 
 impl Store {
-    /// The results of a job's finished steps, by name.
+    /// The results of a job's finished steps with their names, in the order of their ends.
     pub(crate) async fn load_steps(
         &self,
         job: JobLease,
-    ) -> Result<HashMap<String, Box<RawValue>>, Error> {
+    ) -> Result<Vec<(String, Box<RawValue>)>, Error> {
         let rows = self.query(&self.statements.step_load, &[&job.job_id, &job.token]).await?;
-        rows.iter()
-            .map(|row| Ok((row.try_get("name")?, row.try_get::<_, Json<_>>("output")?.0)))
-            .collect()
+        let mut steps = Vec::new();
+        for row in rows {
+            let output = RawValue::from_string(row.try_get("output")?).map_err(|error| {
+                Error::new(ErrorKind::Database, "a stored result is not JSON").with_source(error)
+            })?;
+            steps.push((row.try_get("name")?, output));
+        }
+        Ok(steps)
     }
 
     pub(crate) async fn save_step(
@@ -58,7 +62,7 @@ impl Store {
         output: &RawValue,
         took: Duration,
     ) -> Result<(), Error> {
-        let params: &[Param<'_>] = &[&job.job_id, &job.token, &name, &Json(output), &micros(took)];
+        let params: &[Param<'_>] = &[&job.job_id, &job.token, &name, &output.get(), &micros(took)];
         self.query(&self.statements.step_save, params).await.map(drop)
     }
 

@@ -305,6 +305,7 @@ pub(super) fn claimed_with(
         is_batched: false,
         batch: None,
         runs_alone: true,
+        crashes: row.try_get::<_, Option<i16>>("crashes")?.unwrap_or(0),
     })
 }
 
@@ -328,6 +329,7 @@ pub(super) fn as_it_was(row: &Row) -> Result<PendingAgain, Error> {
         (row.try_get("due_at")?, row.try_get("started_at")?);
     let waited = Duration::try_from(started_at - due_at).unwrap_or_default();
     Ok(PendingAgain {
+        has_crashed: false,
         lease: JobLease { job_id: row.try_get("id")?, token: row.try_get("lease_token")? },
         delay_us: -micros(waited),
         outcome: AttemptOutcome::Unstarted,

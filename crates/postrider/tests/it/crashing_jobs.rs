@@ -29,10 +29,11 @@ async fn a_handler_that_aborts_the_process_is_given_up_and_the_others_are_delive
     process.kill();
     let kept = "select last_error from postrider.job_history h
         join postrider.event e on e.seq = h.event_seq and e.subject = 'deadly'
-        where h.state = 'discarded' and h.attempt = 3";
+        where h.state = 'discarded'";
     let reason = fixture.texts(kept).await;
-    assert!(reason[0].starts_with("attempt 3 of 3 died with its process ("), "{reason:?}");
-    assert_eq!(crashes, 3, "one for each attempt");
+    assert!(reason[0].ends_with("the job ran alone, so it is the likely cause"), "{reason:?}");
+    // The second crash may or may not have had neighbours.
+    assert!((3..=4).contains(&crashes), "{crashes}: one for each attempt, and two at most besides");
     let delivered = "select count(*) from postrider.job_history where state = 'completed'";
     assert_eq!(fixture.count(delivered).await, 10);
 }

@@ -37,7 +37,9 @@ async fn the_running_jobs_of_a_process_killed_with_sigkill_run_elsewhere() {
     fixture.wait_finished().await;
     engine.shutdown().await;
     assert_eq!(seen.subjects("s"), ["x1", "x2", "x3", "x4", "x5"]);
-    assert!(seen.runs().iter().all(|run| run.attempt == 2), "the attempt that died counts");
+    assert!(seen.runs().iter().all(|run| run.attempt == 2), "the attempt that died has its number");
+    let excused = "select count(*) from postrider.job_history where extra_attempts = 1";
+    assert_eq!(fixture.count(excused).await, 5, "none ran alone, so each gets it back");
     let log = "select outcome || ': ' || error from postrider.job_attempt";
     assert_eq!(
         fixture.texts(log).await,

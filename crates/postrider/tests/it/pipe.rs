@@ -14,7 +14,15 @@ struct Worker {
 
 impl Worker {
     /// Starts an engine for the job kind `k`, and enqueues a job.
-    async fn start(fixture: &Fixture, policy: Value, mut start: Value) -> Self {
+    async fn start(fixture: &Fixture, policy: Value, start: Value) -> Self {
+        let mut worker = Self::open(fixture, policy, start).await;
+        assert_eq!(worker.next().await["type"], "ready");
+        fixture.sql("select postrider.enqueue('k')").await;
+        worker
+    }
+
+    /// Starts an engine for the job kind `k`.
+    async fn open(fixture: &Fixture, policy: Value, mut start: Value) -> Self {
         let (ours, theirs) = tokio::io::duplex(4096);
         let ((input, output), builder) = (tokio::io::split(theirs), fixture.engine());
         let engine = tokio::spawn(async {
@@ -24,9 +32,22 @@ impl Worker {
         (start["type"], start["protocol"]) = ("start".into(), 1.into());
         start["kinds"] = json!([{ "name": "k", "policy": policy }]);
         worker.send(start).await;
-        assert_eq!(worker.next().await["type"], "ready");
-        fixture.sql("select postrider.enqueue('k')").await;
         worker
+    }
+
+    /// Takes a job, and returns its id. Jobs may come before `ready`.
+    async fn job(&mut self) -> Value {
+        loop {
+            let line = self.next().await;
+            if line["type"] == "job" {
+                return line["id"].clone();
+            }
+        }
+    }
+
+    async fn exit(self) {
+        drop(self.stream);
+        self.engine.await.unwrap().unwrap();
     }
 
     async fn send(&mut self, line: Value) {
@@ -93,6 +114,106 @@ async fn the_jobs_of_a_worker_that_exits_fail_at_once() {
     drop(worker.stream);
     worker.engine.await.unwrap().unwrap();
     assert_eq!(fixture.texts(ATTEMPTS).await, ["retry: the worker exited during this attempt"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn jobs_that_were_in_two_crashes_run_alone_and_only_a_crash_there_uses_an_attempt() {
+    let fixture = Fixture::new().await;
+    let policy = json!({ "max_attempts": 1 });
+    let mut worker = Worker::start(&fixture, policy.clone(), json!({})).await;
+    fixture.sql("select postrider.enqueue('k'), postrider.enqueue('k')").await;
+    for _crash in 0..2 {
+        for _ in 0..3 {
+            worker.job().await;
+        }
+        worker.exit().await;
+        worker = Worker::open(&fixture, policy.clone(), json!({})).await;
+    }
+
+    for _ in 0..3 {
+        let id = worker.job().await;
+        assert_eq!(fixture.count(RUNNING).await, 1, "job {id} has neighbours");
+        if id == 2 {
+            worker.exit().await;
+            worker = Worker::open(&fixture, policy.clone(), json!({})).await;
+        } else {
+            worker.send(json!({ "type": "done", "id": id })).await;
+        }
+    }
+    fixture.wait_finished().await;
+    let ends =
+        "select concat_ws(' ', state, attempt, case state when 'discarded' then last_error end)
+        from postrider.job_history order by id";
+    let guilty = "discarded 1 the worker exited during this attempt; the job ran alone, so it is \
+        the likely cause";
+    assert_eq!(fixture.texts(ends).await, ["completed 1", guilty, "completed 1"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_job_that_must_run_alone_waits_for_running_jobs_and_holds_back_new_ones() {
+    let fixture = Fixture::new().await;
+    let mut worker = Worker::start(&fixture, json!({ "backoff": "1h" }), json!({})).await;
+    assert_eq!(worker.job().await, 1);
+    fixture
+        .sql("select postrider.enqueue('k'); update postrider.job set crashes = 2 where id = 2")
+        .await;
+    fixture.wait_count(RUNNING, 2).await;
+
+    // The reply to a request is the next line, so the second job was not sent.
+    worker.send(json!({ "type": "step", "id": 1, "call": 1, "name": "s" })).await;
+    assert_eq!(worker.next().await["type"], "reply");
+    worker.send(json!({ "type": "done", "id": 1 })).await;
+    assert_eq!(worker.job().await, 2);
+
+    fixture.sql("select postrider.enqueue('k')").await;
+    worker.send(json!({ "type": "step", "id": 2, "call": 1, "name": "s" })).await;
+    assert_eq!(worker.next().await["type"], "reply");
+    worker.send(json!({ "type": "failed", "id": 2, "error": "no crash" })).await;
+    assert_eq!(worker.job().await, 3);
+    let suspects = "select count(crashes) from postrider.job";
+    assert_eq!(fixture.count(suspects).await, 0, "a run that its handler ends clears the job");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_blocked_worker_with_several_jobs_costs_none_of_them_an_attempt() {
+    let fixture = Fixture::new().await;
+    let policy = json!({ "max_attempts": 1 });
+    let start = json!({ "stuck_after_ms": 1, "grace_ms": 0 });
+    let mut worker = Worker::start(&fixture, policy, start).await;
+    worker.job().await;
+    fixture
+        .sql("update postrider.subscription set timeout_ms = 1; select postrider.enqueue('k')")
+        .await;
+
+    assert_eq!(worker.engine.await.unwrap().unwrap_err().kind(), ErrorKind::Stuck);
+    let suspects = "select count(*) from postrider.job
+        where attempt = 0 and crashes = 1 and due_at > created_at + '25 s'";
+    assert_eq!(fixture.count(suspects).await, 2, "also the one that has not timed out");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_quiet_worker_keeps_its_jobs_and_learns_the_order_of_their_steps() {
+    let fixture = Fixture::new().await;
+    let mut worker = Worker::start(&fixture, json!({}), json!({})).await;
+    worker.job().await;
+    for (request, name) in [("step", "a"), ("step", "b"), ("save", "b"), ("save", "a")] {
+        worker.send(json!({ "type": request, "id": 1, "call": 1, "name": name })).await;
+        worker.next().await;
+    }
+    worker.send(json!({ "type": "snoozed", "id": 1 })).await;
+    worker.job().await;
+
+    worker.send(json!({ "type": "quiet" })).await;
+    for (name, order) in [("a", 1), ("b", 0)] {
+        worker.send(json!({ "type": "step", "id": 1, "call": 1, "name": name })).await;
+        assert_eq!(worker.next().await["order"], order);
+        fixture.sql("select postrider.enqueue('k')").await;
+    }
+    worker.send(json!({ "type": "done", "id": 1 })).await;
+    fixture.wait_count("select count(*) from postrider.job_history", 1).await;
+    worker.exit().await;
+    let untouched = "select count(*) from postrider.job where attempt = 0 and last_error is null";
+    assert_eq!(fixture.count(untouched).await, 2);
 }
 
 #[tokio::test(flavor = "multi_thread")]

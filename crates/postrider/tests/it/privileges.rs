@@ -28,13 +28,15 @@ const ALL: &str = r#"
     order by 1"#;
 
 /// Privileges that no plan shows a need for.
-const BESIDE: [&str; 17] = [
+const BESIDE: [&str; 18] = [
     // For the version check, for handlers that settle in their transaction, and for a default.
     "select on table \"postrider\".migration",
     "select on table \"postrider\".function_set",
     "execute on function \"postrider\".complete(job_id bigint, token bigint, output jsonb)",
     "usage on sequence \"postrider\".job_id_seq",
     "execute on function \"postrider\".complete_many(job_ids bigint[], token bigint)",
+    "execute on function \"postrider\".save_step(job_id bigint, token bigint, name text, \
+     output jsonb, duration interval)",
     // Used inside the functions for batches and lanes, which run with the caller's privileges.
     "execute on function \"postrider\".shares_lanes(subscription_id integer)",
     "execute on function \"postrider\".split_batch(b postrider.job, chosen bigint[], size integer)",
@@ -198,6 +200,23 @@ async fn a_migration_gives_a_role_what_the_new_version_needs() {
     assert!(lacking.is_empty(), "{lacking:?}");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_role_that_may_only_save_steps_may_still_save_them_after_a_migration() {
+    let mut fixture = Fixture::new().await;
+    let role = role(&fixture).await;
+    fixture.sql(&format!("grant execute on function postrider.save_step to {role}")).await;
+    fixture.sql("update postrider.function_set set revision = 0").await;
+    migrate::apply(&mut fixture.client, &Schema::default()).await.unwrap();
+
+    let granted = format!(
+        "select proname::text from pg_proc where pronamespace = 'postrider'::regnamespace
+         and has_function_privilege('{role}', oid, 'execute') order by 1"
+    );
+    let granted = fixture.texts(&granted).await;
+    forget(&fixture, &role).await;
+    assert_eq!(granted, ["save_step", "save_step_text"]);
+}
+
 /// An engine that connects as `role`.
 fn engine_of(fixture: &Fixture, role: &str, seen: &Seen) -> EngineBuilder {
     let url = fixture.db.url();
@@ -220,7 +239,8 @@ async fn missing_privileges_are_named_and_losing_one_loses_no_event() {
     assert!(refused.to_string().contains("insert, update, delete on table"), "{refused}");
     let hint = refused.hint().unwrap();
     fixture.sql(hint.split_once("run: ").unwrap().1).await;
-    let engine = engine_of(&fixture, &role, &seen).start().await.unwrap();
+    // Python's and Node's apps ask for the migration by default, and there is nothing to migrate.
+    let engine = engine_of(&fixture, &role, &seen).migrate_on_start().start().await.unwrap();
     fixture.record("a.b", "x1").await;
     seen.wait_for(1).await;
     fixture.sql(&format!("revoke insert on postrider.job from {role}")).await;

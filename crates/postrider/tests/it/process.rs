@@ -10,6 +10,7 @@ use postrider::{
     Backoff, Database, Delivery, Engine, EngineBuilder, LaneBy, Lanes, NewEvent, OnFailure,
     Outcome, Policy, Recorder,
 };
+use tokio::sync::Semaphore;
 
 use crate::fixture::Fixture;
 use crate::support::{eager, pass_a_lease};
@@ -71,17 +72,27 @@ async fn never_finishes(database: Database) {
     take_over(&database, engine).await;
 }
 
-/// A handler that ends the whole process for one event, beside one that does nothing.
+/// A handler that ends the whole process, beside one whose first attempt lasts until then.
 async fn aborts(database: Database) {
+    static NEIGHBOURS: Semaphore = Semaphore::const_new(0);
     let deadly = async |delivery: Delivery| {
+        if delivery.attempt == 1 {
+            let _all_started = NEIGHBOURS.acquire_many(10).await;
+        }
         if delivery.event.subject == "deadly" {
             std::process::abort();
         }
     };
+    let other = async |delivery: Delivery| {
+        if delivery.attempt == 1 {
+            NEIGHBOURS.add_permits(1);
+            std::future::pending::<()>().await;
+        }
+    };
     let engine = Engine::builder(database.clone())
         .poll_interval(Duration::from_millis(100))
-        .subscribe(eager("deadly", &["a.b"], 3), deadly)
-        .subscribe(eager("other", &["a.c"], 3), async |_: Delivery| ());
+        .subscribe(eager("deadly", &["a.b"], 2), deadly)
+        .subscribe(eager("other", &["a.c"], 1), other);
     take_over(&database, engine).await;
 }
 

@@ -11,11 +11,13 @@ use crate::plans_fill::FILL;
 async fn jobs_of_dead_sessions_are_pending_again_discarded_or_cancelled_each_once() {
     let fixture = Fixture::new().await;
     fixture.client.batch_execute(FILL).await.unwrap();
-    // A thousand jobs run under sessions that are over or late. Some are at their last attempt, and
-    // some were asked to stop; the subscription that is deleted is none of this test's business.
+    // A thousand jobs run under sessions that are over or late. Some are at their last attempt, of
+    // which some have no excuse left, and some were asked to stop. The subscription that is deleted
+    // is none of this test's business.
     let prepare = "
         update postrider.subscription set deleted_at = null;
-        update postrider.job set attempt = 20 where id between 10 and 39;
+        update postrider.job set attempt = 20 where id between 10 and 59;
+        update postrider.job set crashes = 10 where id between 10 and 39;
         update postrider.job set cancel_requested_at = now() where id between 100 and 119;
         truncate postrider.job_attempt, postrider.job_history";
     fixture.client.batch_execute(prepare).await.unwrap();

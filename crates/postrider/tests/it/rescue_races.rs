@@ -26,7 +26,7 @@ fn rescue_that_waits() -> String {
     let waiting = text.replace(lately, waits);
     assert_ne!(waiting, text, "the fault point is in the statement");
     // Their types are declared by the engine; here they are written out.
-    waiting.replace("limit $1", "limit $1::integer").replace("$2 *", "$2::bigint *")
+    waiting.replace("> $1", "> $1::integer").replace("$2 *", "$2::bigint *")
 }
 
 /// Two jobs that run under a session that is over, and a rescue that stands at its fault point.

@@ -52,7 +52,7 @@ with pick as materialized (
   -- By the ctid of the locked version. A job changed after this statement began is not visible
   -- there, so it stays untouched and the lease holds one job fewer.
   where j.ctid = any(array(select place from claimed))
-  returning j.id, j.attempt, j.extra_attempts, j.attempts_before, j.due_at, j.tenant, j.key, j.tick_at, j.arguments
+  returning j.id, j.attempt, j.extra_attempts, j.attempts_before, j.crashes, j.due_at, j.tenant, j.key, j.tick_at, j.arguments
 )
 select l.token as lease_token, s.max_attempts, s.backoff, s.timeout_ms, s.source = 'enqueue' as is_kind,
   p.first_due_at, p.is_batched, p.id as subscription_id, p.priority::smallint, 'enqueue' as origin, j.*

@@ -1,9 +1,10 @@
 -- Rescues the running jobs of ended sessions: they become pending, or discarded if the lost attempt
 -- was their last. Jobs that are being settled are skipped.
 --
--- Any of the jobs may have crashed the process. Due times are spread over one second, or five after
--- a repeated crash, so that the culprit does not exhaust the same neighbours' attempts. In an
--- ordered lane only the first job had started; prefetched jobs return unchanged.
+-- Any job of an application's handler may have crashed the process. If several were running, each is
+-- excused: it gets an extra attempt for the lost one. After two crashes an engine runs it alone, so ten
+-- excuses are more than enough. Due times are spread over one second, or five after a repeated crash.
+-- In an ordered lane only the first job had started; prefetched jobs return unchanged.
 --
 -- Jobs of a batched subscription that were claimed together for their first attempt are spared: it
 -- does not count, and they are next claimed alone. A batch is split, and the caller repeats this for its other jobs.
@@ -12,40 +13,64 @@
 -- microseconds, because an old snapshot keeps the dead lease entries of past sessions in the index.
 -- Indexes: lease_of_session, job_pkey. Always one row: the tokens examined, the job count, and the
 -- subscription of each failed attempt.
-with dead as materialized (
-  select l.token, l.job_ids, l.session_id, s.name
+with ended as materialized (
+  select l.token, l.job_ids, l.session_id, s.name, row_number() over (order by l.token) > $1 as is_for_later
   from {schema}.session s join {schema}.lease l on l.session_id = s.id
   where s.ended_at > clock_timestamp() - $3 * interval '1 microsecond'
-  order by l.token
-  limit $1
+), dead as materialized (
+  -- A session's last lease is not left for later, when its job would seem to have run alone.
+  select * from (
+    select *, count(*) filter (where is_for_later) over (partition by session_id) as left_over from ended) e
+  where not e.is_for_later or e.left_over = 1
+  order by e.token
+), handled as not materialized (
+  select s.id from {schema}.subscription s
+  where s.sink = 'handler' and s.name not in ('webhook.alert', 'webhook.delivery', 'webhook.fanout')
+), crowded as materialized (
+  -- The sessions in which more than one handler was running. An ordered lane runs one job at a time.
+  select e.session_id from ended e
+  cross join unnest(e.job_ids) h(id)
+  cross join lateral (
+    select case when j.place is null then j.id else -j.lane_id end as runner, j.subscription_id
+    from {schema}.job j where j.id = h.id and j.lease_token = e.token limit 1) j
+  where e.session_id in (select session_id from dead)
+    and (select true from handled s where s.id = j.subscription_id)
+  group by e.session_id having count(distinct j.runner) > 1
 ), held as materialized (
   select j.*, d.session_id, d.name, cardinality(d.job_ids) > 1 and j.last_error is null as ran_with_others from dead d
   cross join unnest(d.job_ids) h(id)
   cross join lateral (
     select j.id, j.attempt, j.extra_attempts, j.started_at, j.subscription_id, j.cancel_requested_at,
       j.lane_id, j.place, j.lease_token, j.event_seq, j.event_occurred_at, j.tenant, j.key,
-      j.last_error, j.batch_size
+      j.last_error, j.batch_size, j.crashes
     from {schema}.job j where j.id = h.id and j.lease_token = d.token
     limit 1 for no key update skip locked) j
 ), judged as materialized (
   select h.id, h.session_id, h.attempt, h.started_at, h.subscription_id,
     case when h.cancel_requested_at is not null then 'cancelled'
-         when s.lane_on_failure = 'block' or b.is_behind or p.is_spared then null
+         when s.lane_on_failure = 'block' or b.is_behind or p.is_spared or x.is_excused then null
          when h.attempt >= s.max_attempts::bigint + h.extra_attempts then 'discarded' end as final_state,
     s.lane_on_failure = 'park' as parks, h.lane_id, h.event_seq, h.event_occurred_at, h.tenant, h.key,
-    b.is_behind, p.is_spared, format('attempt %s of %s died with its process (%s)',
-      h.attempt, s.max_attempts::bigint + h.extra_attempts, h.name) as error
+    b.is_behind, p.is_spared, x.is_excused, c.is_suspect,
+    format('attempt %s of %s died with its process (%s)%s', h.attempt, s.max_attempts::bigint + h.extra_attempts, h.name,
+      case when h.crashes >= 2 and not c.had_neighbours then '; the job ran alone, so it is the likely cause' end) as error
   from held h join {schema}.subscription s on s.id = h.subscription_id
   cross join lateral (select s.batch_max is not null and h.ran_with_others as is_spared) p
   cross join lateral (select h.place is not null and not p.is_spared and exists (
     select from {schema}.job o where o.lane_id = h.lane_id and o.place is not null
       and (o.place, o.id) < (h.place, h.id) and o.lease_token = h.lease_token) as is_behind) b
+  cross join lateral (select not b.is_behind and exists (select from handled a where a.id = s.id) as is_suspect,
+    h.session_id in (select session_id from crowded) as had_neighbours) c
+  cross join lateral (
+    select c.is_suspect and c.had_neighbours and not p.is_spared and coalesce(h.crashes, 0) < 10 as is_excused) x
 ), back as (
   update {schema}.job j
   set state = 'pending', lease_token = null, started_at = null, cancel_requested_at = null,
     due_at = now() + $2 * interval '1 microsecond'
       + random() * case when t.attempt = 1 and not t.is_spared then interval '1 second' else interval '5 seconds' end,
     attempt = j.attempt - (t.is_behind or t.is_spared)::integer,
+    extra_attempts = least(j.extra_attempts, 2147483646) + t.is_excused::integer,
+    crashes = case when t.is_suspect then least(coalesce(j.crashes, 0) + 1, 100) else j.crashes end,
     last_error = case when t.is_behind then j.last_error else t.error end
   from judged t
   where j.id = any(array(select id from judged where final_state is null)) and j.id = t.id

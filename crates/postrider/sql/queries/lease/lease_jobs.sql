@@ -4,7 +4,7 @@
 -- $1 token, $2 whether to include policies, which a claim has already returned.
 -- Indexes: lease_pkey, job_pkey, event_is_one of the day's partition. A missing job was rescued.
 select j.id, j.subscription_id, j.attempt, j.extra_attempts, j.attempts_before, j.lease_token, j.origin::text as origin,
-  j.priority, j.due_at, j.started_at, j.lane_id, j.place, j.key as job_key,
+  j.priority, j.due_at, j.started_at, j.lane_id, j.place, j.crashes, j.key as job_key,
   e.id as event_id, e.seq, coalesce(e.tenant, j.tenant) as tenant, e.type, e.subject,
   coalesce(e.key, j.key) as key, e.occurred_at, e.content_type, e.headers, j.tick_at,
   case when pg_column_size(e.data) <= 2000 and pg_column_compression(e.data) is null then e.data end as data,

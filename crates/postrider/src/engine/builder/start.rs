@@ -90,8 +90,7 @@ impl EngineBuilder {
         let deliveries = self.add_webhooks(&store).await?;
         let has_deliveries = deliveries.is_some();
         let is_piped = self.subscriptions.iter().any(|own| matches!(own.1, Handler::Piped(_)));
-        let own = self.subscriptions.into_iter().map(declare).chain(deliveries);
-        let own: Vec<Declared> = own.collect();
+        let own = Vec::from_iter(self.subscriptions.into_iter().map(declare).chain(deliveries));
         let subscriptions: Vec<_> = own.iter().map(|own| own.subscription.clone()).collect();
         let declared =
             store.declare_from(&self.types, &subscriptions, &self.backfills, None).await?;
@@ -115,6 +114,7 @@ impl EngineBuilder {
             drain_limit: self.drain_limit,
             ids: None,
             process_limits: ProcessLimits::default(),
+            isolation: Arc::default(),
         };
         Ok(Parts {
             store,
@@ -184,7 +184,7 @@ impl EngineBuilder {
     /// Checks the schema version and detects a pooler.
     pub(super) async fn check_schema(&mut self) -> Result<(), Error> {
         let mut client = self.database.clone().full_wait(START_WAIT).connect_when_free().await?;
-        if self.migrate {
+        if self.migrate && migrate::may_apply(&client, &self.schema).await? {
             let steps = migrate::apply(&mut client, &self.schema).await?;
             if !steps.is_empty() {
                 tracing::info!(?steps, schema = self.schema.name(), "migrated");

@@ -14,7 +14,7 @@ use uuid::Uuid;
 
 use super::capacity::{Capacity, Reserved};
 use super::holdings::Holdings;
-use super::taker::Takers;
+use super::taker::{Room, Takers};
 use crate::store::Claimed;
 
 /// The maximum number of jobs that one fan-out starts. Larger numbers are claimed just as
@@ -77,9 +77,11 @@ impl Handover {
         let recipient = self.recipient().clone()?;
         let admitted = recipient.holdings.admit()?;
         let (mut reserved, mut subscriptions) = (Vec::new(), Vec::new());
+        let is_full = |id: &i32| matches!(recipient.takers[id].room(), Room::NoneFor(_));
         for (capacity, served) in &recipient.queues {
+            let takes_part = takes_part(capacity, served) && !served.iter().any(is_full);
             // The other half stays available, so that a hung fan-out cannot block claims.
-            let most = if takes_part(capacity, served) { capacity.free() / 2 } else { 0 };
+            let most = if takes_part { capacity.free() / 2 } else { 0 };
             let slots = capacity.reserve(most.min(START_MAX));
             if slots.count() > 0 {
                 reserved.push(slots);
@@ -154,7 +156,7 @@ impl Drop for Offer {
 
 #[cfg(test)]
 mod tests {
-    use super::super::taker::{Held, Room, Taker};
+    use super::super::taker::{Held, Taker};
     use super::*;
     use crate::store::Store;
     use crate::{Database, Schema};

@@ -3,6 +3,7 @@
 //! Stored steps are read once, when the first begins, so a job without steps costs no statement.
 
 use std::collections::HashMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -42,12 +43,27 @@ impl Halt {
     }
 }
 
+/// A step that an earlier run has finished.
+pub(super) struct Stored {
+    pub(super) result: Box<RawValue>,
+    /// How many of the job's steps finished before it.
+    pub(super) order: usize,
+}
+
 enum Step {
-    /// Finished by an earlier run.
-    Stored(Box<RawValue>),
+    Stored(Stored),
     Begun(Instant),
     /// Its result was returned in this run.
     Used,
+}
+
+/// Marks a sleep or wait as open, until this is dropped.
+struct OpenWait<'a>(&'a AtomicBool);
+
+impl Drop for OpenWait<'_> {
+    fn drop(&mut self) {
+        self.0.store(false, Ordering::Release);
+    }
 }
 
 /// The steps of one attempt at a job.
@@ -60,12 +76,22 @@ pub(super) struct Checkpoints {
     /// Locked during each statement, so that a job takes one connection however many steps it runs.
     steps: Mutex<Option<HashMap<String, Step>>>,
     suspended_until: OnceLock<Instant>,
+    has_open_wait: AtomicBool,
+    /// The name of a sleep or wait that began while another was open.
+    second_wait: OnceLock<String>,
 }
 
 impl Checkpoints {
     pub(super) fn new(store: &Arc<Store>, lease: Option<JobLease>) -> Self {
-        let (steps, suspended_until) = Default::default();
-        Self { store: Arc::clone(store), lease, is_in_transaction: false, steps, suspended_until }
+        Self {
+            store: Arc::clone(store),
+            lease,
+            is_in_transaction: false,
+            steps: Mutex::default(),
+            suspended_until: OnceLock::new(),
+            has_open_wait: AtomicBool::new(false),
+            second_wait: OnceLock::new(),
+        }
     }
 
     pub(super) fn lease(&self) -> Result<JobLease, Halt> {
@@ -79,7 +105,7 @@ impl Checkpoints {
     }
 
     /// Returns a step's stored result, or `None` if it must run.
-    pub(super) async fn begin(&self, name: &str) -> Result<Option<Box<RawValue>>, Halt> {
+    pub(super) async fn begin(&self, name: &str) -> Result<Option<Stored>, Halt> {
         self.begin_in(&mut *self.steps.lock().await, name).await
     }
 
@@ -87,7 +113,7 @@ impl Checkpoints {
         &self,
         steps: &mut Option<HashMap<String, Step>>,
         name: &str,
-    ) -> Result<Option<Box<RawValue>>, Halt> {
+    ) -> Result<Option<Stored>, Halt> {
         if self.suspension().is_some() {
             return Err(Halt::Suspended);
         }
@@ -96,12 +122,13 @@ impl Checkpoints {
         }
         if steps.is_none() {
             let stored = self.store.load_steps(self.lease()?).await;
-            let stored = stored.map_err(|error| Halt::of(name, &error))?.into_iter();
-            *steps = Some(stored.map(|(name, result)| (name, Step::Stored(result))).collect());
+            let stored = stored.map_err(|error| Halt::of(name, &error))?;
+            let named = |(order, (name, result))| (name, Step::Stored(Stored { result, order }));
+            *steps = Some(stored.into_iter().enumerate().map(named).collect());
         }
         let steps = steps.get_or_insert_default();
         match steps.insert(name.to_owned(), Step::Used) {
-            Some(Step::Stored(result)) => Ok(Some(result)),
+            Some(Step::Stored(stored)) => Ok(Some(stored)),
             Some(Step::Used) => {
                 Err(Halt::retry(name, "has already finished; give each step its own name"))
             }
@@ -125,9 +152,10 @@ impl Checkpoints {
 
     /// Returns the result of a sleep or wait if it is over, and otherwise suspends the job.
     pub(super) async fn wait(&self, name: &str, wait: Wait) -> Result<Box<RawValue>, Halt> {
+        let _open = self.open_wait(name)?;
         let mut steps = self.steps.lock().await;
-        if let Some(result) = self.begin_in(&mut steps, name).await? {
-            return Ok(result);
+        if let Some(stored) = self.begin_in(&mut steps, name).await? {
+            return Ok(stored.result);
         }
         if self.is_in_transaction {
             let problem = "a handler in a transaction cannot sleep or wait; use a plain handler";
@@ -140,10 +168,27 @@ impl Checkpoints {
                 Ok(result)
             }
             Waited::Lasts(delay) => {
+                // A suspension would hide the error of the second wait.
+                self.refuse_second_wait()?;
                 self.suspended_until.get_or_init(|| Instant::now() + delay);
                 Err(Halt::Suspended)
             }
         }
+    }
+
+    /// Admits one sleep or wait at a time. The first would suspend the job, which would then miss
+    /// the end of the second.
+    fn open_wait(&self, name: &str) -> Result<OpenWait<'_>, Halt> {
+        if self.has_open_wait.swap(true, Ordering::AcqRel) {
+            self.second_wait.get_or_init(|| name.to_owned());
+        }
+        let open = OpenWait(&self.has_open_wait);
+        self.refuse_second_wait().map(|()| open)
+    }
+
+    fn refuse_second_wait(&self) -> Result<(), Halt> {
+        let problem = "another sleep or wait is still open; await one before the next begins";
+        self.second_wait.get().map_or(Ok(()), |name| Err(Halt::retry(name, problem)))
     }
 
     pub(super) async fn report_progress(&self, progress: &RawValue) -> Result<(), Halt> {

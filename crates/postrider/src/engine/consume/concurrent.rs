@@ -6,6 +6,7 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::time::Duration;
 
 use postrider_core::{Outcome, Subscription};
 use tokio::sync::oneshot;
@@ -16,6 +17,10 @@ use super::together;
 use crate::engine::claim::{Capacity, Held, Room, Taker};
 use crate::engine::lease::{Phase, Status};
 use crate::engine::settle::{End, Then};
+
+/// How often to look whether a job that runs alone has ended. It wakes only its own session, and a
+/// process in a fleet has several.
+const RESERVATION_POLL: Duration = Duration::from_millis(250);
 
 /// Takes a subscription's jobs while its queue has free slots.
 pub(crate) struct Concurrent {
@@ -62,6 +67,9 @@ impl Taker for Concurrent {
     }
 
     fn room(&self) -> Room {
+        if !self.supervisor.takes_jobs() {
+            return Room::NoneFor(RESERVATION_POLL);
+        }
         if self.call_max > 1 { Room::OneSlot(self.call_max) } else { Room::FreeSlots }
     }
 
@@ -91,6 +99,9 @@ async fn run(
 ) {
     let status = &supervisor.session.status;
     loop {
+        if job.is_isolated() {
+            supervisor.settle(rest.drain(..));
+        }
         let took = tokio::select! {
             biased;
             took = supervisor.run(std::slice::from_mut(&mut job)) => took,

@@ -25,6 +25,11 @@ pub(crate) trait Consumer: Send + Sync {
         false
     }
 
+    /// Whether it only finishes the jobs that it has.
+    fn is_quiet(&self) -> bool {
+        false
+    }
+
     /// Whether it is a batch handler, which gets several jobs in one call.
     fn takes_batches(&self) -> bool {
         false
@@ -75,6 +80,8 @@ pub(crate) struct Input {
     pub(crate) attempt: i32,
     /// Whether a failure would discard the job.
     pub(crate) is_last_attempt: bool,
+    /// Whether the job runs with no other in its process, after repeated crashes.
+    pub(crate) is_isolated: bool,
     /// The step of the backoff that follows a failure.
     pub(crate) step: i32,
     pub(crate) policy: Arc<ClaimPolicy>,

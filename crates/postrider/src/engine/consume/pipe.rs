@@ -2,7 +2,7 @@
 //!
 //! The engine cannot end a handler there. It asks for a stop, and holds the job until the worker
 //! answers, so that the job starts nowhere else meanwhile. A handler that never answers ends the
-//! worker.
+//! worker. When a worker ends with several jobs, any may be the cause, so none uses an attempt.
 
 mod link;
 mod message;
@@ -63,6 +63,10 @@ impl Consumer for Piping {
         self.handler.takes_batches
     }
 
+    fn is_quiet(&self) -> bool {
+        self.handler.link.is_quiet()
+    }
+
     fn outlives_its_future(&self) -> bool {
         true
     }
@@ -96,56 +100,99 @@ impl Piping {
     }
 
     async fn await_answer(&self, jobs: &[Input], sent: Sent, attempt: &Attempt) -> End {
-        let (Piped { link, stuck_after, drain_limit, takes_batches, .. }, job) =
-            (&self.handler, &jobs[0]);
+        let Piped { link, stuck_after, takes_batches, .. } = &self.handler;
+        let job = &jobs[0];
         let (id, name) = (Id::of(job, self.origin.as_ref()), &*job.subscription);
         let steps = Checkpoints::new(&self.store, (!takes_batches).then_some(job.lease));
         let mut sent = std::pin::pin!(requests::serve(sent, link, &steps));
-        let ended = |answer, timeout| match steps.suspension() {
-            Some(delay) => End::Outcome(Outcome::Snooze(delay)),
-            None => end(answer, timeout, jobs, attempt),
+        let ended = |answer, timeout: Option<String>| match (steps.suspension(), answer) {
+            (Some(delay), _) => End::Outcome(Outcome::Snooze(delay)),
+            (None, Some(answer)) => end(answer, timeout.as_deref(), jobs, attempt),
+            (None, None) => self.unanswered(jobs, timeout.as_deref()),
         };
         let reason = tokio::select! {
             biased;
             answer = &mut sent => return ended(answer, None),
             reason = attempt.stop_requested() => reason,
         };
+
+        let lines_read = link.lines_read();
         link.send(&ToWorker::Interrupt { id: id.clone(), reason });
         let timeout =
             (reason == Stop::Timeout).then(|| self.explain(&Silence::Timeout(job.policy.timeout)));
         if let Ok(answer) = tokio::time::timeout(*stuck_after, sent).await {
             return ended(answer, timeout);
         }
+
         let stuck = format!("did not stop within {} ms", stuck_after.as_millis());
-        link.close(Closed::Stuck(format!(
+        let reason = Closed::Stuck(format!(
             "the handler of `{name}` was interrupted in job {id}, and {stuck}"
-        )));
+        ));
+        // A worker that has said nothing since may be blocked by any of its jobs, so all end here.
+        let is_blocked = link.lines_read() == lines_read && link.is_crowded();
+        if is_blocked {
+            link.hang_up(reason);
+        } else {
+            link.close(reason);
+        }
+
         // Other interruptions are no failures, so the job returns with the rest of the shutdown.
         let Some(timeout) = timeout else { return std::future::pending().await };
         let error = format!("{timeout}, and {stuck}; its worker was ended");
-        let end = End::Failed { error, delay: *drain_limit + EXIT_WITHIN, is_permanent: false };
-        // No job may start elsewhere until the worker is gone.
+        let end = crashed(jobs, &error, Some(self.until_worker_is_gone()), is_blocked);
         (0..jobs.len()).for_each(|index| attempt.set(index, end.clone()));
         end
+    }
+
+    /// Returns the end of jobs whose worker will answer no more.
+    fn unanswered(&self, jobs: &[Input], timeout: Option<&str>) -> End {
+        let link = &self.handler.link;
+        let is_alive = matches!(link.closed(), Some(Closed::Stuck(_)));
+        let error = if is_alive {
+            "the worker was stuck, and was ended during this attempt"
+        } else {
+            "the worker exited during this attempt"
+        };
+        let delay = is_alive.then(|| self.until_worker_is_gone());
+        crashed(jobs, &explained(timeout, error), delay, link.is_crowded())
+    }
+
+    /// How long the jobs of a stuck worker must not start elsewhere.
+    fn until_worker_is_gone(&self) -> Duration {
+        self.handler.drain_limit + EXIT_WITHIN
+    }
+}
+
+/// Returns the end of one call's jobs whose worker exited or hung, with what is known of the cause.
+fn crashed(jobs: &[Input], error: &str, delay: Option<Duration>, had_other_calls: bool) -> End {
+    let had_neighbours = had_other_calls || jobs.len() > 1;
+    let cause = if had_neighbours {
+        "; other jobs were running too, so the attempt does not count"
+    } else if jobs[0].is_isolated {
+        "; the job ran alone, so it is the likely cause"
+    } else {
+        ""
+    };
+    End::Crashed { error: format!("{error}{cause}"), delay, had_neighbours }
+}
+
+/// Puts the description of a timeout, if there was one, before an error.
+fn explained(timeout: Option<&str>, error: &str) -> String {
+    match timeout {
+        Some(timeout) => format!("{timeout}\n{error}").trim_end().to_owned(),
+        None => error.to_owned(),
     }
 }
 
 /// Converts a worker's answer. `timeout` describes the timeout, if the answer came after it.
-fn end(answer: Option<Answer>, timeout: Option<String>, jobs: &[Input], attempt: &Attempt) -> End {
-    let explained = |error: &str| match &timeout {
-        Some(timeout) => format!("{timeout}\n{error}").trim_end().to_owned(),
-        None => error.to_owned(),
-    };
-    let Some(answer) = answer else {
-        return End::Outcome(Outcome::Retry(explained("the worker exited during this attempt")));
-    };
+fn end(answer: Answer, timeout: Option<&str>, jobs: &[Input], attempt: &Attempt) -> End {
     if answer.in_transaction {
         (0..jobs.len()).for_each(|index| attempt.note_settled(index));
     }
     for own in answer.except {
         let number = own.id.as_ref().map(|id| id.number);
         if let Some(index) = jobs.iter().position(|job| Some(job.lease.job_id) == number) {
-            attempt.set(index, end(Some(own), None, &[], attempt));
+            attempt.set(index, end(own, None, &[], attempt));
         }
     }
     let delay = answer.delay_ms.map(Duration::from_millis);
@@ -158,10 +205,10 @@ fn end(answer: Option<Answer>, timeout: Option<String>, jobs: &[Input], attempt:
         }),
         (Said::Snoozed, delay) => Outcome::Snooze(delay.unwrap_or_default()),
         (_, Some(delay)) => {
-            let (error, is_permanent) = (explained(&answer.error), answer.permanent);
+            let (error, is_permanent) = (explained(timeout, &answer.error), answer.permanent);
             return End::Failed { error, delay, is_permanent };
         }
-        _ if answer.permanent => Outcome::Discard(explained(&answer.error)),
-        _ => Outcome::Retry(explained(&answer.error)),
+        _ if answer.permanent => Outcome::Discard(explained(timeout, &answer.error)),
+        _ => Outcome::Retry(explained(timeout, &answer.error)),
     })
 }

@@ -51,7 +51,7 @@ impl Steps {
         work: impl Future<Output = Result<T, HandlerError>>,
     ) -> Result<T, HandlerError> {
         if let Some(stored) = self.checkpoints.begin(name).await.map_err(halted)? {
-            return read(name, &stored);
+            return read(name, &stored.result);
         }
         let result = write(name, &work.await?)?;
         self.checkpoints.save(name, &result).await.map_err(halted)?;
@@ -82,7 +82,7 @@ impl Steps {
         work: impl FnOnce(&mut X) -> BoxFuture<'_, Result<T, HandlerError>>,
     ) -> Result<T, HandlerError> {
         if let Some(stored) = self.checkpoints.begin(name).await.map_err(halted)? {
-            return read(name, &stored);
+            return read(name, &stored.result);
         }
         let (began, lease) = (Instant::now(), self.checkpoints.lease().map_err(halted)?);
         let result = write(name, &work(transaction).await?)?;
@@ -95,7 +95,8 @@ impl Steps {
     ///
     /// # Errors
     /// Until then, an error that the handler should return. It uses no attempt. A handler in the
-    /// engine's transaction cannot sleep, and fails.
+    /// engine's transaction cannot sleep, and fails. So does one that begins a sleep or wait while
+    /// another is open, as in `select!`.
     pub async fn sleep(&self, name: &str, duration: Duration) -> Result<(), HandlerError> {
         self.checkpoints.wait(name, Wait::sleep(duration)).await.map(drop).map_err(halted)
     }

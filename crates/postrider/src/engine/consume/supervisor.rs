@@ -17,7 +17,7 @@ use tracing::{Instrument as _, Span};
 
 use super::consumer::{Attempt, Consumer, Input, Silence, Stop};
 use super::trace;
-use crate::engine::claim::{PERMIT_WAIT, Reserved};
+use crate::engine::claim::{CRASHES_TO_ISOLATE, Isolation, Occupant, PERMIT_WAIT, Reserved};
 use crate::engine::lease::{Phase, SessionStatus, Status};
 use crate::engine::settle::{End, Ending, Finished, Then};
 use crate::engine::signals::Signals;
@@ -38,6 +38,8 @@ pub(crate) struct Supervision {
     pub(crate) running: watch::Sender<()>,
     /// The limit on attempts that a queue shares with the other databases of a fleet.
     pub(crate) process_limit: Option<Arc<Semaphore>>,
+    /// `None` unless the attempts run the application's code.
+    pub(crate) isolation: Option<Arc<Isolation>>,
 }
 
 /// A claimed job in the supervisor's care, until [`Supervisor::settle`].
@@ -51,12 +53,18 @@ pub(super) struct Charge {
     claimed_at: u64,
     unsettled: Arc<AtomicUsize>,
     pub(super) then: Then,
+    occupant: Option<Occupant>,
     _running: watch::Receiver<()>,
 }
 
 impl Charge {
     pub(super) fn is_cancelled(&self, status: &Status) -> bool {
         status.is_cancelled(self.ending.lease.job_id, self.claimed_at)
+    }
+
+    /// Whether the job must run with no other in its process.
+    pub(super) fn is_isolated(&self) -> bool {
+        self.input.as_ref().is_some_and(|input| input.is_isolated)
     }
 
     fn is_in_shared_queue(&self) -> bool {
@@ -117,6 +125,7 @@ impl Supervisor {
             subscription_id,
             attempt,
             is_last_attempt: job.budget.left <= 0 && !blocks,
+            is_isolated: job.crashes >= CRASHES_TO_ISOLATE && self.session.isolation.is_some(),
             step: job.budget.step,
             policy,
             is_replay,
@@ -133,6 +142,7 @@ impl Supervisor {
             claimed_at: self.session.status.read(|status| status.renewals),
             unsettled: Arc::clone(unsettled),
             then: Then::Release(slot),
+            occupant: self.session.isolation.as_ref().map(Isolation::enter),
             _running: self.session.running.subscribe(),
         }
     }
@@ -142,9 +152,44 @@ impl Supervisor {
         status.is_expired || status.phase >= Phase::Stopping || job.is_cancelled(status)
     }
 
+    /// Whether further jobs may start. A job that must run alone may have reserved the process.
+    pub(super) fn takes_jobs(&self) -> bool {
+        let isolation = self.session.isolation.as_deref();
+        !self.consumer.is_quiet() && !isolation.is_some_and(Isolation::is_reserved)
+    }
+
+    /// Reserves the process for a job, and waits until it is alone there. Returns false if another
+    /// job has the process, or this one must no longer start.
+    async fn isolate(&self, job: &mut Charge) -> bool {
+        if !job.occupant.as_mut().is_some_and(Occupant::reserve) {
+            return false;
+        }
+        let id = job.ending.lease.job_id;
+        tracing::warn!(job = id, subscription = &*self.name, "running a job alone after crashes");
+
+        let job = &*job;
+        let Some(occupant) = &job.occupant else { return false };
+        let is_unwanted =
+            |status: &Status| status.phase != Phase::Working || Self::holds_back(job, status);
+        tokio::select! {
+            () = occupant.until_alone() => true,
+            () = self.session.status.until(is_unwanted) => false,
+        }
+    }
+
     /// Makes one attempt at those of `jobs` that may start, and sets the end of each. Returns how
     /// long that took.
     pub(super) async fn run(&self, jobs: &mut [Charge]) -> Duration {
+        if !self.takes_jobs() {
+            return Duration::ZERO;
+        }
+        if let [job] = jobs
+            && job.is_isolated()
+            && !Box::pin(self.isolate(job)).await
+        {
+            return Duration::ZERO;
+        }
+
         let _permit = match &self.session.process_limit {
             Some(limit) => match Box::pin(permit_for(jobs, limit)).await {
                 None => return Duration::ZERO,
@@ -258,11 +303,8 @@ impl Supervisor {
 
     /// Passes jobs to the settler, which writes them in one transaction if they end alike.
     pub(super) fn settle(&self, jobs: impl IntoIterator<Item = Charge>) {
-        let finished = |Charge { ending, started, unsettled, then, .. }: Charge| Finished {
-            ending,
-            started,
-            unsettled,
-            then,
+        let finished = |Charge { ending, started, unsettled, then, occupant, .. }: Charge| {
+            Finished { ending, started, unsettled, then, occupant }
         };
         let jobs: Vec<Finished> = jobs.into_iter().map(finished).collect();
         if !jobs.is_empty() {

@@ -126,6 +126,7 @@ impl Keeper {
         let (service, database) = (&*self.service, self.listed.database());
         let mut parts = (service.prepare)(database.clone()).await?;
         parts.config.process_limits.clone_from(&service.main.config.process_limits);
+        parts.config.isolation.clone_from(&service.main.config.isolation);
         parts.counters = Arc::clone(&service.main.counters);
         let (store, session, lifetime) = (&parts.store, Uuid::new_v4(), service.timing.lease);
         let presence = Presence::of(session);

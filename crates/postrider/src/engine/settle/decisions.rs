@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::value::RawValue;
 
-use super::end::Ending;
+use super::end::{End, Ending};
 use super::rule::{self, Next, Outage, not_stored};
 use crate::jitter::chance;
 use crate::model::attempt::AttemptOutcome;
@@ -76,6 +76,7 @@ impl Decisions {
                     may_be_settled,
                     report,
                     blocks,
+                    has_crashed: matches!(ending.end, End::Crashed { .. }),
                 };
                 self.pending.push(job);
             }

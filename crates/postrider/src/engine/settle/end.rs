@@ -18,6 +18,9 @@ pub(crate) enum End {
     Outcome(Outcome),
     /// The attempt failed, and the consumer chose the delay before the next, if there is one.
     Failed { error: String, delay: Duration, is_permanent: bool },
+    /// The worker exited or hung before it answered. That uses an attempt only if it had no other
+    /// job. `delay` replaces the backoff.
+    Crashed { error: String, delay: Option<Duration>, had_neighbours: bool },
     /// The receiver already had the event, from an attempt whose acknowledgement was lost.
     Duplicate,
     /// The receiver was unreachable, which is not the job's fault.
@@ -51,11 +54,13 @@ impl End {
     pub(crate) fn outcome(&self) -> AttemptOutcome {
         match self {
             Self::Outcome(Outcome::Done(_)) | Self::Duplicate => AttemptOutcome::Completed,
-            Self::Outcome(Outcome::Retry(_)) | Self::Failed { .. } => AttemptOutcome::Retry,
+            Self::Outcome(Outcome::Retry(_))
+            | Self::Failed { .. }
+            | Self::Crashed { had_neighbours: false, .. } => AttemptOutcome::Retry,
             Self::Outcome(Outcome::Discard(_)) => AttemptOutcome::Discarded,
             Self::Outcome(Outcome::Snooze(_)) => AttemptOutcome::Snoozed,
             Self::Unreached(_) => AttemptOutcome::Unreached,
-            Self::Stopped(_) => AttemptOutcome::Released,
+            Self::Stopped(_) | Self::Crashed { .. } => AttemptOutcome::Released,
             Self::Unstarted => AttemptOutcome::Unstarted,
         }
     }

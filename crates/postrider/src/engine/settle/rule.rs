@@ -73,6 +73,10 @@ pub(super) fn next(ending: &Ending, outage: Outage, chance: f64) -> Next {
             (true, delay) => failed(terms, error, Some(delay), chance),
             (false, delay) => retry(error, Some(delay)),
         },
+        End::Crashed { error, delay, had_neighbours: false } => retry(error, *delay),
+        End::Crashed { error, delay, .. } => {
+            pending(delay.unwrap_or_default(), AttemptOutcome::Released, Some(error))
+        }
         End::Outcome(Outcome::Discard(error)) => failed(terms, error, None, chance),
         End::Outcome(Outcome::Snooze(wait)) => {
             pending(DELAY_MAX.min(*wait), AttemptOutcome::Snoozed, None)

@@ -18,7 +18,7 @@ use super::decisions::Decisions;
 use super::end::{End, Ending};
 use super::rule::Outage;
 use super::write::write;
-use crate::engine::claim::Reserved;
+use crate::engine::claim::{Occupant, Reserved};
 use crate::engine::signals::{Part, Signals};
 use crate::store::Store;
 use crate::{Error, ErrorKind};
@@ -36,6 +36,8 @@ pub(crate) struct Finished {
     /// The count of unsettled jobs of the lease.
     pub(crate) unsettled: Arc<AtomicUsize>,
     pub(crate) then: Then,
+    /// Keeps a job that must run alone waiting until this one no longer counts as running.
+    pub(crate) occupant: Option<Occupant>,
 }
 
 /// What becomes of a job's slot once the job is settled or known to be stale.
@@ -100,7 +102,9 @@ impl Settler {
     async fn settle_all(&mut self, attempts: Vec<Finished>) {
         let Unsettled { stale, refused } = self.settle(&attempts).await;
         let mut has_freed = false;
-        for attempt in attempts {
+        for mut attempt in attempts {
+            // Also if the outcome was rejected, which may go on for long.
+            drop(attempt.occupant.take());
             let job = attempt.ending.lease.job_id;
             if refused.contains(&job) {
                 self.aside.push(attempt);
@@ -198,7 +202,8 @@ impl Settler {
     async fn outages(&self, attempts: &[Finished]) -> Vec<Outage> {
         let without_database = |attempt: &Finished| {
             let Ending { end, may_be_settled, .. } = &attempt.ending;
-            (*may_be_settled || matches!(end, End::Outcome(Outcome::Retry(_))))
+            (*may_be_settled
+                || matches!(end, End::Outcome(Outcome::Retry(_)) | End::Crashed { .. }))
                 && self.signals.health.was_away_since(attempt.started)
         };
         let affected = attempts.iter().filter(|attempt| {

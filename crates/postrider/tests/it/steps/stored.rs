@@ -1,6 +1,10 @@
 //! A finished step is stored once, and does not run again.
 
-use postrider::{Delivery, HandlerError, Job};
+use postrider::{Delivery, HandlerError, Job, Wait};
+use proptest::prelude::*;
+use proptest::strategy::ValueTree as _;
+use proptest::test_runner::TestRunner;
+use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
 use super::{HOUR, Output, declared};
@@ -37,24 +41,22 @@ async fn a_misused_name_fails_the_attempt_and_an_unstorable_result_the_job() {
             1 => step("s", String::new()).await,
             2 => step("", String::new()).await,
             3 => step("large", "x".repeat(1023)).await,
-            4 => step("nul", "\0".into()).await,
             id => {
                 for n in 0..2000 {
-                    step(&n.to_string(), "x".repeat(if id == 5 { 1022 } else { 0 })).await?;
+                    step(&n.to_string(), "x".repeat(if id == 4 { 1022 } else { 0 })).await?;
                 }
                 Ok(Value::Null)
             }
         }
     }
     let given = "update setting set data_bytes_max = 1024;
-        select enqueue('k') from generate_series(1, 6)";
+        select enqueue('k') from generate_series(1, 5)";
     assert_eq!(
         declared().await.after(given, handler).await,
         [
             "pending 1 step `s`: has already finished; give each step its own name",
             "pending 1 step ``: a name has 1 to 255 bytes, and no control character",
             "discarded 1 step `large`: output: is 1025 bytes long; the limit is 1024",
-            "discarded 1 step `nul`: unsupported Unicode escape sequence",
             "discarded 1 step `15`: a job may have 1000 steps, and 16384 bytes of results",
             "discarded 1 step `999`: a job may have 1000 steps, and 16384 bytes of results",
         ]
@@ -70,6 +72,7 @@ async fn only_the_holder_of_a_lease_stores_a_step_and_only_once() {
     fixture.sql(running).await;
     for call in [
         "save_step(1, 8, 't')",
+        "save_step_text(1, 8, 't', '1')",
         "report_progress(1, 8, '1')",
         "load_steps(1, 8)",
         "begin_wait(1, 8, 't', '1s', null, null, null, '0')",
@@ -112,4 +115,86 @@ async fn a_unique_job_with_steps_counts_as_running_and_keeps_its_arguments() {
         assert_eq!(fixture.texts(&again).await, [result]);
     }
     assert_eq!(fixture.texts("select arguments::text from job order by id").await, ["1", "2"]);
+}
+
+/// The text of JSON that jsonb would change or refuse.
+fn awkward_json() -> impl Strategy<Value = String> {
+    let pieces =
+        [r"\u0000", r"\ud83d", r"\uDE00", r"\\", r#"\""#, r"\u00e9", "u0000", "ud83d", "é"];
+    let text = prop::collection::vec(prop::sample::select(pieces.to_vec()), 0..5)
+        .prop_map(|pieces| format!("\"{}\"", pieces.concat()))
+        .boxed();
+    let others = ["1e21", "1E+2", "-0.0", "0.10", "18446744073709551616", "null", "true"];
+    let scalar = prop_oneof![text.clone(), prop::sample::select(others.to_vec()).prop_map_into()];
+    scalar.prop_recursive(3, 12, 4, move |value| {
+        let member =
+            (text.clone(), value.clone()).prop_map(|(key, value)| format!("{key}:{value}"));
+        prop_oneof![
+            prop::collection::vec(value, 0..4).prop_map(|all| format!("[{}]", all.join(","))),
+            prop::collection::vec(member, 0..4).prop_map(|all| format!("{{{}}}", all.join(","))),
+        ]
+    })
+}
+
+#[tokio::test]
+async fn a_result_has_the_same_text_in_every_run_also_if_a_transaction_stored_it() {
+    let mut runner = TestRunner::deterministic();
+    let strategy = awkward_json();
+    let cases = 0..postrider_testkit::by_tier(100, 900);
+    let texts = Vec::from_iter(cases.map(|_| strategy.new_tree(&mut runner).unwrap().current()));
+    let fixture = declared().await;
+    let database = postrider::Database::new(&fixture.db.url()).unwrap();
+
+    let handler = move |job: Job<Value>| {
+        let (texts, database) = (texts.clone(), database.clone());
+        async move {
+            let mut client = database.connect().await?;
+            for (number, text) in texts.into_iter().enumerate() {
+                let name = number.to_string();
+                let work = std::future::ready(Ok(RawValue::from_string(text.clone())?));
+                let result = if number % 2 == 0 {
+                    job.steps().run(&name, work).await?
+                } else {
+                    job.steps().run_in(&name, &mut client, |_| Box::pin(work)).await?
+                };
+                assert_eq!(result.get(), text);
+            }
+            job.steps().sleep("nap", HOUR).await?;
+            Ok(Value::Null)
+        }
+    };
+    assert_eq!(fixture.after("select enqueue('k')", handler.clone()).await, ["pending 0"]);
+    assert_eq!(
+        fixture.after("select advance_time('2 hours')", handler).await,
+        ["completed 1 null"]
+    );
+}
+
+#[tokio::test]
+async fn operators_see_a_replacement_only_for_what_jsonb_cannot_hold() {
+    let shown = r#"select lossy_jsonb('"\u0000 \\u0000 \ud83d\ude00 \ud83d \\\uDE00"') #>> '{}'"#;
+    assert_eq!(declared().await.texts(shown).await, ["\u{fffd} \\u0000 😀 \u{fffd} \\\u{fffd}"]);
+}
+
+#[tokio::test]
+async fn a_second_open_wait_fails_the_attempt_and_suspends_nothing() {
+    async fn handler(job: Job<Value>) -> Output {
+        let first = job.steps().wait("approved", Wait::new("a", "x", HOUR));
+        let second = job.steps().wait("rejected", Wait::new("b", "x", HOUR));
+        if job.id() == 1 {
+            tokio::select! {
+                biased;
+                event = first => event?,
+                event = second => event?,
+            };
+        } else {
+            let (first, second) = futures_util::future::join(first, second).await;
+            first.and(second)?;
+        }
+        Ok(Value::Null)
+    }
+    let ends = declared().await.after("select enqueue('k'), enqueue('k')", handler).await;
+    let failed = "pending 1 step `rejected`: another sleep or wait is still open; await one \
+        before the next begins";
+    assert_eq!(ends, [failed; 2]);
 }

@@ -1,16 +1,17 @@
 -- Makes running jobs pending again after an error, snooze or stop, and logs their attempts. A job
 -- that was asked to stop is cancelled instead. Only 'retry' uses an attempt, 'unstarted' is not
--- logged, and 'unreached' is logged as 'snoozed' with its error.
+-- logged, and 'unreached' is logged as 'snoozed' with its error. A run that ended with its worker
+-- adds to `crashes`, and one that its handler ended clears them.
 -- $1 job ids, $2 tokens, $3 delays in microseconds, $4 outcomes ('retry', 'snoozed', 'unreached',
--- 'released', 'unstarted'), $5 errors or nulls, $6 session, $7 clock shift in microseconds, $8
--- reports or nulls.
+-- 'released', 'unstarted'; after a crash 'crash retry' or 'crash released'), $5 errors or nulls,
+-- $6 session, $7 clock shift in microseconds, $8 reports or nulls.
 -- Index: job_pkey. Returns the ids settled; a missing id was stale.
 with result as materialized (
   select * from unnest($1::bigint[], $2::bigint[], $3::bigint[], $4::text[], $5::text[],
     $8::jsonb[]) r(id, token, delay, outcome, error, report)
 ), held as materialized (
   select j.id, j.attempt, j.started_at, j.cancel_requested_at is not null as cancelled,
-    r.delay, r.outcome, r.error, r.report
+    r.delay, replace(r.outcome, 'crash ', '') as outcome, r.outcome like 'crash %' as has_crashed, r.error, r.report
   from {schema}.job j join result r on r.id = j.id and r.token = j.lease_token
   -- After a restore or a failover that lost records, another session may get the same id and token.
   where j.id = any($1) and r.token = any(array(
@@ -21,11 +22,13 @@ with result as materialized (
   -- Not a join, which would read all of job if the table was empty when it was last analyzed.
   update {schema}.job j
   set state = 'pending', lease_token = null, started_at = null,
-    (due_at, attempt, unreached_since, last_error) = (
+    (due_at, attempt, crashes, unreached_since, last_error) = (
       -- What is left of a batch keeps its turn.
       select case when h.outcome = 'unstarted' and current_setting('postrider.batches', true) = 'whole' then j.due_at
           else now() + ($7 + h.delay) * interval '1 microsecond' end,
         case when h.outcome = 'retry' then j.attempt else j.attempt - 1 end,
+        case when h.has_crashed then least(coalesce(j.crashes, 0) + 1, 100)
+          when h.outcome not in ('retry', 'snoozed') then j.crashes end,
         case when h.outcome = 'unreached' then coalesce(j.unreached_since, j.started_at)
           -- A snooze without a report may come from the engine, and says nothing about the receiver.
           when h.outcome <> 'retry' and h.report is null then j.unreached_since end,

@@ -4,6 +4,7 @@
 //! unread lines are bounded by its slots.
 
 use std::collections::HashMap;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tokio::io::{
@@ -47,6 +48,8 @@ pub(crate) struct Link {
     state: Mutex<State>,
     has_unsent: Notify,
     closed: watch::Sender<Option<Closed>>,
+    lines_read: AtomicU64,
+    is_quiet: AtomicBool,
 }
 
 #[derive(Default)]
@@ -57,6 +60,8 @@ struct State {
     /// That id, by the id of each job in a batch.
     first_ids: HashMap<Id, Id>,
     is_gone: bool,
+    /// How many calls of handlers were unanswered when the worker went.
+    unanswered: usize,
 }
 
 struct Running {
@@ -126,11 +131,28 @@ impl Link {
         self.closed.borrow().clone()
     }
 
+    /// Whether the worker has more than one unanswered call, or had when it went.
+    pub(super) fn is_crowded(&self) -> bool {
+        let state = self.state();
+        state.running.len() + state.unanswered > 1
+    }
+
+    /// Whether the worker has asked for no further jobs.
+    pub(super) fn is_quiet(&self) -> bool {
+        self.is_quiet.load(Ordering::Relaxed)
+    }
+
+    /// The number of lines that the worker has sent. It stands still while the worker is blocked.
+    pub(super) fn lines_read(&self) -> u64 {
+        self.lines_read.load(Ordering::Relaxed)
+    }
+
     /// Notes that the worker will answer no more, which fails the jobs that it has.
     pub(crate) fn hang_up(&self, reason: Closed) {
         self.close(reason);
         let mut state = self.state();
         state.is_gone = true;
+        state.unanswered += state.running.len();
         state.running.clear();
         self.has_unsent.notify_one();
     }
@@ -172,9 +194,14 @@ impl Link {
     }
 
     fn take(&self, line: &[u8]) -> Result<(), String> {
+        self.lines_read.fetch_add(1, Ordering::Relaxed);
         let answer: Answer = serde_json::from_slice(line).map_err(|error| error.to_string())?;
         if answer.said == Said::Stop {
             self.close(Closed::ByWorker);
+            return Ok(());
+        }
+        if answer.said == Said::Quiet {
+            self.is_quiet.store(true, Ordering::Relaxed);
             return Ok(());
         }
         let id = answer.id.clone().ok_or("missing field `id`")?;

@@ -77,9 +77,17 @@ pub(crate) struct InFleet<'a> {
 #[serde(tag = "result", rename_all = "snake_case")]
 pub(crate) enum Reply {
     Run,
-    Finished { output: Box<RawValue> },
+    Finished {
+        output: Box<RawValue>,
+        /// For a step that an earlier run finished: how many finished before it.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        order: Option<usize>,
+    },
     Suspended,
-    Failed { error: String, permanent: bool },
+    Failed {
+        error: String,
+        permanent: bool,
+    },
 }
 
 impl<'a> ToWorker<'a> {
@@ -160,6 +168,8 @@ pub(super) enum Said {
     Snoozed,
     /// Asks for a graceful stop, and concerns no job.
     Stop,
+    /// Asks for no further jobs, and concerns no job.
+    Quiet,
     Step,
     Save,
     Sleep,

@@ -2,11 +2,9 @@
 
 use std::time::Duration;
 
-use serde_json::value::RawValue;
-
 use super::link::{Link, Sent};
 use super::message::{Answer, Reply, Said, ToWorker};
-use crate::engine::consume::checkpoints::{Checkpoints, Halt};
+use crate::engine::consume::checkpoints::{Checkpoints, Halt, Stored};
 use crate::model::wait::Wait;
 
 /// Replies to requests in their order, and returns the answer that follows them. `None` means
@@ -17,8 +15,7 @@ pub(super) async fn serve(mut lines: Sent, link: &Link, steps: &Checkpoints) -> 
         let (Some(id), Some(call)) = (line.id.clone(), line.call) else { return Some(line) };
         // Boxed, so that a job without steps does not allocate room for a statement.
         let reply = match Box::pin(perform(line, steps)).await {
-            Ok(None) => Reply::Run,
-            Ok(Some(output)) => Reply::Finished { output },
+            Ok(reply) => reply,
             Err(Halt::Suspended) => Reply::Suspended,
             Err(Halt::Failed { error, is_permanent }) => {
                 Reply::Failed { error, permanent: is_permanent }
@@ -28,17 +25,23 @@ pub(super) async fn serve(mut lines: Sent, link: &Link, steps: &Checkpoints) -> 
     }
 }
 
-async fn perform(request: Answer, steps: &Checkpoints) -> Result<Option<Box<RawValue>>, Halt> {
+async fn perform(request: Answer, steps: &Checkpoints) -> Result<Reply, Halt> {
     let (name, output) = (&request.name, request.output.unwrap_or_default());
     let timeout = Duration::from_millis(request.delay_ms.unwrap_or_default());
+    let finished = |output| Reply::Finished { output, order: None };
     match request.said {
-        Said::Save => steps.save(name, &output).await.map(|()| Some(Box::default())),
-        Said::Progress => steps.report_progress(&output).await.map(|()| Some(Box::default())),
-        Said::Sleep => steps.wait(name, Wait::sleep(timeout)).await.map(Some),
+        Said::Save => steps.save(name, &output).await.map(|()| finished(Box::default())),
+        Said::Progress => steps.report_progress(&output).await.map(|()| finished(Box::default())),
+        Said::Sleep => steps.wait(name, Wait::sleep(timeout)).await.map(finished),
         Said::Wait => {
             let event = Some((request.event_type, request.subject));
-            steps.wait(name, Wait { event, timeout, since: request.since }).await.map(Some)
+            steps.wait(name, Wait { event, timeout, since: request.since }).await.map(finished)
         }
-        _ => steps.begin(name).await,
+        _ => Ok(match steps.begin(name).await? {
+            Some(Stored { result, order }) => {
+                Reply::Finished { output: result, order: Some(order) }
+            }
+            None => Reply::Run,
+        }),
     }
 }
