@@ -137,7 +137,7 @@ function fitsNumber(text: string): boolean {
   return INTEGER.test(text) ? Number.isSafeInteger(number) : digits(`${number}`) === digits(text);
 }
 
-/** Like `JSON.parse`, but returns a `bigint` or `ExactNumber` where a `number` would lose digits. */
+/** Like `JSON.parse`, but returns a `bigint` or `ExactNumber` where a `number` loses digits. */
 export function parse(text: string): unknown {
   if (!LONG_NUMBER.test(text)) return JSON.parse(text);
   const marker = randomUUID();

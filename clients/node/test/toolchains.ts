@@ -111,7 +111,7 @@ async function linkQuickTools(directory: string): Promise<void> {
   files.symlinkSync(modules, join(directory, "node_modules"));
 }
 
-/** Installs the other tools in the directory itself, because Turbopack follows no link out of it. */
+/** Installs the other tools in the directory, because Turbopack follows no link out of it. */
 async function installLongTools(directory: string): Promise<void> {
   files.cpSync(join(TOOLCHAINS, "long"), directory, { recursive: true });
   await shell(INSTALL, directory);
