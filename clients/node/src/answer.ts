@@ -2,7 +2,8 @@
 
 import { Snooze } from "./outcomes.js";
 import { cut, type Failure, failure, type Logger, outputJson } from "./report.js";
-import type { Ending, Run } from "./run.js";
+import type { Run } from "./run.js";
+import type { Ending } from "./unwinding.js";
 
 /** For all errors of a batch. A line may have 16 MiB, and JSON writes a byte as up to six. */
 const ERRORS_BYTES_MAX = 2_500_000;

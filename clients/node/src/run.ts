@@ -1,6 +1,5 @@
 // One call of an app's handler, from the engine's line to its outcome.
 
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { Checkpoints } from "./checkpoints.js";
 import { runInTransaction, type Transaction } from "./drivers.js";
 import { type Database, onlyInDatabase, toDatabase } from "./fleet.js";
@@ -11,7 +10,8 @@ import { completedOutput, describe, type Logger } from "./report.js";
 import type { LineId, Requests } from "./requests.js";
 import { DeliveryOf, JobOf, jobIdOf, RunningBatchOf, type WorkLine } from "./running.js";
 import { Scope, type StrayEvent } from "./scope.js";
-import { awaitHandler, pathOf } from "./unwinding.js";
+import { awaitHandler, type Ending, pathOf } from "./unwinding.js";
+import { endOfTurn } from "./wait.js";
 import type { Uses } from "./watched.js";
 
 export interface Handler {
@@ -31,8 +31,6 @@ export interface Shared {
   requests: Requests;
   onStrayError(run: Run, event: StrayEvent): void;
 }
-
-export type Ending = { output: unknown } | { thrown: unknown };
 
 /** The places of which the log has warned. */
 const warnedCatches = new Set<string>();
@@ -62,7 +60,7 @@ export class Run {
   /** Made on demand, because it costs more than the rest of a short job. */
   #controller: AbortController | undefined;
   #hasHandlerSettled = false;
-  #leave: ((halt: Error) => void) | undefined;
+  #leave: ((ending: Ending) => void) | undefined;
 
   constructor(line: WorkLine, shared: Shared, loopBlockedAtStartMs: number) {
     this.id = line.id;
@@ -136,7 +134,7 @@ export class Run {
     if (caughtAt === undefined) return false;
 
     if (!hasCleanup) {
-      this.#leave?.(halt);
+      this.#leave?.({ thrown: halt });
       return true;
     }
 
@@ -193,7 +191,7 @@ export class Run {
   async #callHandler(): Promise<unknown> {
     let ending: Ending;
     try {
-      ending = { output: await this.#untilHandlerEnds() };
+      ending = await this.#untilHandlerEnds();
     } catch (thrown) {
       ending = { thrown };
     }
@@ -203,7 +201,7 @@ export class Run {
 
     // Node reports a rejection that the handler's last lines have left only after this turn.
     // But the next job may block the event loop as this one did, and would delay the answer.
-    if (!this.scope.hasBlocked) await nextTurn();
+    if (!this.scope.hasBlocked) await endOfTurn();
     this.hasThrown = false;
 
     const stop = this.checkpoints?.halt ?? this.fault;
@@ -212,16 +210,15 @@ export class Run {
     return ending.output;
   }
 
-  #untilHandlerEnds(): Promise<unknown> {
-    return new Promise((resolve, reject) => {
-      this.#leave = reject;
+  #untilHandlerEnds(): Promise<Ending> {
+    return new Promise((resolve) => {
+      this.#leave = resolve;
 
-      const settle = (end: (value: unknown) => void) => (value: unknown) => {
-        this.#hasHandlerSettled = true;
-        end(value);
-      };
       const result = this.#handler.call((this.batch ?? this.message) as never);
-      awaitHandler(result).then(settle(resolve), settle(reject));
+      void awaitHandler(result, (ending) => {
+        this.#hasHandlerSettled = true;
+        resolve(ending);
+      });
     });
   }
 

@@ -12,9 +12,10 @@ import { Interrupted } from "./outcomes.js";
 import { type Child, exited, notStarted, startProgram, type Target } from "./program.js";
 import type { Logger } from "./report.js";
 import { type LineId, type Reply, Requests } from "./requests.js";
-import { type Ending, type Handler, Run, type Shared } from "./run.js";
+import { type Handler, Run, type Shared } from "./run.js";
 import type { WorkLine } from "./running.js";
 import { loopClock, Scope, type StrayEvent, stolenMsMax } from "./scope.js";
+import type { Ending } from "./unwinding.js";
 import { waitForAll } from "./wait.js";
 
 /** The time that handlers get to end after the engine was killed, or after an uncaught error. */

@@ -15,6 +15,8 @@ const FRAMES_MAX = 200;
 /** A `catch` that ends a transaction or frees a connection, or that compilers write for `using`. */
 const FREES = /\brollback\b|\.release\(|hasError/i;
 
+export type Ending = { output: unknown } | { thrown: unknown };
+
 /** What an error would run on its way out of a handler. */
 export interface Path {
   /** Where the innermost `catch` is that does not expect the error. */
@@ -34,8 +36,12 @@ interface Source {
 const enclosures = new Map<string, Enclosure | undefined>();
 
 /** Awaits a handler. A stack trace that reaches this function is complete. */
-export async function awaitHandler(result: unknown): Promise<unknown> {
-  return await result;
+export async function awaitHandler(result: unknown, end: (ending: Ending) => void): Promise<void> {
+  try {
+    end({ output: await result });
+  } catch (thrown) {
+    end({ thrown });
+  }
 }
 
 /**

@@ -8,7 +8,12 @@ const SHOP = `
   import { once } from "node:events";
   import { App } from ${PACKAGE};
 
-  const app = new App();
+  const log = (line) => {
+    console.error(line);
+    if (line.includes("gets more time")) process.emit("postponed");
+  };
+
+  const app = new App({ logger: { info: log, warn: log, error: log } });
   const policy = { maxAttempts: 1 };
   const block = (ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
@@ -28,11 +33,10 @@ const SHOP = `
   app.job("breaks", policy, () => new Promise(() => setImmediate(() => JSON.parse("{"))));
   app.job("exits", policy, () => process.exit(3));
 
-  app.job("blocks", { ...policy, timeoutMs: 5000 }, () => block(5500));
-  app.job("delayed", { ...policy, timeoutMs: 5000 }, async ({ step }) => {
-    console.log("delayed has started");
-    await step("first", () => once(process, "SIGUSR2"));
-    await step("second", () => {});
+  app.job("shares", { ...policy, timeoutMs: 2000 }, async ({ arguments: role, signal }) => {
+    if (role === "blocks") return block(2500);
+
+    await once(process, "postponed", { signal });
   });
   app.job("hangs", { ...policy, timeoutMs: 100 }, async ({ signal }) => {
     await once(signal, "abort");
@@ -43,7 +47,7 @@ const SHOP = `
   await app.run({ graceMs: 600_000 });`;
 
 test("neighbours", async (t) => {
-  const { write, start, enqueue, fate, db } = workshop(t);
+  const { write, start, enqueue, fate, db, rows } = workshop(t);
   write("shop.mjs", SHOP);
 
   async function startBesideHealthy() {
@@ -70,13 +74,13 @@ test("neighbours", async (t) => {
   });
 
   await t.test("get back the time for which another has blocked the event loop", async () => {
-    const delayed = await enqueue("delayed");
-    await worker.says("delayed has started");
-    await fate(await enqueue("blocks"), "completed");
-    await worker.says("of delayed gets more time, because job");
-    worker.child.kill("SIGUSR2");
+    const both = `select job_id::int
+      from unnest(array['waits', 'blocks']) part, enqueue('shares', to_jsonb(part))`;
+    const [waits, blocks] = (await rows(both)).flat();
 
-    assert.equal(await fate(delayed, "completed"), "1");
+    await worker.says(`job ${waits} of shares gets more time, because job ${blocks} of shares`);
+    assert.equal(await fate(waits, "completed"), "1");
+    assert.equal(await fate(blocks, "completed"), "1");
     assert.match(await fate(await enqueue("hangs"), "discarded"), /took longer than 100 ms/);
   });
 

@@ -136,6 +136,21 @@ test("a lease is extended until the job is cancelled or times out", async (t) =>
   await ends(long, "cancelled", 1, "the job was cancelled or lost its lease");
 });
 
+test("an unhandled rejection fails only its job", async (t) => {
+  const [guilty, healthy] = await enqueue("stray", 2, "--max-attempts 1");
+  const worker = newWorker().job<number>("stray", async (job) => {
+    if (job.id === healthy) return until(() => logged.includes("Error: astray"), true);
+
+    void Promise.reject(new Error("astray"));
+    await once(job.signal, "abort");
+  });
+  serve(t, worker);
+
+  const error = `job ${guilty} of stray caused an unhandled rejection: Error: astray`;
+  await ends(guilty, "discarded", 1, `UnhandledError: ${error}`);
+  await ends(healthy, "completed");
+});
+
 test("SIGTERM finishes the running jobs and starts no more", async () => {
   const jobs = await enqueue("stopping", 3);
   let started = 0;
