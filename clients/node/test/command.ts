@@ -16,8 +16,8 @@ const shop = (version: number) => `
   app.job("pid", () => process.pid);
   app.job("version", () => ${version});
   app.job("crashes", { maxAttempts: 1 }, () => process.kill(process.pid, "SIGKILL"));
-  app.job("slow", async () => {
-    const told = once(process, "SIGWINCH");
+  app.job("slow", async ({ signal }) => {
+    const told = once(process, "SIGWINCH", { signal });
     console.log("slow has started");
     await told;
   });
@@ -59,7 +59,7 @@ test("the command", async (t) => {
 
   await t.test("reports a mistake once", async (t) => {
     write("empty.mjs", "export default {};");
-    const ended = await command(t, "empty.mjs --processes 3").ended;
+    const ended = await command(t, "empty.mjs --processes 3").ends();
 
     assert.match(
       ended,
@@ -79,7 +79,7 @@ test("the command", async (t) => {
     process.kill(-worker.pid, "SIGINT");
     process.kill(-worker.pid, "SIGWINCH");
 
-    assert.match(await worker.ended, /^0: /);
+    assert.match(await worker.ends(), /^0: /);
     assert.equal(await fate(slow, "completed"), "1");
   });
 
@@ -89,6 +89,7 @@ test("the command", async (t) => {
     await worker.says("slow has started");
     const first = await outputOf("pid");
     await worker.says("it has taken 2 jobs");
+    assert.equal(await fate(slow, "running"), "1");
 
     process.kill(-worker.pid, "SIGWINCH");
     assert.equal(await fate(slow, "completed"), "1");
@@ -107,6 +108,6 @@ test("the command", async (t) => {
     await worker.says("handling", 3);
 
     worker.child.kill("SIGKILL");
-    await worker.ended;
+    await worker.ends();
   });
 });

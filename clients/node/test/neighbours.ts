@@ -86,14 +86,14 @@ test("neighbours", async (t) => {
 
   await t.test("leave the application's own errors to Node", async () => {
     worker.child.kill("SIGHUP");
-    assert.match(await worker.ended, /^1: .*Error: the application's own/s);
+    assert.match(await worker.ends(), /^1: .*Error: the application's own/s);
   });
 
   await t.test("use no attempt if a handler exits", async () => {
     const { worker, healthy } = await startBesideHealthy();
     const exits = await enqueue("exits");
 
-    assert.match(await worker.ended, /^3: /);
+    assert.match(await worker.ends(), /^3: /);
     assert.match(await fate(exits, "discarded"), /of exits ended the worker's process .* code 3$/);
     assert.equal(await fate(healthy, "pending"), "0");
     await db.query("select cancel_job($1)", [healthy]);
@@ -105,7 +105,7 @@ test("neighbours", async (t) => {
     await worker.says("stops the worker");
     worker.child.kill("SIGUSR2");
 
-    assert.match(await worker.ended, /^1: /);
+    assert.match(await worker.ends(), /^1: /);
     assert.match(await fate(breaks, "discarded"), /of breaks caused an uncaught exception/);
     assert.equal(await fate(healthy, "completed"), "1");
   });

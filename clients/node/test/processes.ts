@@ -33,20 +33,22 @@ export function workshop(t: TestContext) {
     }
 
     // The engine shares the standard error, so it has ended too.
-    const ended = once(child, "close").then(([code, signal]) => {
+    const closed = once(child, "close").then(([code, signal]) => {
       isClosed = true;
       return `${code ?? signal}: ${output}`;
     });
 
     test.after(async () => {
       if (!isClosed) process.kill(-pid, "SIGKILL");
-      await ended;
+      await closed;
     });
 
     const says = (text: string, times = 1) =>
       until(() => output.split(text).length > times || output, true);
 
-    return { child, pid, ended, says };
+    const ends = () => until(() => isClosed || output, true).then(() => closed);
+
+    return { child, pid, ends, says };
   }
 
   async function enqueue(kind: string, given: unknown = {}): Promise<number> {

@@ -61,7 +61,7 @@ test("a stop", async (t) => {
     await worker.says("repeated");
     worker.child.kill("SIGUSR2");
 
-    assert.match(await worker.ended, /^0: /);
+    assert.match(await worker.ends(), /^0: /);
     assert.equal(await fate(id, "completed"), "1");
   });
 
@@ -75,7 +75,7 @@ test("a stop", async (t) => {
     worker.child.kill("SIGTERM");
     process.kill(node, "SIGUSR2");
 
-    await worker.ended;
+    await worker.ends();
     assert.equal(await fate(id, "completed"), "1");
   });
 
@@ -84,7 +84,7 @@ test("a stop", async (t) => {
     worker.child.kill("SIGTERM");
     worker.child.kill("SIGUSR2");
 
-    assert.match(await worker.ended, /^143: /);
+    assert.match(await worker.ends(), /^143: /);
     assert.equal(await fate(id, "completed"), "1");
   });
 
@@ -99,14 +99,14 @@ test("a stop", async (t) => {
     await fate(id, "completed");
     await until(() => spawnSync("pgrep", ["-P", `${worker.pid}`]).status, 1);
     worker.child.kill("SIGHUP");
-    assert.match(await worker.ended, /^0: /);
+    assert.match(await worker.ends(), /^0: /);
   });
 
   await t.test("ends the work that an interrupted handler has left behind", async (t) => {
     const { worker, id } = await startBusy(t, process.execPath, "shop.mjs", "leaves");
     worker.child.kill("SIGTERM");
 
-    assert.match(await worker.ended, /^0: .*exiting, because the work of interrupted jobs/s);
+    assert.match(await worker.ends(), /^0: .*exiting, because the work of interrupted jobs/s);
     assert.equal(await fate(id, "pending"), "0");
   });
 });
