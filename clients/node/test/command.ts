@@ -89,11 +89,13 @@ test("the command", async (t) => {
     await worker.says("slow has started");
     const first = await outputOf("pid");
     await worker.says("it has taken 2 jobs");
-    assert.equal(await fate(slow, "running"), "1");
 
     process.kill(-worker.pid, "SIGWINCH");
     assert.equal(await fate(slow, "completed"), "1");
     assert.notEqual(await outputOf("pid"), first);
+
+    worker.child.kill("SIGTERM");
+    assert.doesNotMatch(await worker.ends(), /of slow is interrupted/);
   });
 
   await t.test("reloads, minds the memory, and ends with its supervisor", async (t) => {
