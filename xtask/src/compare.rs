@@ -46,8 +46,8 @@ async fn prepare(needs: &[String]) -> anyhow::Result<()> {
             "python" => install_python_peers().await?,
             "node" => install_node_peers().await?,
             "node-client" => {
-                let prepack = ["run", "--silent", "--prefix", NODE_CLIENT, "prepack"];
-                run_command(command("npm", &prepack)).await?;
+                let build = ["run", "--silent", "--prefix", NODE_CLIENT, "build"];
+                run_command(command("npm", &build)).await?;
             }
             // The Python and Node packages run the program as their engine.
             "program" => run_command(cargo(["build", "--release"])).await?,

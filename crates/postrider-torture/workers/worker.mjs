@@ -2,7 +2,7 @@
 // The handlers of a torture run in Node: `postrider torture --worker THIS_FILE`.
 //
 // It exchanges the lines of `postrider torture-worker` with the driver, and now and then blocks its
-// event loop for longer than a lease. Run `npm install` and `npm run prepack` in clients/node first.
+// event loop for longer than a lease. Run `npm install` and `npm run build` in clients/node first.
 
 import { setMaxListeners } from "node:events";
 import { writeSync } from "node:fs";

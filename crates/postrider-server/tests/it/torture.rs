@@ -89,7 +89,7 @@ async fn the_saved_plans_run_without_findings_and_leave_nothing_behind() {
 async fn python_and_node_workers_survive_a_kill() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let mut build = Command::new("npm");
-    build.args(["run", "--silent", "prepack"]).current_dir(root.join("clients/node"));
+    build.args(["run", "--silent", "build"]).current_dir(root.join("clients/node"));
     assert!(build.status().await.unwrap().success());
     let scratch = Scratch::new();
     let mut command = scratch

@@ -112,7 +112,7 @@ fn python_command() -> (PathBuf, Vec<String>) {
 /// Compiles the Node package into a directory.
 pub(crate) async fn compile_node_client(package: &Path) {
     let (source, output) = (format!("{CLIENTS}/node"), format!("{}/dist", package.display()));
-    install("npm", &["run", "--prefix", &source, "prepack", "--", "--outDir", &output]).await;
+    install("npm", &["run", "--prefix", &source, "build", "--", "--outDir", &output]).await;
     std::fs::copy(format!("{source}/package.json"), package.join("package.json")).unwrap();
 }
 
