@@ -4,11 +4,12 @@ import asyncio
 import signal
 import sys
 import threading
+import time
 from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from conftest import SCHEMA, Server, postrider, until
+from conftest import PATIENCE, SCHEMA, Server, postrider, until
 from postrider_client import App, Job, NewJob, Recorder, Worker
 
 
@@ -116,9 +117,9 @@ async def test_a_job_that_cannot_begin_is_given_back(server: Server) -> None:
         job, calls = unbegun.enqueue(server.db).id, set[object]()
 
         # The test blocks the loop until the job has been sent twice.
-        while len(calls - {None}) < 2 and not server.rows(
-            f"select from job_history where id={job}"
-        ):
+        deadline = time.monotonic() + PATIENCE
+        while len(calls - {None}) < 2:
+            assert time.monotonic() < deadline
             calls.add(session.running.get(job))
             threading.Event().wait(0.01)
         assert await server.ended(job) == ("completed", 1, None)

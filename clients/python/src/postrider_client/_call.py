@@ -277,10 +277,12 @@ class Call:
             # The hooks must be able to clean up.
             self._task = None
             CURRENT.set(outer)
-            if self.usage.watch.loop.is_running():
+            if self.usage.has_tasks or self.usage.work:
                 await self._finish_work()
 
     async def _finish_work(self) -> None:
+        if not self.usage.watch.loop.is_running():
+            return
         if self.usage.has_tasks:
             # Lets a task that the handler has only just created begin its step.
             await asyncio.sleep(0)

@@ -132,11 +132,28 @@ class Watched(Coroutine[Any, Any, T]):
     def __init__(self, coroutine: Coroutine[Any, Any, T], usage: Usage) -> None:
         self._coroutine, self._usage = coroutine, usage
 
-    def send(self, value: Any = None) -> Any:
-        return self._resume(self._coroutine.send, value)
+    def send(self, value: Any = None, *, is_error: bool = False) -> Any:
+        usage, began = self._usage, time.monotonic()
+        # An eager task begins inside another, which then has its time.
+        is_outermost = usage.watch.current is None
+        if is_outermost:
+            usage.watch.current = (usage, began)
+
+        try:
+            return self._coroutine.throw(*value) if is_error else self._coroutine.send(value)
+        except (SystemExit, KeyboardInterrupt, GeneratorExit) as error:
+            if is_ctrl_c(error):
+                raise
+            # The first two would end the loop, and the third would leave the job unanswered.
+            raise RuntimeError(f"a task of {usage.name()} raised {error!r}") from error
+        finally:
+            if is_outermost:
+                if (seconds := time.monotonic() - began) >= BLOCK_MIN:
+                    usage.note_block(seconds)
+                usage.watch.current = None
 
     def throw(self, *error: Any) -> Any:
-        return self._resume(self._coroutine.throw, *error)
+        return self.send(error, is_error=True)
 
     def close(self) -> None:
         self._coroutine.close()
@@ -149,26 +166,6 @@ class Watched(Coroutine[Any, Any, T]):
     def __getattr__(self, name: str) -> Any:
         """Debuggers and anyio read a coroutine's name and frame."""
         return getattr(self._coroutine, name)
-
-    def _resume(self, method: Callable[..., Any], *arguments: Any) -> Any:
-        usage, began = self._usage, time.monotonic()
-        # An eager task begins inside another, which then has its time.
-        is_outermost = usage.watch.current is None
-        if is_outermost:
-            usage.watch.current = (usage, began)
-
-        try:
-            return method(*arguments)
-        except (SystemExit, KeyboardInterrupt, GeneratorExit) as error:
-            if is_ctrl_c(error):
-                raise
-            # The first two would end the loop, and the third would leave the job unanswered.
-            raise RuntimeError(f"a task of {usage.name()} raised {error!r}") from error
-        finally:
-            if is_outermost:
-                if (seconds := time.monotonic() - began) >= BLOCK_MIN:
-                    usage.note_block(seconds)
-                usage.watch.current = None
 
 
 def is_ctrl_c(error: BaseException) -> bool:

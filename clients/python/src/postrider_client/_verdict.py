@@ -20,7 +20,7 @@ def answer_line(call: Call, encode: Encode | None) -> str:
         call.output, call.error = None, Suspended()
         return f'{{"type":"snoozed","id":{lease.id_json},"delay_ms":0}}'
 
-    if (error := hidden_error(call)) is not None:
+    if (lease.opened or lease.is_cut) and (error := hidden_error(call)) is not None:
         call.output, call.error = None, error
     if call.error is None and call.output is None and not lease.is_used and not call.batch:
         return f'{{"type":"done","id":{lease.id_json}}}'
