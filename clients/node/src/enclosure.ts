@@ -8,6 +8,19 @@ export interface Enclosure {
   hasCleanup: boolean;
 }
 
+/** An expression that is awaited or returned, with what encloses it. */
+export interface Expression extends Enclosure {
+  /** The names of the functions whose promises it waits for. An anonymous one's is empty. */
+  calls: string[];
+}
+
+export const STEPS = ["step", "sleep", "waitForEvent"];
+/** Code that ends a transaction or frees something, or that compilers write for `using`. */
+export const FREES =
+  /\brollback\b|\b(release|clearInterval)\(|unlock\(|\.(close|destroy|dispose|end)\(\)|hasError/i;
+/** These only pass on the promises of their arguments or callbacks. */
+const PASS_ON = ["all", "allSettled", "any", "race", "map", "then"];
+
 /** A word, a literal, a sign, or a pair of brackets with the tokens between them. */
 interface Token {
   text: string;
@@ -84,9 +97,9 @@ function isEnd({ text }: Token): boolean {
  * Returns what encloses the `await` at an offset, in the function with which `source` begins.
  * Returns nothing if there is no `await`, or the source cannot be read.
  */
-export function enclosureAt(source: string, offset: number): Enclosure | undefined {
-  const enclosure: Enclosure = { catches: [], hasCleanup: false };
-  const textOf = (token: Token | undefined) => source.slice(token?.start ?? 0, token?.end ?? 0);
+export function enclosureAt(source: string, offset: number): Expression | undefined {
+  const enclosure: Expression = { calls: [], catches: [], hasCleanup: false };
+  const textOf = textIn(source);
 
   for (let tokens = tokensOfFunction(source, offset); ; ) {
     const index = tokens.findIndex(({ start, end }) => start <= offset && offset < end);
@@ -94,7 +107,7 @@ export function enclosureAt(source: string, offset: number): Enclosure | undefin
     if (!token) return undefined;
 
     const [before, after] = [tokens.slice(0, index), tokens.slice(index + 1)];
-    if (declaresResource(before)) enclosure.hasCleanup = true;
+    if (declaresResource(before) || beginsAsyncLoop(before)) enclosure.hasCleanup = true;
 
     if (token.text === "await" && token.start === offset) {
       addCalls(enclosure, after, textOf);
@@ -104,6 +117,21 @@ export function enclosureAt(source: string, offset: number): Enclosure | undefin
     if (token.text === "{") addClauses(enclosure, before, after, textOf);
     tokens = token.inner;
   }
+}
+
+/** Returns the expressions that a function returns. */
+export function returnedBy(source: string): Expression[] {
+  const search = (tokens: Token[], marks: string[]): Expression[] =>
+    tokens.flatMap((token, index) => {
+      if (token.text === "{") return search(token.inner, ["return"]);
+      if (!marks.includes(token.text)) return [];
+
+      const returned: Expression = { calls: [], catches: [], hasCleanup: false };
+      addCalls(returned, tokens.slice(index + 1), textIn(source));
+      return [returned];
+    });
+
+  return search(tokensOfFunction(source, source.length), ["=>"]);
 }
 
 /** Scans to the end of the body or expression that contains the offset. */
@@ -130,42 +158,79 @@ function declaresResource(tokens: Token[]): boolean {
 
 type TextOf = (token: Token | undefined) => string;
 
-/** Adds the clauses that follow a block of a `try` statement, and the end of a `for await`. */
+function textIn(source: string): TextOf {
+  return (token) => source.slice(token?.start ?? 0, token?.end ?? 0);
+}
+
+/** Returns whether the statement that these tokens end with is a `for await`. */
+function beginsAsyncLoop(tokens: Token[]): boolean {
+  const texts = tokens.map(({ text }) => text);
+  const statement = texts.slice(Math.max(texts.lastIndexOf(";"), texts.lastIndexOf("{")) + 1);
+
+  return statement.some((text, index) => text === "for" && statement[index + 1] === "await");
+}
+
+/** Adds the clauses that follow a block of a `try` statement. */
 function addClauses(enclosure: Enclosure, before: Token[], after: Token[], textOf: TextOf): void {
-  const head = before.at(before.at(-1)?.text === "(" ? -2 : -1)?.text;
   let next = 0;
 
-  if (head === "try" && after[0]?.text === "catch") {
+  if (before.at(-1)?.text === "try" && after[0]?.text === "catch") {
     const body = after[1]?.text === "(" ? 2 : 1;
     enclosure.catches.push(textOf(after[body]));
     next = body + 1;
+
+    const goesOn = !after[body]?.inner.some(({ text }) => text === "throw");
+    if (goesOn && FREES.test(after.slice(next).map(textOf).join(""))) enclosure.hasCleanup = true;
   }
 
-  if (after[next]?.text === "finally" || head === "await") enclosure.hasCleanup = true;
+  if (after[next]?.text === "finally") enclosure.hasCleanup = true;
 }
 
 /** Adds the calls in an awaited expression, such as `pause(job).catch(refund)`. */
-function addCalls(enclosure: Enclosure, expression: Token[], textOf: TextOf): void {
-  let previous = "new";
-
-  for (const token of expression) {
-    const isOperand = WORD.test(token.text) && [".", "?.", "new"].includes(previous);
+function addCalls(awaited: Expression, tokens: Token[], textOf: TextOf): void {
+  for (const [index, token] of tokens.entries()) {
+    const previous = tokens[index - 1];
+    const isOperand = WORD.test(token.text) && [".", "?.", "new"].includes(previous?.text ?? "new");
     if (!isOperand && ![".", "?.", "(", "["].includes(token.text)) return;
 
-    if (token.text === "(") addCall(enclosure, previous, token, textOf);
-    previous = token.text;
+    if (token.text === "(" && previous) addCall(awaited, previous, token, textOf);
   }
 }
 
-function addCall(enclosure: Enclosure, name: string, given: Token, textOf: TextOf): void {
+function addCall(awaited: Expression, callee: Token, given: Token, textOf: TextOf): void {
+  // TypeScript calls an imported function as `(0, module.name)()`.
+  const name = (callee.inner.at(-1) ?? callee).text;
   const has = (text: string) => given.inner.some((token) => token.text === text);
+  const hasCallback = has("=>") || has("function");
+  awaited.calls.push(name);
 
   if (["catch", "allSettled", "any"].includes(name) || (name === "then" && has(","))) {
-    enclosure.catches.push(textOf(given));
+    awaited.catches.push(textOf(given));
+
+    // Only a step's own promise shows the source of a function that is passed by its name.
+    const isUnread =
+      name === "catch" && !hasCallback && !STEPS.includes(awaited.calls.at(-2) ?? "");
+    if (isUnread) awaited.hasCleanup = true;
   } else if (name === "finally" || textOf(given).includes(".finally(")) {
-    enclosure.hasCleanup = true;
-  } else if (!["then", "step"].includes(name) && (has("=>") || has("function"))) {
+    awaited.hasCleanup = true;
+  } else if (hasCallback && name !== "step" && !PASS_ON.includes(name)) {
     // A function that takes a callback, such as `transaction`, may free something after it.
-    enclosure.hasCleanup = true;
+    awaited.hasCleanup = true;
+  }
+
+  if (name === "map" && !hasCallback) awaited.calls.push(given.inner.at(-1)?.text ?? name);
+  if (PASS_ON.includes(name)) addMembers(awaited, given.inner, textOf);
+}
+
+/** Adds the calls in the arguments of `Promise.all` and the like. */
+function addMembers(awaited: Expression, tokens: Token[], textOf: TextOf): void {
+  for (const [index, token] of tokens.entries()) {
+    const previous = tokens[index - 1];
+
+    // An asynchronous callback has a frame of its own.
+    if (token.text === "async") return void awaited.calls.push("");
+
+    if (token.text === "(" && previous) addCall(awaited, previous, token, textOf);
+    else addMembers(awaited, token.inner, textOf);
   }
 }

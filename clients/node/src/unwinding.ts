@@ -6,14 +6,21 @@
 // stack trace names them, and their source shows their clauses.
 //
 // The handler is left waiting only if a `catch` would run and nothing would be freed. In any doubt
-// the error is thrown, because that leaks nothing.
+// the error is thrown, because that leaks nothing. The trace leaves out functions that only chain
+// promises, as with `.finally`, so it is in doubt unless each function calls the next by its name.
 
 import { readFileSync } from "node:fs";
-import { type Enclosure, enclosureAt } from "./enclosure.js";
+import {
+  type Enclosure,
+  type Expression,
+  enclosureAt,
+  FREES,
+  returnedBy,
+  STEPS,
+} from "./enclosure.js";
+import type { Uses } from "./watched.js";
 
 const FRAMES_MAX = 200;
-/** A `catch` that ends a transaction or frees a connection, or that compilers write for `using`. */
-const FREES = /\brollback\b|\.release\(|hasError/i;
 
 export type Ending = { output: unknown } | { thrown: unknown };
 
@@ -33,7 +40,7 @@ interface Source {
 }
 
 /** By script and position. */
-const enclosures = new Map<string, Enclosure | undefined>();
+const enclosures = new Map<string, Expression | undefined>();
 
 /** Awaits a handler. A stack trace that reaches this function is complete. */
 export async function awaitHandler(result: unknown, end: (ending: Ending) => void): Promise<void> {
@@ -48,7 +55,7 @@ export async function awaitHandler(result: unknown, end: (ending: Ending) => voi
  * Returns the path of an error that the calling asynchronous function would throw now. The caller
  * must have resumed from an `await`, and `used` is what its promise's own methods have added.
  */
-export function pathOf(error: Error, used: Enclosure, handler: object, hasSettled: boolean): Path {
+export function pathOf(error: Error, used: Uses, handler: object, hasSettled: boolean): Path {
   const awaiting = callSites().filter((site) => site.isAsync?.());
   const end = awaiting.findIndex((site) => site.getFunctionName() === awaitHandler.name);
   const sites = end < 0 ? awaiting : awaiting.slice(0, end);
@@ -71,6 +78,13 @@ export function pathOf(error: Error, used: Enclosure, handler: object, hasSettle
 
   const outermost = sites.at(-1);
   const own = end >= 0 && outermost ? sourceOfHandler(handler, outermost) : undefined;
+
+  // The function that the next frame must call, or nothing while that is the step itself.
+  let callee: string | undefined;
+  const callsIt = ({ calls }: Expression) =>
+    calls.some((name) => (callee === undefined ? STEPS.includes(name) : name === callee));
+  const mayHideCleanup = () => callee !== undefined || used.isChained;
+
   for (const [index, site] of sites.entries()) {
     if (isCombinator(site)) {
       const catches = site.getFunctionName() === "all" ? [] : [""];
@@ -78,12 +92,21 @@ export function pathOf(error: Error, used: Enclosure, handler: object, hasSettle
       continue;
     }
 
-    add(enclosureOf(site, site.getFileName() === outermost?.getFileName() ? own : undefined), site);
+    const isBesideHandler = site.getFileName() === outermost?.getFileName();
+    const awaited = enclosureOf(site, isBesideHandler ? own : undefined);
+    add(awaited, site);
 
-    // The trace leaves out a caller that chains `finally` to its callback's promise.
-    const isHandler = site === outermost && own !== undefined;
-    const isCallback = !site.getFunctionName() && !isHandler && !isCombinator(sites[index + 1]);
-    if (isCallback) path.hasCleanup = true;
+    if (awaited && !callsIt(awaited) && mayHideCleanup()) path.hasCleanup = true;
+    callee = site.getFunctionName()?.split(".").at(-1) ?? "";
+  }
+
+  // A handler that returns a promise instead of awaiting it has no frame.
+  const hasFrame = own !== undefined || Reflect.get(handler, "name") === `bound ${callee}`;
+  if (end >= 0 && !hasFrame) {
+    const returned = returnedBy(Function.prototype.toString.call(handler)).filter(callsIt);
+    for (const expression of returned) add(expression, undefined);
+
+    if (returned.length === 0 && mayHideCleanup()) path.hasCleanup = true;
   }
 
   return path;
@@ -118,7 +141,7 @@ function sourceOfHandler(handler: object, site: NodeJS.CallSite): Source | undef
   return source.text.startsWith("await", offsetOfAwait(source, site)) ? source : undefined;
 }
 
-function enclosureOf(site: NodeJS.CallSite, handler: Source | undefined): Enclosure | undefined {
+function enclosureOf(site: NodeJS.CallSite, handler: Source | undefined): Expression | undefined {
   // A development server can load another version of a script under the same name.
   const key = `${site.getScriptHash?.()}:${site.getFileName()}:${site.getPosition()}`;
 
@@ -129,7 +152,7 @@ function enclosureOf(site: NodeJS.CallSite, handler: Source | undefined): Enclos
   return enclosures.get(key);
 }
 
-function enclosureIn(source: Source | undefined, site: NodeJS.CallSite): Enclosure | undefined {
+function enclosureIn(source: Source | undefined, site: NodeJS.CallSite): Expression | undefined {
   if (!source) return undefined;
 
   const start = offsetOf(source, site.getEnclosingLineNumber(), site.getEnclosingColumnNumber());

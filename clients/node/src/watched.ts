@@ -9,6 +9,8 @@ export class Uses implements Enclosure {
   readonly catches: string[] = [];
   hasCleanup = false;
   isAwaited = false;
+  /** Whether another promise was derived, whose uses cannot be seen. */
+  isChained = false;
   onAwait: (() => void) | undefined;
   /** Gets the function that resolves another promise. A race gives all its members the same. */
   onForward: ((resolve: object) => void) | undefined;
@@ -51,6 +53,9 @@ export class Watched<T> extends Promise<T> {
   ): Promise<A | B> {
     if (fulfilled && isBuiltIn(fulfilled)) this.#uses?.onForward?.(fulfilled);
     if (rejected && !isBuiltIn(rejected)) this.#uses?.catches.push(`${rejected}`);
+
+    const hasOwnCallback = [fulfilled, rejected].some((each) => each && !isBuiltIn(each));
+    if (hasOwnCallback && this.#uses) this.#uses.isChained = true;
 
     return super.then(fulfilled, rejected);
   }

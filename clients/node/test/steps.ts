@@ -188,7 +188,7 @@ test("steps", async (t) => {
     assert.deepEqual((await ends(id)).output, [2, true, null, { day: "2027-01-02" }]);
   });
 
-  await t.test("suspend their job, unseen by a catch, and leave nothing held", async () => {
+  await t.test("suspend their job, and leave nothing held", async () => {
     logged.length = 0;
     const seen: string[] = [];
     const note = (what: string) => () => void seen.push(what);
@@ -197,15 +197,7 @@ test("steps", async (t) => {
     const ids = [
       await start((job) => job.sleep("nap", HOUR)),
       await start((job) => void job.sleep("nap", HOUR)),
-      await start((job) => job.sleep("nap", HOUR).catch(note("caught"))),
       await start((job) => job.sleep("nap", HOUR).finally(note("freed"))),
-      await start(async function compensates(job) {
-        try {
-          await job.sleep("nap", HOUR);
-        } catch {
-          seen.push("caught");
-        }
-      }),
       await start(async (job) => {
         // A `catch` that names the error gets it, and can do nothing more.
         for (const call of [() => job.sleep("nap", HOUR), () => job.step("next", never)]) {

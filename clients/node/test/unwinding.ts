@@ -1,8 +1,12 @@
-// What the source around an `await` says about an error there.
+// What the source around an `await` says about an error there, and how a suspension ends a run.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { enclosureAt } from "../src/enclosure.js";
+import type { RunningJob } from "../src/index.js";
+import { Requests } from "../src/requests.js";
+import { Run } from "../src/run.js";
+import type { JobLine } from "../src/running.js";
 
 /** Each function's body, with the number of its catches and whether it frees something. */
 const BODIES: [string, number, boolean][] = [
@@ -19,6 +23,11 @@ const BODIES: [string, number, boolean][] = [
   [`try { a(\`}\${b({}, \`{\`)}\${await it}\`) } catch {}`, 1, false],
   ["await using a = b(); try { await it } catch {}", 1, true],
   ["for await (const a of b) { try { await it } catch {} }", 1, true],
+  ["for await (const a of b) await it", 0, true],
+  ["try { await it } catch {} a.release()", 1, true],
+  ["try { await it } catch (e) { throw e } a.release()", 1, false],
+  ["await it().catch(undo)", 1, true],
+  ["await it.all(a.map((a) => locked(async () => b(a))))", 0, true],
   ["await it().then(() => 1).catch(() => 2)", 1, false],
   ["await it().finally(free)", 0, true],
   ["await it.transaction(async (tx) => a(tx))", 0, true],
@@ -37,4 +46,90 @@ test("the clauses around an await are found", () => {
 test("a source that does not fit the stack trace says nothing", () => {
   assert.equal(enclosureAt("async () => { await it }", 3), undefined);
   assert.equal(enclosureAt("async () => { await it ) }", 14), undefined);
+});
+
+type Handler = (job: RunningJob) => unknown;
+
+const seen: string[] = [];
+const lock = { close: () => void seen.push("freed") };
+
+async function compensates(job: RunningJob): Promise<void> {
+  try {
+    await job.sleep("nap", 1);
+  } catch (error) {
+    seen.push("caught");
+    throw error;
+  }
+}
+
+const locked = (job: RunningJob, work: typeof compensates) => work(job).finally(lock.close);
+
+/** Runs a handler whose sleep suspends it, and returns what it has done then. */
+async function suspend(handler: Handler): Promise<string> {
+  const requests: Requests = new Requests((line) => {
+    const { call } = JSON.parse(line);
+    setImmediate(() => requests.take({ type: "reply", call, result: "suspended" }));
+  });
+
+  const shared = {
+    schema: "",
+    mainUrl: "",
+    handlers: new Map([["naps", { call: handler, written: handler }]]),
+    hooks: [],
+    logger: { warn() {}, error: assert.fail },
+    requests,
+    onStrayError: () => assert.fail(),
+  };
+
+  await new Run(
+    { type: "job", id: 1, kind: "naps", tick_at: null } as JobLine,
+    shared,
+    0,
+  ).perform();
+  return seen.splice(0).join();
+}
+
+test("a suspension frees what a stack trace does not show", async () => {
+  const pause = (job: RunningJob) => job.sleep("nap", 1).then(lock.close).finally(lock.close);
+
+  const handlers: Handler[] = [
+    (job) => compensates(job).finally(lock.close),
+    (job) => locked(job, () => compensates(job)),
+    async (job) => void (await locked(job, compensates)),
+    async (job) => {
+      const work = compensates(job).finally(lock.close);
+      await work;
+    },
+    async (job) => void (await pause(job).catch(() => {})),
+    async (job) => {
+      try {
+        await job.sleep("nap", 1);
+      } catch {
+        lock.close();
+      }
+    },
+  ];
+
+  for (const handler of handlers) assert.match(await suspend(handler), /freed/, `${handler}`);
+});
+
+test("a catch in a function that is called by its name sees no suspension", async () => {
+  const service = {
+    async run(job: RunningJob) {
+      await Promise.all([job].map(compensates));
+    },
+  };
+
+  const handlers: Handler[] = [
+    compensates,
+    (job) => job.sleep("nap", 1).catch(() => seen.push("caught")),
+    (job) => compensates(job).catch(() => seen.push("caught")),
+    (job) => service.run(job),
+    service.run.bind(service),
+    (job) => {
+      return compensates(job);
+    },
+  ];
+
+  for (const handler of handlers) assert.equal(await suspend(handler), "", `${handler}`);
 });
