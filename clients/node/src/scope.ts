@@ -9,6 +9,8 @@ import { describe, type Logger } from "./report.js";
 
 /** The event loop counts as blocked once it has been busy for this long without a pause. */
 const BLOCKED_AFTER_MS = 50;
+/** On a busy machine any code can seem to block, which must not hide the call that has. */
+const BLOCKER_KEPT_MS = 2_000;
 
 export type StrayEvent = "uncaughtException" | "unhandledRejection";
 
@@ -30,10 +32,12 @@ class LoopClock {
   blockedMs = 0;
   /** The value of `blockedMs` when the loop last paused. */
   blockedAtPauseMs = 0;
-  /** The last call that has blocked the loop by itself. */
+  /** The last call that has blocked the loop by itself, unless a longer block came just before. */
   blocker: Scope | undefined;
 
   #running: Scope | undefined;
+  /** The value of `blockedMs` up to which the blocker is not replaced. */
+  #blockerUntilMs = 0;
   #idleMs = 0;
   #busyMs = 0;
   #busyAtPauseMs = 0;
@@ -72,7 +76,11 @@ class LoopClock {
     if (chargeMs > 0) {
       this.blockedMs += chargeMs;
       if (this.#running) this.#running.blockedMs += chargeMs;
-      if (chargeMs > BLOCKED_AFTER_MS) this.blocker = this.#running;
+    }
+
+    if (chargeMs > BLOCKED_AFTER_MS && this.blockedMs > this.#blockerUntilMs) {
+      this.blocker = this.#running;
+      this.#blockerUntilMs = this.blockedMs + Math.min(chargeMs, BLOCKER_KEPT_MS);
     }
 
     if (idleMs !== this.#idleMs) {
@@ -177,6 +185,10 @@ export class Scope {
     check();
   }
 
+  noteRejection(cause: unknown): void {
+    this.#logger.warn(`${this.name} caused an unhandled rejection: ${describe(cause)}`);
+  }
+
   takeStrayError(event: StrayEvent, cause: unknown): void {
     const what = event === "uncaughtException" ? "an uncaught exception" : "an unhandled rejection";
     const [summary] = describe(cause).split("\n");
@@ -201,6 +213,12 @@ function interceptStrayErrors(): void {
     const isStray = event === "uncaughtException" || event === "unhandledRejection";
     const scope = isStray ? Scope.current() : undefined;
     if (!isStray || !scope) return Reflect.apply(emit, this, [event, ...values]);
+
+    // An application that listens has decided what a rejection means, and Node would go on.
+    if (event === "unhandledRejection" && process.listenerCount(event) > 0) {
+      scope.noteRejection(values[0]);
+      return Reflect.apply(emit, this, [event, ...values]);
+    }
 
     scope.takeStrayError(event, values[0]);
     return true;

@@ -23,6 +23,11 @@ const SHOP = `
     await told;
   });
   app.job("rejects", policy, () => void Promise.reject(new Error("lost")));
+  app.job("is-heard", policy, async () => {
+    const heard = once(process, "unhandledRejection");
+    void Promise.reject(new Error("expected"));
+    await heard;
+  });
   app.job("throws", policy, ({ signal }) => {
     setImmediate(() => JSON.parse("{"));
     return once(signal, "abort");
@@ -71,6 +76,11 @@ test("neighbours", async (t) => {
     worker.child.kill("SIGUSR2");
     await worker.says("of late caused an unhandled rejection: Error: too late");
     assert.equal(await fate(healthy, "completed"), "1");
+  });
+
+  await t.test("leave a rejection to the application's listener", async () => {
+    assert.equal(await fate(await enqueue("is-heard"), "completed"), "1");
+    await worker.says("of is-heard caused an unhandled rejection: Error: expected");
   });
 
   await t.test("get back the time for which another has blocked the event loop", async () => {

@@ -137,6 +137,12 @@ test("a lease is extended until the job is cancelled or times out", async (t) =>
 });
 
 test("an unhandled rejection fails only its job", async (t) => {
+  // The test runner listens, which would leave the rejection to it.
+  for (const listener of process.listeners("unhandledRejection")) {
+    process.off("unhandledRejection", listener);
+    t.after(() => process.on("unhandledRejection", listener));
+  }
+
   const [guilty, healthy] = await enqueue("stray", 2, "--max-attempts 1");
   const worker = newWorker().job<number>("stray", async (job) => {
     if (job.id === healthy) return until(() => logged.includes("Error: astray"), true);
