@@ -99,7 +99,8 @@ pub(super) async fn run(server: Weak<Server>, service: Arc<Service>) {
             let hint = server.hint(&mut via, &service.main.store.schema);
             let works = matches!(tokio::time::timeout(ANSWER_WITHIN, hint).await, Ok(Ok(())));
             drop(server);
-            tokio::time::sleep(if works { HINT_EVERY } else { service.timing.beat }).await;
+            let after_failure = service.timing.beat.min(service.timing.retry);
+            tokio::time::sleep(if works { HINT_EVERY } else { after_failure }).await;
         }
     };
     tokio::select! {

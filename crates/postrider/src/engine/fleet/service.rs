@@ -36,6 +36,9 @@ pub(in crate::engine) struct Service {
     pub(super) stop: watch::Sender<bool>,
 }
 
+/// However long the lease, one slow answer must not leave a database unserved for longer than this.
+const RETRY_MAX: Duration = Duration::from_secs(20);
+
 /// The intervals of a fleet. They scale with the engine's lease.
 pub(super) struct Timing {
     /// Between renewals of the process, and between visits to a database that is awake.
@@ -73,6 +76,7 @@ impl Service {
         // With the default lease, these are seconds.
         let [beat, process_lifetime, list, retry, visit, lease, turn] =
             [2, 10, 5, 10, 20, 60, 5].map(|units| main.lease / 15 * units);
+        let retry = retry.min(RETRY_MAX);
         let timing = Timing { beat, process_lifetime, list, retry, visit, lease, turn };
         let id = format!("{:016x}", fnv1a(work.as_bytes()));
         let (assignment, stop) = Default::default();
