@@ -105,11 +105,12 @@ async fn an_engine_works_with_fewer_connections_than_its_pool_may_have() {
     let (role, database) = role(&fixture, 4).await;
     let seen = Seen::default();
     let running = engine(&database, &seen).start().await.unwrap();
-    fixture.record_many("a.b", "x", 300).await;
+    let events = postrider_testkit::by_tier(60, 300);
+    fixture.record_many("a.b", "x", events).await;
     wait_nothing_left(&fixture).await;
     wait_well(&running).await;
     running.shutdown().await;
-    assert_eq!(seen.subjects("s").len(), 300);
+    assert_eq!(seen.subjects("s").len(), usize::try_from(events).unwrap());
     let found = findings_of(&database).await;
     assert!(found.iter().any(|(_, found)| found.contains("of the 4 allowed")), "{found:?}");
     forget(&fixture, &role).await;

@@ -1,10 +1,15 @@
 //! A job that crashes its process is discarded after its last attempt, without affecting other
 //! jobs.
 
+use std::time::Duration;
+
 use postrider_testkit::wait_until;
 
 use crate::fixture::{Fixture, PATIENCE};
 use crate::process::Process;
+
+/// How long to wait for something that takes up to seven starts of a process.
+const WITH_RESTARTS: Duration = PATIENCE.saturating_mul(3);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_handler_that_aborts_the_process_is_given_up_and_the_others_are_delivered() {
@@ -16,7 +21,7 @@ async fn a_handler_that_aborts_the_process_is_given_up_and_the_others_are_delive
     fixture.record_many("a.c", "x", 10).await;
     let mut crashes = 0;
     // The supervisor: it starts the process again whenever it has ended.
-    wait_until("every job is finished", PATIENCE, async || {
+    wait_until("every job is finished", WITH_RESTARTS, async || {
         if process.has_ended() {
             crashes += 1;
             process = Process::start(&fixture, "aborts");
@@ -62,7 +67,7 @@ async fn a_fan_out_that_ends_its_process_is_poisoned_and_the_others_are_fanned_o
     fixture.record_many("a.b", "x", 10).await;
     let mut crashes = 0;
     let mut process = Process::start(&fixture, "relays");
-    wait_until("the deadly event is poisoned", PATIENCE, async || {
+    wait_until("the deadly event is poisoned", WITH_RESTARTS, async || {
         // Whoever stands in the fan-out of the deadly event dies there.
         let inside = "select count(*) from pg_locks where locktype = 'advisory' and not granted
             and database = (select oid from pg_database where datname = current_database())";

@@ -80,7 +80,7 @@ async fn what_is_not_finished_within_the_drain_limit_is_delivered_by_the_other_p
 #[tokio::test(flavor = "multi_thread")]
 async fn a_request_that_is_open_at_the_stop_ends_by_itself_or_is_made_again_elsewhere() {
     use crate::webhooks::receiver::{Receiver, status};
-    for drain_limit in [std::time::Duration::from_secs(30), std::time::Duration::ZERO] {
+    for drain_limit in [crate::fixture::PATIENCE, Duration::ZERO] {
         let mut stage = crate::webhooks::Stage::new().await;
         let gate = crate::gate::Gate::closed();
         let passes = gate.clone();
@@ -93,21 +93,24 @@ async fn a_request_that_is_open_at_the_stop_ends_by_itself_or_is_made_again_else
         })
         .await;
         stage.endpoint(&receiver).await;
+        // A request lasts 30 s at most, so what is slow on a busy machine happens before it.
+        let rescuer = stage.fixture.engine().without_relay().start().await.unwrap();
+        rescuer.maintain().await.unwrap();
         let stopping = stage.fixture.engine().webhooks(stage.webhooks.clone());
         let stopping = stopping.drain_limit(drain_limit).start().await.unwrap();
         stage.fixture.record("a.b", "x").await;
         receiver.wait_for(1).await;
-        let other = stage.engine().await;
         let drains = !drain_limit.is_zero();
         let stopped = tokio::spawn(stopping.shutdown());
         if drains {
-            other.maintain().await.unwrap();
-            assert_eq!(receiver.seen().len(), 1, "the other leaves it alone");
+            rescuer.maintain().await.unwrap();
         } else {
-            receiver.wait_for(2).await;
+            let running = "select count(*) from postrider.job where state = 'running'";
+            stage.fixture.wait_count(running, 0).await;
         }
         gate.open();
         stopped.await.unwrap();
+        let other = stage.engine().await;
         stage.fixture.wait_finished().await;
         other.shutdown().await;
         assert_eq!(receiver.seen().len(), if drains { 1 } else { 2 });

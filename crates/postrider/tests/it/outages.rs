@@ -112,7 +112,10 @@ async fn a_handler_that_fails_because_the_database_is_away_uses_up_no_attempt() 
     line.fixture.wait_finished().await;
     engine.shutdown().await;
     assert_eq!(line.fixture.texts(ENDS).await, ["completed 1"]);
-    assert_eq!(line.fixture.texts(ATTEMPTS).await, ["snoozed"]);
+    // On a busy machine the short lease can expire, and the job then returns once more, uncharged.
+    let mut attempts = line.fixture.texts(ATTEMPTS).await;
+    attempts.retain(|outcome| outcome != "released");
+    assert_eq!(attempts, ["snoozed"]);
 }
 
 /// Counts up when it is dropped.

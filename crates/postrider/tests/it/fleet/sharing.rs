@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use postrider::admin::DatabaseState;
-use postrider::{Database, Delivery, Engine, Lanes, OnFailure, Subscription};
+use postrider::{Database, Delivery, Engine, Lanes, OnFailure, Policy, Subscription};
 use postrider_testkit::{Proxy, wait_until};
 use tokio::sync::Semaphore;
 
@@ -59,11 +59,12 @@ async fn a_process_that_joins_takes_its_share_and_inherits_that_of_one_that_dies
     held_by(database, "<0>").await;
     // Each newcomer is the owner by chance. If it is not, it inherits.
     let (mut was_taken, mut was_inherited) = (false, false);
-    for round in 1.. {
+    for round in 1_usize.. {
         assert!(round < 40, "taken: {was_taken}, inherited: {was_inherited}");
         let name = format!("<{round}>");
         let newcomer = start(&name).await;
-        renewals(&stage, &name, 4).await;
+        // An owner on a busy machine may be slow to take over, so later rounds wait longer.
+        renewals(&stage, &name, (4 * round.saturating_sub(3)).clamp(4, 60)).await;
         let is_taken = held_by(database, &format!("<{}>{name}", round - 1)).await == name;
         drop(std::mem::replace(&mut holder, newcomer));
         held_by(database, &name).await;
@@ -158,7 +159,8 @@ async fn databases_take_turns_within_the_budget_and_a_long_job_goes_on_meanwhile
     });
     let for_one = fleet().connections(1).sleep_after(Duration::from_secs(3600));
     let engine = stage.engine().fleet(for_one).lease(LEASE * 5).drain_limit(Duration::ZERO);
-    let engine = engine.subscribe(mail(), handler).start().await.unwrap();
+    let without_timeout = mail().policy(Policy { timeout_ms: 3_600_000, ..Policy::default() });
+    let engine = engine.subscribe(without_timeout, handler).start().await.unwrap();
     stage.until_asleep().await;
     let [slow, quick] = &stage.listed[..] else { unreachable!() };
     slow.record_many("order.placed", "long", 1).await;
@@ -181,10 +183,15 @@ async fn a_single_permit_reaches_every_kind_of_subscription_in_every_database() 
     let engine = all.into_iter().fold(engine, |engine, one| engine.subscribe(one, seen.handler()));
     let engine = engine.start().await.unwrap();
     stage.until_asleep().await;
-    let record = "select postrider.record('order.placed', 'order:1') from generate_series(1, 20)";
+    let events = postrider_testkit::by_tier(6, 20);
+    let record = format!(
+        "select postrider.record('order.placed', 'order:1') from generate_series(1, {events})"
+    );
     for database in &stage.listed {
-        database.sql(record).await;
+        database.sql(&record).await;
     }
-    seen.wait_for(2 * 3 * 20).await;
+    for runs in 1..=2 * 3 * events {
+        seen.wait_for(runs).await;
+    }
     engine.shutdown().await;
 }

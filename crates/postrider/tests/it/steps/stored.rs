@@ -42,7 +42,7 @@ async fn a_misused_name_fails_the_attempt_and_an_unstorable_result_the_job() {
             2 => step("", String::new()).await,
             3 => step("large", "x".repeat(1023)).await,
             id => {
-                for n in 0..2000 {
+                for n in 0..20 {
                     step(&n.to_string(), "x".repeat(if id == 4 { 1022 } else { 0 })).await?;
                 }
                 Ok(Value::Null)
@@ -50,7 +50,9 @@ async fn a_misused_name_fails_the_attempt_and_an_unstorable_result_the_job() {
         }
     }
     let given = "update setting set data_bytes_max = 1024;
-        select enqueue('k') from generate_series(1, 5)";
+        select enqueue('k') from generate_series(1, 5);
+        insert into job_step (job_id, name, tenant, started_at, finished_at, check_at)
+        select 5, 'earlier ' || n, '', now(), now(), 'infinity' from generate_series(1, 990) n";
     assert_eq!(
         declared().await.after(given, handler).await,
         [
@@ -58,7 +60,7 @@ async fn a_misused_name_fails_the_attempt_and_an_unstorable_result_the_job() {
             "pending 1 step ``: a name has 1 to 255 bytes, and no control character",
             "discarded 1 step `large`: output: is 1025 bytes long; the limit is 1024",
             "discarded 1 step `15`: a job may have 1000 steps, and 16384 bytes of results",
-            "discarded 1 step `999`: a job may have 1000 steps, and 16384 bytes of results",
+            "discarded 1 step `9`: a job may have 1000 steps, and 16384 bytes of results",
         ]
     );
 }
