@@ -7,9 +7,17 @@ use crate::http::Served;
 use crate::program::{Program, Running};
 
 const PYTHON: &str = r#""$ROOT/target/ci-tools/bin/python3" -B"#;
+/// The files that test what happens around a handler.
+const PYTHON_WORKER: &str =
+    "test_interruptions.py or test_neighbours.py or test_stopping.py or test_processes.py";
 
 fn developer_shell(program: &Program) -> Shell {
-    Shell::on(&program.db.url()).inheriting().with("ROOT", ROOT)
+    let shell = Shell::on(&program.db.url()).inheriting().with("ROOT", ROOT);
+    if postrider_testkit::by_tier(false, true) {
+        shell.with("POSTRIDER_TEST_LONG", "yes")
+    } else {
+        shell
+    }
 }
 
 async fn passes(suite: &str) {
@@ -98,8 +106,14 @@ async fn python_passes(selected: &str) {
 #[tokio::test]
 #[ignore = "full tier: needs other languages"]
 async fn the_python_package_passes_its_tests() {
-    python_passes("not (test_app.py or test_fleet.py or test_frameworks.py or test_testing.py)")
-        .await;
+    let others = "test_app.py or test_fleet.py or test_frameworks.py or test_testing.py";
+    python_passes(&format!("not ({others} or {PYTHON_WORKER})")).await;
+}
+
+#[tokio::test]
+#[ignore = "full tier: needs other languages"]
+async fn python_workers_pass_their_tests_of_interruptions_and_processes() {
+    python_passes(PYTHON_WORKER).await;
 }
 
 #[tokio::test]
