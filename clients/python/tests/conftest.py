@@ -133,7 +133,8 @@ def finished(process: "subprocess.Popen[str]", code: int = 0) -> str:
 def said(process: "subprocess.Popen[str]", words: str) -> str:
     """Reads the output up to the line with these words, and returns that line."""
     assert process.stdout
-    lines, deadline = [], threading.Timer(PATIENCE, process.kill)
+    # The whole group, because a child would keep the output open.
+    lines, deadline = [], threading.Timer(PATIENCE, os.killpg, [process.pid, signal.SIGKILL])
     deadline.start()
     try:
         for line in process.stdout:

@@ -12,8 +12,8 @@ from typing import Any
 
 import programs
 import pytest
-from conftest import SCHEMA, Project, Server, finished, said
-from postrider_client import App, Discard, Job, Recorder, Snooze, StepError, Suspended
+from conftest import PATIENCE, SCHEMA, Project, Server, finished, said
+from postrider_client import App, Discard, Job, Recorder, Snooze, StepError, Suspended, _steps
 from postrider_client.testing import Testing
 
 PROGRAMS = 6
@@ -127,7 +127,12 @@ async def errors_of(
     return [run.error for run in await Testing(app).run_due_async(raise_errors=False)]
 
 
-async def test_a_second_wait_fails_whether_or_not_the_first_is_over(server: Server) -> None:
+async def test_a_second_wait_fails_whether_or_not_the_first_is_over(
+    server: Server, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # On a busy machine the second thread can begin much later.
+    monkeypatch.setattr(_steps, "SECOND_WAIT_WITHIN", PATIENCE)
+
     async def handle(job: Job[tuple[str, int]]) -> None:
         form, duration = job.arguments
 

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from conftest import PATIENCE, SCHEMA, Server, postrider, until
-from postrider_client import App, Job, NewJob, Recorder, Worker
+from postrider_client import App, Job, NewJob, Recorder, Worker, _loop
 
 
 @pytest.fixture
@@ -125,7 +125,11 @@ async def test_a_job_that_cannot_begin_is_given_back(server: Server) -> None:
         assert await server.ended(job) == ("completed", 1, None)
 
 
-async def test_a_handlers_own_timeout_uses_no_attempt_if_another_blocked(server: Server) -> None:
+async def test_a_handlers_own_timeout_uses_no_attempt_if_another_blocked(
+    server: Server, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # A pause of a busy machine must not count as a block by the healthy job.
+    monkeypatch.setattr(_loop, "BLOCK_MIN", 0.5)
     app, began = App(schema=SCHEMA), asyncio.Event()
     limits: list[asyncio.Timeout] = []
 

@@ -12,9 +12,12 @@ from postrider_client._command import size
 from postrider_client._reload import python_files
 
 SHOP = """
-    import os, sys, time
+    import os, sys, threading, time
     from postrider_client import App
     app, kept = App(), []
+
+    if "--reload" in sys.argv:
+        threading.Thread(target=threading.Event().wait, name="endless").start()
 
     @app.job(os.environ["KIND"])
     def handle(job):
@@ -89,13 +92,14 @@ def test_a_process_is_replaced_at_its_limits_and_ends_with_its_supervisor(
 
 
 def test_a_change_reloads_the_code_also_after_a_mistake(quick_project: Project) -> None:
-    command = Command(quick_project, "processes.reload", "--reload")
+    command = Command(quick_project, "processes.reload", "--reload", "--grace=0")
 
     def save(code: str) -> None:
         quick_project.write("draft", code)
         (quick_project.folder / "draft").replace(quick_project.folder / "shop.py")
 
     save("def (")
+    command.says("exiting while these still run: the thread endless")
     command.says("waiting for a change")
     save(SHOP.replace("version 1", "version 2"))
     command.says("handling")

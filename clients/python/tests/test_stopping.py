@@ -38,6 +38,7 @@ SHOP = """
         print("started")
         while not all(session.was_stopped for session in app._sessions):
             await asyncio.sleep(0.01)
+        await asyncio.to_thread(print, "drained")
 
     async def web_server(**options):
         signals = asyncio.Queue()
@@ -120,6 +121,27 @@ def test_a_web_server_is_not_stopped_twice_by_a_signal_to_all(quick_project: Pro
     said(worker, "closing connections")
     os.kill(engine_of(worker), signal.SIGTERM)
     assert "stopping this process" not in finished(worker)
+
+
+async def test_a_web_server_keeps_its_own_threads_after_a_job_was_given_back(
+    server: Server, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    app, began, gate = App(schema=SCHEMA), asyncio.Event(), threading.Event()
+    exits: list[object] = []
+    monkeypatch.setattr(_signals, "exit_soon", lambda *arguments: exits.append(arguments))
+
+    @app.job("stop.guest")
+    async def handle(_: Job) -> None:
+        began.set()
+        await asyncio.Future()
+
+    async with app.running(migrate=False, relay=False, grace=0):
+        threading.Thread(target=gate.wait, args=[PATIENCE], name="upload").start()
+        handle.enqueue(server.db)
+        await began.wait()
+
+    gate.set()
+    assert exits == []
 
 
 def test_a_worker_in_a_daemon_thread_drains_at_the_exit(quick_project: Project) -> None:

@@ -39,6 +39,8 @@ T = TypeVar("T")
 R = TypeVar("R")
 F = TypeVar("F", bound=Callable[[Any], object])
 
+GRACE = 20
+
 
 class RunOptions(TypedDict, total=False):
     concurrency: int
@@ -249,7 +251,8 @@ class App:
         try:
             run_until_signal(lambda: self._serve(session, options), session.stop, abandon)
         finally:
-            if session.has_given_back:
+            # Beside a server, the new threads may be that server's.
+            if session.has_given_back and threading.current_thread() is threading.main_thread():
                 exit_despite_threads(1 if session.error else 0, threads)
 
     async def serve(self, **options: Unpack[RunOptions]) -> None:
@@ -267,7 +270,6 @@ class App:
         A handler that outlasts the worker ends the process, because its job will start elsewhere.
         """
         session = self._session(options, owns_process=True)
-        threads = threading.enumerate()
 
         def abandon() -> None:
             calls = session.running.copy().values()
@@ -295,8 +297,6 @@ class App:
                 ready.cancel()
                 session.stop()
                 await serving
-                if session.has_given_back:
-                    exit_despite_threads(1, threads)
 
     def stop(self) -> None:
         """Begins a graceful stop. Any thread or handler may call this."""
@@ -358,7 +358,7 @@ class App:
             name=options.get("name") or f"{socket.gethostname()}:{os.getpid()} python",
             concurrency=options.get("concurrency", 10),
             queues={queue: limit for queue, limit in queues.items() if limit is not None},
-            grace_ms=round(seconds("grace", options.get("grace", 20), 0, DAY) * 1000),
+            grace_ms=round(seconds("grace", options.get("grace", GRACE), 0, DAY) * 1000),
             stuck_after_ms=round(stuck_after * 1000),
         )
         wanted = {

@@ -3,13 +3,15 @@
 import argparse
 import re
 import sys
+import threading
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any, cast
 
-from ._app import App, RunOptions
+from ._app import GRACE, App, RunOptions
 from ._call import log_by_default
 from ._reload import Sources
+from ._signals import exit_despite_threads
 from ._supervised import Supervised, supervisor_socket
 from ._supervisor import Supervisor
 
@@ -73,7 +75,17 @@ def work(parsed: dict[str, Any], load: Callable[[], App], folders: Iterable[Path
         sources = Sources([Path.cwd(), *folders]) if parsed["reload"] else None
         sys.exit(Supervisor(parsed["processes"] or 1, sources).run())
 
-    app = load()
-    if link:
-        app._supervised = Supervised(link, app._sessions, parsed["max_jobs"], parsed["max_memory"])
-    app.run(**run_options(parsed))
+    app, options = load(), run_options(parsed)
+    if not link:
+        app.run(**options)
+        return
+
+    app._supervised = Supervised(link, app._sessions, parsed["max_jobs"], parsed["max_memory"])
+    code = 1
+    try:
+        app.run(**options)
+        code = 0
+    finally:
+        # A process that a thread keeps alive would run no jobs, and never be replaced.
+        grace = GRACE if parsed["grace"] is None else parsed["grace"]
+        exit_despite_threads(code, [threading.current_thread()], grace)

@@ -39,6 +39,7 @@ class Flow:
         self._failures: list[tuple[Exception, Task | None]] = []
         self.mistake: StepError | None = None
         """An unsupported wait. It fails the attempt even if the handler catches it."""
+        self.has_mistake = threading.Event()
 
     @contextlib.contextmanager
     def step(self, name: str, task: Task | None = None) -> Iterator[None]:
@@ -138,6 +139,7 @@ class Flow:
 
     def _refuse(self, problem: str) -> NoReturn:
         self.mistake = StepError(problem)
+        self.has_mistake.set()
         raise self.mistake
 
     def _end_step(self, name: str, task: Task | None) -> None:

@@ -10,6 +10,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable, Coroutine, Iterable, Iterator
+from concurrent.futures import thread as executors
 from types import FrameType
 from typing import Any, NoReturn
 
@@ -106,15 +107,31 @@ def noticing_signals() -> Iterator[list[int]]:
                 signal.signal(number, handler)
 
 
+def when_main_thread_ends(function: Callable[[], None]) -> None:
+    """Calls a function before executors shut down and the interpreter waits for other threads."""
+    if register := getattr(threading, "_register_atexit", None):
+        with contextlib.suppress(RuntimeError):  # The main thread has ended already.
+            register(function)
+
+
 @contextlib.contextmanager
 def stopping_at_exit(stop: Callable[[], None]) -> Iterator[None]:
     """Drains a worker in a daemon thread before its process exits, as one of gunicorn's does."""
     own_pid, has_ended = os.getpid(), threading.Event()
 
     def drain() -> None:
-        if os.getpid() == own_pid:
+        if os.getpid() == own_pid and not has_ended.is_set():
             stop()
             has_ended.wait()
+
+    def drain_unless_process_goes_on() -> None:
+        ending = {threading.main_thread(), *getattr(executors, "_threads_queues", ())}
+        if all(each.daemon or each in ending for each in threading.enumerate()):
+            drain()
+
+    # By the time of `atexit`, executors refuse work, which fails `to_thread` and name lookups.
+    if threading.current_thread().daemon:
+        when_main_thread_ends(drain_unless_process_goes_on)
 
     atexit.register(drain)
     try:
@@ -160,20 +177,21 @@ def exit_soon(
     threading.Thread(target=watch, name="postrider", daemon=True).start()
 
 
-def exit_despite_threads(code: int, earlier: list[threading.Thread]) -> None:
-    """Keeps the threads that handlers have left behind from holding up the interpreter's exit."""
-
+def exit_despite_threads(code: int, earlier: list[threading.Thread], patience: float = 0) -> None:
+    """Keeps other threads than the `earlier` ones from holding up the interpreter's exit."""
+    new = [each for each in threading.enumerate() if each not in earlier]
     is_exiting, has_waited = threading.Event(), threading.Event()
 
     def left() -> list[str]:
-        new = [each.name for each in threading.enumerate() if each not in earlier]
-        names = [f"the thread {name}" for name in new if not name.startswith("postrider")]
+        alive = [each.name for each in threading.enumerate() if each in new]
+        names = [f"the thread {name}" for name in alive if not name.startswith("postrider")]
         return [] if has_waited.is_set() else names
 
-    # The first function runs before the interpreter waits for threads, and the second after that.
-    register = getattr(threading, "_register_atexit", None)
-    if register and left():
-        with contextlib.suppress(RuntimeError):  # The interpreter has waited already.
-            register(is_exiting.set)
-            atexit.register(has_waited.set)
-            exit_soon(code, left, is_exiting.wait)
+    def wait() -> None:
+        is_exiting.wait()
+        time.sleep(patience)
+
+    if left():
+        when_main_thread_ends(is_exiting.set)
+        atexit.register(has_waited.set)
+        exit_soon(code, left, wait)

@@ -40,7 +40,7 @@ def wait(lease: Lease, name: str, request: str, check: Callable[[], None]) -> Re
     channel = lease.channel
     with channel.flow.wait(name):
         if threading.get_ident() != lease.thread:
-            time.sleep(SECOND_WAIT_WITHIN)
+            channel.flow.has_mistake.wait(SECOND_WAIT_WITHIN)
             channel.flow.check()
             check()
         return channel.ask(request)
