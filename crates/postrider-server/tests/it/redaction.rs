@@ -114,8 +114,9 @@ async fn the_error_of_a_job_with_a_masked_value_is_withheld() {
     let _tail = served.program.start(&["tail", "--subscription", "mail", "--exec", command]);
     let data = json!({ "email": "ann@b.example" });
     let event = json!({ "type": "order.placed", "subject": "o:1", "data": data });
-    let recorded = served.post("/v1/events?handled_by=mail", "", &event).await;
-    assert_eq!(read_json(recorded).await.1["handled"], "discarded");
+    served.post("/v1/events", "", &event).await;
+    let discarded = "select count(*) from postrider.job_discarded";
+    served.program.wait_for_count("the job is discarded", discarded, 1).await;
     let admin = served.token("root", "admin").await;
     let viewer = served.token("eve", "viewer").await;
     let job = read_json(served.get("/v1/jobs", &admin).await).await.1["items"][0]["id"].clone();
