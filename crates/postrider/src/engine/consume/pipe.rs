@@ -102,7 +102,8 @@ impl Piping {
     async fn await_answer(&self, jobs: &[Input], sent: Sent, attempt: &Attempt) -> End {
         let Piped { link, stuck_after, takes_batches, .. } = &self.handler;
         let job = &jobs[0];
-        let (id, name) = (Id::of(job, self.origin.as_ref()), &*job.subscription);
+        let id = Id::of(job, self.origin.as_ref());
+        let name = &*job.subscription;
         let steps = Checkpoints::new(&self.store, (!takes_batches).then_some(job.lease));
         let mut sent = std::pin::pin!(requests::serve(sent, link, &steps));
         let ended = |answer, timeout: Option<String>| match (steps.suspension(), answer) {
@@ -205,8 +206,8 @@ fn end(answer: Answer, timeout: Option<&str>, jobs: &[Input], attempt: &Attempt)
         }),
         (Said::Snoozed, delay) => Outcome::Snooze(delay.unwrap_or_default()),
         (_, Some(delay)) => {
-            let (error, is_permanent) = (explained(timeout, &answer.error), answer.permanent);
-            return End::Failed { error, delay, is_permanent };
+            let error = explained(timeout, &answer.error);
+            return End::Failed { error, delay, is_permanent: answer.permanent };
         }
         _ if answer.permanent => Outcome::Discard(explained(timeout, &answer.error)),
         _ => Outcome::Retry(explained(timeout, &answer.error)),
