@@ -1,0 +1,3 @@
+//! The library's worker for the table of scenarios in `clients/conformance`.
+
+fn main() {}
