@@ -270,9 +270,35 @@ def test_conversions_stay(db: psycopg.Connection, model: Any, value: object, exp
     assert is_same(expected, arrival(db, model, value))
 
 
-def test_a_secret_is_masked_with_a_warning(db: psycopg.Connection) -> None:
-    with pytest.warns(RuntimeWarning, match="arguments.secret: arrives masked"):
-        arrival(db, Loose, Loose(cents=0, secret=pydantic.SecretStr("hidden")))
+class Salary(pydantic.Secret[str]):
+    def _display(self) -> str:
+        return "(hidden)"
+
+
+class Login(pydantic.BaseModel):
+    revealed: Annotated[
+        pydantic.SecretStr,
+        pydantic.PlainSerializer(lambda secret: secret.get_secret_value(), when_used="json"),
+    ]
+    excluded: pydantic.SecretStr | None = pydantic.Field(None, exclude=True)
+    salary: Salary | None = None
+    note: str = "*" * 10
+
+
+@pytest.mark.parametrize("model", [Loose, Any])
+def test_a_secret_that_would_be_masked_is_refused(db: psycopg.Connection, model: Any) -> None:
+    secret = pydantic.SecretStr("hidden")
+    with pytest.raises(InvalidError, match=r"Loose\.secret: this secret would be stored as"):
+        arrival(db, model, Loose(cents=0, secret=secret))
+    with pytest.raises(InvalidError, match=r"Loose\.anything\.\*\.\*: this secret"):
+        arrival(db, model, Loose(cents=0, anything={"ada": [pydantic.SecretBytes(b"a")]}))
+
+
+def test_a_secret_arrives_only_through_a_serializer(db: psycopg.Connection) -> None:
+    secret = pydantic.SecretStr("hidden")
+    assert arrival(db, Login, Login(revealed=secret, excluded=secret)).revealed == secret
+    with pytest.raises(InvalidError, match=r"arguments\.salary: this secret would arrive masked"):
+        arrival(db, Login, Login(revealed=secret, excluded=None, salary=Salary("1")))
 
 
 def test_other_readers_get_aliases_and_further_fields() -> None:

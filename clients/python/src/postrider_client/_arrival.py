@@ -7,7 +7,6 @@ a `datetime` where the type is `Any`.
 
 import dataclasses
 import functools
-import warnings
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Mapping, Set
 from decimal import Decimal
@@ -23,7 +22,7 @@ from ._annotations import (
     type_variables,
 )
 from ._errors import InvalidError, invalid
-from ._json import Encode, Verbatim, dumps, loads
+from ._json import SECRET_ADVICE, Encode, Verbatim, dumps, loads
 from ._models import SCALARS, Parser, TypedParser
 
 SEQUENCES = (list, tuple, deque)
@@ -187,9 +186,7 @@ def parts(sent: Any, arrived: Any, place: Place, allows_more: bool) -> Parts:
     if isinstance(arrived, (*SEQUENCES, Set)) or is_equal(sent, arrived):
         return ()
     if hasattr(sent, "get_secret_value"):
-        advice = "send a reference to the secret, or exclude the field"
-        warnings.warn(f"{place}: arrives masked; {advice}", RuntimeWarning, stacklevel=1)
-        return ()
+        raise invalid(str(place), f"this secret would arrive masked; {SECRET_ADVICE}")
     raise (
         changed_value(place) if type(sent) is type(arrived) else changed_type(sent, arrived, place)
     )

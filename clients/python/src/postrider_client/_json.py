@@ -3,14 +3,14 @@
 import dataclasses
 import json
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from datetime import date, time, timedelta
 from decimal import Decimal
 from enum import Enum
 from typing import Any
 from uuid import UUID, uuid4
 
-from ._errors import InvalidError
+from ._errors import InvalidError, invalid
 
 Encode = Callable[[Any], object]
 
@@ -21,6 +21,9 @@ STRING_OR_LARGE_FLOAT = re.compile(r'"(?:[^"\\]|\\.)*+"|(\d(?:\.\d+)?e\+\d+)')
 CONVERTED_KEY = re.compile(r'"[-0-9tfn](?:[-+.e0-9]*|rue|alse|ull)": ')
 # The group matches NUL and half a surrogate pair.
 ESCAPE = re.compile(r"\\(?:ud[89ab]..\\ud[c-f]..|(u0000|ud[89a-f]..)|.)")
+# What pydantic writes for a secret.
+MASK = "*" * 10
+SECRET_ADVICE = "send a reference to it, exclude the field, or give the field a serializer"
 
 
 @dataclasses.dataclass(frozen=True, slots=True)
@@ -36,6 +39,7 @@ def dumps(value: object, *, encode: Encode | None = None) -> str:
     `encode` converts any other value, or raises `TypeError`.
     """
     verbatim: list[str] = []
+    models: list[tuple[Any, object]] = []
 
     def convert(value: Any) -> object:
         match value:
@@ -64,7 +68,8 @@ def dumps(value: object, *, encode: Encode | None = None) -> str:
             case _ if dataclasses.is_dataclass(value):
                 return {each.name: getattr(value, each.name) for each in dataclasses.fields(value)}
             case _ if hasattr(value, "model_dump"):
-                return value.model_dump(mode="json", by_alias=True)
+                models.append((value, value.model_dump(mode="json", by_alias=True)))
+                return models[-1][1]
         if encode is None:
             name = type(value).__name__
             raise TypeError(f"the type {name} is not supported; convert it, or pass `encode`")
@@ -76,6 +81,10 @@ def dumps(value: object, *, encode: Encode | None = None) -> str:
             json.loads(text, object_pairs_hook=refuse_repeated_keys)
     except (TypeError, ValueError, RecursionError) as error:
         raise InvalidError(f"cannot write JSON: {error}") from error
+
+    if models and MASK in text:
+        for model, written in models:
+            refuse_masked_secrets(model, written)
 
     if "e+" in text:
         text = STRING_OR_LARGE_FLOAT.sub(without_exponent, text)
@@ -89,6 +98,27 @@ def dumps(value: object, *, encode: Encode | None = None) -> str:
 def refuse_repeated_keys(pairs: list[tuple[str, object]]) -> None:
     if len(dict(pairs)) < len(pairs):
         raise ValueError('two keys of a dictionary are the same text, as 1 and "1" are')
+
+
+def refuse_masked_secrets(model: Any, written: object) -> None:
+    """Compares a pydantic model's JSON with its Python form, which still has the secrets."""
+    parts = [(type(model).__name__, model.model_dump(by_alias=True), written)]
+    for place, value, part in parts:
+        if isinstance(value, Mapping) and isinstance(part, dict):
+            # Other keys than the model's fields may be data, which errors do not show.
+            fields = getattr(type(model), "model_fields", ()) if part is written else ()
+            for (key, item), written_item in zip(value.items(), part.values(), strict=False):
+                parts.append((f"{place}.{key if key in fields else '*'}", item, written_item))
+        elif isinstance(value, Iterable) and isinstance(part, list):
+            parts += [(f"{place}.*", *pair) for pair in zip(value, part, strict=False)]
+        elif part == MASK and is_secret(value):
+            raise invalid(place, f"this secret would be stored as {MASK}; {SECRET_ADVICE}")
+
+
+def is_secret(value: Any) -> bool:
+    """A secret that an earlier version has masked can be sent on."""
+    reveal = getattr(value, "get_secret_value", None)
+    return reveal is not None and reveal() not in (MASK, MASK.encode())
 
 
 def without_exponent(match: re.Match[str]) -> str:
