@@ -151,3 +151,21 @@ async def test_a_handlers_own_timeout_uses_no_attempt_if_another_blocked(
         started = loop.time()
         for job, _ in handle.enqueue_many(server.db, ["healthy", "guilty"]):
             assert await server.ended(job) == ("completed", 1, None)
+
+
+async def test_a_job_that_always_times_out_beside_blockers_still_ends(
+    server: Server, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # Each run has lost all its time to others, and has blocked nothing itself.
+    monkeypatch.setattr(_loop.Usage, "lost", lambda _: 3600)
+    monkeypatch.setattr(_loop.Usage, "note_block", lambda *_: None)
+    app, attempts = App(schema=SCHEMA), list[int]()
+
+    @app.job("beside.hopeless", max_attempts=2, backoff="1ms")
+    async def handle(job: Job) -> None:
+        attempts.append(job.attempt)
+        raise TimeoutError
+
+    async with app.running(migrate=False, relay=False):
+        assert (await server.ended(handle.enqueue(server.db).id))[:2] == ("discarded", 2)
+    assert attempts == [1] * 4 + [2] * 4

@@ -16,7 +16,7 @@ from postrider_client import App, Job, _signals
 SHOP = """
     import asyncio, os, signal, sys, threading
     from concurrent.futures import ThreadPoolExecutor
-    from postrider_client import App
+    from postrider_client import App, _signals
     app, pool = App(), ThreadPoolExecutor()
 
     def forever():
@@ -57,13 +57,22 @@ SHOP = """
         while True:
             threading.Event().wait(0.01)
 
+    def gunicorn_on_python_3_12_1(**options):
+        def start_unless_exiting(thread, start=threading.Thread.start):
+            if threading._SHUTTING_DOWN:
+                raise RuntimeError("can't create new thread at interpreter shutdown")
+            start(thread)
+
+        threading.Thread.start, _signals.EXIT_REFUSES_THREADS = start_unless_exiting, True
+        gunicorn(**options)
+
     kind, handler, host, grace = sys.argv[1:]
     app.job(kind)(globals()[handler])
     options = {"grace": int(grace), "migrate": False, "relay": False}
     if host == "web_server":
         asyncio.run(web_server(**options))
     else:
-        {"run": app.run, "gunicorn": gunicorn}[host](**options)
+        (app.run if host == "run" else globals()[host])(**options)
 """
 
 
@@ -144,10 +153,11 @@ async def test_a_web_server_keeps_its_own_threads_after_a_job_was_given_back(
     assert exits == []
 
 
-def test_a_worker_in_a_daemon_thread_drains_at_the_exit(quick_project: Project) -> None:
-    worker, job = start(quick_project, "draining", "gunicorn", grace=600)
+@pytest.mark.parametrize("host", ["gunicorn", "gunicorn_on_python_3_12_1"])
+def test_a_worker_in_a_daemon_thread_drains_at_the_exit(quick_project: Project, host: str) -> None:
+    worker, job = start(quick_project, "draining", host, grace=600)
     worker.terminate()
-    finished(worker)
+    assert "Traceback" not in finished(worker)
 
     state = f"select state::text, attempt from job_history where id = {job}"
     assert quick_project.rows(state) == [("completed", 1)]

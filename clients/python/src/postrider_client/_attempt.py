@@ -43,10 +43,10 @@ class Attempt:
     def is_in_lane(self) -> bool:
         return bool(self.pulled["is_in_lane"])
 
-    def interrupt(self, reason: str) -> None:
+    def interrupt(self, reason: str, *, is_timeout: bool = False) -> None:
         if self.outcome is None:
             self.interruption = self.interruption or reason
-            self.call.interrupt(reason)
+            self.call.interrupt(reason, is_timeout=is_timeout)
 
     def result(self, error: BaseException | None, of: Delivery | None = None) -> Outcome:
         """Returns the outcome for the error of the call, or of this delivery in its batch."""
@@ -54,11 +54,13 @@ class Attempt:
             return DONE
         if isinstance(error, Snooze):
             return Outcome("snooze", {"delay_ms": round(error.delay * 1000)})
-        if self.call.was_crowded_out(error):
+        if self.call.was_crowded_out(error, of):
             return RETURNED
-        if self.interruption and isinstance(error, STOPS):
-            return self.stopped()
-        return Outcome("refuse", self.call.failure(error, of))
+
+        is_obeying = self.interruption and isinstance(error, STOPS)
+        if self.call.is_timed_out or not is_obeying:
+            self.call.note_failure(error, of)
+        return self.stopped() if is_obeying else Outcome("refuse", self.call.failure(error, of))
 
     def stopped(self) -> Outcome:
         """Returns the outcome of an attempt that was interrupted."""

@@ -17,7 +17,15 @@ from ._fleet import MAIN
 from ._json import Encode, dumps
 from ._loop import BLOCK_LOGGED, BLOCK_MIN, CURRENT, Usage, Watch, Watched, is_ctrl_c
 from ._messages import Batch, Delivery, Job
-from ._outcomes import Discard, Retry, Snooze, Unstorable
+from ._monitoring import (
+    Failure,
+    Monitor,
+    Monitoring,
+    monitors_of,
+    stack_of_coroutine,
+    stack_of_thread,
+)
+from ._outcomes import STOPS, Discard, Retry, Snooze, Unstorable
 from ._report import cut, describe, leaves
 
 log = logging.getLogger("postrider_client")
@@ -102,12 +110,14 @@ class Call:
 
     __slots__ = (
         "_hooks",
+        "_monitoring",
         "_task",
         "batch",
         "error",
         "handler",
         "has_ended",
         "is_crowded_out",
+        "is_timed_out",
         "message",
         "output",
         "usage",
@@ -126,19 +136,21 @@ class Call:
         self.usage = Usage(watch, partial(name_of, self.message))
         self.is_crowded_out = False
         """Whether the call was ended before it had its time, because others blocked the loop."""
-        self.has_ended = False
+        self.has_ended = self.is_timed_out = False
         self.output: object = None
         self.error: BaseException | None = None
         self._task: asyncio.Task[Any] | None = None
+        self._monitoring: Monitoring | None = None
 
     def __str__(self) -> str:
         more = len(self.batch._all) - 1 if self.batch else 0
         return name_of(self.message) + (f" with {more} more" if more else "")
 
-    def interrupt(self, reason: str) -> None:
+    def interrupt(self, reason: str, *, is_timeout: bool = False) -> None:
         """Tells the handler to stop, and cancels it if it is a coroutine. Any thread may call."""
         if not self.message.interrupted.is_set():
             log.warning("%s is interrupted: %s", self, reason)
+            self.is_timed_out = is_timeout
             self.message.interrupted.set()
             with contextlib.suppress(RuntimeError):  # The loop is closed.
                 self.usage.watch.loop.call_soon_threadsafe(self._cancel)
@@ -154,7 +166,7 @@ class Call:
         left = timeout + self.usage.lost() - (time.monotonic() - self.usage.began)
         return left if left >= BLOCK_MIN else 0
 
-    def was_crowded_out(self, error: BaseException) -> bool:
+    def was_crowded_out(self, error: BaseException, of: Delivery | None = None) -> bool:
         """Returns whether a timeout, also one of the handler's own, is the fault of others."""
         if self.is_crowded_out:
             return True
@@ -162,7 +174,11 @@ class Call:
         usage, is_timeout = self.usage, isinstance(error, TimeoutError)
         if not is_timeout or not self.handler.is_async or usage.blocked:
             return False
-        return usage.lost() > max(BLOCK_MIN, (time.monotonic() - usage.began) / 2)
+        if usage.lost() <= max(BLOCK_MIN, (time.monotonic() - usage.began) / 2):
+            return False
+
+        message = of or self.message
+        return usage.watch.excuses(f"{name_of(message)}, attempt {message.attempt}")
 
     def _cancel(self) -> None:
         lease = self.message._lease
@@ -176,27 +192,43 @@ class Call:
             lease.thread = threading.get_ident()
 
         try:
-            with contextlib.ExitStack() as hooks:
-                for hook in self._hooks.synchronous:
-                    hooks.enter_context(hook(self.message))
-                hooks.push(self._keep_error)
-                output = self._begin()
-                # A lambda or a decorator can return a coroutine too.
-                if inspect.isawaitable(output):
-                    ending = Watched(self._end(output), self.usage)
-                    output = self._hooks.run_coroutine(ending, self.usage.watch.loop)
-                self.output = output
+            monitors = monitors_of(self.batch or self.message)
+            if monitors or self._hooks.synchronous:
+                self._run_in_hooks(monitors)
+            else:
+                self._run_handler()
         except BaseException as error:
             self.error = unwrapped(error)
         self.has_ended = True
         return self.error is None
 
+    def _run_in_hooks(self, monitors: list[Monitor]) -> None:
+        with contextlib.ExitStack() as hooks:
+            if monitors:
+                self._monitoring = Monitoring(monitors, self.batch or self.message, hooks)
+            for hook in self._hooks.synchronous:
+                hooks.enter_context(hook(self.message))
+            hooks.push(self._keep_error)
+            self._run_handler()
+
+    def _run_handler(self) -> None:
+        output = self._begin()
+        # A lambda or a decorator can return a coroutine too.
+        if output is not None and inspect.isawaitable(output):
+            ending = Watched(self._end(output), self.usage)
+            output = self._hooks.run_coroutine(ending, self.usage.watch.loop)
+        self.output = output
+
     async def run_async(self) -> None:
         try:
-            if not self._hooks.all:
+            monitors = monitors_of(self.batch or self.message)
+            if not monitors and not self._hooks.all:
                 self.output = await self._end(self._begin())
                 return
+
             async with contextlib.AsyncExitStack() as hooks:
+                if monitors:
+                    self._monitoring = Monitoring(monitors, self.batch or self.message, hooks)
                 for hook in self._hooks.all:
                     context = hook(self.message)
                     if hook in self._hooks.synchronous:
@@ -237,6 +269,36 @@ class Call:
             isinstance(error, BaseExceptionGroup) and error.subgroup(Unstorable) is not None
         )
         return {"error": text, "delay_ms": delay_ms, "permanent": is_permanent}
+
+    def note_failure(self, error: BaseException, of: Delivery | None = None) -> None:
+        """Keeps an error of the call or of one delivery for the monitors."""
+        if not self._monitoring:
+            return
+
+        if self.is_timed_out and isinstance(error, STOPS):
+            error = TimeoutError("the handler timed out").with_traceback(error.__traceback__)
+        whole = self.batch if self.batch and len(self.batch._all) > 1 else self.message
+        self._monitoring.failures.append(Failure(of or whole, error))
+
+    def report(self) -> None:
+        """Tells the monitors that the outcome is decided."""
+        if self._monitoring:
+            self._monitoring.end()
+
+    def report_abandoned(self) -> None:
+        """Tells the monitors that the worker has given up on the handler, and where it is stuck."""
+        if self._monitoring and self.is_timed_out and not self._monitoring.failures:
+            task, watch = self._task, self.usage.watch
+            if task is None:
+                stack = stack_of_thread(self._monitoring.thread)
+            elif (watch.current or [None])[0] is self.usage:
+                stack = stack_of_thread(watch.thread)
+            else:
+                stack = stack_of_coroutine(task.get_coro())
+
+            error = TimeoutError("the handler timed out, and did not stop")
+            self.note_failure(error.with_traceback(stack))
+        self.report()
 
     def output_json(self, encode: Encode | None) -> str:
         """Returns the output, or a note on why it is not stored: the work must not be repeated."""

@@ -7,7 +7,6 @@ import ssl
 import threading
 import time
 from collections.abc import Callable, Mapping
-from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from typing import Any
@@ -15,6 +14,7 @@ from urllib.parse import urlsplit
 
 from ._errors import RejectedError, invalid
 from ._json import dumps, loads
+from ._threads import LastingExecutor
 
 TIMEOUT = 10
 # A connection that was idle for longer is replaced, because the server may have closed it.
@@ -50,7 +50,7 @@ class Api:
             self._headers["Authorization"] = f"Bearer {token}"
         self._parse_float = parse_float
         # Not the loop's executor: handlers could fill that one, and leases would then expire.
-        self._threads = ThreadPoolExecutor(THREADS_MAX, "postrider-http")
+        self._threads = LastingExecutor(THREADS_MAX, "postrider-http")
         self._local = threading.local()
         self._connections: list[HTTPConnection] = []
 

@@ -22,6 +22,9 @@ log = logging.getLogger("postrider_client")
 # The seconds without an `await` that count as blocking the loop, and those that are logged.
 BLOCK_MIN = 0.02
 BLOCK_LOGGED = 1
+# How often one attempt may time out for free, and for how many attempts that is remembered.
+EXCUSES_MAX = 3
+EXCUSED_ATTEMPTS_MAX = 100_000
 
 CURRENT: ContextVar["Usage | None"] = ContextVar("postrider_usage", default=None)
 
@@ -30,11 +33,12 @@ class Watch:
     """Watches one event loop, for all its workers."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
-        self.loop = loop
+        self.loop, self.thread = loop, threading.get_ident()
         self.current: tuple[Usage, float] | None = None
         """The handler that has the loop now, and since when."""
         self.blocked = 0.0
         """The seconds for which handlers have blocked the loop, without the current one."""
+        self._excused: dict[int, int] = {}
 
         self._task_factory: Any = loop.get_task_factory()
         self._run_in_executor: Any = loop.run_in_executor
@@ -45,6 +49,20 @@ class Watch:
     def of_running_loop(cls) -> "Watch":
         loop = asyncio.get_running_loop()
         return vars(loop).get("_postrider_watch") or cls(loop)
+
+    def excuses(self, attempt: str) -> bool:
+        """Counts a timeout of a handler's own that others may have caused.
+
+        Returns whether it is free. That others caused it is only a guess, so few in a row are.
+        """
+        count = self._excused.pop(hash(attempt), 0)
+        if count >= EXCUSES_MAX:
+            return False
+
+        if len(self._excused) >= EXCUSED_ATTEMPTS_MAX:
+            del self._excused[next(iter(self._excused))]
+        self._excused[hash(attempt)] = count + 1
+        return True
 
     def _create_task(self, loop: asyncio.AbstractEventLoop, coroutine: Any, **options: Any) -> Any:
         usage = CURRENT.get()

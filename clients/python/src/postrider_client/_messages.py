@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, overload
-from uuid import UUID
+from uuid import UUID, uuid4, uuid5
 
 from . import _requests
 from ._channel import Reply
@@ -18,13 +18,14 @@ from ._drivers import (
     run_in_transaction_async,
 )
 from ._duration import Duration
-from ._errors import invalid
+from ._errors import EngineError, invalid
 from ._fleet import Database
 from ._json import loads
 from ._lease import Lease
 from ._outcomes import STOPS, Interrupted, Suspended
 from ._recorder import type_name
 from ._steps import Step, wait, wait_async
+from ._threads import LazyEvent
 
 if TYPE_CHECKING:
     # `typing` supports defaults only from Python 3.13.
@@ -57,6 +58,10 @@ class Event(Generic[T]):
     body: bytes | None = None
     content_type: str | None = None
 
+    def __sentry_repr__(self) -> str:
+        """Keeps the payload out of the variables that Sentry sends with a stack."""
+        return f"<Event {self.id} of {self.type}>"
+
 
 @dataclass(kw_only=True)
 class Message:
@@ -66,13 +71,26 @@ class Message:
     """The number of this attempt, 1 for the first."""
     is_last_attempt: bool = field(default=False, compare=False)
     """Whether a failure would discard the job. Always false for a delivery over HTTP."""
-    interrupted: threading.Event = field(default_factory=threading.Event, repr=False, compare=False)
+    interrupted: threading.Event = field(default_factory=LazyEvent, repr=False, compare=False)
     """Set when the handler must stop. It must then raise, because returning completes the job."""
     database: Database = field(default=Database(), repr=False, compare=False)
     """The database that holds the job. `complete` and steps need a connection to this one."""
+    idempotency_key: str = field(default_factory=lambda: str(uuid4()), compare=False)
+    """A UUID for other systems. It is the same on every attempt, and no other job has it."""
     # Arguments, so that a copy from `dataclasses.replace` does not run its steps unstored.
     _lease: Lease | None = field(default=None, repr=False, compare=False)
     _is_pulled: bool = field(default=False, repr=False, compare=False)
+
+    def __sentry_repr__(self) -> str:
+        """Keeps the payload out of the variables that Sentry sends with a stack."""
+        return f"<{type(self).__name__}, attempt {self.attempt}>"
+
+    def step_idempotency_key(self, name: str) -> str:
+        """Returns the idempotency key of the step with this name, for one of several calls."""
+        _requests.text("name", name)
+        if not self.idempotency_key:
+            raise EngineError("this job came without an idempotency key", hint="Upgrade postrider.")
+        return str(uuid5(UUID(self.idempotency_key), name))
 
     def raise_if_interrupted(self) -> None:
         """Ends a handler that runs in a thread, if it must stop."""
@@ -390,6 +408,7 @@ class Job(Message, Generic[T]):
     key: str | None = None
     tick_at: datetime | None = None
     """The scheduled time, if a periodic job enqueued this job."""
+    headers: Mapping[str, str] = field(default_factory=dict, compare=False)
 
 
 def parse_event(text: str | bytes) -> Event:
@@ -426,6 +445,7 @@ def to_delivery(fields: dict[str, Any]) -> Delivery:
     return Delivery(
         attempt=fields["attempt"],
         is_last_attempt=fields.get("is_last_attempt", False),
+        idempotency_key=fields.get("idempotency_key", ""),
         event=to_event(fields["event"]),
         is_replay=fields["is_replay"],
         replay_id=fields.get("replay_id"),
@@ -437,6 +457,8 @@ def to_job(fields: dict[str, Any]) -> Job:
     return Job(
         attempt=fields["attempt"],
         is_last_attempt=fields.get("is_last_attempt", False),
+        idempotency_key=fields.get("idempotency_key", ""),
+        headers=fields.get("headers", {}),
         id=fields.get("job_id", fields["id"]),
         kind=fields["kind"],
         arguments=fields["arguments"],

@@ -12,6 +12,7 @@ from ._attempt import Attempt
 from ._call import log
 from ._errors import RejectedError
 from ._http import Api, UnavailableError
+from ._threads import start_thread
 
 # Renewals also discover cancelled jobs, so they are frequent even under a long lease.
 RENEW_INTERVAL_MAX = 2
@@ -83,7 +84,7 @@ class Presence:
             self.close()
 
         atexit.register(self.close)
-        threading.Thread(target=linger, name="postrider", daemon=True).start()
+        start_thread(linger)
 
     def close(self) -> None:
         """Returns the jobs that are still held, without using their attempts."""

@@ -20,6 +20,7 @@ from ._drivers import AsyncConnection, Call, Connection, quote, run, run_async
 from ._duration import Duration, seconds
 from ._errors import invalid
 from ._json import Encode, loads
+from ._propagation import add_trace
 from ._status import Cancellation, GroupStatus, JobState, JobStatus
 
 if TYPE_CHECKING:
@@ -64,6 +65,7 @@ class JobOptions(TypedDict, total=False):
     debounce: Duration | None
     debounce_max: Duration | None
     group: str | None
+    headers: Mapping[str, str] | None
 
 
 class NewJob(JobOptions):
@@ -116,10 +118,12 @@ class BaseRecorder:
 
     def _record(self, events: Iterable[NewEvent]) -> Call:
         batch = [element(event) for event in events]
+        add_trace(batch)
         return Call(f"{self._schema}.record_many(input)", batch, len(batch) > 1, self._encode)
 
     def _enqueue(self, jobs: Iterable[NewJob]) -> Call:
         batch = [element(job) for job in jobs]
+        add_trace(batch)
         rows = f"select json_build_array(job_id, result) from {self._schema}.enqueue_many(input)"
         return Call(f"array({rows} order by batch_place)", batch, len(batch) > 1, self._encode)
 

@@ -62,10 +62,14 @@ def related(
         yield from related("While handling ", error.__context__, seen)
 
 
-def summary(error: BaseException) -> str:
+def type_name(error: BaseException) -> str:
     kind = type(error)
     is_bare = str(kind.__module__).split(".")[0] in ("builtins", "__main__", "postrider_client")
-    name = kind.__qualname__ if is_bare else f"{kind.__module__}.{kind.__qualname__}"
+    return kind.__qualname__ if is_bare else f"{kind.__module__}.{kind.__qualname__}"
+
+
+def summary(error: BaseException) -> str:
+    name = type_name(error)
 
     try:
         # A task group's own message says nothing of what went wrong.

@@ -28,9 +28,10 @@ from ._json import Encode, loads
 from ._lease import Lease
 from ._loop import Watch, Watched
 from ._messages import Batch, Delivery, Job, to_delivery, to_job
+from ._monitoring import flush
 from ._outcomes import Interrupted
 from ._program import Program, failure
-from ._threads import Threads
+from ._threads import Threads, start_thread
 from ._verdict import answer_line
 
 M = TypeVar("M", Job, Delivery)
@@ -154,11 +155,15 @@ class Session:
         except BaseException as error:
             self.error = error
 
+        for call in self.running.copy().values():
+            call.report_abandoned()
+
         if self._hang_up() and self.running:
             self._idle.wait(CLEANUP)
         if self.running and self.on_abandon:
             self.on_abandon()
 
+        flush()
         self._on_loop(self._ended.set)
         self._process.wait()
 
@@ -204,7 +209,8 @@ class Session:
                     self._unstarted[call] = True
                     return call
                 work = partial(self._context.copy().run, call.run)
-                self._threads.submit(work, partial(self._answer, call))
+                if not self._threads.submit(work, partial(self._answer, call)):
+                    self._give_back(call, "the process exited before it began")
             case "reply" if running := self.running.get(fields["id"]):
                 channel = running.message._held().opened
                 if channel and (waiter := channel.take(fields)):
@@ -220,20 +226,25 @@ class Session:
                 self.error = EngineError(fields["message"], hint=fields["hint"])
         return None
 
+    def _give_back(self, call: Call, reason: str) -> None:
+        """Answers for a call that has not begun, so that it uses no attempt."""
+        call.interrupt(reason)
+        call.error, call.is_crowded_out, call.has_ended = Interrupted(), True, True
+        self._answer(call)
+
     def _interrupt(self, call: Call, reason: str) -> None:
         self.has_given_back |= reason == "shutdown"
         timeout = time.monotonic() - call.usage.began
 
         if self._unstarted.pop(call, False):
             # The event loop is blocked, and its answer could come too late.
-            call.interrupt("the event loop was blocked before it began")
-            call.error, call.is_crowded_out, call.has_ended = Interrupted(), True, True
-            self._answer(call)
+            self._give_back(call, "the event loop was blocked before it began")
         elif reason == "timeout" and call.time_left(timeout):
-            extend = partial(self._extend, call, timeout)
-            threading.Thread(target=extend, name="postrider", daemon=True).start()
+            if not start_thread(partial(self._extend, call, timeout)):
+                # The worker is stopping, so this does not wait.
+                self._extend(call, timeout)
         else:
-            call.interrupt(REASONS.get(reason, reason))
+            call.interrupt(REASONS.get(reason, reason), is_timeout=reason == "timeout")
 
     def _extend(self, call: Call, timeout: float) -> None:
         """Gives a call the time that others took by blocking the loop, while the engine waits."""
@@ -246,7 +257,7 @@ class Session:
             time.sleep(min(left, CHECK_EVERY))
 
         if not call.has_ended:
-            call.interrupt(REASONS["timeout"])
+            call.interrupt(REASONS["timeout"], is_timeout=True)
 
     def _given(self, fields: dict[str, Any]) -> Job | Delivery | Batch:
         if fields["type"] == "job":
@@ -298,6 +309,7 @@ class Session:
 
         lease.close(ENDED)
         line = answer_line(call, self._work.encode)
+        call.report()
         if self._work.on_end:
             self._work.on_end(call)
 

@@ -15,6 +15,8 @@ from types import FrameType
 from typing import Any, NoReturn
 
 from ._call import log
+from ._monitoring import flush
+from ._threads import EXIT_REFUSES_THREADS, LastingExecutor, is_refused_at_exit
 
 # One stop can arrive twice: from a terminal or systemd, and again from a wrapper such as uv.
 REPEAT_WITHIN = 1
@@ -141,13 +143,33 @@ def stopping_at_exit(stop: Callable[[], None]) -> Iterator[None]:
         atexit.unregister(drain)
 
 
+@contextlib.contextmanager
+def lasting_runner() -> Iterator[asyncio.Runner]:
+    """Makes an event loop whose executor still works in a drain at the process's exit."""
+    runner = asyncio.Runner()
+    if EXIT_REFUSES_THREADS and threading.current_thread() is not threading.main_thread():
+        executor = LastingExecutor(thread_name_prefix="asyncio")
+        executor.start_threads()
+        runner.get_loop().set_default_executor(executor)
+
+    try:
+        yield runner
+    finally:
+        try:
+            runner.close()
+        except RuntimeError as error:
+            # asyncio wants a thread to wait for the executor, which the exit does too.
+            if not is_refused_at_exit(error):
+                raise
+
+
 def run_until_signal(
     serve: Callable[[], Coroutine[Any, Any, None]],
     stop: Callable[[], None],
     on_escape: Callable[[BaseException], None] = lambda _: None,
 ) -> None:
     """`on_escape` learns of an exit that a callback raises, before all tasks are cancelled."""
-    with stopping_on_signal(stop), stopping_at_exit(stop), asyncio.Runner() as runner:
+    with stopping_on_signal(stop), stopping_at_exit(stop), lasting_runner() as runner:
         try:
             runner.run(serve())
         except (SystemExit, KeyboardInterrupt) as error:
@@ -157,6 +179,7 @@ def run_until_signal(
 
 def exit_now(code: int, running: Iterable[object]) -> NoReturn:
     log.error("exiting while these still run: %s", ", ".join(map(str, running)))
+    flush()
     logging.shutdown()
     with contextlib.suppress(OSError, ValueError):
         sys.stdout.flush()

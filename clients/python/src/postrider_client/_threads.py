@@ -1,12 +1,76 @@
 """Threads for handlers. Unlike those of an executor, a stuck one cannot keep the process alive."""
 
 import logging
+import sys
 import threading
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from queue import SimpleQueue
 
 # What a framework has to release in each thread before it ends.
 CLEANUPS: list[Callable[[], object]] = []
+
+# These versions start no thread once the main thread has ended, though a worker may still drain.
+EXIT_REFUSES_THREADS = (3, 12) <= sys.version_info < (3, 12, 3)
+
+
+def is_refused_at_exit(error: RuntimeError) -> bool:
+    return "new thread at interpreter shutdown" in str(error)
+
+
+def start_thread(target: Callable[[], object], name: str = "postrider") -> bool:
+    """Starts a daemon thread. Returns false if the process's exit refuses it."""
+    try:
+        threading.Thread(target=target, name=name, daemon=True).start()
+    except RuntimeError as error:
+        if not is_refused_at_exit(error):
+            raise
+        return False
+    return True
+
+
+class LazyEvent(threading.Event):
+    """Makes its lock on first use. That took a tenth of a job's time, and few jobs need it."""
+
+    _event: threading.Event | None = None
+
+    def __init__(self) -> None:
+        pass
+
+    def __repr__(self) -> str:
+        return repr(self._made())
+
+    def is_set(self) -> bool:
+        return self._event is not None and self._event.is_set()
+
+    def set(self) -> None:
+        self._made().set()
+
+    def clear(self) -> None:
+        self._made().clear()
+
+    def wait(self, timeout: float | None = None) -> bool:
+        return self._made().wait(timeout)
+
+    def _made(self) -> threading.Event:
+        # Atomic, so that all threads get the same one.
+        return self._event or vars(self).setdefault("_event", threading.Event())
+
+
+class LastingExecutor(ThreadPoolExecutor):
+    """Works on with the threads that it has, where the process's exit refuses new ones."""
+
+    def start_threads(self) -> None:
+        together = threading.Barrier(self._max_workers)
+        for work in [self.submit(together.wait) for _ in range(self._max_workers)]:
+            work.result()
+
+    def _adjust_thread_count(self) -> None:
+        try:
+            super()._adjust_thread_count()
+        except RuntimeError as error:
+            if not is_refused_at_exit(error) or not self._threads:
+                raise
 
 
 class Threads:
@@ -22,14 +86,19 @@ class Threads:
         self._lock = threading.Lock()
         self._idle = 0
 
-    def submit(self, work: Callable[[], bool], then: Callable[[], object]) -> None:
-        """Calls `work`, which returns whether it succeeded, and `then` in the same thread."""
+    def submit(self, work: Callable[[], bool], then: Callable[[], object]) -> bool:
+        """Calls `work`, which returns whether it succeeded, and `then` in the same thread.
+
+        Returns false, and calls neither, if the process's exit refuses a thread.
+        """
         with self._lock:
             if self._idle:
                 self._idle -= 1
-            else:
-                threading.Thread(target=self._run, name="postrider-handler", daemon=True).start()
+            elif not start_thread(self._run, "postrider-handler"):
+                return False
+
         self._tasks.put((work, then))
+        return True
 
     def close(self) -> None:
         """Ends each thread once it is idle."""

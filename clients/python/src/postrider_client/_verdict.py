@@ -58,9 +58,15 @@ def unfinished(call: Call, error: BaseException, of: Delivery | None = None) -> 
     """Returns the answer for an error of the call, or of one of its deliveries."""
     if isinstance(error, Snooze):
         return {"type": "snoozed", "delay_ms": round(error.delay * 1000)}
-    if call.was_crowded_out(error):
-        log.warning("%s did not get its time on the event loop, and uses no attempt", call)
+    if call.was_crowded_out(error, of):
+        log.warning("%s did not get its time, and uses no attempt", call)
         return {"type": "snoozed", "delay_ms": 0}
-    if isinstance(error, STOPS) and call.message.interrupted.is_set():
+
+    # After any other interruption than a timeout, the engine ignores the answer.
+    is_interrupted = call.message.interrupted.is_set()
+    if call.is_timed_out or not is_interrupted:
+        call.note_failure(error, of)
+
+    if is_interrupted and isinstance(error, STOPS):
         return {"type": "failed", "error": call.describe(error)}
     return {"type": "failed", **call.failure(error, of)}

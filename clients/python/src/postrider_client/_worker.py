@@ -29,6 +29,7 @@ from ._http import Api, UnavailableError, backoff
 from ._json import copied, exact_float, loads
 from ._loop import Watch, Watched
 from ._messages import Batch, Delivery, Job, to_delivery, to_job
+from ._monitoring import flush
 from ._outcomes import STOPS, Snooze
 from ._presence import Presence
 from ._signals import exit_now, run_until_signal
@@ -289,9 +290,7 @@ class Worker:
     def _fill_slots(self, source: Source) -> None:
         """Starts waiting calls, or returns their jobs if the worker is stopping."""
         while source.waiting and self._is_stopping:
-            for attempt in source.waiting.popleft():
-                attempt.call.has_ended = True
-                self._answer(source, attempt, RETURNED)
+            self._give_back(source, source.waiting.popleft())
         while source.waiting and source.running < source.concurrency:
             # Not in the context of the call that freed the slot.
             self._context.copy().run(self._start, source, source.waiting.popleft())
@@ -312,7 +311,8 @@ class Worker:
             )
         else:
             # This ends only the call. Its attempts go on alone.
-            self._at_timeout(first, timeout, partial(first.call.interrupt, "it timed out"))
+            interrupt = partial(first.call.interrupt, "it timed out", is_timeout=True)
+            self._at_timeout(first, timeout, interrupt)
 
         source.running += 1
         if source.handler.is_async:
@@ -326,7 +326,15 @@ class Worker:
             with contextlib.suppress(RuntimeError):  # The loop is closed.
                 loop.call_soon_threadsafe(self._end, source, attempts)
 
-        self._threads.submit(partial(contextvars.copy_context().run, first.call.run), then)
+        if not self._threads.submit(partial(contextvars.copy_context().run, first.call.run), then):
+            source.running -= 1
+            self._give_back(source, attempts)
+
+    def _give_back(self, source: Source, attempts: list[Attempt]) -> None:
+        """Returns the jobs of a call that has not begun."""
+        for attempt in attempts:
+            attempt.call.has_ended = True
+            self._answer(source, attempt, RETURNED)
 
     async def _run(self, source: Source, attempts: list[Attempt]) -> None:
         await attempts[0].call.run_async()
@@ -348,10 +356,11 @@ class Worker:
         self, source: Source, attempt: Attempt, timeout: float, patience: float | None
     ) -> None:
         reason = f"timed out after {timeout:g} s"
-        attempt.interrupt(reason)
+        attempt.interrupt(reason, is_timeout=True)
 
         def give_up() -> None:
             log.error("%s did not stop, so its attempt fails while it still runs", attempt.call)
+            attempt.call.report_abandoned()
             self._answer(
                 source, attempt, Outcome("refuse", {"error": f"{reason}, and did not stop"})
             )
@@ -367,12 +376,15 @@ class Worker:
             first.timer.cancel()
         if first.outcome is not None:
             return
-        if first.call.batch:
-            self._end_batch(source, attempts, first.call.batch)
+
+        call = first.call
+        if call.batch:
+            self._end_batch(source, attempts, call.batch)
             # Later, because with eager tasks each call would start inside the last.
             asyncio.get_running_loop().call_soon(self._fill_slots, source)
         else:
-            self._answer(source, first, first.result(first.call.error))
+            self._answer(source, first, first.result(call.error))
+        call.report()
 
     def _end_batch(self, source: Source, attempts: list[Attempt], batch: Batch) -> None:
         call = attempts[0].call
@@ -389,6 +401,9 @@ class Worker:
             else:
                 attempt.call = self._call(source, [attempt.pulled])
                 source.waiting.append([attempt])
+
+        if is_split and call.error and (call.is_timed_out or not isinstance(call.error, STOPS)):
+            call.note_failure(call.error)
 
     def _answer(self, source: Source, attempt: Attempt, outcome: Outcome) -> None:
         attempt.outcome, output = outcome, None
@@ -430,6 +445,7 @@ class Worker:
         finally:
             for call in {attempt.call for attempt in held}:
                 log.warning("%s did not end in time, and will run again", call)
+                call.report_abandoned()
             for attempt in held:
                 attempt.interrupt(STOPPING)
                 attempt.outcome = attempt.outcome or Outcome("snooze", {})
@@ -440,4 +456,5 @@ class Worker:
             self._threads.close()
             # Not in the loop's executor, which handlers may have filled.
             await self._api.in_thread(self._presence.leave)
+            await self._api.in_thread(flush)
             await asyncio.to_thread(self._api.close)

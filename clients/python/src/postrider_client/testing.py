@@ -2,9 +2,9 @@
 
 import asyncio
 import contextlib
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any, Generic, Literal, Protocol, TypeVar, overload, runtime_checkable
 
@@ -36,6 +36,7 @@ class EnqueuedJob(Generic[T]):
     due_at: datetime | None
     """None once the job has finished."""
     output: Any
+    headers: Mapping[str, str] = field(default_factory=dict, compare=False)
 
 
 @dataclass(frozen=True)
@@ -193,7 +194,5 @@ class Testing:
         jobs = self._select(text, "kind", "arguments", of)
         for job in jobs:
             job["due_at"] = job["due_at"] and datetime.fromisoformat(job["due_at"])
-        return [
-            EnqueuedJob(**{name: job[name] for name in EnqueuedJob.__dataclass_fields__})
-            for job in jobs
-        ]
+        names = EnqueuedJob.__dataclass_fields__.keys()
+        return [EnqueuedJob(**{name: job[name] for name in names & job.keys()}) for job in jobs]

@@ -2,6 +2,6 @@
 
 from ._aliases import current_alias, use_alias
 from ._app import app
-from ._request import current_job
+from ._request import current_job, use_headers
 
-__all__ = ["app", "current_alias", "current_job", "use_alias"]
+__all__ = ["app", "current_alias", "current_job", "use_alias", "use_headers"]

@@ -6,10 +6,11 @@ because their receivers expect an HTTP request.
 """
 
 import asyncio
+import contextlib
 import contextvars
 import os
 import threading
-from collections.abc import AsyncIterator, Coroutine, Iterator
+from collections.abc import AsyncIterator, Coroutine, Iterator, Mapping
 from typing import Any
 
 from asgiref.sync import SyncToAsync, ThreadSensitiveContext, async_to_sync, sync_to_async
@@ -24,6 +25,7 @@ from ._aliases import DATABASE, alias_of, use_alias
 # The names of the context variables behind each `Local`, and behind the choice of a thread.
 ASGIREF_VARIABLES = {"asgiref.local", "thread_sensitive_context", "deadlock_context"}
 RUNNING = contextvars.ContextVar[Job | Delivery | None]("postrider_job", default=None)
+TASK_HEADERS = contextvars.ContextVar[Mapping[str, str] | None]("postrider_headers", default=None)
 
 
 class ThreadState(threading.local):
@@ -39,6 +41,16 @@ def current_job() -> Job | Delivery | None:
     return RUNNING.get()
 
 
+@contextlib.contextmanager
+def use_headers(headers: Mapping[str, str]) -> Iterator[None]:
+    """Adds headers to the Django tasks that are enqueued meanwhile, whose `enqueue` takes none."""
+    before = TASK_HEADERS.set({**(TASK_HEADERS.get() or {}), **headers})
+    try:
+        yield
+    finally:
+        TASK_HEADERS.reset(before)
+
+
 def context_without_locals() -> contextvars.Context:
     """Leaves out what the worker's start has set, such as cache clients and the language."""
     context = contextvars.Context()
@@ -52,6 +64,7 @@ def like_a_request(message: Job | Delivery) -> Iterator[None]:
     """Runs around every handler, in a copy of the context that ends with the job."""
     alias = alias_of(message.database)
     RUNNING.set(message)
+    TASK_HEADERS.set(None)
     set_script_prefix(settings.FORCE_SCRIPT_NAME or "/")
 
     is_in_thread = asyncio._get_running_loop() is None

@@ -24,6 +24,7 @@ from .._messages import Job
 from .._outcomes import Discard, Snooze, Suspended
 from ._aliases import current_alias
 from ._app import app
+from ._request import TASK_HEADERS
 
 if TYPE_CHECKING or not find_spec("django.tasks"):
     from django_tasks import base, signals
@@ -197,9 +198,12 @@ class PostriderBackend(BaseTaskBackend):
         run_at = task.run_after
         if run_at and timezone.is_naive(run_at):
             run_at = timezone.make_aware(run_at)
-        connection = connections[current_alias()]
         job = kind.enqueue(
-            connection, invocation, run_at=run_at, priority=priority_of(task.priority)
+            connections[current_alias()],
+            invocation,
+            run_at=run_at,
+            priority=priority_of(task.priority),
+            headers=TASK_HEADERS.get(),
         )
 
         result = result_of(task, job.id, invocation, status=base.TaskResultStatus.READY)

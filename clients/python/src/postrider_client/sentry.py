@@ -1,0 +1,130 @@
+"""Reports failed attempts to Sentry: `sentry_sdk.init(integrations=[PostriderIntegration()])`."""
+
+import contextlib
+import contextvars
+import threading
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+import sentry_sdk
+from sentry_sdk.integrations import Integration, logging
+
+from ._call import log
+from ._fleet import MAIN
+from ._messages import Batch, Job
+from ._monitoring import MONITORS, Failure, Given, Listener, Monitor
+from ._outcomes import STOPS, Snooze, Suspended
+
+if TYPE_CHECKING:
+    from sentry_sdk.types import Event, Hint
+
+__all__ = ["PostriderIntegration"]
+
+_CAPTURING = threading.Lock()
+
+
+class PostriderIntegration(Integration):
+    """Gives each handler a scope of its own, and sends one event for each failed attempt."""
+
+    identifier = "postrider"
+
+    @staticmethod
+    def setup_once() -> None:
+        MONITORS.append(Monitor(_scoped, sentry_sdk.flush, _is_enabled))
+
+        # The worker logs each failure too. The function has its longer name from version 3.
+        getattr(logging, "ignore_logger_for_events", logging.ignore_logger)(log.name)
+
+
+def _is_enabled(_: Given) -> bool:
+    return sentry_sdk.get_client().get_integration(PostriderIntegration) is not None
+
+
+@contextlib.contextmanager
+def _scoped(given: Given) -> Iterator[Listener]:
+    reporter = _Reporter(given)
+
+    with sentry_sdk.isolation_scope() as scope:
+        # Or all jobs would share the breadcrumbs and the trace of the worker's start.
+        for each in (scope, sentry_sdk.get_current_scope()):
+            each.clear_breadcrumbs()
+            each.set_new_propagation_context()
+
+        name = given.kind if isinstance(given, Job) else given.subscription
+        sentry_sdk.get_current_scope().set_transaction_name(name, source="task")
+        scope.set_tags(_tags(given))
+        scope.add_event_processor(reporter.process)
+        yield reporter.report
+
+
+def _tags(given: Given) -> dict[str, str]:
+    tags: dict[str, object]
+    if isinstance(given, Batch):
+        tags = {"subscription": given.subscription, "batch_size": len(given._all)}
+    elif isinstance(given, Job):
+        tags = {"kind": given.kind, "job_id": given.id, "attempt": given.attempt}
+    else:
+        tags = {"subscription": given.subscription, "attempt": given.attempt}
+        tags |= {"event_type": given.event.type, "event_id": given.event.id}
+        if given._lease:
+            tags["job_id"] = given._lease.job_id
+
+    if given.database.name != MAIN:
+        tags["database"] = given.database.name
+    return {f"postrider.{name}": str(value) for name, value in tags.items()}
+
+
+class _Reporter:
+    """Sees all events of one call, also those that the handler or its framework sends."""
+
+    def __init__(self, given: Given) -> None:
+        self._interrupted = given.interrupted
+        self._sent: list[BaseException] = []
+        self._reported: BaseException | None = None
+
+    def process(self, event: "Event", hint: "Hint") -> "Event | None":
+        error = hint["exc_info"][1] if hint.get("exc_info") else None
+        if error is None:
+            return event
+
+        exceptions = event.get("exception", {}).get("values", [])
+        if error is self._reported:
+            exceptions[-1]["mechanism"] |= {"type": "postrider", "handled": False}
+        elif self._is_no_failure(error):
+            return None
+        else:
+            self._sent.append(error)
+
+        # The variables of the package's own frames hold payloads.
+        for exception in exceptions:
+            for frame in exception.get("stacktrace", {}).get("frames", []):
+                if str(frame.get("module")).startswith("postrider_client."):
+                    frame.pop("vars", None)
+        return event
+
+    def _is_no_failure(self, error: BaseException) -> bool:
+        """Django's tasks, for example, log whatever ends them as an error."""
+        is_obeying = isinstance(error, STOPS) and self._interrupted.is_set()
+        return is_obeying or isinstance(error, Snooze | Suspended)
+
+    def report(self, failures: list[Failure]) -> None:
+        for failure in failures:
+            if isinstance(failure.of, Batch):
+                continue
+
+            if any(failure.error is sent for sent in self._sent):
+                self._sent = [sent for sent in self._sent if sent is not failure.error]
+            else:
+                self._reported = failure.error
+                _capture(failure)
+
+
+def _capture(failure: Failure) -> None:
+    """Several attempts can fail with one exception object, which Sentry would send only once.
+
+    Its version 3 marks the object, and version 2 keeps it in the context.
+    """
+    with _CAPTURING:
+        vars(failure.error).pop("_handled_by_sentry", None)
+        capture = sentry_sdk.capture_exception
+        contextvars.copy_context().run(capture, failure.error, tags=_tags(failure.of))
