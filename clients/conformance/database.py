@@ -1,0 +1,150 @@
+"""What the runner does in the database, and sees there.
+
+It uses the public SQL functions and commands. Only `has_session`, `expire_sessions` and
+`set_idempotency_key` touch Postrider's tables, because nothing public does their work.
+"""
+
+import contextlib
+import json
+import os
+import subprocess
+from collections.abc import Iterator
+from typing import Any
+
+import psycopg
+from psycopg.rows import dict_row
+from psycopg.types.json import Jsonb
+from table import Fields
+
+PROGRAM = os.environ.get("POSTRIDER_PROGRAM", "postrider")
+
+# The value joins as text, which keeps all of its digits.
+PAYLOAD = "%(payload)s || jsonb_build_object('value', %(value)s::jsonb)"
+
+ENQUEUE = f"""select job_id from postrider.enqueue_many(jsonb_build_array(
+    %(options)s || jsonb_build_object('arguments', {PAYLOAD})))"""
+
+RECORD = f"""select postrider.record_many(jsonb_build_array(
+    %(options)s || jsonb_build_object('data', {PAYLOAD})))"""
+
+ENQUEUED = """select * from jsonb_to_recordset(postrider.enqueued())
+    as (id bigint, tenant text, arguments jsonb, due_at timestamptz)"""
+
+JOBS = f"""select arguments ->> 'name' as name, id, tenant,
+    round(extract(epoch from due_at - now()) / 3600)::int as due_in_hours from ({ENQUEUED}) job"""
+
+STATUS = """select state, attempt, progress::text, waits_in, output::text, error
+    from postrider.job_status(%(id)s, %(tenant)s)"""
+
+SUBJECTS = "select subject from jsonb_to_recordset(postrider.recorded()) as (subject text)"
+
+
+def command(*arguments: str) -> Any:
+    return json.loads(subprocess.check_output([PROGRAM, "--json", *arguments]))
+
+
+class Database:
+    def __init__(self, url: str) -> None:
+        self.connection = psycopg.connect(url, autocommit=True, row_factory=dict_row)
+        self.connection.execute("create table public.written (name text, text text)")
+
+        self._jobs: dict[str, Fields] = {}
+        self._deliveries: dict[str, Fields] | None = None
+
+    def enqueue(self, payload: Fields, value: str, options: Fields) -> None:
+        parameters = {"payload": Jsonb(payload), "value": value, "options": Jsonb(options)}
+        [job] = self.connection.execute(ENQUEUE, parameters)
+        self._jobs[payload["name"]] = {"id": job["job_id"], "tenant": options.get("tenant", "")}
+
+    def record(self, payload: Fields, value: str, options: Fields) -> None:
+        parameters = {"payload": Jsonb(payload), "value": value, "options": Jsonb(options)}
+        self.connection.execute(RECORD, parameters)
+
+    def signal(self, subject: str, data: str) -> None:
+        self.connection.execute("select postrider.record('test.signal', %s, %s)", [subject, data])
+
+    def cancel(self, name: str) -> None:
+        self.connection.execute("select postrider.cancel_job(%(id)s, %(tenant)s)", self._jobs[name])
+
+    def retry(self, name: str) -> None:
+        command("jobs", "retry", str(self._jobs[name]["id"]))
+
+    def replay(self, key: str) -> None:
+        command("replay", "--subscription=test.deliveries", "--since=beginning", f"--key={key}")
+
+    @contextlib.contextmanager
+    def paused(self, subscription: str) -> Iterator[None]:
+        command("subscriptions", "pause", subscription)
+        try:
+            yield
+        finally:
+            command("subscriptions", "resume", subscription)
+
+    def pass_a_day(self) -> None:
+        self.connection.execute("select postrider.advance_time('1 day')")
+
+    def cancel_unfinished(self, names: list[str]) -> None:
+        for name in self._jobs.keys() & names:
+            self.cancel(name)
+
+    def status(self, name: str) -> Fields:
+        """Returns what is stored of a job, or of the delivery of an event."""
+        if name not in self._jobs and self._is_recorded(name):
+            return self._delivery(name)
+
+        if name not in self._jobs:
+            self._list_jobs()
+        if name not in self._jobs:
+            return {"state": "absent"}
+
+        [status] = self.connection.execute(STATUS, self._jobs[name])
+        return status
+
+    def due_in_hours(self, name: str) -> int | None:
+        self._list_jobs()
+        return self._jobs.get(name, {}).get("due_in_hours")
+
+    def written(self, name: str) -> list[str]:
+        query = "select text from public.written where name = %s order by text"
+        return [row["text"] for row in self.connection.execute(query, [name])]
+
+    def forget_deliveries(self) -> None:
+        """Lets the next look at a delivery list them anew. Each listing starts a process."""
+        self._deliveries = None
+
+    def has_session(self) -> bool:
+        """Whether an engine has stored its declarations, and takes jobs."""
+        query = "select from postrider.session where ended_at is null"
+        return self.connection.execute(query).rowcount > 0
+
+    def expire_sessions(self) -> None:
+        """Ends the sessions of dead engines, as the next engine would after a whole lease."""
+        self.connection.execute(
+            "update postrider.session set ended_at = now(), end_reason = 'lost'"
+            " where ended_at is null"
+        )
+
+    def set_idempotency_key(self, name: str, key: str) -> None:
+        statement = "update postrider.job set idempotency_key = %s where id = %s"
+        self.connection.execute(statement, [key, self._jobs[name]["id"]])
+
+    def _list_jobs(self) -> None:
+        self._jobs |= {job["name"]: job for job in self.connection.execute(JOBS)}
+
+    def _is_recorded(self, name: str) -> bool:
+        return self.connection.execute(f"{SUBJECTS} where subject = %s", [name]).rowcount > 0
+
+    def _delivery(self, name: str) -> Fields:
+        if self._deliveries is None:
+            listed = command("jobs", "list", "--limit=1000")["items"]
+            self._deliveries = {job["subject"]: job for job in listed}
+
+        if not (delivery := self._deliveries.get(name)):
+            return {"state": "recorded"}
+
+        is_pending = delivery["state"] in ("scheduled", "retryable")
+        return {
+            "state": "pending" if is_pending else delivery["state"],
+            "attempt": delivery["attempt"],
+            "error": delivery["last_error"],
+        }

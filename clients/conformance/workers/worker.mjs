@@ -1,0 +1,240 @@
+// The Node package's worker for the table.
+
+import { existsSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import pg from "pg";
+import { App, Discard, parse, Retry, Snooze, stringify } from "postrider-client";
+
+/**
+ * @import { RunningBatch, RunningDelivery, RunningJob, StandardSchema } from "postrider-client"
+ * @import { Delivery, Received } from "postrider-client"
+ * @typedef {Record<string, any>} Action
+ * @typedef {{ name: string, does: Action[], batch_does?: Action[], value?: unknown }} Script
+ *
+ * @typedef {object} Run
+ * @property {string} name
+ * @property {Received<RunningJob | RunningDelivery>} message
+ * @property {RunningBatch} [batch] What `complete` applies to, in place of the message.
+ * @property {pg.PoolClient} [connection]
+ */
+
+const HOUR = 3_600_000;
+const POLICY = { maxAttempts: 3, backoff: [2 * HOUR], timeoutMs: HOUR };
+
+const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, allowExitOnIdle: true });
+
+/** @type {StandardSchema<Script, Script>} */
+const script = {
+  "~standard": {
+    validate(input) {
+      const value = /** @type {Script} */ (input);
+      return Array.isArray(value.does) ? { value } : { issues: [{ message: "does: no list" }] };
+    },
+  },
+};
+
+/** @param {string} name @param {string} field @param {unknown} value */
+function report(name, field, value) {
+  console.log(JSON.stringify([name, field, value]));
+}
+
+/** @param {string} text */
+function toValue(text = "null") {
+  if (text === "NaN") return Number.NaN;
+  return text === "LARGE" ? "x".repeat(300_000) : parse(text);
+}
+
+/** @param {string} message @param {string} [cause] */
+function explode(message, cause) {
+  throw new Error(message, cause ? { cause: new Error(cause) } : {});
+}
+
+/** @param {Run} run @param {Action[]} actions @returns {Promise<unknown>} */
+async function performAll(run, actions = []) {
+  let output;
+  for (const action of actions) output = await perform(run, action);
+  return output;
+}
+
+/** @param {Run} run @param {Action} action @returns {Promise<unknown>} */
+async function perform(run, action) {
+  const { name, message } = run;
+  const connection = /** @type {pg.PoolClient} */ (run.connection);
+  const argument = action[action.action];
+  const delayMs = (action.hours ?? 0) * HOUR;
+
+  switch (action.action) {
+    case "output":
+      return toValue(argument);
+    case "fail":
+      return explode(argument, action.cause);
+    case "discard":
+      throw new Discard(argument);
+    case "retry":
+      throw new Retry(argument, { delayMs });
+    case "snooze_hours":
+      throw new Snooze(argument * HOUR);
+    case "panic":
+      Promise.reject(new Error(argument));
+      return await setTimeout(HOUR, undefined, { signal: message.signal });
+    case "crash":
+      return process.kill(process.pid, "SIGKILL");
+
+    case "effect":
+      return report(name, "effects", argument);
+    case "hold":
+      return await hold(run);
+    case "in_attempt":
+      return message.attempt === argument ? await performAll(run, action.does) : undefined;
+    case "try":
+      return await attempt(run, argument, action.catch);
+    case "together":
+      await Promise.all(argument.map((/** @type {Action} */ each) => perform(run, each)));
+      return;
+
+    case "step":
+      return await step(run, argument, action);
+    case "step_key":
+      return report(name, "effects", message.stepIdempotencyKey(argument));
+    case "sleep":
+      return await message.sleep(argument, delayMs);
+    case "wait": {
+      const event = await message.waitForEvent(argument, signalled, name, { timeoutMs: delayMs });
+      return report(name, "results", stringify(event?.data ?? null));
+    }
+    case "progress":
+      return await message.reportProgress(toValue(argument));
+
+    case "transaction":
+      return await transact(run, argument);
+    case "write":
+      await connection.query("insert into written values ($1, $2)", [name, argument]);
+      return;
+    case "complete":
+      if (run.batch) return await run.batch.complete(connection);
+      return await message.complete(connection, action.output && toValue(action.output));
+    case "enqueue":
+    case "record":
+      return await send(connection, argument, action);
+
+    default:
+      throw new Error(`unknown action: ${action.action}`);
+  }
+}
+
+/** @param {Run} run */
+async function hold({ name, message: { signal } }) {
+  report(name, "effects", "held");
+  try {
+    while (!existsSync(`${process.env.CONFORMANCE_GATES}/${name}`)) {
+      await setTimeout(50, undefined, { signal });
+    }
+  } catch (error) {
+    report(name, "effects", "interrupted");
+    throw error;
+  }
+}
+
+/** @param {Run} run @param {Action[]} actions @param {Action[]} afterError */
+async function attempt(run, actions, afterError) {
+  try {
+    await performAll(run, actions);
+  } catch {
+    await performAll(run, afterError);
+  }
+}
+
+/** @param {Run} run @param {string} name @param {Action} action */
+async function step(run, name, action) {
+  const work = async () => {
+    report(run.name, "effects", name);
+    await performAll(run, action.does);
+    return toValue(action.result);
+  };
+
+  const { connection } = run;
+  const result = await run.message.step(name, work, connection ? { connection } : {});
+  report(run.name, "results", stringify(result));
+}
+
+/** @param {Run} run @param {Action[]} actions */
+async function transact(run, actions) {
+  const connection = await pool.connect();
+  try {
+    await connection.query("begin");
+    await performAll({ ...run, connection }, actions);
+    await connection.query("commit");
+  } catch (error) {
+    await connection.query("rollback");
+    throw error;
+  } finally {
+    connection.release();
+  }
+}
+
+/** @param {pg.PoolClient} connection @param {string} name @param {Action} action */
+async function send(connection, name, { action, value, hours = 0, tenant, key, headers }) {
+  const payload = { name, does: [], value: toValue(value) };
+  const options = { tenant, key, headers };
+
+  if (action === "record") await single.record(connection, name, payload, options);
+  else await kind.enqueue(connection, payload, { ...options, delayMs: hours * HOUR });
+}
+
+/** @param {RunningJob | Delivery} message @param {Script} script @returns {Run} */
+function begin(message, { name, value }, more = {}) {
+  const { tenant, key, headers } = "event" in message ? message.event : message;
+  report(name, "runs", {
+    attempt: message.attempt,
+    is_last_attempt: message.isLastAttempt,
+    idempotency_key: message.idempotencyKey,
+    tenant,
+    key,
+    headers,
+    value: stringify(value),
+    ...more,
+  });
+
+  return { name, message: /** @type {Run["message"]} */ (message) };
+}
+
+/** @param {RunningJob<Script>} job */
+async function handleJob(job) {
+  return await performAll(begin(job, job.arguments), job.arguments.does);
+}
+
+/** @param {RunningDelivery<Script>} delivery */
+async function handleDelivery(delivery) {
+  const { data, type } = delivery.event;
+  const run = begin(delivery, data, { type, is_replay: delivery.isReplay });
+  return await performAll(run, data.does);
+}
+
+/** @param {RunningBatch<Script>} batch */
+async function handleBatch(batch) {
+  for (const delivery of batch.deliveries) {
+    const { data } = delivery.event;
+    const run = begin(delivery, data, { batch: batch.deliveries.length });
+    await performAll(run, data.does).catch((error) => batch.fail(delivery, error));
+  }
+
+  for (const delivery of batch.deliveries) {
+    const { name, batch_does } = delivery.event.data;
+    const message = /** @type {Run["message"]} */ (delivery);
+    await performAll({ name, message, batch }, batch_does);
+  }
+}
+
+const app = new App();
+const signalled = app.event("test.signal");
+const single = app.event("test.single", { data: script });
+const batched = app.event("test.batched", { data: script });
+const both = app.event("test.both", { data: script });
+
+const kind = app.job("test.job", { ...POLICY, arguments: script }, handleJob);
+app.job("test.brief", { ...POLICY, arguments: script, timeoutMs: 1000 }, handleJob);
+app.subscription("test.deliveries", [single, both], POLICY, handleDelivery);
+app.batchSubscription("test.batches", [batched, both], { ...POLICY, batch: 10 }, handleBatch);
+
+const graceMs = Number(process.env.CONFORMANCE_GRACE_MS);
+await app.run({ concurrency: 50, migrate: false, graceMs });
